@@ -4,15 +4,16 @@
 mod support;
 
 use gauntlet_core::event::{Event, RunHeader};
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::verdict::{Control, FaultId, FaultRecord};
 use gauntlet_core::{Check, Finding, Metric, Observations, Proof, Record, RunId, Seed, names};
 use support::Place;
 
 fn observations(failover: f64) -> Observations {
-    let shown = || Proof::Shown(gauntlet_core::Observed::StoreEmpty);
-    let control = Control::Clean { finding: Finding::AsExpected };
+    let shown = || Proof::Shown(Finding::quote("seen"));
+    let control = Control::Clean { finding: Finding::from(AsExpected) };
     let fault = FaultRecord::new(FaultId::new("hold-container", 1), "kill", control);
-    let result = Check::new("redis.failover", names::SHARD_SERVED_AGAIN, "p").held(Finding::AsExpected);
+    let result = Check::new("redis.failover", "shard-served-again", "p").held(AsExpected);
     Observations {
         faults: vec![FaultRecord { effect: shown(), healed: shown(), ..fault }],
         checks: vec![result.with(Metric::seconds(names::FAILOVER_TIME, failover).limit(60.0))],

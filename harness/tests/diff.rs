@@ -34,3 +34,13 @@ fn a_run_that_does_not_exist_is_invalid_input() {
     assert_eq!(ended.code, 2, "{}", ended.stderr);
     assert!(ended.stderr.contains("no run `nothing`") && ended.stderr.contains("hint:"), "{}", ended.stderr);
 }
+
+#[test]
+fn a_recorded_scenario_can_be_run_again_by_the_command_in_its_report() {
+    let place = place();
+    let report = place.gauntlet(&["report", "failed"]).stdout.replace("\\\n", "");
+    let command = report.lines().find_map(|line| line.trim().strip_prefix("run again: gauntlet "));
+    let words = command.expect("the report has a command").split_whitespace().chain(["--list"]);
+    let ended = place.gauntlet(&words.collect::<Vec<&str>>());
+    assert_eq!((ended.code, ended.stdout.as_str()), (0, "redis.failover: test\n"), "{}", ended.stderr);
+}

@@ -5,11 +5,13 @@
 mod support;
 
 use gauntlet_core::checks::input::{Allowance, LoadClient, LoadControl, Service, Writes};
+use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::checks::{CheckInput, Checked, SavedInput};
 use gauntlet_core::event::{Event, RunHeader};
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::history::{Dump, Entry, History, Observation, Operation, Outcome, Reply, Stamp};
 use gauntlet_core::verdict::{FaultId, FaultRecord};
-use gauntlet_core::{Check, Finding, Observations, Proof, Record, Redactor, RunId, Seed, Subject, names};
+use gauntlet_core::{Check, Observations, Proof, Record, Redactor, RunId, Seed, Subject};
 use gauntlet_engine::histories;
 use std::path::{Path, PathBuf};
 use support::{Ended, Place};
@@ -92,10 +94,10 @@ impl Run {
 
 /// A run of one scenario that passed.
 fn events(checked: &[Checked]) -> String {
-    let shown = || Proof::Shown(gauntlet_core::Observed::StoreEmpty);
+    let shown = || Proof::Shown(gauntlet_core::Finding::quote("seen"));
     let control = checked.iter().find_map(|checked| checked.control.clone()).unwrap();
     let mut checks: Vec<_> = checked.iter().flat_map(|checked| checked.results.clone()).collect();
-    checks.push(Check::new(SCENARIO, names::STEADY_STATE, "redis.failover").held(Finding::AsExpected));
+    checks.push(Check::new(SCENARIO, STEADY_STATE, "redis.failover").held(AsExpected));
     let fault = FaultRecord::new(FaultId::new("hold-container", 1), "kill", control);
     let fault = FaultRecord { effect: shown(), healed: shown(), ..fault };
     let observations = Observations { faults: vec![fault], checks, ..Observations::default() };

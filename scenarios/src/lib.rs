@@ -31,11 +31,13 @@
 pub mod api;
 pub mod autoscaler;
 pub mod backup;
+mod certificate_names;
 pub mod control_plane;
 pub mod deployment;
 pub mod drain;
 pub mod etcd;
 pub mod ingress;
+mod members;
 pub mod monitoring;
 pub mod nats;
 pub mod network;
@@ -62,7 +64,7 @@ mod mutants;
 #[cfg(test)]
 use gauntlet_systems as systems;
 
-/// Compiles the example in `docs/adding-a-scenario.md`.
+/// Compiles the example in `docs/contributing/adding-a-scenario.md`.
 #[cfg(doctest)]
-#[doc = include_str!("../../docs/adding-a-scenario.md")]
+#[doc = include_str!("../../docs/contributing/adding-a-scenario.md")]
 pub struct AddingAScenario;

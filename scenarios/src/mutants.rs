@@ -4,9 +4,12 @@
 use crate::registry;
 use crate::systems;
 use gauntlet_core::contract::model::Promise;
-use gauntlet_core::{Contract, expectation, names};
+use gauntlet_core::{Contract, expectation};
 use gauntlet_systems::Mutant;
+use regex::Regex;
 use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::LazyLock;
 
 fn bundled() -> Vec<(Contract, Vec<Mutant>)> {
     let names = systems::names().unwrap();
@@ -53,14 +56,30 @@ fn every_promise_has_a_mutant() {
 }
 
 /// Checks that are controls: they hold or are unknown, and never break.
-const NEVER_BROKEN: [&str; 3] = [names::BACKUP_WITH_ROOM, names::DATA_UNREADABLE, names::INTACT_BACKUP_RESTORES];
+const NEVER_BROKEN: [&str; 3] = ["backup-with-room", "data-unreadable", "intact-backup-restores"];
+
+/// The names that `check_kinds!` declares in the sources below a path.
+fn declared_checks(path: &Path) -> Vec<String> {
+    static DECLARATION: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"(?m)^    (?:pub )?[A-Z_]+ = "([a-z-]+)",\s+""#).unwrap());
+    match std::fs::read_dir(path) {
+        Ok(entries) => entries.flat_map(|entry| declared_checks(&entry.unwrap().path())).collect(),
+        Err(_) if path.extension().is_none_or(|extension| extension != "rs") => vec![],
+        Err(_) => {
+            DECLARATION.captures_iter(&std::fs::read_to_string(path).unwrap()).map(|it| it[1].to_owned()).collect()
+        }
+    }
+}
 
 #[test]
 fn every_check_has_a_mutant() {
     let bundled = bundled();
     let ids = bundled.iter().flat_map(|(_, mutants)| mutants).filter_map(|mutant| mutant.check.as_deref());
     let tried: BTreeSet<&str> = ids.filter_map(|id| Some(id.split_once('/')?.1)).collect();
-    let checks = names::CHECKS.iter().chain(names::CONFORMANCE_CHECKS).copied();
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let declared =
+        ["src", "../harness/core/src", "../harness/engine/src"].map(|folder| declared_checks(&root.join(folder)));
+    let checks = declared.iter().flatten().map(String::as_str);
     let without: BTreeSet<&str> = checks.filter(|name| !tried.contains(name)).collect();
     let known: BTreeSet<&str> = NEVER_BROKEN.into();
     let wrong: Vec<&&str> = without.symmetric_difference(&known).collect();

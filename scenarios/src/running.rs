@@ -1,10 +1,25 @@
 //! Tracks the container running in each pod, and detects restarts. Pure.
 
-use gauntlet_core::finding::Restart;
+use gauntlet_core::findings;
+use gauntlet_core::words::list;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
+use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
+
+findings! {
+    pub Restarted { pods: Vec<String>, restarted: Vec<Restart> } = "restarted"
+        => {
+            let restarts = restarted.iter().map(|restart| match restart.now {
+                Some(now) => format!("{} restarted ({} restarts before, {now} now)", restart.pod, restart.before),
+                None => format!("{} has no container any more", restart.pod),
+            });
+            let restarts: Vec<String> = restarts.collect();
+            if restarts.is_empty() { format!("the same containers in {}", list(pods)) } else { restarts.join("; ") }
+        }
+        => "{finding}, though no fault was injected there";
+}
 
 /// The containers of some pods, by pod.
 pub type Running = BTreeMap<String, Instance>;
@@ -67,6 +82,16 @@ pub fn pods(restarts: &[Restart]) -> BTreeSet<String> {
 /// When the first of `restarts` was, in milliseconds since 1970, where that is known.
 pub fn first_ms(restarts: &[Restart], now: &Running) -> Option<u64> {
     restarts.iter().filter_map(|restart| now.get(&restart.pod)?.since_ms).min()
+}
+
+/// A container that was restarted or replaced.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Restart {
+    pub pod: String,
+    /// The restart count before; `now` is the current count, absent if the pod no longer has the container.
+    pub before: i32,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub now: Option<i32>,
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 //! must stay open. Then each pod gets a job, whose event must reach the streams that the contract names. Last, a
 //! note says whether a client that reconnects, as after a restart, gets the events that it has missed.
 
+use crate::security::tokens::TokensNotChecked;
 use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::forward::{self, Port, Streamed};
 use gauntlet_cluster::ready;
@@ -11,10 +12,12 @@ use gauntlet_core::contract::objective::{EventStream, Pipeline, Reach};
 use gauntlet_core::contract::tokens::TokenCheck;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::{NotObserved, PropertyDifference};
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
+use gauntlet_core::finding::{NoReadyPod, OneReadyPod};
+use gauntlet_core::property::{Compared, PropertyDifference};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, names};
+use gauntlet_core::{
+    Check, CheckKind, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, check_kinds, findings,
+};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use http::request::Builder;
 use http::{HeaderMap, Request, Uri, header};
@@ -22,6 +25,17 @@ use kube::ResourceExt;
 use serde_json::Value;
 use std::time::Duration;
 use tokio::time::timeout;
+
+check_kinds! {
+    EVENTS_DELIVERED = "events-delivered", "the event streams of {subject} announce its jobs",
+        "it is not true that {title}: {finding}";
+    EVENT_STREAM_STAYS = "event-stream-stays", "the event streams of {subject} stay open",
+        "it is not true that {title}: {finding}";
+}
+
+findings! {
+    NoEventStreamsPromised = "no-event-streams-promised" => "no pipeline of the contract has `events`";
+}
 
 /// How long streams must stay open. By default Envoy ends every response after 15 s.
 const OPEN_FOR: Duration = Duration::from_secs(20);
@@ -44,9 +58,9 @@ impl Scenario for SseStreams {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         let promised = deployment.pipelines().find(|pipeline| pipeline.events.is_some());
-        promised.map(drop).ok_or(Inapplicable::NotInContract { entry: ContractEntry::EventStreams })
+        promised.map(drop).ok_or(Finding::from(NoEventStreamsPromised))
     }
 
     fn disturbs_nothing(&self) -> bool {
@@ -55,7 +69,7 @@ impl Scenario for SseStreams {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         if ctx.deployment().pipelines().any(|it| it.events.is_some() && is_behind_stand_in(ctx.deployment(), it)) {
-            ctx.inapplicable(Inapplicable::TokensNotChecked);
+            ctx.inapplicable(TokensNotChecked);
             return Ok(());
         }
         ctx.without_fault();
@@ -92,9 +106,9 @@ impl Streams<'_> {
         let pods = self.ready_pods();
         let ports: Vec<Port<'_>> =
             pods.iter().map(|(namespace, pod)| Port { namespace, pod, number: self.events.port }).collect();
-        let delivered = self.check(names::EVENTS_DELIVERED);
+        let delivered = self.check(EVENTS_DELIVERED);
         if let Some(reason) = too_few(ports.len(), reach) {
-            ctx.record(delivered.unknown(Finding::not_observed(reason)));
+            ctx.record(delivered.unknown(reason));
             return Ok(());
         }
         let mut streams = try_join_all(ports.iter().map(|port| self.open(*port, None))).await?;
@@ -107,7 +121,7 @@ impl Streams<'_> {
         let open = ports.iter().zip(&ends).map(|(port, end)| {
             (format!("an open stream of {} after {}", port.pod, HumanDuration(OPEN_FOR)), end.is_err())
         });
-        ctx.record(all_present(&self.check(names::EVENT_STREAM_STAYS), open));
+        ctx.record(all_present(&self.check(EVENT_STREAM_STAYS), open));
         if ends.iter().any(Result::is_ok) {
             return Ok(());
         }
@@ -148,7 +162,7 @@ impl Streams<'_> {
         Ok(())
     }
 
-    fn check(&self, name: &str) -> Check {
+    fn check(&self, name: CheckKind) -> Check {
         let check = self.ctx.check(name, self.events.promise.as_str());
         check.about(Subject::workload(self.pipeline.workload.as_str())).when(Situation::NoFault)
     }
@@ -194,10 +208,10 @@ impl Streams<'_> {
 }
 
 /// Why this many pods cannot show the promised reach.
-fn too_few(pods: usize, reach: Reach) -> Option<NotObserved> {
+fn too_few(pods: usize, reach: Reach) -> Option<Finding> {
     match (pods, reach) {
-        (0, _) => Some(NotObserved::NoReadyPod),
-        (1, Reach::AllPods) => Some(NotObserved::OneReadyPod),
+        (0, _) => Some(Finding::from(NoReadyPod)),
+        (1, Reach::AllPods) => Some(Finding::from(OneReadyPod)),
         _ => None,
     }
 }
@@ -260,8 +274,8 @@ fn all_present(check: &Check, seen: impl Iterator<Item = (String, bool)>) -> Che
         properties.push(property);
     }
     match differences.is_empty() {
-        true => check.held(Finding::Conformance { properties, differences }),
-        false => check.broken(Finding::Conformance { properties, differences }),
+        true => check.held(Compared { properties, differences }),
+        false => check.broken(Compared { properties, differences }),
     }
 }
 
@@ -272,7 +286,7 @@ mod tests {
     #[test]
     fn a_stream_must_have_the_events_within_its_reach() {
         let jobs = [("a", "job-1".to_owned()), ("b", "job-2".to_owned())];
-        let check = Check::new("sse.streams", names::EVENTS_DELIVERED, "events");
+        let check = Check::new("sse.streams", EVENTS_DELIVERED, "events");
         for (text, reach, expected) in [
             ("data: job-1", Reach::OwnPod, Outcome::Held),
             (r#"data: {"id":"job-1"}"#, Reach::OwnPod, Outcome::Held),
@@ -299,7 +313,7 @@ mod tests {
     fn one_pod_does_not_show_that_events_reach_all() {
         assert_eq!(
             [Reach::OwnPod, Reach::AllPods].map(|reach| too_few(1, reach)),
-            [None, Some(NotObserved::OneReadyPod)]
+            [None, Some(Finding::from(OneReadyPod))]
         );
     }
 }

@@ -11,7 +11,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{apply, jobs, ready};
 use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::contract::workload::WorkloadKind;
-use gauntlet_core::{Error, Finding};
+use gauntlet_core::{Error, Finding, findings};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -20,6 +20,12 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
+
+findings! {
+    pub RestoreFailed { step: usize, of: usize, action: String, message: String } = "restore-failed"
+        => format!("step {step} of {of} ({action}): {message}");
+    pub StepFailed = "step-failed" => "a step failed, which a separate check judges";
+}
 
 /// The procedure that the steps belong to.
 #[derive(Clone, Copy)]
@@ -74,7 +80,7 @@ impl Procedure<'_> {
             match self.take_step(step, number).await {
                 Ok(()) => {}
                 Err(Stopped::Failed(message)) => {
-                    return Ok(Err(Finding::RestoreFailed { step: place, of, action, message }));
+                    return Ok(Err(RestoreFailed { step: place, of, action, message }.into()));
                 }
                 Err(Stopped::Error(error)) => return Err(error),
             }

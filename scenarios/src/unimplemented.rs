@@ -1,9 +1,16 @@
 //! Results of an imitated controller that has met settings which it does not implement. Pure.
 
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::{CheckResult, Finding, Outcome};
+use crate::ingress::routes::SilentRoutes;
+use crate::ingress::settings::IngressMistake;
+use gauntlet_core::words::list;
+use gauntlet_core::{CheckResult, Finding, Outcome, findings};
 use serde_json::Value;
 use std::collections::BTreeSet;
+
+findings! {
+    UnimplementedSettings { controller: String, settings: Vec<String> } = "unimplemented-settings"
+        => format!("what ran in place of {controller} does not implement {}", list(settings));
+}
 
 /// A setting that was left out, and that can change the result of a check.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -26,15 +33,12 @@ pub fn qualified(result: CheckResult, controller: &str, settings: impl IntoItera
         return result;
     }
     let (controller, settings) = (controller.to_owned(), names.into_iter().collect());
-    result.check.not_judged(Finding::not_observed(NotObserved::UnimplementedSettings { controller, settings }))
+    result.check.not_judged(UnimplementedSettings { controller, settings })
 }
 
 /// Whether a failure was read from the manifests, and not observed through the imitation.
 fn is_certain(finding: &Finding) -> bool {
-    match finding {
-        Finding::SilentRoutes { mistakes, .. } => !mistakes.is_empty(),
-        finding => matches!(finding, Finding::IngressMistake { .. }),
-    }
+    finding.is::<IngressMistake>() || finding.read::<SilentRoutes>().is_some_and(|routes| !routes.mistakes.is_empty())
 }
 
 /// The fields of an object that are set and not `known`, as settings that can change a result either way.
@@ -47,15 +51,17 @@ pub fn fields(object: &Value, known: &[&str]) -> Vec<Setting> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::lint::MistakeKind;
-    use gauntlet_core::{Check, names};
+    use crate::ingress::routes::ROUTES_ANSWER;
+    use crate::ingress::table::MissingBackend;
+    use gauntlet_core::Check;
+    use gauntlet_core::finding::AsExpected;
 
     #[test]
     fn a_result_stands_only_if_no_setting_that_was_left_out_could_change_it() {
-        let check = Check::new("ingress.routes", names::ROUTES_ANSWER, "routes");
-        let mistakes = [("/".to_owned(), MistakeKind::MissingBackend)].into();
-        let certain = check.broken(Finding::SilentRoutes { mistakes, last_seen: [].into() });
-        let (held, observed) = (check.held(Finding::AsExpected), check.broken(Finding::message("502")));
+        let check = Check::new("ingress.routes", ROUTES_ANSWER, "routes");
+        let mistakes = [("/".to_owned(), Finding::from(MissingBackend))].into();
+        let certain = check.broken(SilentRoutes { mistakes, last_seen: [].into() });
+        let (held, observed) = (check.held(AsExpected), check.broken(Finding::quote("502")));
         for (result, can_repair, expected) in [
             (&held, None, Outcome::Held),
             (&held, Some(false), Outcome::NotJudged),

@@ -1,14 +1,19 @@
 //! Reports the stores that a scenario leaves out. Restart and failover scenarios test one store of a type. The clients
 //! of the other stores run too and lose nothing, so their promises would otherwise count as held.
 
+use crate::workload::checks::SERVED_AGAIN;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::{Finding, Subject, names};
+use gauntlet_core::{Finding, Subject, findings};
 use gauntlet_engine::ScenarioContext;
 use std::collections::BTreeSet;
 use std::iter::repeat;
 use std::mem::discriminant;
+
+findings! {
+    OtherStoreTested { store: String } = "other-store-tested"
+        => format!("the scenario tests only one store of this type, {store}");
+}
 
 /// What a scenario tests of a store.
 #[derive(Debug, Clone, Copy)]
@@ -22,9 +27,9 @@ pub enum Tested {
 /// Records what is `tested` of the `store` as not judged for the other stores of its type.
 pub fn record_other_stores(ctx: &ScenarioContext, store: &Store, tested: Tested) {
     for (other, promise) in other_stores(ctx.deployment(), store, tested) {
-        let check = ctx.check(names::SERVED_AGAIN, promise).about(Subject::client(other));
-        let reason = NotObserved::OtherStoreTested { store: store.name.value.clone() };
-        ctx.record(check.not_judged(Finding::not_observed(reason)));
+        let check = ctx.check(SERVED_AGAIN, promise).about(Subject::client(other));
+        let reason = Finding::from(OtherStoreTested { store: store.name.value.clone() });
+        ctx.record(check.not_judged(reason));
     }
 }
 

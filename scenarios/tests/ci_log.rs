@@ -2,11 +2,12 @@
 //! for each scenario that applies to Cordum, as many faults, checks and metrics as real ones have, and a longer wait.
 
 use gauntlet_core::event::{Event, Phase, Promised, Record, RunHeader, Stage};
-use gauntlet_core::remark::Remark;
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::verdict::{FaultId, FaultRecord, SkipReason};
 use gauntlet_core::{
     Check, Control, ExitCode, Finding, Metric, Observations, Proof, RunId, Seed, Subject, Verdict, names,
 };
+use gauntlet_engine::setup::OverlayNote;
 use gauntlet_engine::{Scenario, plan};
 use gauntlet_report::terminal::{Style, Terminal};
 use gauntlet_report::{RunModel, table};
@@ -40,7 +41,7 @@ fn header(scenarios: &[&str], promises: Vec<Promised>) -> Event {
         stand_ins: BTreeMap::from([("cordum/gateway".to_owned(), "a stand-in that answers on 8080".to_owned())]),
         has_real_programs: true,
         accepted: vec![],
-        remarks: vec![Remark::OfOverlay { text: "a remark that is as long as remarks are ".repeat(6) }],
+        remarks: vec![Finding::from(OverlayNote { text: "a remark that is as long as remarks are ".repeat(6) })],
     })
 }
 
@@ -48,7 +49,7 @@ fn header(scenarios: &[&str], promises: Vec<Promised>) -> Event {
 fn events(scenario: &dyn Scenario, promise: &str, failure: Option<&str>) -> Vec<Event> {
     let info = scenario.info();
     let name = || info.name.to_owned();
-    let shown = || Proof::Shown(gauntlet_core::Observed::StoreEmpty);
+    let shown = || Proof::Shown(Finding::quote("seen"));
     let mut events = vec![Event::ScenarioStarted {
         scenario: name(),
         summary: info.summary.to_owned(),
@@ -63,8 +64,8 @@ fn events(scenario: &dyn Scenario, promise: &str, failure: Option<&str>) -> Vec<
     let mut seen = Observations::default();
     for number in 1..=FAULTS {
         let fault = FaultId::new("hold-container", number);
-        let description = gauntlet_core::FaultDescription::from("kill a container and keep it down");
-        let control = Control::Clean { finding: Finding::AsExpected };
+        let description = String::from("kill a container and keep it down");
+        let control = Control::Clean { finding: Finding::from(AsExpected) };
         let record = FaultRecord::new(fault.clone(), description.clone(), control);
         seen.faults.push(FaultRecord { effect: shown(), healed: shown(), ..record });
         events.push(Event::FaultInjecting { scenario: name(), fault: fault.clone(), description });
@@ -73,9 +74,9 @@ fn events(scenario: &dyn Scenario, promise: &str, failure: Option<&str>) -> Vec<
     }
     for number in 1..=CHECKS {
         let check = Check::new(info.name, &format!("check-{number}"), promise);
-        seen.checks.push(check.held(Finding::AsExpected).with(unavailability(number)));
+        seen.checks.push(check.held(AsExpected).with(unavailability(number)));
     }
-    let broken = failure.map(|failure| Check::new(info.name, "broken", promise).broken(Finding::message(failure)));
+    let broken = failure.map(|failure| Check::new(info.name, "broken", promise).broken(Finding::quote(failure)));
     seen.checks.extend(broken);
     events.extend(seen.checks.iter().map(|result| Event::Checked { scenario: name(), result: result.clone() }));
     events.push(finished(info.name, seen.judge(), seen));

@@ -11,9 +11,10 @@ use gauntlet_cluster::{Provider, host};
 use gauntlet_core::digest::Expected;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::{Consumer, Event, Record};
+use gauntlet_core::matrix::probes::Reached;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::Reason;
-use gauntlet_core::{Capability, Error, Finding, Observations, RunId, Seed, Verdict};
+use gauntlet_core::{Capability, Error, Observations, RunId, Seed, Verdict};
 use gauntlet_engine::diagnostics::DiagnosticsOptions;
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::plan::Planned;
@@ -286,7 +287,7 @@ fn printed_policies(system: &str, expected: &[(&str, u16)]) -> Result<(), Failed
     let (verdict, observations) = results.into_values().next().ok_or("the run ended without a verdict")?;
     let mut blocked = BTreeSet::new();
     for result in observations.checks.iter().filter(|result| result.is_broken()) {
-        if let Finding::Reachability { unexpected, .. } = &result.finding {
+        if let Some(Reached { unexpected, .. }) = result.finding.read() {
             blocked.extend(unexpected.iter().map(|cell| (cell.from.as_str(), cell.port)));
         }
     }
@@ -339,9 +340,7 @@ fn trial(
 /// The reasons for a verdict, then every check, one per line.
 fn explained(verdict: &Verdict, observations: &Observations) -> String {
     let reasons = text::verdict::reasons(verdict, observations).into_iter().map(|reason| format!("  {reason}"));
-    let check = |result| {
-        format!("  {}: {} ({})", text::check::word(result), text::check::title(result), text::check::detail(result))
-    };
+    let check = |result| format!("  {}: {} ({})", text::check::word(result), result.check.title(), result.finding);
     reasons.chain(["checks:".to_owned()]).chain(observations.checks.iter().map(check)).collect::<Vec<_>>().join("\n")
 }
 

@@ -1,5 +1,6 @@
 //! `agent postgres-connections`: measures how many client connections PostgreSQL accepts, by opening them.
 
+use gauntlet_core::checks::findings::OpenConnections;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -32,7 +33,7 @@ pub async fn open(needed: u32) -> Result<Finding> {
     loop {
         let open = others + u32::try_from(own.len())?;
         if open >= needed {
-            return Ok(Finding::Connections { open, needed, refusal: None });
+            return Ok(OpenConnections { open, needed, refusal: None }.into());
         }
         match postgres_link::connect(&settings).await {
             Ok(client) => own.push(client),
@@ -40,7 +41,7 @@ pub async fn open(needed: u32) -> Result<Finding> {
             Err(error) if error.as_db_error().is_none() => return Err(with_cause(error)),
             Err(error) => {
                 let refusal = Some(with_cause(error).to_string());
-                return Ok(Finding::Connections { open, needed, refusal });
+                return Ok(OpenConnections { open, needed, refusal }.into());
             }
         }
     }

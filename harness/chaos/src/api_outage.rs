@@ -14,8 +14,13 @@ use gauntlet_cluster::Access;
 use gauntlet_cluster::access::Readiness;
 use gauntlet_cluster::nodes::{self, Heartbeat};
 use gauntlet_cluster::poll::poll_until;
-use gauntlet_core::{Capability, Error, Observed, Proof};
+use gauntlet_core::{Capability, Error, Proof, findings};
 use std::time::Duration;
+
+findings! {
+    ApiRefuses { message: String } = "api-refuses" => format!("the API server refuses a new connection: {message}");
+    ApiBack = "api-back" => "the API server is ready, nodes renew their leases, and watches are current";
+}
 
 /// Allows the API server to finish in-flight requests.
 const AWAY_WITHIN: Duration = Duration::from_secs(30);
@@ -102,7 +107,7 @@ impl Fault for ApiOutage {
         };
         let what = "the API server to refuse connections";
         match poll_until(fault_context.progress.as_ref(), what, AWAY_WITHIN, look).await {
-            Ok(message) => Proof::Shown(Observed::ApiRefuses { message }),
+            Ok(message) => Proof::Shown(ApiRefuses { message }.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }
@@ -114,7 +119,7 @@ impl Fault for ApiOutage {
         // Discard the retry statistics: failures during the outage were expected.
         let _ = fault_context.cluster.access().retry_stats.take_summary();
         match back {
-            Ok(()) => Proof::Shown(Observed::ApiBack),
+            Ok(()) => Proof::Shown(ApiBack.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }

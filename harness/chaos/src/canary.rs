@@ -3,12 +3,12 @@
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
-use crate::replace::SHOWS_WITHIN;
+use crate::replace::{NothingToHeal, RolloutBegun, SHOWS_WITHIN};
 use async_trait::async_trait;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, Observed, Proof};
+use gauntlet_core::{Error, Proof};
 use kube::api::{Api, DynamicObject, Patch, PatchParams};
 use serde_json::{Value, json};
 
@@ -50,12 +50,12 @@ impl Fault for CanaryRelease {
         };
         let progress = fault_context.progress.as_ref();
         match poll_until(progress, "the controller to begin the release", SHOWS_WITHIN, has_begun).await {
-            Ok(()) => Proof::Shown(Observed::RolloutBegun { workloads: 1 }),
+            Ok(()) => Proof::Shown(RolloutBegun { workloads: 1 }.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }
 
     async fn is_healed(&self, _: &FaultContext) -> Proof {
-        Proof::Shown(Observed::NothingToHeal)
+        Proof::Shown(NothingToHeal.into())
     }
 }

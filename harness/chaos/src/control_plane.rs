@@ -9,8 +9,16 @@ use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::provider::beyond_api::ControlPlane;
-use gauntlet_core::{Capability, Error, Observed, Proof, Unproven};
+use gauntlet_core::words::list;
+use gauntlet_core::{Capability, Error, Finding, Proof, findings};
 use std::time::Duration;
+
+findings! {
+    ControlPlaneMembers { nodes: Vec<String>, are_running: bool } = "control-plane-members"
+        => format!("etcd {} on {}", if *are_running { "runs" } else { "does not run" }, list(nodes));
+    ControlPlaneDataGone { members: usize } = "control-plane-data-gone"
+        => format!("none of the {members} etcd members runs or has data");
+}
 
 /// A kubelet that starts has its static pods running within seconds.
 const STARTED_WITHIN: Duration = Duration::from_secs(120);
@@ -49,7 +57,7 @@ impl Fault for ControlPlaneOutage {
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         let stopped = async {
             none_runs(fault_context.cluster.control_plane()?, &self.nodes).await?;
-            Ok(Observed::ControlPlaneMembers { nodes: self.nodes.clone(), are_running: false })
+            Ok(ControlPlaneMembers { nodes: self.nodes.clone(), are_running: false }.into())
         };
         stopped.await.map_or_else(Proof::Missing, Proof::Shown)
     }
@@ -82,7 +90,7 @@ impl Fault for LoseControlPlaneData {
                     return Err(Error::harness(format!("etcd on {node} still has its data")).into());
                 }
             }
-            Ok(Observed::ControlPlaneDataGone { members: control_plane.nodes().len() })
+            Ok(ControlPlaneDataGone { members: control_plane.nodes().len() }.into())
         };
         gone.await.map_or_else(Proof::Missing, Proof::Shown)
     }
@@ -102,13 +110,10 @@ async fn all_run(control_plane: &dyn ControlPlane, nodes: &[String]) -> Result<(
     Ok(())
 }
 
-async fn none_runs(control_plane: &dyn ControlPlane, nodes: &[String]) -> Result<(), Unproven> {
+async fn none_runs(control_plane: &dyn ControlPlane, nodes: &[String]) -> Result<(), Finding> {
     for node in nodes {
         if control_plane.member(node).await?.is_some() {
-            return Err(Unproven::instead(Observed::ControlPlaneMembers {
-                nodes: vec![node.clone()],
-                are_running: true,
-            }));
+            return Err(ControlPlaneMembers { nodes: vec![node.clone()], are_running: true }.into());
         }
     }
     Ok(())
@@ -117,7 +122,7 @@ async fn none_runs(control_plane: &dyn ControlPlane, nodes: &[String]) -> Result
 async fn await_start(fault_context: &FaultContext, nodes: &[String]) -> Proof {
     let look = async || all_run(fault_context.cluster.control_plane()?, nodes).await;
     match poll_until(fault_context.progress.as_ref(), "etcd to start", STARTED_WITHIN, look).await {
-        Ok(()) => Proof::Shown(Observed::ControlPlaneMembers { nodes: nodes.to_vec(), are_running: true }),
+        Ok(()) => Proof::Shown(ControlPlaneMembers { nodes: nodes.to_vec(), are_running: true }.into()),
         Err(late) => Proof::Missing(late.into()),
     }
 }

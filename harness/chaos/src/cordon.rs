@@ -4,7 +4,11 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::nodes;
-use gauntlet_core::{Error, Observed, Proof, Unproven};
+use gauntlet_core::{Error, Proof, findings};
+
+findings! {
+    Unschedulable { node: String, is_set: bool } = "unschedulable" => format!("{node} has unschedulable={is_set}");
+}
 
 /// Marks a node as unschedulable until healed.
 pub struct Cordon {
@@ -19,8 +23,8 @@ impl Cordon {
     async fn shows(&self, fault_context: &FaultContext, wanted: bool) -> Proof {
         let node = &self.node;
         match nodes::is_cordoned(fault_context.cluster.access(), node).await {
-            Ok(is_set) if is_set == wanted => Proof::Shown(Observed::Unschedulable { node: node.clone(), is_set }),
-            Ok(is_set) => Proof::Missing(Unproven::instead(Observed::Unschedulable { node: node.clone(), is_set })),
+            Ok(is_set) if is_set == wanted => Proof::Shown(Unschedulable { node: node.clone(), is_set }.into()),
+            Ok(is_set) => Proof::Missing(Unschedulable { node: node.clone(), is_set }.into()),
             Err(error) => Proof::Missing(error.into()),
         }
     }

@@ -7,8 +7,26 @@ use async_trait::async_trait;
 use gauntlet_cluster::claims::{Claim, MOUNT};
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, Observed, Proof, Unproven};
+use gauntlet_core::proof::NotRecorded;
+use gauntlet_core::words::count;
+use gauntlet_core::{Error, Finding, Proof, findings};
 use serde::Deserialize;
+
+findings! {
+    FileTruncated { file: String, size: u64, of: u64 } = "file-truncated"
+        => format!("{file} has {} of {} bytes", count(*size), count(*of));
+    FileCorrupted { file: String, size: u64 } = "file-corrupted"
+        => format!("{file} has different content at the same size of {} bytes", count(*size));
+    FileRestored { file: String, size: u64 } = "file-restored" => format!("{file} has its {} bytes again", count(*size));
+    FileDiffers { file: String, size: u64, original: String, original_size: u64, is_same_content: bool } = "file-differs"
+        => {
+            let content = if *is_same_content { "the same" } else { "different" };
+            let (size, original_size) = (count(*size), count(*original_size));
+            format!(
+                "{file} has {size} bytes, the original {original} had {original_size}, and the content is {content}"
+            )
+        };
+}
 
 /// A file's name, size and digest, as read from the volume.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -46,10 +64,10 @@ impl CutFile {
     async fn shown(
         &self,
         fault_context: &FaultContext,
-        judge: fn(&Content, &Content) -> Result<Observed, Unproven>,
+        judge: fn(&Content, &Content) -> Result<Finding, Finding>,
     ) -> Proof {
-        let Some(whole) = &self.whole else { return Proof::Missing(Unproven::NotRecorded) };
-        let now = self.read(fault_context).await.map_err(Unproven::from);
+        let Some(whole) = &self.whole else { return Proof::Missing(NotRecorded.into()) };
+        let now = self.read(fault_context).await.map_err(Finding::from);
         now.and_then(|now| judge(whole, &now)).map_or_else(Proof::Missing, Proof::Shown)
     }
 }
@@ -77,35 +95,35 @@ impl Fault for CutFile {
     }
 }
 
-fn is_cut(whole: &Content, now: &Content) -> Result<Observed, Unproven> {
+fn is_cut(whole: &Content, now: &Content) -> Result<Finding, Finding> {
     if now.file == whole.file && now.size < whole.size {
-        return Ok(Observed::FileTruncated { file: now.file.clone(), size: now.size, of: whole.size });
+        return Ok(FileTruncated { file: now.file.clone(), size: now.size, of: whole.size }.into());
     }
     Err(unexpected(whole, now))
 }
 
-fn is_changed(whole: &Content, now: &Content) -> Result<Observed, Unproven> {
+fn is_changed(whole: &Content, now: &Content) -> Result<Finding, Finding> {
     if now.file == whole.file && now.size == whole.size && now.digest != whole.digest {
-        return Ok(Observed::FileCorrupted { file: now.file.clone(), size: now.size });
+        return Ok(FileCorrupted { file: now.file.clone(), size: now.size }.into());
     }
     Err(unexpected(whole, now))
 }
 
-fn is_whole(whole: &Content, now: &Content) -> Result<Observed, Unproven> {
+fn is_whole(whole: &Content, now: &Content) -> Result<Finding, Finding> {
     if now == whole {
-        return Ok(Observed::FileRestored { file: now.file.clone(), size: now.size });
+        return Ok(FileRestored { file: now.file.clone(), size: now.size }.into());
     }
     Err(unexpected(whole, now))
 }
 
-fn unexpected(whole: &Content, now: &Content) -> Unproven {
-    Unproven::File {
+fn unexpected(whole: &Content, now: &Content) -> Finding {
+    Finding::from(FileDiffers {
         file: now.file.clone(),
         size: now.size,
         original: whole.file.clone(),
         original_size: whole.size,
         is_same_content: now.digest == whole.digest,
-    }
+    })
 }
 
 #[cfg(test)]

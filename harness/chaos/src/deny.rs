@@ -11,7 +11,7 @@ use gauntlet_cluster::probe::{self, Target};
 use gauntlet_cluster::progress::Logged;
 use gauntlet_core::matrix::Seen;
 use gauntlet_core::matrix::judge::Enforcement;
-use gauntlet_core::{Error, Observed, Proof, Unproven};
+use gauntlet_core::{Error, Finding, Proof, findings};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::Api;
 use kube::api::PostParams;
@@ -20,6 +20,13 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
+
+findings! {
+    CanaryConnections { pod: String, target: String, seen: Vec<Seen>, has_policy: bool } = "canary-connections" => {
+        let policy = if *has_policy { "under a policy that denies it" } else { "without a policy" };
+        format!("{pod} → {target}: {} {policy}", results(seen))
+    };
+}
 
 /// How long a policy change may take to be enforced.
 const FOLLOWS_WITHIN: Duration = Duration::from_secs(30);
@@ -82,13 +89,13 @@ impl Canary {
         let path = format!("{} → {} {policy}", self.pod, self.target);
         let polled = poll_with(Pace::Every(PROBE_INTERVAL), &Logged, &path, FOLLOWS_WITHIN, probe).await;
         let tries = tries.into_inner().unwrap_or_else(PoisonError::into_inner);
-        let proof = polled.unwrap_or_else(|_| Proof::Missing(Unproven::instead(self.observed(&tries, has_policy))));
+        let proof = polled.unwrap_or_else(|_| Proof::Missing(self.observed(&tries, has_policy)));
         (proof, tries)
     }
 
-    fn observed(&self, tries: &[Try], has_policy: bool) -> Observed {
+    fn observed(&self, tries: &[Try], has_policy: bool) -> Finding {
         let (pod, target) = (self.pod.clone(), self.target.to_string());
-        Observed::Canary { pod, target, seen: last_results(tries), has_policy }
+        Finding::from(CanaryConnections { pod, target, seen: last_results(tries), has_policy })
     }
 }
 
@@ -202,6 +209,15 @@ impl Fault for DenyIngress {
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         self.canary.is_answered(fault_context).await
+    }
+}
+
+fn results(seen: &[Seen]) -> String {
+    match seen {
+        [first, others @ ..] if !others.is_empty() && others.iter().all(|other| other == first) => {
+            format!("{first} ({} times)", seen.len())
+        }
+        _ => seen.iter().map(Seen::to_string).collect::<Vec<String>>().join(", then "),
     }
 }
 

@@ -6,7 +6,7 @@ use futures::future::join_all;
 use gauntlet_cluster::poll::{Pace, poll_with};
 use gauntlet_cluster::progress::Logged;
 use gauntlet_cluster::traffic::Dialled;
-use gauntlet_core::{Error, Unproven};
+use gauntlet_core::{Error, Finding};
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -48,7 +48,7 @@ pub async fn answered_within(fault_context: &FaultContext, paths: Vec<Path>, wit
 ///
 /// # Errors
 /// A path got a response or could not be dialled.
-pub async fn silent(fault_context: &FaultContext, paths: &[Path]) -> Result<(), Unproven> {
+pub async fn silent(fault_context: &FaultContext, paths: &[Path]) -> Result<(), Finding> {
     for (path, seen) in paths.iter().zip(dial_all(fault_context, paths, SILENT_FOR).await) {
         match seen? {
             Dialled::Timeout => {}
@@ -62,7 +62,7 @@ pub async fn silent(fault_context: &FaultContext, paths: &[Path]) -> Result<(), 
 ///
 /// # Errors
 /// A path got no response in time; the error names it and the reason.
-pub async fn reconnected(fault_context: &FaultContext, paths: Vec<Path>, within: Duration) -> Result<(), Unproven> {
+pub async fn reconnected(fault_context: &FaultContext, paths: Vec<Path>, within: Duration) -> Result<(), Finding> {
     let unanswered = tokio::sync::Mutex::new(paths);
     let dial_again = async || {
         let mut unanswered = unanswered.lock().await;
@@ -75,7 +75,7 @@ pub async fn reconnected(fault_context: &FaultContext, paths: Vec<Path>, within:
         Err(format!("{path} is not answered again: {why}"))
     };
     let polled = poll_with(Pace::Every(POLL), &Logged, "connections to succeed again", within, dial_again).await;
-    polled.map_err(Unproven::from)
+    polled.map_err(Finding::from)
 }
 
 fn is_answer(seen: &Result<Dialled, Error>) -> bool {

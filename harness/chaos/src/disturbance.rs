@@ -5,7 +5,7 @@ use crate::database_migration::DatabaseMigration;
 use crate::load::Scaled;
 use crate::mistake::Changed;
 use crate::outage::Outage;
-use crate::release::Release;
+use crate::release::{Defect, Release};
 use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::claims::{Claim, MOUNT};
@@ -13,7 +13,6 @@ use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
 use gauntlet_cluster::{Cluster, jobs, nodes, volumes};
 use gauntlet_core::Error;
 use gauntlet_core::dataset::damage::Damage;
-use gauntlet_core::fault::FaultDescription;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::Api;
 use kube::api::DeleteParams;
@@ -105,41 +104,73 @@ impl Disturbance {
         }
     }
 
-    /// What a run records about the fault for its readers.
-    pub fn description(&self) -> FaultDescription {
-        use FaultDescription as D;
-        match self.clone() {
-            Self::HoldContainer { namespace, pod, container } => D::HoldContainer { namespace, pod, container },
-            Self::NodeOutage { nodes, outage } => D::NodeOutage { nodes, outage },
-            Self::ApiOutage { pods } => D::ApiOutage { pods },
-            Self::ControlPlaneOutage { nodes } => D::ControlPlaneOutage { nodes },
-            Self::LoseControlPlaneData => D::LoseControlPlaneData,
-            Self::ShapeNode { node, effect } => D::ShapeNode { node, effect },
-            Self::Cordon { node } => D::Cordon { node },
-            Self::Traffic { fault, .. } => D::Traffic(fault),
-            Self::LoseVolumes { namespace, stateful_set, .. } => D::LoseVolumes { namespace, stateful_set },
-            Self::Wipe { store } => D::Wipe { store },
-            Self::Policy { namespace, policy } => D::Policy { namespace, policy },
-            Self::SmallVolume { namespace, job } => D::SmallVolume { namespace, job },
+    /// What the fault does and to what, as in `kill shop/db-0 redis and keep it down`.
+    pub fn description(&self) -> String {
+        match self {
+            Self::HoldContainer { namespace, pod, container } => {
+                format!("kill {namespace}/{pod} {container} and keep it down")
+            }
+            Self::NodeOutage { nodes, outage } => {
+                let verb = match outage {
+                    Outage::Stop => "stop",
+                    Outage::Freeze => "freeze",
+                    Outage::Disconnect => "disconnect",
+                };
+                format!("{verb} {}", nodes.join(" and "))
+            }
+            Self::ApiOutage { pods } if pods.is_empty() => "stop the API server".to_owned(),
+            Self::ApiOutage { pods } => format!("force-delete {} and stop the API server", pods.join(", ")),
+            Self::ControlPlaneOutage { nodes } => format!("kill etcd and the control plane on {}", nodes.join(" and ")),
+            Self::LoseControlPlaneData => "kill the whole control plane and delete the data of its etcd".to_owned(),
+            Self::ShapeNode { node, effect } => disturb(&format!("the egress traffic of {node}"), *effect),
+            Self::Cordon { node } => format!("cordon {node}"),
+            Self::Traffic { fault: TrafficFault { from, to, both_ways, ports, effect }, .. } => {
+                let (from, to) = (parties(from), parties(to));
+                let ends = if *both_ways { format!("between {from} and {to}") } else { format!("from {from} to {to}") };
+                disturb(&format!("the traffic {ends}{}", on_ports(ports)), *effect)
+            }
+            Self::LoseVolumes { namespace, stateful_set, .. } => {
+                format!("delete the volumes of {namespace}/{stateful_set}")
+            }
+            Self::Wipe { store } => format!("delete everything in {store}"),
+            Self::Policy { namespace, policy } => format!("deny traffic with NetworkPolicy {namespace}/{policy}"),
+            Self::SmallVolume { namespace, job } => {
+                format!("let {namespace}/{job} write to a volume that is too small")
+            }
             Self::CutFile { claim, path, damage } => {
-                D::CutFile { namespace: claim.namespace, claim: claim.claim, path, damage }
+                let place = format!("{path} on {}/{}", claim.namespace, claim.claim);
+                match damage {
+                    Damage::Half => format!("cut {place} in half"),
+                    Damage::Empty => format!("empty {place}"),
+                    Damage::LastByte => format!("change the last byte of {place}"),
+                }
             }
-            Self::RollingRestart { workloads } => D::RollingRestart { workloads },
-            Self::KillPods { pods } => D::KillPods { pods },
-            Self::FailingRelease { releases } => D::FailingRelease {
-                deployments: releases.iter().map(|release| release.deployment.clone()).collect(),
-                defect: releases.first().map(|release| release.defect).unwrap_or_default(),
-            },
+            Self::RollingRestart { workloads } => format!("restart {}", workloads.join(", ")),
+            Self::KillPods { pods } => format!("force-delete {}", pods.join(", ")),
+            Self::FailingRelease { releases } => {
+                let deployments: Vec<&str> = releases.iter().map(|release| release.deployment.as_str()).collect();
+                let what = match releases.first().map(|release| release.defect).unwrap_or_default() {
+                    Defect::Image => "whose image cannot be pulled",
+                    Defect::Program => "without a program",
+                    Defect::Settings => "without its settings",
+                    Defect::Unnoticed => "that starts but is faulty",
+                };
+                format!("roll out a release of {} {what}", deployments.join(", "))
+            }
             Self::InterruptedMigration { migration } => {
-                D::InterruptedMigration { workload: migration.name().to_owned() }
+                format!("kill the migration by {} when half done", migration.name())
             }
-            Self::FailingMigration { migration } => D::FailingMigration { workload: migration.name().to_owned() },
+            Self::FailingMigration { migration } => {
+                format!("roll out a migration by {} that fails when half done", migration.name())
+            }
             Self::Mistake { changed: Changed { kind, namespace, name, .. } } => {
-                D::Mistake { object_kind: kind.as_str().to_owned(), namespace, name }
+                format!("give fields of {} {namespace}/{name} wrong values", kind.as_str())
             }
-            Self::Upgrade { workloads } => D::Upgrade { workloads },
-            Self::Commands { headings, .. } => D::Commands { headings },
-            Self::LoadPods { scaled, percent } => D::LoadPods { workload: scaled.name, percent },
+            Self::Upgrade { workloads } => format!("roll out the release of {}", workloads.join(", ")),
+            Self::Commands { headings, .. } => format!("run the documented commands of {}", headings.join(", ")),
+            Self::LoadPods { scaled, percent } => {
+                format!("simulate that pods of {} use {percent} % of their CPU requests", scaled.name)
+            }
         }
     }
 
@@ -213,38 +244,30 @@ async fn remove_policy(cluster: &dyn Cluster, namespace: &str, policy: &str) -> 
     }
 }
 
-/// An identifier for errors: the kind and the targets, as in `node-outage node-1, node-2`.
 impl fmt::Display for Disturbance {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let targets = match self {
-            Self::HoldContainer { namespace, pod, container } => format!("{namespace}/{pod} {container}"),
-            Self::NodeOutage { nodes: names, .. }
-            | Self::ControlPlaneOutage { nodes: names }
-            | Self::ApiOutage { pods: names }
-            | Self::KillPods { pods: names }
-            | Self::RollingRestart { workloads: names }
-            | Self::Upgrade { workloads: names }
-            | Self::Commands { headings: names, .. } => names.join(", "),
-            Self::ShapeNode { node: name, .. } | Self::Cordon { node: name } | Self::Wipe { store: name } => {
-                name.clone()
-            }
-            Self::Traffic { fault, .. } => {
-                fault.from.iter().chain(&fault.to).map(Party::to_string).collect::<Vec<_>>().join(", ")
-            }
-            Self::LoseVolumes { namespace, stateful_set: name, .. }
-            | Self::Policy { namespace, policy: name }
-            | Self::SmallVolume { namespace, job: name }
-            | Self::Mistake { changed: Changed { namespace, name, .. } }
-            | Self::LoadPods { scaled: Scaled { namespace, name, .. }, .. } => format!("{namespace}/{name}"),
-            Self::CutFile { claim, path, .. } => format!("{}/{} {path}", claim.namespace, claim.claim),
-            Self::FailingRelease { releases } => {
-                releases.iter().map(|release| release.deployment.as_str()).collect::<Vec<_>>().join(", ")
-            }
-            Self::InterruptedMigration { migration } | Self::FailingMigration { migration } => {
-                migration.name().to_owned()
-            }
-            Self::LoseControlPlaneData => String::new(),
-        };
-        if targets.is_empty() { f.write_str(self.kind()) } else { write!(f, "{} {targets}", self.kind()) }
+        f.write_str(&self.description())
+    }
+}
+
+fn disturb(traffic: &str, effect: Effect) -> String {
+    match effect {
+        Effect::Cut => format!("cut {traffic}"),
+        Effect::Loss { percent } => format!("drop {percent} % of {traffic}"),
+        Effect::Rate { kilobytes_per_second } => format!("limit {traffic} to {kilobytes_per_second} kB/s"),
+        Effect::Delay { ms, jitter_ms: 0 } => format!("delay {traffic} by {ms} ms"),
+        Effect::Delay { ms, jitter_ms } => format!("delay {traffic} by {ms} ± {jitter_ms} ms"),
+    }
+}
+
+fn parties(parties: &[Party]) -> String {
+    parties.iter().map(Party::to_string).collect::<Vec<_>>().join(", ")
+}
+
+fn on_ports(ports: &[u16]) -> String {
+    match ports {
+        [] => String::new(),
+        [port] => format!(" on port {port}"),
+        _ => format!(" on ports {}", ports.iter().map(u16::to_string).collect::<Vec<_>>().join(", ")),
     }
 }

@@ -4,11 +4,25 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Capability, Error, Observed, Proof, Unproven};
+use gauntlet_core::proof::NotRecorded;
+use gauntlet_core::{Capability, Error, Finding, Proof, findings};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
 use std::sync::Arc;
 use std::time::Duration;
+
+findings! {
+    ContainerKilled { container: String, is_successor_paused: bool } = "container-killed" => {
+        let successor = if *is_successor_paused { ", and its replacement is paused" } else { "" };
+        format!("{container} ended with exit code 137 (SIGKILL){successor}")
+    };
+    ContainerRuns { container: String, restarts: i32 } = "container-runs"
+        => format!("{container} runs again (restart {restarts})");
+    SuccessorState { container: String, is_paused: bool } = "successor-state" => match is_paused {
+        true => format!("{container} was started again, but is paused"),
+        false => format!("a replacement of {container} is running"),
+    };
+}
 
 /// How long the node may take to notice that a process died or started.
 const SHOWS_WITHIN: Duration = Duration::from_secs(30);
@@ -41,17 +55,17 @@ impl HoldContainer {
     }
 
     /// Whether the victim's running replacement is paused. `None` if there is no replacement.
-    async fn is_successor_paused(&self, fault_context: &FaultContext) -> Result<Option<bool>, Unproven> {
+    async fn is_successor_paused(&self, fault_context: &FaultContext) -> Result<Option<bool>, Finding> {
         let victim = self.victim()?;
         let now = self.status(&fault_context.view.snapshot());
         if !now.is_some_and(|now| is_running(&now) && now.container_id != victim.container_id) {
             return Ok(None);
         }
-        self.is_paused(fault_context).await.map(Some).map_err(Unproven::from)
+        self.is_paused(fault_context).await.map(Some).map_err(Finding::from)
     }
 
-    fn victim(&self) -> Result<&ContainerStatus, Unproven> {
-        self.victim.as_ref().ok_or(Unproven::NotRecorded)
+    fn victim(&self) -> Result<&ContainerStatus, Finding> {
+        self.victim.as_ref().ok_or(Finding::from(NotRecorded))
     }
 
     /// Waits until `condition` holds for the victim's status and the container's current status.
@@ -61,31 +75,31 @@ impl HoldContainer {
         what: &str,
         within: Duration,
         condition: fn(&ContainerStatus, &ContainerStatus) -> Result<T, String>,
-    ) -> Result<T, Unproven> {
+    ) -> Result<T, Finding> {
         let victim = self.victim()?;
         let what = format!("{}/{} {} to {what}", self.namespace, self.pod, self.container);
         let seen = fault_context.view.wait_for(&what, within, fault_context.progress.as_ref(), |snapshot| {
             condition(victim, &self.status(snapshot).ok_or("the pod has no such container")?)
         });
-        seen.await.map_err(Unproven::from)
+        seen.await.map_err(Finding::from)
     }
 
-    async fn is_dead(&self, fault_context: &FaultContext) -> Result<Observed, Unproven> {
+    async fn is_dead(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
         self.shows(fault_context, "be dead", SHOWS_WITHIN, death_of).await?;
         let paused = self.is_successor_paused(fault_context).await?;
         if paused == Some(false) {
-            return Err(Unproven::Successor { container: self.container.clone(), is_paused: false });
+            return Err(SuccessorState { container: self.container.clone(), is_paused: false }.into());
         }
-        Ok(Observed::ContainerKilled { container: self.container.clone(), is_successor_paused: paused.is_some() })
+        Ok(ContainerKilled { container: self.container.clone(), is_successor_paused: paused.is_some() }.into())
     }
 
-    async fn runs_again(&self, fault_context: &FaultContext) -> Result<Observed, Unproven> {
+    async fn runs_again(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
         let within = SHOWS_WITHIN + back_off(self.victim()?.restart_count);
         let restarts = self.shows(fault_context, "run again", within, return_of).await?;
         if self.is_successor_paused(fault_context).await? == Some(true) {
-            return Err(Unproven::Successor { container: self.container.clone(), is_paused: true });
+            return Err(SuccessorState { container: self.container.clone(), is_paused: true }.into());
         }
-        Ok(Observed::ContainerRuns { container: self.container.clone(), restarts })
+        Ok(ContainerRuns { container: self.container.clone(), restarts }.into())
     }
 }
 

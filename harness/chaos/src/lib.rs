@@ -25,7 +25,7 @@ pub mod journal;
 pub mod load;
 pub mod mistake;
 pub mod outage;
-mod paths;
+pub mod paths;
 pub mod release;
 pub mod replace;
 pub mod rollout_history;

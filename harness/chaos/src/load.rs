@@ -8,7 +8,8 @@ use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::{Capability, Error, Observed, Proof};
+use gauntlet_core::words::plural;
+use gauntlet_core::{Capability, Error, Proof, findings};
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::autoscaling::v2::{HorizontalPodAutoscaler, MetricStatus};
 use kube::Api;
@@ -17,6 +18,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::time::Duration;
+
+findings! {
+    ReplicasRestored { workload: String, replicas: i32 } = "replicas-restored"
+        => format!("{workload} has {} again", plural(replicas.unsigned_abs() as usize, "pod"));
+    CpuUsed { autoscaler: String, percent: i32 } = "cpu-used"
+        => format!("{autoscaler} sees pods use {percent} % of the CPU that they request");
+}
 
 /// Metrics are collected every 15 s and autoscalers sync every 15 s; a busy machine takes longer.
 const SHOWS_WITHIN: Duration = Duration::from_secs(60);
@@ -158,7 +166,7 @@ impl Fault for LoadPods {
             Err(why) => Err(why),
         };
         match poll_until(fault_context.progress.as_ref(), &what, SHOWS_WITHIN, look).await {
-            Ok(percent) => Proof::Shown(Observed::CpuUsed { autoscaler: self.autoscaler.clone(), percent }),
+            Ok(percent) => Proof::Shown(CpuUsed { autoscaler: self.autoscaler.clone(), percent }.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }
@@ -173,7 +181,7 @@ impl Fault for LoadPods {
         };
         let progress = fault_context.progress.as_ref();
         match fault_context.view.wait_for(&what, GONE_WITHIN, progress, is_back).await {
-            Ok(()) => Proof::Shown(Observed::ReplicasRestored { workload: name.clone(), replicas: *replicas }),
+            Ok(()) => Proof::Shown(ReplicasRestored { workload: name.clone(), replicas: *replicas }.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }

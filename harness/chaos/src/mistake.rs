@@ -12,7 +12,7 @@ use async_trait::async_trait;
 use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::{apply, jobs};
 use gauntlet_core::contract::troubleshooting::{Cause, CauseKind};
-use gauntlet_core::{Error, Observed, Proof, Unproven};
+use gauntlet_core::{Error, Proof, findings};
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::batch::v1::Job;
@@ -22,6 +22,13 @@ use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams};
 use patch::{merged, values};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+
+findings! {
+    FieldsChanged = "fields-changed" => "the object's fields have changed";
+    FieldsRestored = "fields-restored" => "the object's fields are restored";
+    FieldsUnexpected { are_as_before: bool } = "fields-unexpected"
+        => if *are_as_before { "the object's fields have not changed" } else { "the object's fields are not restored" };
+}
 
 /// An object with the values that its changed fields had before.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -213,16 +220,16 @@ impl Fault for Mistake {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         match self.changed.values(fault_context.cluster.access(), &self.wrong).await {
-            Ok(now) if now != self.before => Proof::Shown(Observed::FieldsChanged),
-            Ok(_) => Proof::Missing(Unproven::Fields { are_as_before: true }),
+            Ok(now) if now != self.before => Proof::Shown(FieldsChanged.into()),
+            Ok(_) => Proof::Missing(FieldsUnexpected { are_as_before: true }.into()),
             Err(error) => Proof::Missing(error.into()),
         }
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         match self.changed.values(fault_context.cluster.access(), &self.wrong).await {
-            Ok(now) if now == self.before => Proof::Shown(Observed::FieldsRestored),
-            Ok(_) => Proof::Missing(Unproven::Fields { are_as_before: false }),
+            Ok(now) if now == self.before => Proof::Shown(FieldsRestored.into()),
+            Ok(_) => Proof::Missing(FieldsUnexpected { are_as_before: false }.into()),
             Err(error) => Proof::Missing(error.into()),
         }
     }

@@ -7,7 +7,7 @@
 use crate::dialling;
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
-use crate::paths::{Path, Target, address, connections, paths};
+use crate::paths::{Connections, Path, Target, address, connections, paths, unanswered};
 use async_trait::async_trait;
 use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::nodes::{self, Heartbeat};
@@ -15,19 +15,31 @@ use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::traffic::{Dialled, Effect, Party, TrafficFault};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::duration::micros;
-use gauntlet_core::proof::NodeContainers;
-use gauntlet_core::{Capability, Error, Observed, Proof, Unproven};
+use gauntlet_core::proof::NotRecorded;
+use gauntlet_core::words::{list, seconds};
+use gauntlet_core::{Capability, Error, Finding, Proof, findings};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
 use tokio::time::Instant;
 
+findings! {
+    NodesOut { nodes: Vec<String>, us: u64, connections: Connections } = "nodes-out"
+        => format!("{} renewed no lease for {}, and {}", list(nodes), seconds(*us), unanswered(connections));
+    NodesBack { nodes: Vec<String>, containers: NodeContainers } = "nodes-back"
+        => format!("{} renewed the lease; {}", list(nodes), node_containers(*containers));
+    NodesStartContainers { nodes: Vec<String>, last_seen: String } = "nodes-start-containers"
+        => format!("containers start again on {}, but {last_seen}", list(nodes));
+    LeasesNotRenewed { nodes: Vec<String> } = "leases-not-renewed"
+        => format!("no lease is renewed by {}", nodes.join(" or "));
+    LeaseRenewed { node: String, at: String } = "lease-renewed" => format!("the lease of {node} was renewed at {at}");
+}
+
 /// How long a restored node may take to report ready and run its pods.
 const BACK_WITHIN: Duration = Duration::from_secs(120);
-
-pub use gauntlet_core::fault::Outage;
 
 /// An outage of one or more nodes at once.
 pub struct NodeOutage {
@@ -103,7 +115,7 @@ impl NodeOutage {
             .collect()
     }
 
-    async fn is_out(&self, fault_context: &FaultContext, before: &Before) -> Result<Observed, Unproven> {
+    async fn is_out(&self, fault_context: &FaultContext, before: &Before) -> Result<Finding, Finding> {
         let connections = if self.is_drained { None } else { Some(connections(&before.paths)?) };
         // A renewal that was in flight when the outage began does not count.
         let last = self.heartbeats(fault_context).await?;
@@ -113,16 +125,16 @@ impl NodeOutage {
         tokio::time::sleep(silence).await;
         let now = self.heartbeats(fault_context).await?;
         if let Some(&(node, at)) = self.renewed(&last, &now).first() {
-            return Err(Unproven::LeaseRenewed { node: node.to_owned(), at: at.to_owned() });
+            return Err(LeaseRenewed { node: node.to_owned(), at: at.to_owned() }.into());
         }
         let (nodes, us) = (self.nodes.clone(), micros(silence));
         Ok(match connections {
-            Some(connections) => Observed::NodesOut { nodes, us, connections },
-            None => Observed::LeasesNotRenewed { nodes },
+            Some(connections) => Finding::from(NodesOut { nodes, us, connections }),
+            None => Finding::from(LeasesNotRenewed { nodes }),
         })
     }
 
-    async fn is_back(&self, fault_context: &FaultContext, before: &Before) -> Result<Observed, Unproven> {
+    async fn is_back(&self, fault_context: &FaultContext, before: &Before) -> Result<Finding, Finding> {
         let until = Instant::now() + BACK_WITHIN;
         let names = self.nodes.join(" and ");
         let look = async || self.returned(fault_context, before).await;
@@ -131,13 +143,13 @@ impl NodeOutage {
             Ok(containers) => {
                 let left = self.left(&fault_context.view.snapshot(), before);
                 dialling::reconnected(fault_context, left, until.saturating_duration_since(Instant::now())).await?;
-                Ok(Observed::NodesBack { nodes: self.nodes.clone(), containers })
+                Ok(NodesBack { nodes: self.nodes.clone(), containers }.into())
             }
             Err(late) => {
                 let now = containers(&fault_context.view.snapshot(), &self.nodes);
                 // If some containers on the node restart and others do not, the scenario judges that.
                 match self.outage == Outage::Stop && any_restarted(&before.containers, &now) {
-                    true => Ok(Observed::NodesStartContainers { nodes: self.nodes.clone(), last_seen: late.last_seen }),
+                    true => Ok(NodesStartContainers { nodes: self.nodes.clone(), last_seen: late.last_seen }.into()),
                     false => Err(late.into()),
                 }
             }
@@ -197,14 +209,14 @@ impl Fault for NodeOutage {
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         match &self.before {
             Some(before) => self.is_out(fault_context, before).await.map_or_else(Proof::Missing, Proof::Shown),
-            None => Proof::Missing(Unproven::NotRecorded),
+            None => Proof::Missing(NotRecorded.into()),
         }
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         match &self.before {
             Some(before) => self.is_back(fault_context, before).await.map_or_else(Proof::Missing, Proof::Shown),
-            None => Proof::Missing(Unproven::NotRecorded),
+            None => Proof::Missing(NotRecorded.into()),
         }
     }
 }
@@ -278,6 +290,34 @@ fn any_restarted(before: &Containers, now: &Containers) -> bool {
         let stayed = now.get(pod).filter(|(now, _)| now == uid);
         stayed.is_some_and(|(_, now)| now.iter().any(|id| !ids.contains(id)))
     })
+}
+
+/// How a node goes out of service.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Outage {
+    /// Like a power cut: processes die and memory is lost. The node boots when healed.
+    Stop,
+    /// The node is paused and loses nothing. It resumes when healed.
+    Freeze,
+    /// The node keeps running but is unreachable. It loses nothing.
+    Disconnect,
+}
+
+/// The state of containers on nodes that were out of service.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+pub struct NodeContainers {
+    /// How many ran before in the pods that are still there.
+    pub before: usize,
+    /// How many of these were not restarted.
+    pub kept: usize,
+    /// How many pods have left the nodes.
+    pub pods_gone: usize,
+}
+
+fn node_containers(containers: NodeContainers) -> String {
+    let NodeContainers { before, kept, pods_gone } = containers;
+    format!("containers restarted: {} of {before}, pods that left: {pods_gone}", before.saturating_sub(kept))
 }
 
 #[cfg(test)]

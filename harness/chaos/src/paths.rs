@@ -4,13 +4,29 @@ use gauntlet_cluster::agent_pod::{AGENT_LABEL, CLIENT};
 use gauntlet_cluster::traffic::{Party, TrafficFault};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::duration::micros;
-use gauntlet_core::proof::{Connections, Unproven};
+use gauntlet_core::words::{count, milliseconds};
+use gauntlet_core::{Finding, findings};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+use serde::Serialize;
 use std::fmt;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
+
+findings! {
+    pub PacketsDropped { dropped: u64, of: u64 } = "packets-dropped"
+        => format!("packets dropped: {} of {}", count(*dropped), count(*of));
+    pub ConnectionsDelayed { connections: Connections, us: u64, packets: u64 } = "connections-delayed"
+        => format!("{} take {} or more; packets delayed: {}", tried(connections), milliseconds(*us), count(*packets));
+    pub AnsweredAgain { connections: Connections, within_us: Option<u64> } = "answered-again"
+        => format!("{} are answered{} again", tried(connections), within(*within_us));
+    pub NoAnswerBefore { within_us: Option<u64> } = "no-answer-before"
+        => format!("no connection was answered{} before the fault, so there is nothing to compare", within(*within_us));
+    StillAnswered { connections: Connections, within_us: Option<u64> } = "still-answered"
+        => format!("{} are still answered{}", tried(connections), within(*within_us));
+    pub NothingDelayed { of: u64 } = "nothing-delayed" => format!("packets delayed: 0 of {}", count(*of));
+}
 
 /// The maximum number of source pods per node.
 const SOURCES: usize = 2;
@@ -43,8 +59,8 @@ impl Path {
     }
 
     /// This path is answered despite a fault; `within` that time, where the fault is a delay.
-    pub(crate) fn still_answered(&self, within: Option<Duration>) -> Unproven {
-        Unproven::StillAnswered { connections: self.connections(), within_us: within.map(micros) }
+    pub(crate) fn still_answered(&self, within: Option<Duration>) -> Finding {
+        Finding::from(StillAnswered { connections: self.connections(), within_us: within.map(micros) })
     }
 }
 
@@ -68,8 +84,8 @@ impl fmt::Display for Target {
 ///
 /// # Errors
 /// There are no such paths, so nothing can be proven.
-pub(crate) fn connections(paths: &[Path]) -> Result<Connections, Unproven> {
-    let first = paths.first().ok_or(Unproven::NoAnswerBefore { within_us: None })?;
+pub(crate) fn connections(paths: &[Path]) -> Result<Connections, Finding> {
+    let first = paths.first().ok_or(Finding::from(NoAnswerBefore { within_us: None }))?;
     Ok(Connections { paths: paths.len(), ..first.connections() })
 }
 
@@ -177,6 +193,35 @@ pub(crate) fn address(snapshot: &Snapshot, target: &Target) -> Option<IpAddr> {
             pod.status.as_ref()?.pod_ip.as_deref()?.parse().ok()
         }
     }
+}
+
+/// Attempted connections between pods.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Connections {
+    /// The number of paths, each from a pod to a port; at least one. The other fields describe the first.
+    pub paths: usize,
+    /// `NAMESPACE/POD`
+    pub from: String,
+    /// `NAMESPACE/POD`, or an address.
+    pub to: String,
+    pub port: u16,
+}
+
+/// Describes the connections as the subject of a sentence.
+pub fn tried(connections: &Connections) -> String {
+    let Connections { paths, from, to, port } = connections;
+    match paths {
+        1 => format!("connections from {from} to {to} port {port}"),
+        _ => format!("connections on {paths} paths (such as {from} to {to} port {port})"),
+    }
+}
+
+pub fn unanswered(connections: &Connections) -> String {
+    format!("{} are no longer answered", tried(connections))
+}
+
+pub fn within(us: Option<u64>) -> String {
+    us.map_or(String::new(), |us| format!(" within {}", milliseconds(us)))
 }
 
 #[cfg(test)]

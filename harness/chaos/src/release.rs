@@ -12,7 +12,8 @@ use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Error, Observed, Proof};
+use gauntlet_core::words::plural;
+use gauntlet_core::{Error, Finding, Proof, findings};
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
@@ -21,6 +22,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
+
+findings! {
+    ReleaseCannotStart { deployments: usize } = "release-cannot-start"
+        => format!("new pods of {} cannot start", plural(*deployments, "Deployment"));
+    ReleaseRolledOut { deployments: usize } = "release-rolled-out"
+        => format!("new pods of {} have taken over", plural(*deployments, "Deployment"));
+    pub ReleaseGone = "release-gone" => "no pod of the release is left";
+}
 
 /// Timeout for controllers to create the release's pods and for nodes to try to start them. Also applies to the
 /// rollback.
@@ -40,8 +49,6 @@ const SETTINGS: &str = "gauntlet-release-without-settings";
 
 /// The environment variable that distinguishes releases of the same program.
 const VARIABLE: &str = "GAUNTLET_RELEASE";
-
-pub use gauntlet_core::fault::Defect;
 
 /// Timeout for a rollout or rollback of a release with this defect.
 fn shows_within(defect: Defect) -> Duration {
@@ -239,9 +246,9 @@ impl Fault for FailingRelease {
         let deployments = self.releases.len();
         let (what, shown) = match self.defect {
             Defect::Image | Defect::Program | Defect::Settings => {
-                ("pods of the release to fail", Observed::ReleaseCannotStart { deployments })
+                ("pods of the release to fail", Finding::from(ReleaseCannotStart { deployments }))
             }
-            Defect::Unnoticed => ("pods of the release to take over", Observed::ReleaseRolledOut { deployments }),
+            Defect::Unnoticed => ("pods of the release to take over", Finding::from(ReleaseRolledOut { deployments })),
         };
         let is_out = |snapshot: &Snapshot| self.releases.iter().try_for_each(|release| release.is_rolled_out(snapshot));
         let progress = fault_context.progress.as_ref();
@@ -262,10 +269,30 @@ impl Fault for FailingRelease {
             .wait_for("pods of the release to be deleted", shows_within(self.defect), progress, gone)
             .await
         {
-            Ok(()) => Proof::Shown(Observed::ReleaseGone),
+            Ok(()) => Proof::Shown(ReleaseGone.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }
+}
+
+/// What is wrong with a release.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Defect {
+    /// Its image cannot be pulled.
+    Image,
+    /// Its program does not exist.
+    #[default]
+    Program,
+    /// It takes a setting from a ConfigMap that does not exist.
+    Settings,
+    /// It starts; the defect shows only after its pods have taken over.
+    Unnoticed,
+}
+
+impl Defect {
+    /// All defects, the most informative first.
+    pub const ALL: [Self; 4] = [Self::Image, Self::Program, Self::Settings, Self::Unnoticed];
 }
 
 #[cfg(test)]

@@ -9,12 +9,21 @@ use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Error, Observed, Proof};
+use gauntlet_core::words::{is, plural};
+use gauntlet_core::{Error, Proof, findings};
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, Preconditions};
 use std::time::Duration;
+
+findings! {
+    pub PodsGone { gone: usize, of: usize } = "pods-gone"
+        => format!("{gone} of {} {} gone", plural(*of, "pod"), is(*gone as u64));
+    pub RolloutBegun { workloads: usize } = "rollout-begun"
+        => format!("the rollout of {} has begun", plural(*workloads, "workload"));
+    pub NothingToHeal = "nothing-to-heal" => "the new pods stay, so there is nothing to heal";
+}
 
 /// How long the cluster may take to act on a request.
 pub(crate) const SHOWS_WITHIN: Duration = Duration::from_secs(30);
@@ -98,13 +107,13 @@ impl Fault for RollingRestart {
         };
         let progress = fault_context.progress.as_ref();
         match fault_context.view.wait_for("controllers to begin the restart", SHOWS_WITHIN, progress, waiting).await {
-            Ok(()) => Proof::Shown(Observed::RolloutBegun { workloads: self.workloads.len() }),
+            Ok(()) => Proof::Shown(RolloutBegun { workloads: self.workloads.len() }.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }
 
     async fn is_healed(&self, _: &FaultContext) -> Proof {
-        Proof::Shown(Observed::NothingToHeal)
+        Proof::Shown(NothingToHeal.into())
     }
 }
 
@@ -171,12 +180,12 @@ impl Fault for KillPods {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         match self.gone(fault_context).await {
-            Ok(()) => Proof::Shown(Observed::PodsGone { gone: self.pods.len(), of: self.pods.len() }),
+            Ok(()) => Proof::Shown(PodsGone { gone: self.pods.len(), of: self.pods.len() }.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }
 
     async fn is_healed(&self, _: &FaultContext) -> Proof {
-        Proof::Shown(Observed::NothingToHeal)
+        Proof::Shown(NothingToHeal.into())
     }
 }

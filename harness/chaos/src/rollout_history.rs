@@ -3,11 +3,15 @@
 
 use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, Finding};
+use gauntlet_core::{Error, Finding, findings};
 use k8s_openapi::api::apps::v1::{Deployment, ReplicaSet};
 use kube::ResourceExt;
 use kube::api::{Api, ListParams, Patch, PatchParams};
 use serde_json::{Value, json};
+
+findings! {
+    NoRollback { is_paused: bool } = "no-rollback" => if *is_paused { "it is paused" } else { "no rollout history found" };
+}
 
 /// The annotation with the revision that a ReplicaSet was created or last used for.
 const REVISION: &str = "deployment.kubernetes.io/revision";
@@ -49,10 +53,10 @@ fn revisions<'a>(deployment: &Deployment, sets: impl IntoIterator<Item = &'a Rep
 /// The pod template of the previous revision, or why a rollback is not possible.
 fn template_before(deployment: &Deployment, sets: &[ReplicaSet]) -> Result<Value, Finding> {
     if deployment.spec.as_ref().is_some_and(|spec| spec.paused == Some(true)) {
-        return Err(Finding::NoRollback { is_paused: true });
+        return Err(NoRollback { is_paused: true }.into());
     }
     let before = revisions(deployment, sets).get(1).and_then(|set| set.spec.as_ref()?.template.clone());
-    let mut template = json!(before.ok_or(Finding::NoRollback { is_paused: false })?);
+    let mut template = json!(before.ok_or(Finding::from(NoRollback { is_paused: false }))?);
     if let Some(labels) = template["metadata"]["labels"].as_object_mut() {
         labels.remove(HASH);
     }
@@ -99,11 +103,11 @@ mod tests {
     #[test]
     fn without_an_older_revision_there_is_nothing_to_go_back_to() {
         let sets = [set("2", "u"), set("1", "other")];
-        assert_eq!(template_before(&deployment(json!({})), &sets), Err(Finding::NoRollback { is_paused: false }));
+        assert_eq!(template_before(&deployment(json!({})), &sets), Err(NoRollback { is_paused: false }.into()));
         let sets = [set("2", "u"), set("1", "u")];
         assert_eq!(
             template_before(&deployment(json!({"paused": true})), &sets),
-            Err(Finding::NoRollback { is_paused: true })
+            Err(NoRollback { is_paused: true }.into())
         );
     }
 

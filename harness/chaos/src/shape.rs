@@ -8,15 +8,22 @@ use crate::dialling;
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use crate::outage::from_others;
-use crate::paths::{Path, connections, paths};
+use crate::paths::{
+    AnsweredAgain, ConnectionsDelayed, NoAnswerBefore, NothingDelayed, PacketsDropped, Path, connections, paths,
+};
 use async_trait::async_trait;
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::progress::Logged;
 use gauntlet_cluster::traffic::{Counters, Effect};
 use gauntlet_core::duration::micros;
-use gauntlet_core::{Capability, Error, Observed, Proof, Unproven};
+use gauntlet_core::{Capability, Error, Finding, Proof, findings};
 use std::time::Duration;
 use tokio::time::Instant;
+
+findings! {
+    ShapingState { node: String, is_shaped: bool } = "shaping-state"
+        => format!("the traffic of {node} is {} shaped", if *is_shaped { "still" } else { "not" });
+}
 
 /// How long traffic may take to recover after healing.
 const FLOWS_WITHIN: Duration = Duration::from_secs(30);
@@ -48,18 +55,18 @@ impl ShapeNode {
     }
 
     /// The node's counters; `None` if its traffic is not shaped.
-    async fn counted(&self, fault_context: &FaultContext) -> Result<Option<Counters>, Unproven> {
+    async fn counted(&self, fault_context: &FaultContext) -> Result<Option<Counters>, Finding> {
         let counters = async { fault_context.cluster.node_network()?.counters(&self.node).await };
-        counters.await.map_err(Unproven::from)
+        counters.await.map_err(Finding::from)
     }
 
-    async fn counters(&self, fault_context: &FaultContext) -> Result<Counters, Unproven> {
+    async fn counters(&self, fault_context: &FaultContext) -> Result<Counters, Finding> {
         self.counted(fault_context)
             .await?
-            .ok_or_else(|| Unproven::Shaping { node: self.node.clone(), is_shaped: false })
+            .ok_or_else(|| Finding::from(ShapingState { node: self.node.clone(), is_shaped: false }))
     }
 
-    async fn is_late(&self, fault_context: &FaultContext, soon: Duration) -> Result<Observed, Unproven> {
+    async fn is_late(&self, fault_context: &FaultContext, soon: Duration) -> Result<Finding, Finding> {
         let connections = connections(&self.paths)?;
         if let Some(path) = dialling::answered_within(fault_context, self.paths.clone(), soon).await.first() {
             return Err(path.still_answered(Some(soon)));
@@ -67,33 +74,33 @@ impl ShapeNode {
         dialling::reconnected(fault_context, self.paths.clone(), FLOWS_WITHIN).await?;
         let counters = self.counters(fault_context).await?;
         match counters.delayed {
-            0 => Err(Unproven::NothingDelayed { of: counters.seen }),
-            packets => Ok(Observed::Delayed { connections, us: micros(soon), packets }),
+            0 => Err(NothingDelayed { of: counters.seen }.into()),
+            packets => Ok(ConnectionsDelayed { connections, us: micros(soon), packets }.into()),
         }
     }
 
-    async fn loses(&self, fault_context: &FaultContext) -> Result<Observed, Unproven> {
+    async fn loses(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
         let mut seen = 0;
         for _ in 0..TRIES {
             dialling::dial_all(fault_context, &self.paths, dialling::ANSWERS_WITHIN).await;
             let counters = self.counters(fault_context).await?;
             if counters.dropped > 0 {
-                return Ok(Observed::PacketsDropped { dropped: counters.dropped, of: counters.seen });
+                return Ok(PacketsDropped { dropped: counters.dropped, of: counters.seen }.into());
             }
             seen = counters.seen;
         }
-        Err(Unproven::instead(Observed::PacketsDropped { dropped: 0, of: seen }))
+        Err(PacketsDropped { dropped: 0, of: seen }.into())
     }
 
-    async fn flows(&self, fault_context: &FaultContext) -> Result<Observed, Unproven> {
+    async fn flows(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
         let connections = connections(&self.paths)?;
         let until = Instant::now() + FLOWS_WITHIN;
         // Connections can succeed despite loss or delay, so check the node itself.
         if self.counted(fault_context).await?.is_some() {
-            return Err(Unproven::Shaping { node: self.node.clone(), is_shaped: true });
+            return Err(ShapingState { node: self.node.clone(), is_shaped: true }.into());
         }
         dialling::reconnected(fault_context, self.paths.clone(), FLOWS_WITHIN).await?;
-        let Some(soon) = self.soon() else { return Ok(Observed::Answered { connections, within_us: None }) };
+        let Some(soon) = self.soon() else { return Ok(AnsweredAgain { connections, within_us: None }.into()) };
         let are_fast = async || {
             let fast = dialling::answered_within(fault_context, self.paths.clone(), soon).await;
             match fast.len() == self.paths.len() {
@@ -103,7 +110,7 @@ impl ShapeNode {
         };
         let left = until.saturating_duration_since(Instant::now());
         poll_until(&Logged, "the delay to end", left, are_fast).await?;
-        Ok(Observed::Answered { connections, within_us: Some(micros(soon)) })
+        Ok(AnsweredAgain { connections, within_us: Some(micros(soon)) }.into())
     }
 }
 
@@ -124,7 +131,7 @@ impl Fault for ShapeNode {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         if self.paths.is_empty() {
-            return Proof::Missing(Unproven::NoAnswerBefore { within_us: self.soon().map(micros) });
+            return Proof::Missing(NoAnswerBefore { within_us: self.soon().map(micros) }.into());
         }
         let shown = match self.soon() {
             Some(soon) => self.is_late(fault_context, soon).await,

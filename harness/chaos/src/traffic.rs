@@ -7,12 +7,21 @@
 use crate::dialling;
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
-use crate::paths::{Path, connections, paths};
+use crate::paths::{
+    AnsweredAgain, Connections, ConnectionsDelayed, NothingDelayed, PacketsDropped, Path, connections, paths,
+    unanswered,
+};
 use async_trait::async_trait;
 use gauntlet_cluster::traffic::{Counters, Effect, Party, TrafficFault};
 use gauntlet_core::duration::micros;
-use gauntlet_core::{Capability, Error, Observed, Proof, Unproven};
+use gauntlet_core::words::count;
+use gauntlet_core::{Capability, Error, Finding, Proof, findings};
 use std::time::{Duration, Instant};
+
+findings! {
+    ConnectionsCut { connections: Connections, dropped: u64 } = "connections-cut"
+        => format!("{}; packets dropped: {}", unanswered(connections), count(*dropped));
+}
 
 /// How long traffic may take to recover after healing.
 const FLOWS_WITHIN: Duration = Duration::from_secs(30);
@@ -59,33 +68,33 @@ impl DisturbTraffic {
         self
     }
 
-    async fn effect(&self, fault_context: &FaultContext) -> Result<Observed, Unproven> {
+    async fn effect(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
         let connections = connections(&self.paths)?;
         match self.fault.effect {
             Effect::Cut => {
                 dialling::silent(fault_context, &self.paths).await?;
-                Ok(Observed::Cut { connections, dropped: self.dropping(fault_context).await?.dropped })
+                Ok(ConnectionsCut { connections, dropped: self.dropping(fault_context).await?.dropped }.into())
             }
             Effect::Loss { .. } | Effect::Rate { .. } => {
                 let Counters { dropped, seen, .. } = self.degrades(fault_context).await?;
-                Ok(Observed::PacketsDropped { dropped, of: seen })
+                Ok(PacketsDropped { dropped, of: seen }.into())
             }
             Effect::Delay { ms, jitter_ms } => {
                 let shortest = Duration::from_millis(ms.saturating_sub(jitter_ms).into());
                 let packets = self.delays(fault_context, shortest).await?;
-                Ok(Observed::Delayed { connections, us: micros(shortest), packets })
+                Ok(ConnectionsDelayed { connections, us: micros(shortest), packets }.into())
             }
         }
     }
 
-    async fn flows(&self, fault_context: &FaultContext) -> Result<Observed, Unproven> {
+    async fn flows(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
         let connections = connections(&self.paths)?;
         dialling::reconnected(fault_context, self.paths.clone(), FLOWS_WITHIN).await?;
-        Ok(Observed::Answered { connections, within_us: None })
+        Ok(AnsweredAgain { connections, within_us: None }.into())
     }
 
     /// Generates traffic until packets are dropped.
-    async fn degrades(&self, fault_context: &FaultContext) -> Result<Counters, Unproven> {
+    async fn degrades(&self, fault_context: &FaultContext) -> Result<Counters, Finding> {
         for _ in 0..TRIES {
             dialling::dial_all(fault_context, &self.paths, dialling::ANSWERS_WITHIN).await;
             if let Ok(counters) = self.dropping(fault_context).await {
@@ -97,7 +106,7 @@ impl DisturbTraffic {
 
     /// Checks that each connection takes at least the delay of its first packet or the reply. Returns the number of
     /// delayed packets.
-    async fn delays(&self, fault_context: &FaultContext, shortest: Duration) -> Result<u64, Unproven> {
+    async fn delays(&self, fault_context: &FaultContext, shortest: Duration) -> Result<u64, Finding> {
         for path in &self.paths {
             let start = Instant::now();
             dialling::dial_all(fault_context, std::slice::from_ref(path), dialling::ANSWERS_WITHIN).await;
@@ -107,21 +116,21 @@ impl DisturbTraffic {
         }
         let counters = self.counters(fault_context).await?;
         match counters.delayed {
-            0 => Err(Unproven::NothingDelayed { of: counters.seen }),
+            0 => Err(NothingDelayed { of: counters.seen }.into()),
             delayed => Ok(delayed),
         }
     }
 
-    async fn counters(&self, fault_context: &FaultContext) -> Result<Counters, Unproven> {
+    async fn counters(&self, fault_context: &FaultContext) -> Result<Counters, Finding> {
         let counters = async { fault_context.cluster.traffic()?.counters(&self.id).await };
-        counters.await.map_err(Unproven::from)
+        counters.await.map_err(Finding::from)
     }
 
     /// The counters, or an error if no packet was dropped.
-    async fn dropping(&self, fault_context: &FaultContext) -> Result<Counters, Unproven> {
+    async fn dropping(&self, fault_context: &FaultContext) -> Result<Counters, Finding> {
         let counters = self.counters(fault_context).await?;
         match counters.dropped {
-            0 => Err(Unproven::instead(Observed::PacketsDropped { dropped: 0, of: counters.seen })),
+            0 => Err(PacketsDropped { dropped: 0, of: counters.seen }.into()),
             _ => Ok(counters),
         }
     }

@@ -3,18 +3,22 @@
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
-use crate::replace::{SHOWS_WITHIN, generation};
+use crate::replace::{NothingToHeal, RolloutBegun, SHOWS_WITHIN, generation};
 use async_trait::async_trait;
 use futures::future::try_join_all;
 use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::apply;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Error, Observed, Proof, Unproven};
+use gauntlet_core::{Error, Proof, findings};
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use kube::Api;
 use kube::core::PartialObjectMeta;
 use serde_json::Value;
+
+findings! {
+    NoWorkloadChanged = "no-workload-changed" => "the release changes no workload";
+}
 
 /// A release that replaces the running one.
 pub struct Upgrade {
@@ -75,7 +79,7 @@ impl Fault for Upgrade {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         if self.changed.is_empty() {
-            return Proof::Missing(Unproven::NoWorkloadChanged);
+            return Proof::Missing(NoWorkloadChanged.into());
         }
         let waiting = |snapshot: &Snapshot| {
             let is_begun = |(workload, wanted): &&(Workload, i64)| {
@@ -86,12 +90,12 @@ impl Fault for Upgrade {
         };
         let progress = fault_context.progress.as_ref();
         match fault_context.view.wait_for("controllers to begin the release", SHOWS_WITHIN, progress, waiting).await {
-            Ok(()) => Proof::Shown(Observed::RolloutBegun { workloads: self.changed.len() }),
+            Ok(()) => Proof::Shown(RolloutBegun { workloads: self.changed.len() }.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }
 
     async fn is_healed(&self, _: &FaultContext) -> Proof {
-        Proof::Shown(Observed::NothingToHeal)
+        Proof::Shown(NothingToHeal.into())
     }
 }

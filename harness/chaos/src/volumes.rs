@@ -7,11 +7,20 @@ use async_trait::async_trait;
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::volumes;
-use gauntlet_core::{Error, Observed, Proof, Unproven};
+use gauntlet_core::words::{is, plural};
+use gauntlet_core::{Error, Finding, Proof, findings};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::Arc;
 use std::time::Duration;
+
+findings! {
+    ClaimsGone { claims: usize } = "claims-gone"
+        => format!("no pod runs and {} {} gone", plural(*claims, "claim"), is(*claims as u64));
+    NewVolumes { pods: i32 } = "new-volumes"
+        => format!("new volumes are bound for {}", plural(pods.unsigned_abs() as usize, "pod"));
+    NoClaims { stateful_set: String } = "no-claims" => format!("the pods of {stateful_set} had no claims to lose");
+}
 
 /// Pods may be slow to terminate and to start again.
 const SHOWS_WITHIN: Duration = Duration::from_secs(180);
@@ -52,10 +61,10 @@ impl LoseVolumes {
         fault_context: &FaultContext,
         what: &str,
         is_so: fn(&str, Option<&(String, String)>) -> bool,
-    ) -> Result<(), Unproven> {
+    ) -> Result<(), Finding> {
         let look = async || self.are_all(fault_context, is_so).await;
         let waited = poll_until(fault_context.progress.as_ref(), what, SHOWS_WITHIN, look).await;
-        waited.map_err(Unproven::from)
+        waited.map_err(Finding::from)
     }
 
     async fn are_all(
@@ -109,11 +118,11 @@ impl Fault for LoseVolumes {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         if self.lost.is_empty() {
-            return Proof::Missing(Unproven::NoClaims { stateful_set: self.stateful_set.clone() });
+            return Proof::Missing(NoClaims { stateful_set: self.stateful_set.clone() }.into());
         }
         let gone = |uid: &str, now: Option<&(String, String)>| now.is_none_or(|(other, _)| other != uid);
         match self.claims(fault_context, "the claims to be gone", gone).await {
-            Ok(()) => Proof::Shown(Observed::ClaimsGone { claims: self.lost.len() }),
+            Ok(()) => Proof::Shown(ClaimsGone { claims: self.lost.len() }.into()),
             Err(why) => Proof::Missing(why),
         }
     }
@@ -132,7 +141,7 @@ impl Fault for LoseVolumes {
         let anew =
             |uid: &str, now: Option<&(String, String)>| now.is_some_and(|(new, phase)| new != uid && phase == "Bound");
         match self.claims(fault_context, "new claims to be bound", anew).await {
-            Ok(()) => Proof::Shown(Observed::NewVolumes { pods: self.replicas }),
+            Ok(()) => Proof::Shown(NewVolumes { pods: self.replicas }.into()),
             Err(why) => Proof::Missing(why),
         }
     }

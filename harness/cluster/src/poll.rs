@@ -2,7 +2,8 @@
 
 use crate::progress::{Progress, Waiting};
 use gauntlet_core::duration::micros;
-use gauntlet_core::{Finding, Unproven};
+use gauntlet_core::proof::WaitedInVain;
+use gauntlet_core::{Finding, finding};
 use std::fmt::{self, Display};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -25,13 +26,14 @@ impl<E: Display> TimedOut<E> {
     /// Converts the timeout to a finding. `limit` is the allowed time, if the wait was longer than that.
     pub fn finding(&self, limit: Option<Duration>) -> Finding {
         let last_seen = Some(self.last_seen.to_string());
-        Finding::TimedOut { after_us: micros(self.after), limit_us: limit.map(micros), last_seen }
+        Finding::from(finding::TimedOut { after_us: micros(self.after), limit_us: limit.map(micros), last_seen })
     }
 }
 
-impl<E: Display> From<TimedOut<E>> for Unproven {
+impl<E: Display> From<TimedOut<E>> for Finding {
     fn from(late: TimedOut<E>) -> Self {
-        Self::TimedOut { awaited: late.awaited, after_us: micros(late.after), last_seen: late.last_seen.to_string() }
+        WaitedInVain { awaited: late.awaited, after_us: micros(late.after), last_seen: late.last_seen.to_string() }
+            .into()
     }
 }
 
@@ -123,6 +125,7 @@ fn pause(took: Duration, left: Duration) -> Duration {
 mod tests {
     use super::*;
     use crate::progress::Quiet;
+    use gauntlet_core::proof::WaitedInVain;
     use std::sync::atomic::{AtomicU32, Ordering};
 
     #[tokio::test(start_paused = true)]
@@ -136,8 +139,8 @@ mod tests {
         let never = async || Err::<(), _>("nothing");
         let late = poll_until(&Quiet, "it", Duration::ZERO, never).await.unwrap_err();
         assert_eq!((late.last_seen, late.to_string().as_str()), ("nothing", "waited 0ms for it; last seen: nothing"));
-        let reason = Unproven::TimedOut { awaited: "it".into(), after_us: 0, last_seen: "nothing".into() };
-        assert_eq!(Unproven::from(late), reason);
+        let reason = Finding::from(WaitedInVain { awaited: "it".into(), after_us: 0, last_seen: "nothing".into() });
+        assert_eq!(Finding::from(late), reason);
     }
 
     #[test]

@@ -1,11 +1,61 @@
-//! The result model: checks, outcomes and findings, all as data with stable ids. Reports turn them into sentences,
-//! which no other code compares or parses.
+//! The result model: checks, outcomes and findings, all as data with stable ids.
 
-use crate::finding::Finding;
+use crate::finding::{Excused, Finding};
 use crate::history::OperationGroup;
 use crate::timeline::Operations;
 use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
 use std::fmt;
+
+/// What a check is called, and how reports word it. [`check_kinds!`](crate::check_kinds!) declares one beside the code that judges it.
+///
+/// The sentences may have these placeholders:
+///
+/// | placeholder | is replaced by |
+/// |---|---|
+/// | `{subject}` | the name of the check's subject, or `the system` |
+/// | `{clients}` | `clients of redis are`, `the consumer is` |
+/// | `{during}`, `{after}` | a space and the check's situation, if it has one |
+/// | `{title}`, `{finding}` | in `failure` only: the title, and the message of the finding |
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct CheckKind {
+    /// The end of the check's id. Once runs were recorded with it, it does not change.
+    pub name: &'static str,
+    /// What is expected.
+    pub title: &'static str,
+    /// One sentence that says that the check is broken, for findings without a summary of their own.
+    pub failure: Option<&'static str>,
+}
+
+/// A check whose name says all, as in tests.
+impl From<&'static str> for CheckKind {
+    fn from(name: &'static str) -> Self {
+        Self { name, title: name, failure: None }
+    }
+}
+
+/// Declares constants of [`CheckKind`]: the name, the title and optionally the failure.
+///
+/// ```
+/// use gauntlet_core::{Check, Subject, check_kinds};
+///
+/// check_kinds! {
+///     HAS_REPLICAS = "has-replicas", "{subject} has its replicas", "{subject} lacks replicas: {finding}";
+/// }
+///
+/// let check = Check::new("web.replicas", HAS_REPLICAS, "availability").about(Subject::workload("web"));
+/// assert_eq!(check.title(), "web has its replicas");
+/// ```
+#[macro_export]
+macro_rules! check_kinds {
+    ($($(#[$meta:meta])* $vis:vis $constant:ident = $name:literal, $title:literal $(, $failure:literal)?;)*) => {$(
+        $(#[$meta])*
+        $vis const $constant: $crate::check::CheckKind =
+            $crate::check::CheckKind { name: $name, title: $title, failure: $crate::check_kinds!(@optional $($failure)?) };
+    )*};
+    (@optional) => { None };
+    (@optional $failure:literal) => { Some($failure) };
+}
 
 /// `scenario/check`, such as `redis.failover/replica-takeover`. Once runs were recorded with it, it does not change.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -110,14 +160,6 @@ impl Subject {
             other => other.clone(),
         }
     }
-
-    /// The role by which results of two runs are paired. Older versions recorded objects and entries as workloads.
-    fn role_in_any_version(&self) -> Self {
-        match self {
-            Self::Object(name) | Self::Entry(name) => Self::workload(name),
-            other => other.role(),
-        }
-    }
 }
 
 /// What the system went through while a check looked at it, or right before.
@@ -198,6 +240,70 @@ impl Situation {
         )
     }
 
+    /// `while a node is down`
+    pub fn during(&self) -> String {
+        match self {
+            Self::PodDown(pod) => format!("while {pod} is down"),
+            Self::PeerDown => "while a peer is down".to_owned(),
+            Self::QuorumLost => "without a quorum".to_owned(),
+            Self::ShardDown => "while a shard is down".to_owned(),
+            Self::CutOffFromPeers(pod) => format!("while {pod} is cut off from its peers"),
+            Self::CutOffFromClients(pod) => format!("while {pod} is cut off from its clients"),
+            Self::NodeDrained(node) => format!("during the drain of {node}"),
+            Self::PodsEvicted(workload) => format!("during the evictions of {workload}"),
+            Self::DataDeleted => "after all data was deleted".to_owned(),
+            Self::VolumesLost => "after the volumes were lost".to_owned(),
+            Self::VolumeFull => "while the volume is full".to_owned(),
+            Self::Restarted => "during the rolling restart".to_owned(),
+            Self::PodsKilled => "while lost pods are replaced".to_owned(),
+            Self::NodesDrained => "while nodes are drained".to_owned(),
+            Self::NodeLost => "while a node is down".to_owned(),
+            Self::NodeFrozen => "while a node is frozen".to_owned(),
+            Self::NodeIsolated => "while a node is cut off".to_owned(),
+            Self::ZoneLost => "while a zone is down".to_owned(),
+            Self::PowerCut => "after a power cut".to_owned(),
+            Self::ApiAway => "while the API server is down".to_owned(),
+            Self::ControlPlaneLeaderLost => "while a control plane node is down".to_owned(),
+            Self::ReleaseFailed => "while bad releases are rolled out".to_owned(),
+            Self::Upgraded => "during the upgrade".to_owned(),
+            Self::ProceduresFollowed => "while documented commands are run".to_owned(),
+            Self::MigrationInterrupted => "while a migration is interrupted".to_owned(),
+            Self::WorkersKilled => "while workers are killed".to_owned(),
+            Self::Loaded => "while its pods are busy".to_owned(),
+            Self::ScaledDown => "while autoscalers remove pods".to_owned(),
+            Self::NoFault => "without a fault".to_owned(),
+        }
+    }
+
+    /// `after the loss of a node`
+    pub fn after(&self) -> String {
+        match self {
+            Self::PodDown(pod) => format!("after the loss of {pod}"),
+            Self::PeerDown => "after the loss of a peer".to_owned(),
+            Self::QuorumLost => "after the loss of the quorum".to_owned(),
+            Self::ShardDown => "after the loss of a shard".to_owned(),
+            Self::CutOffFromPeers(pod) => format!("after {pod} was cut off from its peers"),
+            Self::CutOffFromClients(pod) => format!("after {pod} was cut off from its clients"),
+            Self::NodeDrained(node) => format!("after the drain of {node}"),
+            Self::PodsEvicted(workload) => format!("after the evictions of {workload}"),
+            Self::VolumeFull => "after the volume was full".to_owned(),
+            Self::Restarted => "after the rolling restart".to_owned(),
+            Self::PodsKilled => "after the loss of a pod of each workload".to_owned(),
+            Self::NodeLost => "after the loss of a node".to_owned(),
+            Self::NodeFrozen => "after a node was frozen".to_owned(),
+            Self::NodeIsolated => "after a node was cut off".to_owned(),
+            Self::ZoneLost => "after the loss of a zone".to_owned(),
+            Self::ApiAway => "after the API server was down".to_owned(),
+            Self::ControlPlaneLeaderLost => "after the loss of a control plane node".to_owned(),
+            Self::ReleaseFailed => "after the rollback of a bad release".to_owned(),
+            Self::Upgraded => "after the upgrade".to_owned(),
+            Self::ProceduresFollowed => "after the documented commands".to_owned(),
+            Self::MigrationInterrupted => "after an interrupted migration".to_owned(),
+            Self::WorkersKilled => "after the loss of workers".to_owned(),
+            other => other.during(),
+        }
+    }
+
     /// As [`Subject::role`].
     pub fn role(&self) -> Self {
         match self {
@@ -221,11 +327,18 @@ pub struct Check {
     pub subject: Option<Subject>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub situation: Option<Situation>,
+    /// What is expected, with the placeholders of [`CheckKind`].
+    pub title: Cow<'static, str>,
+    /// See [`CheckKind::failure`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failure: Option<Cow<'static, str>>,
 }
 
 impl Check {
-    pub fn new(scenario: &str, name: &str, promise: &str) -> Self {
-        Self { id: CheckId::new(scenario, name), promise: promise.to_owned(), subject: None, situation: None }
+    pub fn new(scenario: &str, kind: impl Into<CheckKind>, promise: &str) -> Self {
+        let CheckKind { name, title, failure } = kind.into();
+        let (id, title, failure) = (CheckId::new(scenario, name), title.into(), failure.map(Cow::from));
+        Self { id, promise: promise.to_owned(), subject: None, situation: None, title, failure }
     }
 
     #[must_use]
@@ -239,41 +352,73 @@ impl Check {
         Self { situation: Some(situation), ..self }
     }
 
-    /// A check with another name on the same promise, subject and situation.
+    /// A check of another kind on the same promise, subject and situation.
     #[must_use]
-    pub fn named(&self, name: &str) -> Self {
-        Self { id: CheckId::new(self.id.scenario(), name), ..self.clone() }
+    pub fn named(&self, kind: impl Into<CheckKind>) -> Self {
+        let (subject, situation) = (self.subject.clone(), self.situation.clone());
+        Self { subject, situation, ..Self::new(self.id.scenario(), kind, &self.promise) }
     }
 
-    pub fn held(&self, finding: Finding) -> CheckResult {
+    pub fn held(&self, finding: impl Into<Finding>) -> CheckResult {
         self.with_outcome(Outcome::Held, finding)
     }
 
-    pub fn broken(&self, finding: Finding) -> CheckResult {
+    pub fn broken(&self, finding: impl Into<Finding>) -> CheckResult {
         self.with_outcome(Outcome::Broken, finding)
     }
 
-    pub fn unknown(&self, finding: Finding) -> CheckResult {
+    pub fn unknown(&self, finding: impl Into<Finding>) -> CheckResult {
         self.with_outcome(Outcome::Unknown, finding)
     }
 
-    pub fn not_judged(&self, why: Finding) -> CheckResult {
+    pub fn not_judged(&self, why: impl Into<Finding>) -> CheckResult {
         self.with_outcome(Outcome::NotJudged, why)
     }
 
-    pub fn with_outcome(&self, outcome: Outcome, finding: Finding) -> CheckResult {
+    pub fn with_outcome(&self, outcome: Outcome, finding: impl Into<Finding>) -> CheckResult {
+        let finding = finding.into();
         CheckResult { check: self.clone(), outcome, unconfirmed_outcome: None, finding, metrics: vec![], moment: None }
     }
 
-    /// Whether `other` may be the same check from an equal run that randomly chose other pods, or from an older run
-    /// that did not record subjects.
+    /// Whether `other` may be the same check from an equal run that randomly chose other pods.
     fn corresponds_to(&self, other: &Self) -> bool {
-        fn fits<T: PartialEq>(one: Option<&T>, other: Option<&T>, role: impl Fn(&T) -> T) -> bool {
-            one.zip(other).is_none_or(|(one, other)| role(one) == role(other))
-        }
         (&self.id, &self.promise) == (&other.id, &other.promise)
-            && fits(self.subject.as_ref(), other.subject.as_ref(), Subject::role_in_any_version)
-            && fits(self.situation.as_ref(), other.situation.as_ref(), Situation::role)
+            && self.subject.as_ref().map(Subject::role) == other.subject.as_ref().map(Subject::role)
+            && self.situation.as_ref().map(Situation::role) == other.situation.as_ref().map(Situation::role)
+    }
+
+    pub fn is(&self, kind: CheckKind) -> bool {
+        self.id.name() == kind.name
+    }
+
+    /// What is expected, as a sentence.
+    pub fn title(&self) -> String {
+        self.filled(&self.title)
+    }
+
+    /// What sentences call the subject.
+    pub fn subject_name(&self) -> &str {
+        match &self.subject {
+            Some(Subject::Publishers) => "the publishers",
+            Some(Subject::Consumer) => "the consumer",
+            subject => subject.as_ref().and_then(Subject::name).unwrap_or("the system"),
+        }
+    }
+
+    /// The sentence with the placeholders of [`CheckKind`] that concern the check replaced.
+    fn filled(&self, sentence: &str) -> String {
+        let clients = match &self.subject {
+            Some(Subject::Publishers) => "publishers are".to_owned(),
+            Some(Subject::Consumer) => "the consumer is".to_owned(),
+            Some(Subject::Client(name)) => format!("clients of {name} are"),
+            _ => "clients are".to_owned(),
+        };
+        let when = |words: fn(&Situation) -> String| {
+            self.situation.as_ref().map_or(String::new(), |situation| format!(" {}", words(situation)))
+        };
+        let sentence =
+            sentence.replace("{during}", &when(Situation::during)).replace("{after}", &when(Situation::after));
+        sentence.replace("{clients}", &clients).replace("{subject}", self.subject_name())
     }
 }
 
@@ -346,8 +491,25 @@ impl CheckResult {
     /// This result when a cause outside of the deployment may explain it: unknown, with what was seen wrapped in the
     /// finding of that cause. Its metrics are dropped, so that other runs are not compared with them.
     #[must_use]
-    pub fn excused(self, cause: impl FnOnce(Box<Finding>) -> Finding) -> Self {
-        Self { outcome: Outcome::Unknown, finding: cause(Box::new(self.finding)), metrics: vec![], ..self }
+    pub fn excused(self, cause: impl Into<Finding>) -> Self {
+        let finding = Excused { cause: cause.into(), seen: self.finding }.into();
+        Self { outcome: Outcome::Unknown, finding, metrics: vec![], ..self }
+    }
+
+    /// How the check or its finding says in one sentence what is broken, if either does.
+    pub fn failure(&self) -> Option<String> {
+        let sentence = self.finding.summary.as_deref().or(self.check.failure.as_deref())?;
+        let sentence = self.check.filled(&sentence.replace("{title}", &self.check.title));
+        Some(sentence.replace("{finding}", &self.finding.message.replace('\n', "; ")))
+    }
+
+    /// Says what happened at the moment at which the promise was broken, if it has one.
+    #[must_use]
+    pub fn labelled(mut self, label: impl Into<String>) -> Self {
+        if let Some(moment) = &mut self.moment {
+            moment.label = Some(label.into());
+        }
+        self
     }
 
     /// The observed outcome, even if the promise is unconfirmed.
@@ -366,6 +528,9 @@ impl CheckResult {
 pub struct Moment {
     /// Milliseconds since 1970.
     pub at_ms: u64,
+    /// What happened then, in a few words.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub label: Option<String>,
     /// The client that observed it; `group` is set if only one operation group is affected. Absent if no client was
     /// involved, as when a pod was evicted or a container restarted.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -1,10 +1,11 @@
 //! Which results of two runs belong together, and which metrics of one are the same.
 
 use super::*;
+use crate::finding::AsExpected;
 
-fn result(name: &str, subject: Option<Subject>, outcome: Outcome) -> CheckResult {
+fn result(name: &'static str, subject: Option<Subject>, outcome: Outcome) -> CheckResult {
     let check = Check { subject, ..Check::new("s", name, "p") };
-    check.with_outcome(outcome, Finding::AsExpected)
+    check.with_outcome(outcome, AsExpected)
 }
 
 fn subjects<'a>(pairs: &[Pair<'a>]) -> Vec<(Option<&'a Subject>, Option<&'a Subject>)> {

@@ -3,7 +3,7 @@
 //! Manifests only request confinement: the image, the container runtime and the processes themselves affect the result.
 
 use crate::contract::workload::Security;
-use crate::finding::{PropertyDifference, PropertyValue};
+use crate::property::PropertyDifference;
 use serde::{Deserialize, Serialize};
 
 /// A container's confinement, as read from another container that shares its process namespace.
@@ -74,12 +74,12 @@ pub fn compare(promised: &Security, containers: &[(String, Confinement)]) -> Com
     for (name, found) in containers {
         compare_processes(&mut comparison, promised, name, &found.processes);
         if promised.read_only_root {
-            let instead = (!found.has_read_only_root).then_some(PropertyValue::Writable);
-            comparison.expect(format!("root file system of {name}"), PropertyValue::ReadOnly, instead);
+            let instead = (!found.has_read_only_root).then(|| "writable".into());
+            comparison.expect(format!("root file system of {name}"), "read-only".into(), instead);
         }
         if !promised.api_token {
-            let instead = found.token.as_ref().map(|place| PropertyValue::Mounted { path: Some(place.clone()) });
-            comparison.expect(format!("API token of {name}"), PropertyValue::NotMounted, instead);
+            let instead = found.token.as_ref().map(|place| format!("mounted at {place}"));
+            comparison.expect(format!("API token of {name}"), "not mounted".into(), instead);
         }
         if let Some(attempts) = &found.attempts {
             compare_attempts(&mut comparison, promised, name, attempts);
@@ -90,12 +90,12 @@ pub fn compare(promised: &Security, containers: &[(String, Confinement)]) -> Com
 
 /// Every attempt at what the promise rules out must have been refused.
 fn compare_attempts(comparison: &mut Comparison, promised: &Security, container: &str, attempts: &Attempts) {
-    let mut refused = |what: &str, instead: Option<PropertyValue>| {
-        comparison.expect(format!("attempt of {container} to {what}"), PropertyValue::NotAllowed, instead);
+    let mut refused = |what: &str, instead: Option<String>| {
+        comparison.expect(format!("attempt of {container} to {what}"), "not allowed".into(), instead);
     };
     let is_non_root = promised.run_as_user.map_or(promised.run_as_non_root, |user| user != 0);
     if is_non_root {
-        refused("become root", attempts.became_root.then_some(PropertyValue::Allowed));
+        refused("become root", attempts.became_root.then(|| "allowed".into()));
     }
     // Other users than root start without capabilities, so that gaining any is an escalation.
     let forbidden = if is_non_root && !promised.allow_privilege_escalation { u64::MAX } else { dropped_bits(promised) };
@@ -104,10 +104,10 @@ fn compare_attempts(comparison: &mut Comparison, promised: &Security, container:
     }
     let Ok(files) = &attempts.files else { return };
     if promised.read_only_root {
-        refused("write to its root file system", files.wrote.then_some(PropertyValue::Allowed));
+        refused("write to its root file system", files.wrote.then(|| "allowed".into()));
     }
     if !promised.api_token {
-        refused("open an API token", files.opened_token.then_some(PropertyValue::Allowed));
+        refused("open an API token", files.opened_token.then(|| "allowed".into()));
     }
 }
 
@@ -116,48 +116,45 @@ fn dropped_bits(promised: &Security) -> u64 {
 }
 
 fn compare_processes(comparison: &mut Comparison, promised: &Security, container: &str, processes: &[Process]) {
-    let mut each = |property: &str, expected: PropertyValue, instead: &dyn Fn(&Process) -> Option<PropertyValue>| {
-        let first = processes.iter().find_map(|process| {
-            let value = Box::new(instead(process)?);
-            Some(PropertyValue::OfProcess { value, id: process.id, name: process.name.clone() })
-        });
+    let mut each = |property: &str, expected: String, instead: &dyn Fn(&Process) -> Option<String>| {
+        let first = processes
+            .iter()
+            .find_map(|process| Some(format!("{} (process {}, {})", instead(process)?, process.id, process.name)));
         comparison.expect(format!("{property} of {container}"), expected, first);
     };
     match promised.run_as_user {
-        Some(user) => each("user", user.to_string().into(), &|process| other_than(user, &process.users)),
+        Some(user) => each("user", user.to_string(), &|process| other_than(user, &process.users)),
         None if promised.run_as_non_root => {
-            each("user", PropertyValue::NotRoot, &|process| process.users.contains(&0).then(|| "root".into()));
+            each("user", "not root".into(), &|process| process.users.contains(&0).then(|| "root".into()));
         }
         None => {}
     }
     if let Some(group) = promised.run_as_group {
-        each("group", group.to_string().into(), &|process| other_than(group, &process.groups));
+        each("group", group.to_string(), &|process| other_than(group, &process.groups));
     }
     if !promised.drop_capabilities.is_empty() {
         let dropped = dropped_bits(promised);
         let expected = match dropped {
-            u64::MAX => PropertyValue::Empty,
-            _ => PropertyValue::Without { capabilities: promised.drop_capabilities.clone() },
+            u64::MAX => "none".into(),
+            _ => format!("without {}", promised.drop_capabilities.join(", ")),
         };
         each("capabilities", expected, &|process| names_of(process.capabilities & dropped));
     }
     if !promised.allow_privilege_escalation {
-        each("privilege escalation", PropertyValue::NotAllowed, &|process| {
+        each("privilege escalation", "not allowed".into(), &|process| {
             // Kubernetes documents `allowPrivilegeEscalation` as always true for a container with `CAP_SYS_ADMIN`.
             let admin = names_of(process.capabilities & bits_of("SYS_ADMIN"));
-            (!process.no_new_privileges).then_some(PropertyValue::Allowed).or(admin)
+            (!process.no_new_privileges).then(|| "allowed".into()).or(admin)
         });
     }
     if let Some(profile) = promised.seccomp.as_deref().filter(|profile| *profile != "Unconfined") {
-        each("seccomp filter", profile.into(), &|process| {
-            (!process.filters_system_calls).then_some(PropertyValue::Empty)
-        });
+        each("seccomp filter", profile.into(), &|process| (!process.filters_system_calls).then(|| "none".into()));
     }
 }
 
 impl Comparison {
     /// Records a compared property. `instead` is the value found if it differs from `expected`.
-    fn expect(&mut self, property: String, expected: PropertyValue, instead: Option<PropertyValue>) {
+    fn expect(&mut self, property: String, expected: String, instead: Option<String>) {
         if let Some(found) = instead {
             self.differences.push(PropertyDifference { property: property.clone(), expected, found });
         }
@@ -165,8 +162,8 @@ impl Comparison {
     }
 }
 
-fn other_than(promised: i64, ids: &[u32]) -> Option<PropertyValue> {
-    ids.iter().find(|id| i64::from(**id) != promised).map(|id| id.to_string().into())
+fn other_than(promised: i64, ids: &[u32]) -> Option<String> {
+    ids.iter().find(|id| i64::from(**id) != promised).map(|id| id.to_string())
 }
 
 /// In the order of their bits (`linux/capability.h`).
@@ -222,18 +219,17 @@ fn bits_of(name: &str) -> u64 {
 }
 
 /// The capabilities of these bits; `None` where there are none.
-fn names_of(bits: u64) -> Option<PropertyValue> {
+fn names_of(bits: u64) -> Option<String> {
     let held = (0..u64::BITS as usize).filter(|place| bits & (1_u64 << *place) != 0);
     let names = held.map(|place| CAPABILITIES.get(place).map_or_else(|| place.to_string(), |name| (*name).to_owned()));
     let names: Vec<String> = names.collect();
-    (!names.is_empty()).then(|| names.join(", ").into())
+    (!names.is_empty()).then(|| names.join(", "))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::yaml;
-    use PropertyValue::{Allowed, Empty, Mounted, NotAllowed, NotMounted, NotRoot, ReadOnly, Without, Writable};
 
     const STRICT: &str = "{name: strict, runAsNonRoot: true, runAsUser: 999, runAsGroup: 998, seccomp: RuntimeDefault,
         readOnlyRoot: true, dropCapabilities: [ALL]}";
@@ -261,8 +257,8 @@ mod tests {
         compare(promised, &[("db".to_owned(), found)]).differences
     }
 
-    fn of_process(id: u32, property: &str, expected: PropertyValue, found: PropertyValue) -> PropertyDifference {
-        let found = PropertyValue::OfProcess { value: Box::new(found), id, name: "server".to_owned() };
+    fn of_process(id: u32, property: &str, expected: &str, found: &str) -> PropertyDifference {
+        let found = format!("{found} (process {id}, server)");
         PropertyDifference::new(property, expected, found)
     }
 
@@ -276,13 +272,13 @@ mod tests {
     #[test]
     fn every_promise_is_broken_by_the_first_process_that_does_not_keep_it() {
         type Change = fn(&mut Process);
-        let cases: [(Change, &str, PropertyValue, PropertyValue); 6] = [
-            (|it| it.users[2] = 0, "user of db", "999".into(), "0".into()),
-            (|it| it.groups[1] = 0, "group of db", "998".into(), "0".into()),
-            (|it| it.capabilities = 1 << 13, "capabilities of db", Empty, "NET_RAW".into()),
-            (|it| it.capabilities = (1 << 50) | 1, "capabilities of db", Empty, "CHOWN, 50".into()),
-            (|it| it.no_new_privileges = false, "privilege escalation of db", NotAllowed, Allowed),
-            (|it| it.filters_system_calls = false, "seccomp filter of db", "RuntimeDefault".into(), Empty),
+        let cases: [(Change, &str, &str, &str); 6] = [
+            (|it| it.users[2] = 0, "user of db", "999", "0"),
+            (|it| it.groups[1] = 0, "group of db", "998", "0"),
+            (|it| it.capabilities = 1 << 13, "capabilities of db", "none", "NET_RAW"),
+            (|it| it.capabilities = (1 << 50) | 1, "capabilities of db", "none", "CHOWN, 50"),
+            (|it| it.no_new_privileges = false, "privilege escalation of db", "not allowed", "allowed"),
+            (|it| it.filters_system_calls = false, "seccomp filter of db", "RuntimeDefault", "none"),
         ];
         for (change, property, expected, instead) in cases {
             let mut found = confined();
@@ -296,8 +292,8 @@ mod tests {
     fn a_writable_root_and_a_token_are_differences() {
         let found = Confinement { has_read_only_root: false, token: Some("/run/token".to_owned()), ..confined() };
         let expected = [
-            PropertyDifference::new("root file system of db", ReadOnly, Writable),
-            PropertyDifference::new("API token of db", NotMounted, Mounted { path: Some("/run/token".to_owned()) }),
+            PropertyDifference::new("root file system of db", "read-only", "writable"),
+            PropertyDifference::new("API token of db", "not mounted", "mounted at /run/token"),
         ];
         assert_eq!(differences(&promised(STRICT), found.clone()), expected);
         assert_eq!(differences(&lax(""), found), []);
@@ -308,13 +304,13 @@ mod tests {
         let mut found = confined();
         found.processes[0].capabilities = (1 << 13) | (1 << 12);
         let dropped = lax(", dropCapabilities: [NET_RAW]");
-        let without = Without { capabilities: vec!["NET_RAW".to_owned()] };
-        let expected = [of_process(1, "capabilities of db", without, "NET_RAW".into())];
+        let without = "without NET_RAW";
+        let expected = [of_process(1, "capabilities of db", without, "NET_RAW")];
         assert_eq!(differences(&dropped, found.clone()), expected);
         let non_root = Security { run_as_non_root: true, ..lax("") };
         assert_eq!(differences(&non_root, found.clone()), []);
         found.processes[0].users = vec![0; 4];
-        assert_eq!(differences(&non_root, found), [of_process(1, "user of db", NotRoot, "root".into())]);
+        assert_eq!(differences(&non_root, found), [of_process(1, "user of db", "not root", "root")]);
     }
 
     fn attempted(became_root: bool, capabilities: u64, wrote: bool, opened_token: bool) -> Confinement {
@@ -325,12 +321,12 @@ mod tests {
     #[test]
     fn an_attempt_that_succeeds_breaks_the_promise_whatever_the_kernel_reports() {
         for (found, what, instead) in [
-            (attempted(true, 0, false, false), "become root", Allowed),
-            (attempted(false, 1 << 13, false, false), "gain a capability", "NET_RAW".into()),
-            (attempted(false, 0, true, false), "write to its root file system", Allowed),
-            (attempted(false, 0, false, true), "open an API token", Allowed),
+            (attempted(true, 0, false, false), "become root", "allowed"),
+            (attempted(false, 1 << 13, false, false), "gain a capability", "NET_RAW"),
+            (attempted(false, 0, true, false), "write to its root file system", "allowed"),
+            (attempted(false, 0, false, true), "open an API token", "allowed"),
         ] {
-            let expected = PropertyDifference::new(format!("attempt of db to {what}"), NotAllowed, instead);
+            let expected = PropertyDifference::new(format!("attempt of db to {what}"), "not allowed", instead);
             assert_eq!(differences(&promised(STRICT), found.clone()), [expected]);
             assert_eq!(differences(&lax(""), found), [], "unpromised properties are not checked");
         }
@@ -339,13 +335,13 @@ mod tests {
     #[test]
     fn capabilities_count_as_privilege_escalation_even_if_none_is_dropped() {
         let plain = promised("{name: plain, runAsNonRoot: true}");
-        let gained = PropertyDifference::new("attempt of db to gain a capability", NotAllowed, "NET_RAW");
+        let gained = PropertyDifference::new("attempt of db to gain a capability", "not allowed", "NET_RAW");
         assert_eq!(differences(&plain, attempted(false, 1 << 13, false, false)), [gained]);
         let mut found = confined();
         found.processes[0].capabilities = bits_of("NET_RAW");
         assert_eq!(differences(&plain, found.clone()), [], "runtimes grant it by default");
         found.processes[0].capabilities |= bits_of("SYS_ADMIN");
-        let expected = of_process(1, "privilege escalation of db", NotAllowed, "SYS_ADMIN".into());
+        let expected = of_process(1, "privilege escalation of db", "not allowed", "SYS_ADMIN");
         assert_eq!(differences(&plain, found), [expected]);
     }
 

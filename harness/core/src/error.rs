@@ -1,5 +1,6 @@
 //! Errors outside the system under test, with hints for the user.
 
+use crate::finding::Finding;
 use crate::run::ExitCode;
 use std::fmt;
 
@@ -69,5 +70,11 @@ pub trait WithContext<T> {
 impl<T, E: fmt::Display> WithContext<T> for Result<T, E> {
     fn with_context<D: fmt::Display>(self, doing: impl FnOnce() -> D) -> Result<T, Error> {
         self.map_err(|error| Error::harness(format!("{}: {error}", doing())))
+    }
+}
+
+impl From<Error> for Finding {
+    fn from(error: Error) -> Self {
+        Self::quote(error.message)
     }
 }

@@ -7,14 +7,12 @@ use crate::check::{CheckResult, Metric};
 use crate::contract::accepted::Accepted;
 use crate::digest::Digest;
 use crate::expectation;
-use crate::fault::FaultDescription;
 use crate::finding::Finding;
 use crate::matrix::Matrix;
 use crate::proof::Proof;
-use crate::remark::Remark;
+use crate::property::Compared;
 use crate::run::{ExitCode, RunId};
 use crate::scenario::ClusterNeed;
-use crate::schema1;
 use crate::seed::Seed;
 use crate::timeline::{Action, DiagnosticsFile, KubernetesEvent, PodSeen, Series};
 use crate::verdict::{FaultId, Observations, Verdict};
@@ -22,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The version of the lines in `events.jsonl`. Raised when a reader of older lines would misunderstand newer ones.
-pub const SCHEMA: u32 = 2;
+pub const SCHEMA: u32 = 3;
 
 /// One line of `events.jsonl`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -58,7 +56,7 @@ impl Record {
     }
 }
 
-/// Parses an `events.jsonl` written by this or an older version. A last line truncated by a crash is ignored.
+/// Parses an `events.jsonl`. A last line truncated by a crash is ignored.
 ///
 /// # Errors
 /// The line number and the reason why the line is not an event.
@@ -68,20 +66,16 @@ pub fn parse(text: &str) -> Result<Vec<Record>, String> {
         schema: u32,
     }
     let whole = text.rfind('\n').map_or("", |end| &text[..end]);
-    let mut old = schema1::Events::of(whole);
-    let mut records = Vec::new();
-    for (n, line) in whole.lines().enumerate() {
-        let at = |error| format!("line {}: {error}", n + 1);
-        let version: Version = serde_json::from_str(line).map_err(|error| at(format!("not an event: {error}")))?;
-        match version.schema {
-            SCHEMA => records.push(Record::from_line(line).map_err(at)?),
-            1 => records.extend(old.convert(line).map_err(at)?),
-            other => {
-                return Err(at(format!("schema version {other} is newer than {SCHEMA}, which this program reads")));
-            }
-        }
-    }
-    Ok(records)
+    let record = |line: &str| match serde_json::from_str::<Version>(line) {
+        Ok(Version { schema: SCHEMA }) => Record::from_line(line),
+        Ok(Version { schema }) => Err(format!("it has schema version {schema}, and this program reads only {SCHEMA}")),
+        Err(error) => Err(format!("not an event: {error}")),
+    };
+    whole
+        .lines()
+        .enumerate()
+        .map(|(n, line)| record(line).map_err(|error| format!("line {}: {error}", n + 1)))
+        .collect()
 }
 
 /// Describes a run; recorded once at its start.
@@ -119,7 +113,7 @@ pub struct RunHeader {
     pub accepted: Vec<Accepted>,
     /// Notes for the reader on how the system was deployed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub remarks: Vec<Remark>,
+    pub remarks: Vec<Finding>,
 }
 
 impl RunHeader {
@@ -138,7 +132,7 @@ impl RunHeader {
         let promised = self.promises.iter().find(|promised| promised.id == result.check.promise)?;
         let program = promised.absent_program.as_deref()?;
         // Without a stand-in, the cluster may provide the program, and the observed behaviour counts.
-        let is_setting = matches!(result.finding, Finding::Conformance { .. });
+        let is_setting = result.finding.is::<Compared>();
         (is_setting || self.stand_ins.contains_key(program)).then_some(program)
     }
 
@@ -257,8 +251,7 @@ pub enum Event {
     },
     /// A note on the deployment, like those in the run header, that was only discovered later.
     Remark {
-        #[serde(alias = "text")]
-        remark: Remark,
+        remark: Finding,
     },
     StageStarted {
         stage: Stage,
@@ -311,8 +304,8 @@ pub enum Event {
     FaultInjecting {
         scenario: String,
         fault: FaultId,
-        /// The fault's action and target.
-        description: FaultDescription,
+        /// What the fault does and to what, in the imperative.
+        description: String,
     },
     FaultProven {
         scenario: String,
@@ -443,17 +436,15 @@ mod tests {
     #[test]
     fn a_line_names_its_event_and_schema() {
         let line = Record::new(5, Event::Interrupted).to_line().unwrap();
-        assert_eq!(line, r#"{"schema":2,"at_ms":5,"event":"interrupted"}"#);
+        assert_eq!(line, r#"{"schema":3,"at_ms":5,"event":"interrupted"}"#);
     }
 
     #[test]
-    fn current_and_previous_schema_are_parsed_and_others_rejected() {
-        let (now, before) =
-            (r#"{"schema":2,"at_ms":5,"event":"interrupted"}"#, r#"{"schema":1,"at_ms":4,"event":"interrupted"}"#);
-        let records = parse(&format!("{before}\n{now}\n{{\"schema\":2,\"at_")).unwrap();
-        assert_eq!(records, [4, 5].map(|at_ms| Record::new(at_ms, Event::Interrupted)));
-        let error = parse("{\"schema\":9,\"at_ms\":5,\"event\":\"whatever\"}\n").unwrap_err();
-        assert_eq!(error, "line 1: schema version 9 is newer than 2, which this program reads");
+    fn only_the_current_schema_is_parsed() {
+        let now = r#"{"schema":3,"at_ms":5,"event":"interrupted"}"#;
+        assert_eq!(parse(&format!("{now}\n{{\"schema\":3,\"at_")).unwrap(), [Record::new(5, Event::Interrupted)]);
+        let error = parse("{\"schema\":2,\"at_ms\":5,\"event\":\"whatever\"}\n").unwrap_err();
+        assert_eq!(error, "line 1: it has schema version 2, and this program reads only 3");
         assert!(parse(&format!("{now}\n{{}}\n")).unwrap_err().starts_with("line 2: not an event"));
     }
 }

@@ -1,6 +1,7 @@
 //! The things in a store that anomalies, shortfalls and differences of datasets refer to.
 
 use serde::{Deserialize, Serialize};
+use std::fmt;
 
 /// Something that a store holds. Names, ids and values are as the store has them.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -47,28 +48,48 @@ pub enum Item {
     Jobs { ids: Vec<String> },
     /// All jobs that the system knows.
     JobList,
-
-    /// Free text recorded by an older version of Gauntlet.
-    #[serde(untagged)]
-    Recorded(String),
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::checkers::Anomaly;
-    use serde_json::json;
-
-    #[test]
-    fn items_are_read_as_data_and_as_the_text_of_older_runs() {
-        for (recorded, what) in [
-            (json!("job j"), Item::Recorded("job j".into())),
-            (json!({"kind": "job", "id": "j"}), Item::Job { id: "j".into() }),
-        ] {
-            let recorded = json!({"anomaly": "duplicate", "what": recorded, "times": 2});
-            let anomaly = Anomaly::Duplicate { what, times: 2 };
-            assert_eq!(serde_json::to_value(&anomaly).unwrap(), recorded);
-            assert_eq!(serde_json::from_value::<Anomaly>(recorded).unwrap(), anomaly);
+impl Item {
+    /// Names an item of a dataset, in a sentence that already mentions keys.
+    pub fn in_dataset(&self) -> String {
+        match self {
+            Self::Key { key } => key.clone(),
+            other => other.to_string(),
         }
+    }
+
+    /// Names an item after "the final state of".
+    pub fn as_a_whole(&self) -> String {
+        match self {
+            Self::Stream { name } => name.clone(),
+            Self::JobList => "jobs".to_owned(),
+            other => other.to_string(),
+        }
+    }
+}
+
+impl fmt::Display for Item {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&match self {
+            Self::Store { name } | Self::Relation { name } => name.clone(),
+            Self::Key { key } => format!("key {key}"),
+            Self::Write { key, value } => format!("key {key} = {value}"),
+            Self::Value { value } => value.clone(),
+            Self::KeyAtRevision { key, revision } => format!("key {key} of revision {revision}"),
+            Self::Revision { revision } => format!("revision {revision}"),
+            Self::Register { name } => format!("register {name}"),
+            Self::Version { version } => format!("version {version}"),
+            Self::Stream { name } => format!("stream {name}"),
+            Self::Message { id } => format!("message {id}"),
+            Self::MessageAt { sequence } => format!("message {sequence}"),
+            Self::Sequence { sequence } => format!("sequence {sequence}"),
+            Self::Consumer { name } => format!("consumer {name}"),
+            Self::Job { id } => format!("job {id}"),
+            Self::JobEnd { id } => format!("the end of job {id}"),
+            Self::SharedJobId { id } => format!("id {id} given to different submissions"),
+            Self::Jobs { ids } => ids.join(", "),
+            Self::JobList => "the list of jobs".to_owned(),
+        })
     }
 }

@@ -9,17 +9,15 @@
 //! - [`confinement`]: whether the processes of containers are confined as a contract says
 //! - [`permissions`]: whether accounts have exactly the permissions that a contract lists
 //! - [`proposal`]: a contract proposed from manifests, for a person to confirm
-//! - [`check`], [`finding`]: one result of one check, as data; [`names`]: ids of checks and metrics
+//! - [`check`], [`finding`]: one result of one check, as data; [`names`]: ids of metrics
+//! - [`property`], [`startup`]: findings about compared properties, and about workloads that do not start
+//! - [`words`]: numbers, times and lists in sentences
 //! - [`checks`]: results computed from what a run recorded, also in a recheck
-//! - [`fault`]: what a fault does and to what, as data
 //! - [`proof`]: observations that show that a fault took effect and was healed
 //! - [`verdict`]: proofs and results, and the verdict that follows from them
-//! - [`inapplicable`]: why a scenario does not apply to a deployment, as data
-//! - [`remark`]: how a system was deployed and what was not judged, as data
 //! - [`expectation`]: expectations that apply to every deployment, regardless of its contract
 //! - [`scaling`]: when an autoscaler adds and removes pods, and whether it did
 //! - [`lint`]: mistakes in manifests that can be found without a cluster
-//! - [`ingress`]: how an Ingress deviates from its configuration
 //! - [`matrix`]: expected and observed network connectivity
 //! - [`event`]: the events of a run, the only input of reports
 //! - [`node_agent`]: requests and responses of the node agent
@@ -28,7 +26,6 @@
 //! - [`run`]: names of runs, and exit codes
 //! - [`history`], [`checkers`]: client operations, and what they show about the store
 //! - [`item`]: the keys, messages and jobs that results refer to
-//! - [`schema1`]: conversion of records from schema version 1
 //! - [`timeline`]: what happened when, for reports
 //! - [`baseline`]: metrics of earlier runs, and whether those of a new one are worse than noise explains
 //! - [`dataset`]: test data compared before a loss and after the restore
@@ -58,11 +55,8 @@ pub mod duration;
 pub mod error;
 pub mod event;
 pub mod expectation;
-pub mod fault;
 pub mod finding;
 pub mod history;
-pub mod inapplicable;
-pub mod ingress;
 pub mod item;
 pub mod lint;
 pub mod manifests;
@@ -74,29 +68,29 @@ pub mod permissions;
 pub mod placement;
 pub mod problem;
 pub mod proof;
+pub mod property;
 pub mod proposal;
 pub mod redact;
-pub mod remark;
 pub mod run;
 pub mod scaling;
 pub mod scenario;
-pub mod schema1;
 pub mod seed;
+pub mod startup;
 pub mod suggest;
 pub mod supply;
 pub mod terminal;
 pub mod timeline;
 pub mod verdict;
+pub mod words;
 pub mod yaml;
 
 pub use capability::Capability;
-pub use check::{Check, CheckResult, Metric, Outcome, Situation, Subject, Unit};
+pub use check::{Check, CheckKind, CheckResult, Metric, Outcome, Situation, Subject, Unit};
 pub use contract::Contract;
 pub use error::Error;
 pub use event::{Event, Record};
-pub use fault::FaultDescription;
 pub use finding::Finding;
-pub use proof::{Observed, Proof, Unproven};
+pub use proof::Proof;
 pub use redact::Redactor;
 pub use run::{ExitCode, RunId};
 pub use scenario::{Info, Selection};

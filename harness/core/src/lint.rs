@@ -9,30 +9,70 @@ mod hook;
 #[cfg(test)]
 mod hostile_tests;
 mod image;
-mod kind;
 mod nginx;
 mod policies;
 mod quotas;
 mod schedule;
 mod shell;
+#[cfg(test)]
+mod tests;
 mod volumes;
 
-pub use autoscalers::unreachable;
+pub use autoscalers::{LimitedUse, unreachable};
 pub use creators::Creator;
 pub use hook::{Sleep, sleep};
-pub use kind::{LimitedUse, MistakeKind, Reference};
-pub use nginx::{credentials, refused_path};
+pub use nginx::{DENIED, credentials, refused_path};
 pub(crate) use quotas::{RoomAtMaximum, amount, default_of, room_at_maximum};
 
-use crate::Error;
 use crate::expectation::{ACCEPTED, DRAINS, Expectation, REFERS, SERVES, STARTS};
+use crate::finding::Finding;
 use crate::manifests::workload::{PROBES, Workload, selects};
 use crate::manifests::{Manifest, Manifests, list};
 use crate::proposal::{self, without_quorum};
-use creators::Wanted;
+use crate::{Error, findings};
+use creators::{Wanted, supplies};
+use serde::Serialize;
 use serde_json::Value;
 use std::collections::BTreeMap;
-use std::mem::discriminant;
+
+findings! {
+    RefusedByApi { message: String } = "refused-by-api" => message.clone();
+    MissingName = "missing-name" => WITHOUT_NAME.to_owned();
+    Unchecked { mistake: Finding, creator: Creator } = "unchecked" => format!("{mistake}, unless {}", supplies(creator));
+    MissingObject { reference: Reference, object: String, namespace: Option<String> } = "missing-object" => {
+        let place = namespace
+            .as_ref()
+            .map_or_else(|| "missing".to_owned(), |namespace| format!("in namespace {namespace}"));
+        format!("{} {object}, which is {place}", refers(reference))
+    };
+    MissingPort { reference: Reference, service: String, port: String } = "missing-port"
+        => format!("{} port {port} of Service {service}, which has no such port", refers(reference));
+    MissingKey { object: String, key: String } = "missing-key"
+        => format!("its pods use the key {key} of {object}, which has no such key");
+    NoEndpoints { service: String } = "no-endpoints"
+        => format!("it routes to Service {service}, which has neither a selector nor endpoints");
+    MissingTargetPort { port: String } = "missing-target-port"
+        => format!("no container of its pods has a port named {port}");
+    MissingProbedPort { probe: String, container: String, port: String } = "missing-probed-port"
+        => format!("the {probe} of container {container} uses port {port}, which the container does not expose");
+    MissingHookPort { hook: String, container: String, port: String } = "missing-hook-port"
+        => format!("the {hook} hook of container {container} uses port {port}, which the container does not expose");
+    InvalidImageName { image: String } = "invalid-image-name" => format!("invalid image name {image:?}");
+    UpdateStopsAll = "update-stops-all" => "an update stops all of its pods at once, and its Service with them";
+    NeverRuns { schedule: String } = "never-runs" => format!("it never runs: no date matches the schedule {schedule}");
+    NoEviction { pods: u64 } = "no-eviction"
+        => format!("it never lets any of its {pods} pods be evicted, which blocks node drains");
+    NoEvictionAtMinimum { pods: u64 } = "no-eviction-at-minimum" => format!(
+            "it lets no pod be evicted once an autoscaler has scaled down to {pods}, which then blocks node drains"
+        );
+    TwoBudgets { workload: String, other: String } = "two-budgets"
+        => format!("it and {other} both select pods of {workload}, and pods with two budgets cannot be evicted");
+    UncountedPods { workload: String } = "uncounted-pods" => format!(
+            "it selects pods of {workload} too, which has no replicas to count: none is evicted unless minAvailable is a number"
+        );
+    pub NoIngressAllowed { ports: Vec<String> } = "no-ingress-allowed"
+        => format!("NetworkPolicies allow no ingress to its pods on port {}", ports.join(" or "));
+}
 
 /// A mistake in one object.
 #[derive(Debug, Clone)]
@@ -44,39 +84,40 @@ pub struct Mistake<'a> {
 }
 
 /// What is wrong with an object.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Problem {
-    pub kind: MistakeKind,
+    pub kind: Finding,
     /// The affected part of the object: a reference, a container or a field.
     pub about: String,
 }
 
 impl Problem {
-    pub fn new(about: impl Into<String>, kind: MistakeKind) -> Self {
-        Self { kind, about: about.into() }
+    pub fn new(about: impl Into<String>, kind: impl Into<Finding>) -> Self {
+        Self { kind: kind.into(), about: about.into() }
     }
 
     /// The problem as one that cannot be checked, if there is a creator that may supply what is missing.
     fn unless(self, creator: Option<Creator>) -> Self {
         let Some(creator) = creator else { return self };
-        Self { kind: MistakeKind::Unchecked { mistake: Box::new(self.kind), creator }, ..self }
+        Self { kind: Finding::from(Unchecked { mistake: self.kind, creator }), ..self }
+    }
+
+    fn order(&self, other: &Self) -> std::cmp::Ordering {
+        (&self.kind.message, &self.about).cmp(&(&other.kind.message, &other.about))
     }
 
     fn is_certain(&self) -> bool {
-        !matches!(self.kind, MistakeKind::Unchecked { .. })
+        !self.kind.is::<Unchecked>()
     }
 
     /// The namespace in which the missing object exists, if the referring object specifies none.
     pub fn namespace(&self) -> Option<&str> {
-        match &self.kind {
-            MistakeKind::MissingObject { namespace, .. } => namespace.as_deref(),
-            _ => None,
-        }
+        self.kind.values.get("namespace").filter(|_| self.kind.is::<MissingObject>())?.as_str()
     }
 
     /// Whether both are the same kind of mistake, regardless of subject.
     pub fn is_alike(&self, other: &Self) -> bool {
-        discriminant(&self.kind) == discriminant(&other.kind)
+        self.kind.code == other.kind.code
     }
 }
 
@@ -101,14 +142,14 @@ pub type Refusals = Result<Vec<(usize, String)>, Error>;
 #[derive(Debug)]
 pub struct Findings<'a> {
     pub mistakes: Vec<Mistake<'a>>,
-    /// Mistakes only if nothing supplies what the manifests lack. Each is [`MistakeKind::Unchecked`].
+    /// Mistakes only if nothing supplies what the manifests lack.
     pub unchecked: Vec<Mistake<'a>>,
 }
 
 /// Everything that can be found without a cluster. `refused` is what an API server has refused of these manifests.
 pub fn check<'a>(manifests: &'a [Manifest], refused: &[(usize, String)]) -> Findings<'a> {
     let refused = refused.iter().filter_map(|(at, message)| {
-        let problem = Problem::new(message, MistakeKind::Refused { message: message.clone() });
+        let problem = Problem::new(message, RefusedByApi { message: message.clone() });
         Some(Mistake { breaks: ACCEPTED, manifest: manifests.get(*at)?, problem })
     });
     let all = refused.chain(by_rules(&Manifests::of(manifests)));
@@ -144,7 +185,7 @@ fn by_rules<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
     // Those without a prefix either are refused by the API itself.
     all.extend(manifests.nameless.iter().copied().filter_map(|manifest| {
         let prefix = manifest.object["metadata"]["generateName"].as_str()?;
-        Some(Mistake { breaks: ACCEPTED, manifest, problem: Problem::new(prefix, MistakeKind::MissingName) })
+        Some(Mistake { breaks: ACCEPTED, manifest, problem: Problem::new(prefix, MissingName) })
     }));
     let rules: [(&str, Rule<'a, '_>); 19] = [
         ("LimitRange", Lint::limits),
@@ -184,7 +225,7 @@ pub fn closed_ports<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, u64)> {
 }
 
 /// Services whose pods are blocked on all their ports by the manifests' NetworkPolicies, each with its mistake.
-pub fn closed_services<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, MistakeKind)> {
+pub fn closed_services<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, Finding)> {
     let lint = Lint::of(manifests);
     let closed = |service| Some((service, lint.closed(service).filter(Problem::is_certain)?.kind));
     manifests.of_kind("Service").filter_map(closed).collect()
@@ -201,7 +242,7 @@ fn probes(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
             if let Some(name) = port.filter(|name| !list(container, "ports").any(|port| port["name"] == **name)) {
                 let of = container["name"].as_str().unwrap_or_default();
                 let (probe, container, port) = (kind.to_owned(), of.to_owned(), name.to_owned());
-                let mistake = MistakeKind::MissingProbedPort { probe, container, port };
+                let mistake = Finding::from(MissingProbedPort { probe, container, port });
                 found.push((STARTS, Problem::new(format!("{of} {kind}"), mistake)));
             }
         }
@@ -219,7 +260,7 @@ fn hook_ports(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
             if let Some(name) = port.filter(|name| !list(container, "ports").any(|port| port["name"] == **name)) {
                 let of = container["name"].as_str().unwrap_or_default();
                 let (hook, container, port) = (kind.to_owned(), of.to_owned(), name.to_owned());
-                let mistake = MistakeKind::MissingHookPort { hook, container, port };
+                let mistake = Finding::from(MissingHookPort { hook, container, port });
                 found.push((breaks, Problem::new(format!("{of} {kind}"), mistake)));
             }
         }
@@ -231,7 +272,7 @@ fn hook_ports(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
 fn images(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
     let named = workload.all_containers().filter_map(|container| container["image"].as_str());
     let mistaken = named.filter(|name| !image::is_valid(name));
-    let problem = |name: &str| Problem::new(name, MistakeKind::ImageName { image: name.to_owned() });
+    let problem = |name: &str| Problem::new(name, InvalidImageName { image: name.to_owned() });
     mistaken.map(|name| (STARTS, problem(name))).collect()
 }
 
@@ -320,7 +361,7 @@ impl<'a, 'm> Lint<'a, 'm> {
                 (Some(found), Some(key)) if !has_key(&found.object, key) => {
                     let object = format!("{} {}", needed.kind, needed.name);
                     let about = format!("{object} {key}");
-                    problems.push(Problem::new(about, MistakeKind::MissingKey { object, key: key.to_owned() }));
+                    problems.push(Problem::new(about, MissingKey { object, key: key.to_owned() }));
                 }
                 (None, _)
                     if needed.kind != "Secret"
@@ -338,7 +379,7 @@ impl<'a, 'm> Lint<'a, 'm> {
         let account = account.filter(is_missing);
         let missing = |name: &str| self.missing(workload.manifest, Reference::Pods, "ServiceAccount", name);
         problems.extend(account.map(missing));
-        problems.sort_unstable();
+        problems.sort_unstable_by(Problem::order);
         problems.dedup();
         let mistake = |problem| Mistake { breaks: STARTS, manifest: workload.manifest, problem };
         problems.into_iter().map(mistake).collect()
@@ -348,8 +389,7 @@ impl<'a, 'm> Lint<'a, 'm> {
     fn strategy(&self, workload: &Workload<'a>) -> Option<(Expectation, Problem)> {
         let stops_all = workload.rollout_limits(workload.replicas())?.unavailable == workload.replicas();
         let is_served = || self.manifests.services(workload).next().is_some();
-        (workload.replicas() > 1 && stops_all && is_served())
-            .then(|| (SERVES, Problem::new("", MistakeKind::UpdateStopsAll)))
+        (workload.replicas() > 1 && stops_all && is_served()).then(|| (SERVES, Problem::new("", UpdateStopsAll)))
     }
 
     /// Pods that a selector matches. Labels that only controllers set are ignored.
@@ -402,7 +442,7 @@ impl<'a, 'm> Lint<'a, 'm> {
         };
         let named = list(spec, "ports").filter_map(|port| port["targetPort"].as_str());
         let unknown = named.filter(|name| name.parse::<u16>().is_err() && !is_listed(name));
-        let problem = |name: &str| Problem::new(name, MistakeKind::MissingTargetPort { port: name.to_owned() });
+        let problem = |name: &str| Problem::new(name, MissingTargetPort { port: name.to_owned() });
         unknown.map(|name| (REFERS, problem(name).unless(self.creator_of_pods(service, &selector)))).collect()
     }
 
@@ -416,7 +456,7 @@ impl<'a, 'm> Lint<'a, 'm> {
 
     fn schedule(&self, job: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let schedule = job.object["spec"]["schedule"].as_str().filter(|schedule| schedule::never_occurs(schedule));
-        let problem = |schedule: &str| Problem::new(schedule, MistakeKind::NeverRuns { schedule: schedule.to_owned() });
+        let problem = |schedule: &str| Problem::new(schedule, NeverRuns { schedule: schedule.to_owned() });
         schedule.map(|schedule| (STARTS, problem(schedule))).into_iter().collect()
     }
 
@@ -456,7 +496,7 @@ impl<'a, 'm> Lint<'a, 'm> {
             let Some(name) = backend["name"].as_str().filter(|_| !is_annotated) else { continue };
             problems.extend(self.leads_nowhere(Some(ingress), ingress.namespace(), name, &backend["port"]));
         }
-        problems.sort_unstable();
+        problems.sort_unstable_by(Problem::order);
         problems.dedup();
         problems.into_iter().map(|problem| (REFERS, problem)).collect()
     }
@@ -488,7 +528,7 @@ impl<'a, 'm> Lint<'a, 'm> {
         let is_bare = spec["selector"].is_null() && spec["type"] != "ExternalName" && !self.has_endpoints(service);
         let bare = is_bare.then(|| {
             let creator = |kind| self.creator(Wanted::named(kind, namespace, name));
-            let problem = Problem::new(name, MistakeKind::NoEndpoints { service: name.to_owned() });
+            let problem = Problem::new(name, NoEndpoints { service: name.to_owned() });
             problem.unless(creator("Endpoints").or_else(|| creator("EndpointSlice")))
         });
         let is_it = |known: &Value| match port["name"].as_str() {
@@ -521,9 +561,9 @@ impl<'a, 'm> Lint<'a, 'm> {
             found.extend(mistake.map(|mistake| (SERVES, Problem::new(workload.name, mistake))));
         }
         if replicas > 0 && allows_no_eviction(spec, replicas) {
-            found.push((DRAINS, Problem::new("", MistakeKind::NoEviction { pods: replicas })));
+            found.push((DRAINS, Problem::new("", NoEviction { pods: replicas })));
         } else if least > 0 && allows_no_eviction(spec, least) {
-            found.push((DRAINS, Problem::new("", MistakeKind::NoEvictionAtMinimum { pods: least })));
+            found.push((DRAINS, Problem::new("", NoEvictionAtMinimum { pods: least })));
         }
         found.extend(uncounted(spec, &workloads).map(|problem| (DRAINS, problem)));
         let others = self.manifests.of_kind("PodDisruptionBudget").take_while(|other| !std::ptr::eq(*other, budget));
@@ -532,7 +572,7 @@ impl<'a, 'm> Lint<'a, 'm> {
             let shares = |workload: &&Workload<'a>| workload.is_selected(&other.object["spec"]["selector"]);
             if let Some(shared) = workloads.iter().copied().find(shares) {
                 let (workload, other) = (shared.name.to_owned(), other.name().to_owned());
-                found.push((DRAINS, Problem::new(other.clone(), MistakeKind::TwoBudgets { workload, other })));
+                found.push((DRAINS, Problem::new(other.clone(), TwoBudgets { workload, other })));
             }
         }
         found
@@ -541,12 +581,12 @@ impl<'a, 'm> Lint<'a, 'm> {
 
 fn missing_object(reference: Reference, object: String, namespace: Option<&str>) -> Problem {
     let namespace = namespace.map(str::to_owned);
-    Problem::new(object.clone(), MistakeKind::MissingObject { reference, object, namespace })
+    Problem::new(object.clone(), MissingObject { reference, object, namespace })
 }
 
 /// The problem for a Service that lacks the port.
 fn missing_port(reference: Reference, service: String, port: String) -> Problem {
-    Problem::new(format!("{service} {port}"), MistakeKind::MissingPort { reference, service, port })
+    Problem::new(format!("{service} {port}"), MissingPort { reference, service, port })
 }
 
 fn has_key(object: &Value, key: &str) -> bool {
@@ -574,7 +614,7 @@ fn uncounted(spec: &Value, workloads: &[&Workload<'_>]) -> Option<Problem> {
     let is_share = spec["minAvailable"].as_str().is_some_and(|least| least.ends_with('%'));
     ((is_share || !spec["maxUnavailable"].is_null()) && workloads.iter().any(|it| is_evicted(it))).then(|| {
         let workload = format!("{} {}", other.kind, other.name);
-        Problem::new(workload.clone(), MistakeKind::UncountedPods { workload })
+        Problem::new(workload.clone(), UncountedPods { workload })
     })
 }
 
@@ -582,4 +622,42 @@ fn uncounted(spec: &Value, workloads: &[&Workload<'_>]) -> Option<Problem> {
 fn allows_no_eviction(spec: &Value, replicas: u64) -> bool {
     let pods = |value: &Value| proposal::pods(value, replicas).or_else(|| value.as_str()?.parse().ok());
     pods(&spec["minAvailable"]).is_some_and(|least| least >= replicas) || pods(&spec["maxUnavailable"]) == Some(0)
+}
+
+/// How an object refers to another.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Reference {
+    /// The referring object's pods need the target.
+    Pods,
+    /// A Secret is for the token of this account.
+    Token,
+    /// A binding has this role.
+    Binding,
+    /// A webhook calls the target.
+    Webhook,
+    /// A route forwards to the target.
+    Route,
+    /// An autoscaler scales the target.
+    Scaling,
+    /// A KEDA trigger needs the target.
+    Trigger,
+    /// This pod DNS name is in use and resolves only if the target exists.
+    PodName(String),
+    /// The init container of this name waits for the target.
+    InitContainer(String),
+}
+
+fn refers(reference: &Reference) -> String {
+    match reference {
+        Reference::Pods => "its pods need".to_owned(),
+        Reference::Token => "it is a token for".to_owned(),
+        Reference::Binding => "it binds".to_owned(),
+        Reference::Webhook => "it calls".to_owned(),
+        Reference::Route => "it routes to".to_owned(),
+        Reference::Scaling => "it scales".to_owned(),
+        Reference::Trigger => "its triggers need".to_owned(),
+        Reference::PodName(name) => format!("{name} resolves only through"),
+        Reference::InitContainer(name) => format!("its init container {name} waits for"),
+    }
 }

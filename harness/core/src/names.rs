@@ -1,197 +1,23 @@
-//! Shared names of checks and metrics: scenarios assign them, reports have a title for each, and recorded runs are
-//! compared by them. A name never changes once runs have been recorded with it. A scenario may add its own without
-//! listing it here; reports then show the name itself.
+//! Ids of metrics, by which recorded runs are compared. An id never changes once runs have been recorded with it.
 
-macro_rules! names {
-    ($(#[$doc:meta])* $list:ident: $($constant:ident = $name:literal,)*) => {
-        $(pub const $constant: &str = $name;)*
-        $(#[$doc])*
-        pub const $list: &[&str] = &[$($name),*];
-    };
-}
-
-names! {
-    /// All checks that have a title in reports.
-    CHECKS:
-    ACKNOWLEDGED_WRITES = "acknowledged-writes",
-    ALERT_FIRES = "alert-fires",
-    ALERT_SILENT = "alert-silent",
-    ALERT_WAITS = "alert-waits",
-    ALWAYS_A_POD = "always-a-pod",
-    ANSWERS_IN_TIME = "answers-in-time",
-    BACKUP_FAILED_JOBS_KEPT = "backup-failed-jobs-kept",
-    BACKUP_FILES = "backup-files",
-    BACKUP_JOB = "backup-job",
-    BACKUP_NOT_SUSPENDED = "backup-not-suspended",
-    BACKUP_RESTORES = "backup-restores",
-    BACKUP_SCHEDULE = "backup-schedule",
-    BACKUP_SUCCESSFUL_JOBS_KEPT = "backup-successful-jobs-kept",
-    BACKUP_TAKEN = "backup-taken",
-    BACKUP_WITH_ROOM = "backup-with-room",
-    BUDGET_PROTECTS_REST = "budget-protects-rest",
-    CANARY_COMPLETES = "canary-completes",
-    CANARY_WEIGHTS = "canary-weights",
-    CERTIFICATE_FITS = "certificate-fits",
-    CERTIFICATE_LIFETIME = "certificate-lifetime",
-    CERTIFICATE_SERVED = "certificate-served",
-    CLIENT_RECOVERS = "client-recovers",
-    COMMAND_WORKS = "command-works",
-    COMMITS_CONFIRMED = "commits-confirmed",
-    COMPLETE_BACKUP_RESTORES = "complete-backup-restores",
-    CONFINEMENT = "confinement",
-    CONNECTIONS_SUFFICE = "connections-suffice",
-    CONSUMER_RESUMES = "consumer-resumes",
-    CORRUPTED_BACKUP_REFUSED = "corrupted-backup-refused",
-    CORS_AS_SET = "cors-as-set",
-    DATA_MIGRATED = "data-migrated",
-    DATA_RESTORED = "data-restored",
-    DATA_UNREADABLE = "data-unreadable",
-    DRAIN_COMPLETES = "drain-completes",
-    EMPTY_BACKUP_REFUSED = "empty-backup-refused",
-    ENOUGH_MEMORY = "enough-memory",
-    EVENTS_DELIVERED = "events-delivered",
-    EVENT_STREAM_STAYS = "event-stream-stays",
-    EVICTED_PODS_RETURN = "evicted-pods-return",
-    EVICTION_GRANTED = "eviction-granted",
-    EVICTION_REFUSED = "eviction-refused",
-    EXPIRED_CERTIFICATE_REFUSED = "expired-certificate-refused",
-    FEW_REQUESTS_FAIL = "few-requests-fail",
-    HTTPS_REDIRECT = "https-redirect",
-    IDENTITY_FROM_TOKEN = "identity-from-token",
-    INCOMPLETE_BACKUP_REPORTED = "incomplete-backup-reported",
-    INTACT_BACKUP_RESTORES = "intact-backup-restores",
-    INTERRUPTED_RUNS_REPEATED = "interrupted-runs-repeated",
-    JOB_ENDS = "job-ends",
-    JOBS_DONE = "jobs-done",
-    LIMITS_APPLIED = "limits-applied",
-    LOG_ARCHIVED = "log-archived",
-    MAJORITY_SERVED = "majority-served",
-    MANIFESTS_ACCEPTED = "manifests-accepted",
-    MANIFESTS_CONSISTENT = "manifests-consistent",
-    MAXIMUM_STARTS = "maximum-starts",
-    MEMBERS_AGREE = "members-agree",
-    MEMBERS_CATCH_UP = "members-catch-up",
-    MESSAGES_INTACT = "messages-intact",
-    METRIC_THERE = "metric-there",
-    MIGRATION_COMPLETES = "migration-completes",
-    MIGRATION_WORKS = "migration-works",
-    MUTUAL_TLS = "mutual-tls",
-    NAMES_COVERED = "names-covered",
-    NEW_JOBS_SUCCEED = "new-jobs-succeed",
-    NOTHING_ACKNOWLEDGED = "nothing-acknowledged",
-    NONE_LEFT_OVER = "none-left-over",
-    NO_JOB_DUPLICATED = "no-job-duplicated",
-    NO_JOB_LOST = "no-job-lost",
-    NO_REPEATED_WARNINGS = "no-repeated-warnings",
-    NO_UNKNOWN_VALUES = "no-unknown-values",
-    ONE_PRIMARY = "one-primary",
-    OVERLAY_BUILDS = "overlay-builds",
-    PERMISSIONS = "permissions",
-    PODS_STAY = "pods-stay",
-    PRIMARY_REJOINS = "primary-rejoins",
-    PROCEDURE_WORKS = "procedure-works",
-    QUORUM_DURING_ROLLOUT = "quorum-during-rollout",
-    QUORUM_IN_OTHER_ZONES = "quorum-in-other-zones",
-    QUORUM_KEPT = "quorum-kept",
-    RATE_LIMITED = "rate-limited",
-    REACHABILITY = "reachability",
-    READS_CURRENT = "reads-current",
-    READS_NEED_QUORUM = "reads-need-quorum",
-    REPLACED_ELSEWHERE = "replaced-elsewhere",
-    REPLICAS_CURRENT = "replicas-current",
-    REPLICAS_IN_SYNC = "replicas-in-sync",
-    REPLICAS_PER_PRIMARY = "replicas-per-primary",
-    REPLICATED_WRITES = "replicated-writes",
-    REPLICA_TAKEOVER = "replica-takeover",
-    REQUESTS_NOT_CUT = "requests-not-cut",
-    RESTORE_WORKS = "restore-works",
-    REVISIONS_KEPT = "revisions-kept",
-    ROLLBACK_POSSIBLE = "rollback-possible",
-    ROUTES_ANSWER = "routes-answer",
-    SCALES_IN = "scales-in",
-    SCALES_OUT = "scales-out",
-    SCALE_UP_PACE = "scale-up-pace",
-    SERVED_AGAIN = "served-again",
-    SERVED_BY_RELEASE = "served-by-release",
-    SERVICE_ANSWERS = "service-answers",
-    SERVICE_RECOVERS = "service-recovers",
-    SESSION_AFFINITY = "session-affinity",
-    SHARD_SERVED_AGAIN = "shard-served-again",
-    SLOTS_SERVED = "slots-served",
-    SLOW_RESPONSE_ARRIVES = "slow-response-arrives",
-    SPREAD_OVER_ZONES = "spread-over-zones",
-    STAYS_READY = "stays-ready",
-    STEADY_STATE = "steady-state",
-    STREAM_REPLICAS = "stream-replicas",
-    SURVIVORS_KEEP_RUNNING = "survivors-keep-running",
-    SYMPTOM_GOES = "symptom-goes",
-    SYMPTOM_SHOWS = "symptom-shows",
-    TARGET_SCRAPED = "target-scraped",
-    THRESHOLDS = "thresholds",
-    TIMEOUTS_AS_SET = "timeouts-as-set",
-    TLS_VERSIONS = "tls-versions",
-    TOKENS_REQUIRED = "tokens-required",
-    TRANSACTIONS_WHOLE = "transactions-whole",
-    TRUNCATED_BACKUP_REFUSED = "truncated-backup-refused",
-    UNAVAILABILITY = "unavailability",
-    VOLUMES_BOUND_TO_NODE = "volumes-bound-to-node",
-    VOLUMES_CLOSED = "volumes-closed",
-    VOLUMES_RETAINED = "volumes-retained",
-    VOLUMES_SHARED = "volumes-shared",
-    WEBSOCKET_STAYS = "websocket-stays",
-    WORKLOAD_STARTS = "workload-starts",
-    WRITES_NEED_QUORUM = "writes-need-quorum",
-}
-
-/// [`NO_JOB_LOST`] and [`NO_JOB_DUPLICATED`] as one check. Only older recorded runs have it.
-pub const JOBS_END_ONCE: &str = "jobs-end-once";
-
-names! {
-    /// The checks that compare manifests with a contract. Reports show their names.
-    CONFORMANCE_CHECKS:
-    ALERT = "alert",
-    APPEND_ONLY_FILE = "append-only-file",
-    AUTOSCALER = "autoscaler",
-    DEFAULT_LIMITS = "default-limits",
-    DISRUPTION_BUDGET = "disruption-budget",
-    FIELDS = "fields",
-    INGRESS = "ingress",
-    NODE_TIMEOUT = "node-timeout",
-    NODES = "nodes",
-    QUOTA = "quota",
-    QUOTA_AT_MAXIMUM = "quota-at-maximum",
-    REPLICAS = "replicas",
-    SCRAPED = "scraped",
-    SECRET = "secret",
-    SECRET_VALUES = "secret-values",
-    SECURITY = "security",
-    SYNC_INTERVAL = "sync-interval",
-    VOLUMES = "volumes",
-    WORKLOAD = "workload",
-}
-
-names! {
-    /// All metrics that are listed here.
-    METRICS:
-    ACKNOWLEDGED_WRITES_LOST = "acknowledged-writes-lost",
-    ACKNOWLEDGEMENTS_FORGOTTEN = "acknowledgements-forgotten",
-    DRAIN_TIME = "drain-time",
-    FAILED_REQUESTS = "failed-requests",
-    FAILOVER_TIME = "failover-time",
-    FEWEST_READY = "fewest-ready",
-    LATENCY_P50 = "latency-p50",
-    LATENCY_P95 = "latency-p95",
-    LATENCY_P99 = "latency-p99",
-    LONGEST_UNAVAILABILITY = "longest-unavailability",
-    POLICY_ENFORCEMENT_TIME = "policy-enforcement-time",
-    PODS_AT_MOST = "pods-at-most",
-    PROBES = "probes",
-    PROBE_TIME = "probe-time",
-    REJOIN_TIME = "rejoin-time",
-    REPLICAS_CURRENT_TIME = "replicas-current-time",
-    REPLICATED_WRITES_LOST = "replicated-writes-lost",
-    RESTORE_TIME_AFTER_DELETION = "restore-time-after-deletion",
-    RESTORE_TIME_AFTER_VOLUME_LOSS = "restore-time-after-volume-loss",
-    SLOWEST_REFUSAL = "slowest-refusal",
-    STREAMS_REOPENED = "streams-reopened",
-}
+pub const ACKNOWLEDGED_WRITES_LOST: &str = "acknowledged-writes-lost";
+pub const ACKNOWLEDGEMENTS_FORGOTTEN: &str = "acknowledgements-forgotten";
+pub const DRAIN_TIME: &str = "drain-time";
+pub const FAILED_REQUESTS: &str = "failed-requests";
+pub const FAILOVER_TIME: &str = "failover-time";
+pub const FEWEST_READY: &str = "fewest-ready";
+pub const LATENCY_P50: &str = "latency-p50";
+pub const LATENCY_P95: &str = "latency-p95";
+pub const LATENCY_P99: &str = "latency-p99";
+pub const LONGEST_UNAVAILABILITY: &str = "longest-unavailability";
+pub const POLICY_ENFORCEMENT_TIME: &str = "policy-enforcement-time";
+pub const PODS_AT_MOST: &str = "pods-at-most";
+pub const PROBES: &str = "probes";
+pub const PROBE_TIME: &str = "probe-time";
+pub const REJOIN_TIME: &str = "rejoin-time";
+pub const REPLICAS_CURRENT_TIME: &str = "replicas-current-time";
+pub const REPLICATED_WRITES_LOST: &str = "replicated-writes-lost";
+pub const RESTORE_TIME_AFTER_DELETION: &str = "restore-time-after-deletion";
+pub const RESTORE_TIME_AFTER_VOLUME_LOSS: &str = "restore-time-after-volume-loss";
+pub const SLOWEST_REFUSAL: &str = "slowest-refusal";
+pub const STREAMS_REOPENED: &str = "streams-reopened";

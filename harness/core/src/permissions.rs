@@ -4,7 +4,8 @@
 
 use crate::check::{Check, CheckResult};
 use crate::contract::access::AccountAccess;
-use crate::finding::{Finding, PropertyDifference, PropertyValue};
+use crate::finding::Finding;
+use crate::property::{ABSENT, Compared, PropertyDifference};
 use std::collections::{BTreeMap, BTreeSet};
 
 const VERBS: [&str; 8] = ["get", "list", "watch", "create", "update", "patch", "delete", "deletecollection"];
@@ -189,12 +190,12 @@ pub fn judge(check: &Check, answers: &[Answer]) -> CheckResult {
     let resources: BTreeSet<&str> = verbs.keys().map(|(resource, ..)| *resource).collect();
     let properties = resources.into_iter().map(str::to_owned).collect();
     let is_same = differences.is_empty();
-    let finding = Finding::Conformance { properties, differences };
+    let finding = Finding::from(Compared { properties, differences });
     if is_same { check.held(finding) } else { check.broken(finding) }
 }
 
-fn list(verbs: &[&str]) -> PropertyValue {
-    if verbs.is_empty() { PropertyValue::Absent } else { verbs.join(", ").into() }
+fn list(verbs: &[&str]) -> String {
+    if verbs.is_empty() { ABSENT.to_owned() } else { verbs.join(", ") }
 }
 
 #[cfg(test)]
@@ -216,7 +217,7 @@ mod tests {
         };
         let answers: Vec<Answer> = questions(&access(may), &["bank"]).into_iter().map(answer).collect();
         let result = judge(&Check::new("s", "permissions", "p"), &answers);
-        let Finding::Conformance { differences, .. } = &result.finding else { panic!("{result:?}") };
+        let Some(Compared { differences, .. }) = result.finding.read() else { panic!("{result:?}") };
         assert_eq!(result.outcome == Outcome::Held, differences.is_empty());
         let line = |it: &PropertyDifference| format!("{}: {}, promised {}", it.property, it.found, it.expected);
         differences.iter().map(line).collect()

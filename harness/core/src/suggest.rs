@@ -32,6 +32,12 @@ pub fn sentence<'a>(wrong: &str, candidates: impl IntoIterator<Item = &'a str>) 
     }
 }
 
+/// A hint for an unknown key or value of a file: the closest name if there is one, and all names that are allowed.
+pub fn allowed(wrong: &str, names: &[&str]) -> String {
+    let meant = closest(wrong, names.iter().copied()).map(|name| format!("did you mean `{name}`? "));
+    format!("{}allowed here: {}", meant.unwrap_or_default(), names.join(", "))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

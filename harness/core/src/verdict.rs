@@ -6,10 +6,8 @@
 
 use crate::capability::Capability;
 use crate::check::{Check, CheckResult, Metric, Outcome, Situation};
-use crate::fault::FaultDescription;
-use crate::finding::{Finding, NotObserved};
-use crate::inapplicable::Inapplicable;
-use crate::proof::{Observed, Proof, Unproven};
+use crate::finding::Finding;
+use crate::proof::Proof;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -41,14 +39,8 @@ impl Control {
 impl From<Proof> for Control {
     fn from(proof: Proof) -> Self {
         match proof {
-            Proof::Shown(Observed::Recorded(text)) => Self::Clean { finding: Finding::message(text) },
-            Proof::Shown(observed) => Self::Clean { finding: Finding::Observed { observed: Box::new(observed) } },
-            Proof::Missing(Unproven::Recorded(text)) => {
-                Self::NotClean { client: None, finding: Finding::message(text) }
-            }
-            Proof::Missing(reason) => {
-                Self::NotClean { client: None, finding: Finding::Unproven { reason: Box::new(reason) } }
-            }
+            Proof::Shown(finding) => Self::Clean { finding },
+            Proof::Missing(finding) => Self::NotClean { client: None, finding },
         }
     }
 }
@@ -76,8 +68,8 @@ impl fmt::Display for FaultId {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FaultRecord {
     pub id: FaultId,
-    /// The fault's action and target.
-    pub description: FaultDescription,
+    /// What the fault does and to what, in the imperative.
+    pub description: String,
     /// Proof that the fault took effect.
     pub effect: Proof,
     /// Proof that the fault is healed.
@@ -88,7 +80,7 @@ pub struct FaultRecord {
 
 impl FaultRecord {
     /// A fault record without proofs yet.
-    pub fn new(id: FaultId, description: impl Into<FaultDescription>, control: Control) -> Self {
+    pub fn new(id: FaultId, description: impl Into<String>, control: Control) -> Self {
         let (effect, healed) = (Proof::not_looked_at(), Proof::not_looked_at());
         Self { id, description: description.into(), effect, healed, control }
     }
@@ -136,7 +128,7 @@ pub struct Observations {
     pub lacking: Option<Capability>,
     /// Why the scenario does not apply to the deployment, if that is only known at run time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub inapplicable: Option<Inapplicable>,
+    pub inapplicable: Option<Finding>,
 }
 
 /// Proof that a verdict came from [`Observations::judge`]. The only other way to construct it is to deserialize a run's
@@ -202,24 +194,9 @@ pub enum Reason {
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum SkipReason {
     /// The deployment does not have what the scenario is about.
-    NotApplicable {
-        // Older versions recorded a sentence as `message`.
-        #[serde(alias = "message")]
-        cause: Inapplicable,
-    },
-    /// Nothing could be judged: that needs the real programs instead of stand-ins, or more time.
-    NotJudged {
-        stand_ins: bool,
-        /// Jobs that still run.
-        #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-        jobs: BTreeSet<String>,
-        /// Other reasons.
-        #[serde(default, skip_serializing_if = "Vec::is_empty")]
-        reasons: Vec<NotObserved>,
-        /// Other reasons as free text, as older versions recorded them.
-        #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-        others: BTreeSet<String>,
-    },
+    NotApplicable { cause: Finding },
+    /// No check could be judged, for these reasons.
+    NotJudged { reasons: Vec<Finding> },
     /// The provider's clusters cannot do what the scenario needs.
     MissingCapabilities { provider: String, capabilities: Vec<MissingCapability> },
     /// The cluster turned out to lack the capability at run time.
@@ -307,28 +284,13 @@ impl Observations {
 
     /// Why none of the checks could be judged.
     fn not_judged(&self) -> SkipReason {
-        let (mut stand_ins, mut jobs, mut reasons, mut others) = (false, BTreeSet::new(), Vec::new(), BTreeSet::new());
+        let mut reasons = Vec::new();
         for result in &self.checks {
-            match &result.finding {
-                Finding::NotObserved { reason: NotObserved::JobRuns { job, .. } } => {
-                    jobs.insert(job.clone());
-                }
-                Finding::NotObserved {
-                    reason: NotObserved::JobWithStandIn { .. } | NotObserved::UndeclaredPorts { .. },
-                } => {
-                    stand_ins = true;
-                }
-                Finding::NotObserved { reason } if reasons.contains(reason) => {}
-                Finding::NotObserved { reason } => reasons.push(reason.clone()),
-                Finding::Message { text } => {
-                    others.insert(text.clone());
-                }
-                _ => {
-                    others.insert(format!("{} was not judged", result.check.id));
-                }
+            if !reasons.contains(&result.finding) {
+                reasons.push(result.finding.clone());
             }
         }
-        SkipReason::NotJudged { stand_ins, jobs, reasons, others }
+        SkipReason::NotJudged { reasons }
     }
 
     /// Inconclusive if there are errors, otherwise the result of [`Self::judge`].

@@ -1,18 +1,19 @@
 //! Tests of the verdict derived from observations.
 
 use super::*;
+use crate::finding::{AsExpected, Finding};
 
 fn shown() -> Proof {
-    Proof::Shown(crate::Observed::StoreEmpty)
+    Proof::Shown(Finding::quote("seen"))
 }
 
 fn proven() -> FaultRecord {
-    let control = Control::Clean { finding: Finding::AsExpected };
+    let control = Control::Clean { finding: Finding::from(AsExpected) };
     FaultRecord { effect: shown(), healed: shown(), ..FaultRecord::new(FaultId::new("kill", 1), "kill", control) }
 }
 
 fn check(outcome: Outcome) -> CheckResult {
-    Check::new("s", "c", "p").with_outcome(outcome, Finding::AsExpected)
+    Check::new("s", "c", "p").with_outcome(outcome, AsExpected)
 }
 
 fn judged(faults: Vec<FaultRecord>, outcomes: &[Outcome]) -> &'static str {
@@ -77,7 +78,7 @@ fn inapplicable_scenario_is_skipped_unless_faulted_or_broken() {
         (vec![proven()], vec![], "inconclusive"),
     ] {
         let checks = outcomes.iter().copied().map(check).collect();
-        let inapplicable = Some(Inapplicable::TooFewZones);
+        let inapplicable = Some(Finding::quote("one zone"));
         let observations = Observations { faults, checks, inapplicable, ..Observations::default() };
         assert_eq!(observations.judge().word(), word, "{outcomes:?}");
     }
@@ -133,25 +134,6 @@ fn not_judged_checks_do_not_affect_the_verdict() {
 }
 
 #[test]
-fn skip_reason_separates_running_jobs_stand_ins_and_other_reasons() {
-    let running = || Finding::not_observed(NotObserved::JobRuns { job: "loop".to_owned(), us: 1 });
-    let result = |finding| Check::new("a", "b", "p").not_judged(finding);
-    let stand_in = || result(Finding::not_observed(NotObserved::JobWithStandIn { job: "a".to_owned() }));
-    let one_node = || result(Finding::not_observed(NotObserved::OneNode));
-    for (checks, stand_ins, jobs, reasons) in [
-        (vec![result(running())], false, &["loop"][..], &[][..]),
-        (vec![stand_in()], true, &[], &[]),
-        (vec![result(running()), stand_in()], true, &["loop"], &[]),
-        (vec![one_node(), one_node()], false, &[], &[NotObserved::OneNode]),
-    ] {
-        let (jobs, reasons) = (jobs.iter().map(|it: &&str| (*it).to_owned()).collect(), reasons.to_vec());
-        let verdict = Observations { checks, without_fault: true, ..Observations::default() }.judge();
-        let reason = SkipReason::NotJudged { stand_ins, jobs, reasons, others: BTreeSet::new() };
-        assert_eq!(verdict, Verdict::Skipped { reason });
-    }
-}
-
-#[test]
 fn where_nothing_is_confirmed_the_verdict_says_so() {
     let checks = vec![check(Outcome::Broken).unconfirmed()];
     let verdict = Observations { faults: vec![proven()], checks, ..Observations::default() }.judge();
@@ -173,12 +155,16 @@ fn errors_outweigh_whatever_was_seen() {
 }
 
 #[test]
+fn a_skip_has_each_reason_once() {
+    let checks =
+        ["one node", "a stand-in", "one node"].map(|why| Check::new("a", "b", "p").not_judged(Finding::quote(why)));
+    let verdict = Observations { checks: checks.into(), without_fault: true, ..Observations::default() }.judge();
+    let reasons = vec![Finding::quote("one node"), Finding::quote("a stand-in")];
+    assert_eq!(verdict, Verdict::Skipped { reason: SkipReason::NotJudged { reasons } });
+}
+
+#[test]
 fn a_control_keeps_the_reason_of_a_missing_proof() {
-    let stalled = crate::Unproven::ClientsStalled { operations: 50, is_after_backup: false };
-    for (reason, finding) in [
-        (stalled.clone(), Finding::Unproven { reason: Box::new(stalled) }),
-        (crate::Unproven::Recorded("no answer".to_owned()), Finding::message("no answer")),
-    ] {
-        assert_eq!(Control::from(Proof::Missing(reason)), Control::NotClean { client: None, finding });
-    }
+    let finding = Finding::quote("no answer");
+    assert_eq!(Control::from(Proof::Missing(finding.clone())), Control::NotClean { client: None, finding });
 }

@@ -12,7 +12,7 @@ use std::ops::Deref;
 /// Parses one document. Unknown keys are refused by the types (`deny_unknown_fields`), duplicate keys here.
 ///
 /// # Errors
-/// The first mistake, with its position and, for a name that resembles a known one, the likely name.
+/// The first mistake, with its position and, for an unknown key or value, those that are allowed there.
 pub fn parse<T: DeserializeOwned>(file: &str, text: &str) -> Result<T, Box<Problem>> {
     serde_saphyr::from_str(text).map_err(|error| Box::new(problem(file, &error)))
 }
@@ -126,6 +126,11 @@ impl<T> Deref for Located<T> {
 }
 
 impl<T> Located<T> {
+    /// A value that is in no file, such as a default.
+    pub const fn nowhere(value: T) -> Self {
+        Self { value, line: 0, column: 0 }
+    }
+
     /// A mistake at this value.
     pub fn problem(&self, file: &str, message: impl Into<String>) -> Problem {
         Problem {
@@ -152,10 +157,10 @@ pub fn problem(file: &str, error: &Error) -> Problem {
     let (line, column) = error.location().map_or((0, 0), |at| (at.line(), at.column()));
     let (message, suggestion) = match error {
         Error::SerdeUnknownField { field, expected, .. } => {
-            (format!("unknown key `{field}`"), suggest::sentence(field, expected.iter().copied()))
+            (format!("unknown key `{field}`"), Some(suggest::allowed(field, expected)))
         }
         Error::SerdeUnknownVariant { variant, expected, .. } => {
-            (format!("unknown value `{variant}`"), suggest::sentence(variant, expected.iter().copied()))
+            (format!("unknown value `{variant}`"), Some(suggest::allowed(variant, expected)))
         }
         Error::SerdeMissingField { field, .. } => (format!("missing key `{field}`"), None),
         Error::DuplicateMappingKey { key: Some(key), .. } => (format!("key `{key}` is given twice"), None),
@@ -210,7 +215,7 @@ mod tests {
     fn unknown_key_is_reported_with_position_and_suggestion() {
         let problem = parse::<Sample>("f.yaml", "replicas: 1\nreplcas: 2\n").unwrap_err();
         assert_eq!(problem.to_string(), "f.yaml:2:1: unknown key `replcas`");
-        assert_eq!(problem.suggestion.as_deref(), Some("did you mean `replicas`?"));
+        assert_eq!(problem.suggestion.as_deref(), Some("did you mean `replicas`? allowed here: replicas"));
     }
 
     #[test]

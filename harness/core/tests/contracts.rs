@@ -193,3 +193,15 @@ fn every_mistake_is_reported_at_once() {
     let problems = Contract::parse("system.yaml", &broken).unwrap_err();
     assert_eq!(problems.0.len(), 2, "{problems}");
 }
+
+#[test]
+fn an_unknown_key_or_value_is_reported_with_all_that_are_allowed_there() {
+    for (from, to, expected) in [
+        ("document:", "zzz:", &["hint: allowed here: name, title, document, ", ", disabled, accepted"][..]),
+        ("{elections: 2", "{election: 2", &["hint: did you mean `elections`? allowed here: elections, plus, atMost"]),
+        ("probe: {tcp:", "probe: {zzz:", &["hint: allowed here: tcp, http, grpc"]),
+    ] {
+        let errors = mistakes(from, to);
+        assert!(expected.iter().all(|part| errors.contains(part)), "{errors}");
+    }
+}

@@ -197,12 +197,12 @@ mod tests {
 
     #[test]
     fn event_survives_when_a_secret_is_a_schema_keyword() {
+        use gauntlet_core::Proof;
         use gauntlet_core::verdict::FaultId;
-        use gauntlet_core::{Observed, Proof};
         let redactor = Redactor::default();
         redactor.learn([&serde_json::json!({"kind": "Secret", "stringData": {"a": "migration", "b": "planted"}})]);
         let proven = |pod: &str| {
-            let proof = Proof::Shown(Observed::MigrationKilled { pod: pod.to_owned() });
+            let proof = Proof::Shown(gauntlet_core::Finding::quote(pod));
             Record::new(1, Event::FaultProven { scenario: "s".to_owned(), fault: FaultId::new("f", 1), proof })
         };
         for secret in ["migration", "planted"] {

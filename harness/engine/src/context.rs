@@ -16,10 +16,9 @@ use gauntlet_core::contract::accepted::Accepted;
 use gauntlet_core::event::{Event, Phase};
 use gauntlet_core::history::History;
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::remark::Remark;
 use gauntlet_core::scenario::Info;
 use gauntlet_core::timeline::{self, Action};
-use gauntlet_core::{Contract, Error, Observations, Redactor, Seed};
+use gauntlet_core::{Contract, Error, Finding, Observations, Redactor, Seed};
 use k8s_openapi::jiff::Timestamp;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -166,8 +165,8 @@ impl ScenarioContext {
     }
 
     /// Adds a remark that readers of the results need to see.
-    pub fn remark(&self, remark: Remark) {
-        self.emitter.emit(Event::Remark { remark });
+    pub fn remark(&self, remark: impl Into<Finding>) {
+        self.emitter.emit(Event::Remark { remark: remark.into() });
     }
 
     /// Reports an action on the system that is not a fault.

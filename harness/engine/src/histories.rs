@@ -7,7 +7,6 @@ use flate2::write::GzEncoder;
 use gauntlet_core::checks::SavedInput;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::history::History;
-use gauntlet_core::schema1;
 use gauntlet_core::{Error, Redactor};
 use std::collections::BTreeMap;
 use std::fs::OpenOptions;
@@ -16,7 +15,6 @@ use std::path::Path;
 
 /// The file of check inputs, and its name in schema version 1.
 const INPUTS: &str = "check-inputs.jsonl.gz";
-const QUESTIONS: &str = "questions.jsonl.gz";
 
 /// Histories by client, each with its file name in the scenario's folder.
 pub type ClientHistories = BTreeMap<String, (String, History)>;
@@ -76,18 +74,16 @@ pub type SavedInputs = (Vec<SavedInput>, BTreeMap<String, History>);
 ///
 /// # Errors
 /// A file cannot be read.
-pub fn saved_inputs(scenario: &str, folder: &Path) -> Result<Option<SavedInputs>, Error> {
-    let Some(path) = [INPUTS, QUESTIONS].map(|name| folder.join(name)).into_iter().find(|path| path.exists()) else {
+pub fn saved_inputs(folder: &Path) -> Result<Option<SavedInputs>, Error> {
+    let path = folder.join(INPUTS);
+    if !path.exists() {
         return Ok(None);
-    };
+    }
     let unreadable = |error: String| Error::input(format!("cannot read {}: {error}", path.display()));
     let text = decompressed(&path).map_err(|error| unreadable(error.to_string()))?;
     let mut inputs = Vec::new();
     for (n, line) in text.lines().enumerate().filter(|(_, line)| !line.is_empty()) {
-        let saved = match path.ends_with(QUESTIONS) {
-            true => schema1::saved_input(scenario, line),
-            false => serde_json::from_str(line).map_err(|error| error.to_string()),
-        };
+        let saved = serde_json::from_str(line);
         inputs.push(saved.map_err(|error| unreadable(format!("line {}: {error}", n + 1)))?);
     }
     let mut histories = BTreeMap::new();
@@ -118,7 +114,7 @@ mod tests {
     }
 
     fn inputs(folder: &Path) -> Vec<SavedInput> {
-        saved_inputs("s", folder).unwrap().unwrap().0
+        saved_inputs(folder).unwrap().unwrap().0
     }
 
     #[test]
@@ -130,7 +126,7 @@ mod tests {
         let redactor = Redactor::default();
         save_input(folder.path(), &saved(&name), &redactor).unwrap();
         save_input(folder.path(), &saved(&name), &redactor).unwrap();
-        let (inputs, histories) = saved_inputs("s", folder.path()).unwrap().unwrap();
+        let (inputs, histories) = saved_inputs(folder.path()).unwrap().unwrap();
         assert_eq!(inputs, [saved(&name), saved(&name)]);
         assert_eq!(histories[&name], History::parse(&text).unwrap());
     }
@@ -166,10 +162,10 @@ mod tests {
     #[test]
     fn missing_or_damaged_files_are_named() {
         let folder = tempfile::tempdir().unwrap();
-        assert!(saved_inputs("s", folder.path()).unwrap().is_none());
+        assert!(saved_inputs(folder.path()).unwrap().is_none());
         let redactor = Redactor::default();
         save_input(folder.path(), &saved("gone.jsonl.gz"), &redactor).unwrap();
-        let says = |folder: &Path| saved_inputs("s", folder).unwrap_err().message;
+        let says = |folder: &Path| saved_inputs(folder).unwrap_err().message;
         assert!(says(folder.path()).contains("gone.jsonl.gz"), "{}", says(folder.path()));
         std::fs::write(folder.path().join("gone.jsonl.gz"), "no gzip").unwrap();
         assert!(says(folder.path()).contains("cannot read the history"), "{}", says(folder.path()));

@@ -7,10 +7,10 @@ use gauntlet_cluster::images::PROGRAM;
 use gauntlet_cluster::startup::Problem;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::prerequisites::Prerequisites;
-use gauntlet_core::finding::StartupCause;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::workload::{Needed, Workload};
-use gauntlet_core::{CheckResult, Finding, Outcome};
+use gauntlet_core::startup::{NotStarted, StartupCause};
+use gauntlet_core::{CheckResult, Outcome};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -37,20 +37,23 @@ impl ScenarioContext {
 }
 
 /// Names these invented values in the result on a workload that does not start, whose outcome is then unknown.
-pub fn unless_invented(mut result: CheckResult, values: Vec<String>) -> CheckResult {
-    if let (Finding::NotStarted { invented, .. }, false) = (&mut result.finding, values.is_empty()) {
-        (*invented, result.outcome) = (values.into(), Outcome::Unknown);
+pub fn unless_invented(result: CheckResult, invented: Vec<String>) -> CheckResult {
+    match result.finding.read::<NotStarted>().filter(|_| !invented.is_empty()) {
+        Some(seen) => {
+            CheckResult { outcome: Outcome::Unknown, finding: NotStarted { invented, ..seen }.into(), ..result }
+        }
+        None => result,
     }
-    result
 }
 
 /// If invented values may keep one workload from starting, the programs of the others may only be waiting for it.
 pub(crate) fn excuse_dependents(results: &mut [CheckResult]) {
-    if !results.iter().any(|it| matches!(&it.finding, Finding::NotStarted { invented, .. } if !invented.is_empty())) {
+    let not_started = |result: &CheckResult| result.finding.read::<NotStarted>();
+    if results.iter().filter_map(not_started).all(|it| it.invented.is_empty()) {
         return;
     }
     for result in results {
-        if matches!(&result.finding, Finding::NotStarted { cause, .. } if may_depend_on_values(cause)) {
+        if not_started(result).is_some_and(|it| may_depend_on_values(&it.cause)) {
             result.outcome = Outcome::Unknown;
         }
     }
@@ -103,7 +106,7 @@ mod tests {
 
     #[test]
     fn an_invented_value_excuses_programs_that_failed_and_nothing_else() {
-        let broken = |cause| Check::new("a.b", "workload-starts", "p").broken(Finding::not_started(cause));
+        let broken = |cause| Check::new("a.b", "workload-starts", "p").broken(cause);
         let crash = |code| broken(StartupCause::CrashLoop { restarts: 2, exit_code: Some(code) });
         for (values, is_excused) in [(vec!["db/user".to_owned()], true), (vec![], false)] {
             let missing = broken(StartupCause::MissingObject { object: "ConfigMap a".into() });

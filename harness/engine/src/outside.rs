@@ -8,13 +8,12 @@ mod ingress;
 
 use crate::context::ScenarioContext;
 use gauntlet_cluster::Access;
-use gauntlet_core::Error;
 use gauntlet_core::contract::objective::is_over_tls;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::certificate::{self, ServerCertificate};
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::entrance::Entrance;
-use gauntlet_core::remark::Remark;
+use gauntlet_core::{Error, findings};
 use k8s_openapi::api::core::v1;
 use k8s_openapi::api::networking::v1::Ingress;
 use kube::Api;
@@ -22,6 +21,13 @@ use kube::api::{ApiResource, DynamicObject, GroupVersionKind, ListParams};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
+
+findings! {
+    EndpointWithoutAddress { endpoint: String, host: String } = "endpoint-without-address"
+        => format!("not judged: the endpoint {endpoint}, since no controller has published an address for {host}");
+    GatewaysNotListed { resource: String } = "gateways-not-listed"
+        => format!("hosts of Gateways are looked up by DNS alone: no permission to list {resource}");
+}
 
 /// Namespace and name.
 type Secret = (String, String);
@@ -77,7 +83,10 @@ impl ScenarioContext {
                 }
                 None => {
                     without_address.push(endpoint.clone());
-                    self.remark(Remark::NoAddress { endpoint: endpoint.name.clone(), host: endpoint.host().to_owned() })
+                    self.remark(EndpointWithoutAddress {
+                        endpoint: endpoint.name.clone(),
+                        host: endpoint.host().to_owned(),
+                    })
                 }
             }
         }
@@ -107,7 +116,7 @@ impl ScenarioContext {
             Ok(found) => Ok(found.items.iter().map(|it| with_kind(it, kind)).collect()),
             Err(kube::Error::Api(status)) if status.code == 404 => Ok(vec![]),
             Err(kube::Error::Api(status)) if status.code == 403 => {
-                self.remark(Remark::GatewaysNotListed { resource: resource.plural.clone() });
+                self.remark(GatewaysNotListed { resource: resource.plural.clone() });
                 Ok(vec![])
             }
             Err(error) => Err(error).with_context(|| format!("cannot list {}", resource.plural)),

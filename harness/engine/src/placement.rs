@@ -3,8 +3,21 @@
 use crate::context::ScenarioContext;
 use crate::run::Shared;
 use gauntlet_core::event::Event;
+use gauntlet_core::findings;
 use gauntlet_core::placement::{self, Placement};
-use gauntlet_core::remark::Remark;
+use std::collections::BTreeMap;
+
+findings! {
+    PlacementDiffers { scenario: String, workloads: BTreeMap<String, [Vec<String>; 2]> } = "placement-differs" => {
+        let moved = workloads
+            .iter()
+            .map(|(name, [then, now])| format!("{name} is on {} (was: {})", now.join(", "), then.join(", ")));
+        format!(
+            "{scenario} has another placement than in the run that it repeats: {}",
+            moved.collect::<Vec<_>>().join("; ")
+        )
+    };
+}
 
 pub(crate) fn record(shared: &Shared, ctx: &ScenarioContext) {
     let (snapshot, workers) = (ctx.view().snapshot(), ctx.cluster().workers());
@@ -23,7 +36,7 @@ pub(crate) fn record(shared: &Shared, ctx: &ScenarioContext) {
         None => {}
         Some(None) => ctx.note("the placement cannot be compared: the run that is repeated had other workloads"),
         Some(Some(workloads)) if workloads.is_empty() => ctx.note("the placement is that of the run that is repeated"),
-        Some(Some(workloads)) => ctx.remark(Remark::PlacementDiffers { scenario: ctx.name.clone(), workloads }),
+        Some(Some(workloads)) => ctx.remark(PlacementDiffers { scenario: ctx.name.clone(), workloads }),
     }
     shared.emitter.emit(Event::Placement { scenario: ctx.name.clone(), workloads: now });
 }

@@ -4,12 +4,16 @@ use crate::scenario::Scenario;
 use crate::setup::System;
 use gauntlet_cluster::Kubernetes;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::{MissingCapability, SkipReason};
-use gauntlet_core::{Capability, Error, Seed, Selection, suggest};
+use gauntlet_core::{Capability, Error, Finding, Seed, Selection, findings, suggest};
 use serde_json::Value;
 use std::collections::BTreeSet;
+
+findings! {
+    NoContract = "no-contract" => "it checks promises of a contract; `gauntlet init` proposes one";
+    OneWorkerNode = "one-worker-node" => "the cluster has one worker node, so its pods have no other to move to";
+}
 
 /// One scenario of a run.
 #[derive(Clone, Copy)]
@@ -82,9 +86,9 @@ pub fn plan(all: &[&'static dyn Scenario], selection: &Selection, repeat: u32) -
 ///
 /// # Errors
 /// The reason why it does not, with which the scenario is skipped.
-pub fn applies(scenario: &dyn Scenario, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+pub fn applies(scenario: &dyn Scenario, deployment: Deployment<'_>) -> Result<(), Finding> {
     if deployment.contract.promises.is_empty() && scenario.needs_contract() {
-        return Err(Inapplicable::NoContract);
+        return Err(NoContract.into());
     }
     scenario.applies(deployment)
 }
@@ -114,7 +118,7 @@ pub fn needs(planned: &[Planned], deployment: Deployment<'_>) -> BTreeSet<Capabi
 /// Why a scenario cannot run on this many worker nodes; `None` if it can.
 pub fn too_few_nodes(scenario: &dyn Scenario, deployment: Deployment<'_>, workers: usize) -> Option<SkipReason> {
     let lacks_one = workers == 1 && scenario.needs_second_node(deployment);
-    lacks_one.then_some(SkipReason::NotApplicable { cause: Inapplicable::OneNode })
+    lacks_one.then_some(SkipReason::NotApplicable { cause: Finding::from(OneWorkerNode) })
 }
 
 /// Why a scenario cannot run on this deployment, including every missing capability; `None` if it can.

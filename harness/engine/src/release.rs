@@ -11,11 +11,12 @@ use gauntlet_cluster::images::{has_stand_in, listens_on};
 use gauntlet_cluster::render::Renderer;
 use gauntlet_cluster::startup::{Created, Workload, workloads};
 use gauntlet_cluster::{Provider, prerequisites, tokens};
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
 use gauntlet_core::manifests::entrance;
 use gauntlet_core::manifests::undeclared::{UndeclaredPort, undeclared_ports};
 use gauntlet_core::supply::Supplies;
-use gauntlet_core::{Check, CheckResult, Error, Finding};
+use gauntlet_core::{Check, CheckResult, Error};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -79,7 +80,7 @@ impl Release {
     /// The release of a system that is deployed before another.
     pub(crate) async fn before(system: &System, provider: &dyn Provider, supplied: &Supplies) -> Result<Self, Error> {
         let objects = adapted(provider, system.render().await?.objects.clone(), system);
-        let mut system = system.clone();
+        let mut system = system.clone().with_namespaces(&objects);
         system.supplies = supplies::used(supplied, &system, &objects);
         Ok(Self::new(system, objects))
     }
@@ -220,7 +221,7 @@ impl ScenarioContext {
             redactor: &self.redactor,
         };
         match start.finish(self.progress()).await {
-            Ok(()) => self.record(check.held(Finding::AsExpected)),
+            Ok(()) => self.record(check.held(AsExpected)),
             Err(NotUp::Error(error)) => return Err(error),
             Err(NotUp::Broken(results)) => {
                 for result in results {

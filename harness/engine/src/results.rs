@@ -6,21 +6,20 @@ use crate::histories::{self, ClientHistories};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::disruption::{SteadyState, UnmetCondition};
+use gauntlet_core::checks::kinds::{ALWAYS_A_POD, STEADY_STATE};
 use gauntlet_core::checks::{CheckInput, Checked, SavedInput};
 use gauntlet_core::contract::accepted;
 use gauntlet_core::duration::micros;
 use gauntlet_core::event::Event;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::inapplicable::{Component, Inapplicable};
+use gauntlet_core::manifests::undeclared::UndeclaredPorts;
 use gauntlet_core::matrix::Matrix;
-use gauntlet_core::{Capability, Check, CheckResult, Finding, Metric, Outcome, Situation, Subject, names};
+use gauntlet_core::{Capability, Check, CheckKind, CheckResult, Finding, Metric, Outcome, Situation, Subject};
 use std::time::Duration;
 
 impl ScenarioContext {
-    /// Creates a check of this scenario. `name` follows the scenario's name in the check id and must stay stable. An
-    /// expectation is attributed to the contract's equivalent promise, if there is one.
-    pub fn check(&self, name: &str, promise: &str) -> Check {
-        Check::new(self.info.name, name, self.contract.promise_of(promise))
+    /// Creates a check of this scenario. An expectation is attributed to the contract's equivalent promise, if there is one.
+    pub fn check(&self, kind: impl Into<CheckKind>, promise: &str) -> Check {
+        Check::new(self.info.name, kind, self.contract.promise_of(promise))
     }
 
     /// Records a result. Unconfirmed promises and accepted failures do not affect the verdict, and disabled
@@ -49,11 +48,11 @@ impl ScenarioContext {
     /// real program.
     fn answered_by_stand_in(&self, result: &CheckResult) -> Option<Finding> {
         // Pods are ready or not, whatever port they listen on.
-        let is_of_answers = result.outcome == Outcome::Held && result.check.id.name() != names::ALWAYS_A_POD;
+        let is_of_answers = result.outcome == Outcome::Held && !result.check.is(ALWAYS_A_POD);
         let Some(Subject::Client(name)) = result.check.subject.as_ref().filter(|_| is_of_answers) else { return None };
         let endpoint = self.endpoints.iter().find(|endpoint| endpoint.name == *name)?;
         let port = self.undeclared_ports().iter().find(|port| port.is_behind(endpoint))?;
-        Some(Finding::not_observed(NotObserved::UndeclaredPorts { ports: vec![port.clone()] }))
+        Some(Finding::from(UndeclaredPorts { ports: vec![port.clone()] }))
     }
 
     /// Records a metric that belongs to no check.
@@ -74,13 +73,13 @@ impl ScenarioContext {
     }
 
     /// Skips the scenario because the running deployment turned out to have nothing for it to test.
-    pub fn inapplicable(&self, cause: Inapplicable) {
-        self.observe(|observations| observations.inapplicable = Some(cause));
+    pub fn inapplicable(&self, cause: impl Into<Finding>) {
+        self.observe(|observations| observations.inapplicable = Some(cause.into()));
     }
 
     /// Breaks a promise because the deployment lacks what it is about: a defect must not switch off its own test.
-    pub fn record_absent(&self, check: Check, component: Component) {
-        self.record(check.when(Situation::NoFault).broken(Finding::NotDeployed { component }));
+    pub fn record_absent(&self, check: Check, absent: impl Into<Finding>) {
+        self.record(check.when(Situation::NoFault).broken(absent));
     }
 
     /// Runs a checker on an input and records the results. The input is saved for a recheck.
@@ -108,12 +107,12 @@ impl ScenarioContext {
         self.emitter.emit(Event::NetworkMatrix { scenario: self.name.clone(), matrix });
     }
 
-    /// Waits until the system is in its steady state, and records whether it was in time. The check's name is
-    /// [`names::STEADY_STATE`], whatever that of `check` is.
+    /// Waits until the system is in its steady state, and records whether it was in time. The check's kind is
+    /// [`STEADY_STATE`], whatever that of `check` is.
     pub async fn check_steady_state(&self, check: &Check, within: Duration) -> bool {
         let workloads = self.lasting_workloads();
         let unmet = |snapshot: &Snapshot| ready::unmet_conditions(&workloads, snapshot, ready::now());
-        self.check_until(check.named(names::STEADY_STATE), "the steady state", within, unmet).await
+        self.check_until(check.named(STEADY_STATE), "the steady state", within, unmet).await
     }
 
     /// Waits until nothing is unmet any more, and records whether that was in time.

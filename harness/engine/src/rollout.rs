@@ -3,8 +3,9 @@
 use crate::context::ScenarioContext;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::finding::StartupCause;
-use gauntlet_core::{Check, Finding, Subject, names};
+use gauntlet_core::checks::kinds::STEADY_STATE;
+use gauntlet_core::startup::{NotStarted, StartupCause};
+use gauntlet_core::{Check, Subject};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::time::Duration;
@@ -21,11 +22,9 @@ impl ScenarioContext {
             is_steady = self.check_steady_state(check, within) => is_steady,
             stuck = self.await_stuck(), if self.cluster().is_simulated() => {
                 let Unscheduled { workload, pod, message } = stuck;
-                let cause = Box::new(StartupCause::NotScheduled { message });
-                let (log, delays) = (vec![], vec![]);
-                let finding =
-                    Finding::NotStarted { pod: Some(pod), container: None, cause, log, may_be_too_early: false, delays: delays.into(), invented: [].into() };
-                self.record(check.named(names::STEADY_STATE).about(Subject::workload(workload)).broken(finding));
+                let cause = StartupCause::NotScheduled { message };
+                let finding = NotStarted { pod: Some(pod), ..NotStarted::new(cause) };
+                self.record(check.named(STEADY_STATE).about(Subject::workload(workload)).broken(finding));
                 false
             }
         }

@@ -19,20 +19,39 @@ use gauntlet_core::baseline::{Baseline, Measurement, Origin};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::digest::{self, Digest, Expected};
 use gauntlet_core::event::{Consumer, Event, Stage};
-use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::manifests::placement::place_anywhere;
-use gauntlet_core::remark::Remark;
+use gauntlet_core::property::PropertyDifference;
 use gauntlet_core::run::judged_nothing;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::supply::{self, Supplies};
 use gauntlet_core::verdict::SkipReason;
-use gauntlet_core::{Capability, CheckResult, Error, ExitCode, Metric, Redactor, RunId, Seed, Verdict, conformance};
+use gauntlet_core::words::by_kind;
+use gauntlet_core::{
+    Capability, CheckResult, Error, ExitCode, Finding, Metric, Redactor, RunId, Seed, Verdict, conformance, findings,
+};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 use tokio_util::sync::CancellationToken;
+
+findings! {
+    KindsOmitted { kinds: BTreeMap<String, usize> } = "kinds-omitted"
+        => format!("omitted because nothing on this cluster serves them: {}", by_kind(kinds));
+    ConstraintsRemoved { constraints: Vec<String> } = "constraints-removed"
+        => format!("no node of this cluster has {}: pods run without it", constraints.join(", "));
+    OwnTokenKey { config_maps: Vec<String> } = "own-token-key" => format!(
+            "tokens are verified with a key generated for this run, since only the issuer can sign real ones: in \
+             ConfigMap {} it replaces the URL of the issuer's keys",
+            config_maps.join(", ")
+        );
+    Misfits { differences: Vec<(String, PropertyDifference)> } = "misfits" => {
+        let each = differences.iter().map(|(name, one)| format!("{name} ({one})"));
+        format!("the overlay does not match the contract: {}", each.collect::<Vec<String>>().join(", "))
+    };
+    NoPreviousRelease = "no-previous-release" => "--from names no release to upgrade";
+}
 
 /// The configuration of a run.
 pub struct Options {
@@ -149,10 +168,10 @@ impl Shared {
         self.options.until_fail && self.state().verdicts.iter().any(open)
     }
 
-    pub fn applies(&self, planned: &Planned) -> Result<(), Inapplicable> {
+    pub fn applies(&self, planned: &Planned) -> Result<(), Finding> {
         let is_for_it = !self.options.system.is_previous_implied || planned.scenario.migrates();
         if planned.scenario.info().cluster == ClusterNeed::PreviousRelease && !(self.previous.is_some() && is_for_it) {
-            return Err(Inapplicable::NoPreviousRelease);
+            return Err(NoPreviousRelease.into());
         }
         self.options.system.deployment().map_or(Ok(()), |deployment| plan::applies(planned.scenario, deployment))
     }
@@ -310,7 +329,7 @@ fn digest(
 }
 
 /// A remark that counts, by kind, the objects that the provider omits.
-fn left_out(rendered: &[Value], adapted: &[Value]) -> Option<Remark> {
+fn left_out(rendered: &[Value], adapted: &[Value]) -> Option<Finding> {
     let count = |objects: &[Value]| {
         let mut kinds: BTreeMap<String, usize> = BTreeMap::new();
         for object in objects {
@@ -324,29 +343,29 @@ fn left_out(rendered: &[Value], adapted: &[Value]) -> Option<Remark> {
         (missing > 0).then_some((kind, missing))
     });
     let kinds: BTreeMap<String, usize> = missing.collect();
-    (!kinds.is_empty()).then_some(Remark::Omitted { kinds })
+    (!kinds.is_empty()).then_some(Finding::from(KindsOmitted { kinds }))
 }
 
 /// A remark that lists the node constraints that were removed because the provider's nodes cannot satisfy them.
-fn placed_anywhere(rendered: &[Value], adapted: &[Value]) -> Option<Remark> {
+fn placed_anywhere(rendered: &[Value], adapted: &[Value]) -> Option<Finding> {
     let asked = |objects: &[Value]| -> BTreeSet<String> {
         objects.iter().flat_map(|object| place_anywhere(&mut object.clone())).collect()
     };
     let (all, kept) = (asked(rendered), asked(adapted));
     let constraints: Vec<String> = all.difference(&kept).cloned().collect();
-    (!constraints.is_empty()).then_some(Remark::ConstraintsRemoved { constraints })
+    (!constraints.is_empty()).then_some(Finding::from(ConstraintsRemoved { constraints }))
 }
 
 /// A remark that lists the ConfigMaps in which this run's key verifies tokens, so that clients can get valid ones.
-fn own_keys(objects: &[Value]) -> Option<Remark> {
+fn own_keys(objects: &[Value]) -> Option<Finding> {
     let config_maps = tokens::changed(objects, &tokens::own().ok()?.published());
-    (!config_maps.is_empty()).then_some(Remark::OwnTokenKey { config_maps })
+    (!config_maps.is_empty()).then_some(Finding::from(OwnTokenKey { config_maps }))
 }
 
 /// A remark that lists the contract's workloads that are missing from the overlay or differ in it. `None` if all match.
-fn misfits(deployment: Deployment<'_>, rendered: &[Value]) -> Option<Remark> {
+fn misfits(deployment: Deployment<'_>, rendered: &[Value]) -> Option<Finding> {
     let differences = conformance::misfits(deployment, rendered);
-    (!differences.is_empty()).then_some(Remark::Misfits { differences })
+    (!differences.is_empty()).then_some(Finding::from(Misfits { differences }))
 }
 
 /// Runs the scenarios and emits all events between the run's first and last.
@@ -379,7 +398,7 @@ async fn execute(
         }
         Err(setup_error) => (vec![], vec![], Some(setup_error)),
     };
-    options.system = options.system.with_containers(&objects);
+    options.system = options.system.with_containers(&objects).with_namespaces(&objects);
     options.system.supplies = supplies::used(&supplied, &options.system, &objects);
     options.redactor.learn(objects.iter().chain(&options.system.left_out));
     let (run, folder, bounds) = (options.run.to_string(), options.folder.path().to_owned(), options.diagnostics.bounds);
@@ -446,7 +465,7 @@ mod tests {
         let rendered = [json!({"spec": {"containers": [], "nodeSelector": {"pool": "gpu"}}})];
         assert_eq!(placed_anywhere(&rendered, &rendered), None);
         let remark = placed_anywhere(&rendered, &[json!({"spec": {"containers": []}})]).unwrap();
-        assert_eq!(remark, Remark::ConstraintsRemoved { constraints: vec!["pool=gpu".into()] });
+        assert_eq!(remark, Finding::from(ConstraintsRemoved { constraints: vec!["pool=gpu".into()] }));
     }
 
     #[test]
@@ -454,6 +473,6 @@ mod tests {
         let objects = ["Service", "RuntimeClass", "Service", "RuntimeClass"].map(|kind| json!({"kind": kind}));
         assert_eq!(left_out(&objects, &objects), None);
         let kinds = [("RuntimeClass".to_owned(), 2), ("Service".to_owned(), 1)].into();
-        assert_eq!(left_out(&objects, &objects[..1]), Some(Remark::Omitted { kinds }));
+        assert_eq!(left_out(&objects, &objects[..1]), Some(Finding::from(KindsOmitted { kinds })));
     }
 }

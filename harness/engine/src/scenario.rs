@@ -4,9 +4,8 @@ use crate::context::ScenarioContext;
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::lint::Refusals;
-use gauntlet_core::{CheckResult, Error, Info};
+use gauntlet_core::{CheckResult, Error, Finding, Info};
 use serde_json::Value;
 
 /// One experiment, generic over contracts: it knows no system by name.
@@ -17,7 +16,7 @@ pub trait Scenario: RunBoxed + Send + Sync {
     ///
     /// # Errors
     /// The reason why it does not apply, with which the scenario is skipped.
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable>;
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding>;
 
     /// Whether the scenario needs a contract. Other scenarios also run on plain manifests.
     fn needs_contract(&self) -> bool {

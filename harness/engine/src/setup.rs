@@ -23,9 +23,8 @@ use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::lint::WITHOUT_NAME;
 use gauntlet_core::manifests::{Manifest, Manifests, custom};
-use gauntlet_core::remark::Remark;
 use gauntlet_core::supply::Supplies;
-use gauntlet_core::{CheckResult, Contract, Error, Observations};
+use gauntlet_core::{CheckResult, Contract, Error, Finding, Observations, findings};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -33,6 +32,17 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
+
+findings! {
+    pub OverlayNote { text: String } = "overlay-note" => text.clone();
+    ExpectationsDisabled { expectations: Vec<String> } = "expectations-disabled"
+        => format!("disabled, so not judged: {}", expectations.join(", "));
+    CreatedByOperators { workloads: Vec<String> } = "created-by-operators"
+        => format!("created by operators, and judged too: {}", workloads.join(", "));
+    ResourcesNotTested { resources: Vec<String> } = "resources-not-tested"
+        => format!("not tested, since nothing was created for them: {}", resources.join(", "));
+    ApiWarning { warning: String, objects: Vec<String> } = "api-warning" => api_warning(warning, objects);
+}
 
 /// The time for the diagnostics of an interrupted start. Users interrupt a start that hangs, and then need to know why.
 const COLLECTED_AFTER_INTERRUPT: Duration = Duration::from_secs(8);
@@ -52,7 +62,7 @@ pub struct System {
     /// The load restrictor of the command line. An overlay may turn it off for itself.
     pub restrictor: LoadRestrictor,
     /// Remarks for the report about how the system is deployed.
-    pub remarks: Vec<Remark>,
+    pub remarks: Vec<Finding>,
     /// Accepted failures, which do not affect verdicts.
     pub accepted: Arc<[Accepted]>,
     /// Ids of the expectations that are disabled for this system.
@@ -76,7 +86,7 @@ pub struct System {
 impl System {
     pub fn new(contract: Contract, folder: PathBuf, overlay: String, mutant: Option<PathBuf>) -> Self {
         let text = contract.overlays.get(&overlay).and_then(|overlay| overlay.remark.clone());
-        let remarks = text.into_iter().map(|text| Remark::OfOverlay { text }).collect();
+        let remarks = text.into_iter().map(|text| Finding::from(OverlayNote { text })).collect();
         let (left_out, accepted) = (vec![], Arc::default());
         let disabled = Arc::new(contract.disabled.iter().map(|id| id.value.clone()).collect());
         let (contract, rendered) = (Arc::new(contract), Arc::default());
@@ -114,6 +124,14 @@ impl System {
         Self { contract: Arc::new(contract), ..self }
     }
 
+    /// Adds the namespaces of these objects to those that a run creates.
+    #[must_use]
+    pub(crate) fn with_namespaces(self, objects: &[Value]) -> Self {
+        let mut contract = Contract::clone(&self.contract);
+        contract.add_namespaces_of(objects);
+        Self { contract: Arc::new(contract), ..self }
+    }
+
     /// Another overlay of the same contract.
     #[must_use]
     pub fn at_overlay(&self, overlay: &str) -> Self {
@@ -136,7 +154,8 @@ impl System {
         let of_contract = self.disabled.iter().cloned();
         self.disabled = Arc::new(of_contract.chain(expectations.iter().cloned()).collect());
         if !self.disabled.is_empty() {
-            self.remarks.push(Remark::Disabled { expectations: self.disabled.iter().cloned().collect() });
+            self.remarks
+                .push(Finding::from(ExpectationsDisabled { expectations: self.disabled.iter().cloned().collect() }));
         }
         self
     }
@@ -163,7 +182,7 @@ impl System {
     }
 
     /// A deployment that is rendered already.
-    pub fn of_rendered(contract: Contract, overlay: String, rendered: Rendered, remarks: Vec<Remark>) -> Self {
+    pub fn of_rendered(contract: Contract, overlay: String, rendered: Rendered, remarks: Vec<Finding>) -> Self {
         let rendered = Arc::new(OnceCell::new_with(Some(rendered)));
         Self { remarks, rendered, ..Self::new(contract, PathBuf::new(), overlay, None) }
     }
@@ -444,11 +463,12 @@ impl Deployer<'_> {
             .iter()
             .map(|it| format!("{} {}/{}", it.kind, it.namespace, it.name));
         if let workloads @ [_, ..] = &names.collect::<Vec<_>>()[..] {
-            self.emitter.emit(Event::Remark { remark: Remark::CreatedByOperators { workloads: workloads.to_vec() } });
+            self.emitter
+                .emit(Event::Remark { remark: Finding::from(CreatedByOperators { workloads: workloads.to_vec() }) });
         }
         let resources: Vec<String> = release.unserved.iter().map(|(resource, _)| resource.clone()).collect();
         if !resources.is_empty() {
-            self.emitter.emit(Event::Remark { remark: Remark::NothingCreated { resources } });
+            self.emitter.emit(Event::Remark { remark: Finding::from(ResourcesNotTested { resources }) });
         }
         Ok(if self.is_upgraded { Release { deployed: self.release.deployed.clone(), ..release } } else { release })
     }
@@ -494,7 +514,7 @@ impl Deployer<'_> {
                 Err(error) => Err(Error::from(error)),
                 Ok(warned) => {
                     for (warning, objects) in warned {
-                        self.emitter.emit(Event::Remark { remark: Remark::ApiWarning { warning, objects } });
+                        self.emitter.emit(Event::Remark { remark: Finding::from(ApiWarning { warning, objects }) });
                     }
                     Ok(vec![])
                 }
@@ -540,6 +560,15 @@ pub fn expected_workloads(deployment: Deployment<'_>, objects: &[Value]) -> Vec<
 /// Deletes a cluster and emits errors as events. Returns whether everything was removed.
 pub(crate) async fn tear_down(stages: &Stages<'_>, cluster: &dyn Cluster) -> bool {
     stages.stage(Stage::Cleanup, cluster.id().to_owned(), cluster.shutdown()).await.is_ok()
+}
+
+fn api_warning(warning: &str, objects: &[String]) -> String {
+    let named = match objects {
+        [first, _, _, _, ..] => format!("{first} and {} more objects", objects.len() - 1),
+        few => few.join(", "),
+    };
+    // The warning comes first, since terminals shorten long lines.
+    format!("API warning: {warning} ({named})")
 }
 
 #[cfg(test)]

@@ -17,21 +17,28 @@ use gauntlet_cluster::startup::{
 };
 use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_cluster::{Access, Cluster, Progress};
+use gauntlet_core::checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, WORKLOAD_STARTS};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::event::{Event, Stage};
-use gauntlet_core::finding::{Delay, StartupCause};
 use gauntlet_core::manifests::room;
 use gauntlet_core::proposal::official_image_meant;
+use gauntlet_core::startup::{Delay, NotStarted, StartupCause};
 use gauntlet_core::supply::Supply;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Redactor, Situation, Subject, expectation, names};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Redactor, Situation, Subject, expectation, findings};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
+
+findings! {
+    pub NotAccepted { messages: BTreeMap<String, String> } = "not-accepted"
+        => gauntlet_core::words::lines(messages)
+        => "the API refused {finding}";
+}
 
 /// The scenario under which a deployment that does not come up is reported, whichever scenario it was started for.
 pub const SCENARIO: &str = "deployment.ready";
@@ -398,9 +405,9 @@ fn does_not_start(Workload { kind, namespace, name, .. }: &Workload) -> String {
 
 /// Turns objects that the API server rejected as invalid into a check result of `scenario`.
 pub(crate) fn not_accepted(scenario: &str, refusals: Vec<Refusal>) -> CheckResult {
-    let check = Check::new(scenario, names::MANIFESTS_ACCEPTED, expectation::ACCEPTED.id).when(Situation::NoFault);
+    let check = Check::new(scenario, MANIFESTS_ACCEPTED, expectation::ACCEPTED.id).when(Situation::NoFault);
     let refusals = refusals.into_iter().filter(|refusal| refusal.is_invalid);
-    check.broken(Finding::NotAccepted { messages: refusals.map(|it| (it.object, it.message)).collect() })
+    check.broken(NotAccepted { messages: refusals.map(|it| (it.object, it.message)).collect() })
 }
 
 fn result(
@@ -419,7 +426,7 @@ fn result(
     // If the contract's promise is unconfirmed, the general expectation applies instead.
     let promise = promise.filter(|promise| !deployment.contract.is_unconfirmed(promise.as_str()));
     let promise = promise.map_or(expectation::STARTS.id, |promise| promise.as_str());
-    let name_of_check = if kind == "Job" { names::JOB_ENDS } else { names::WORKLOAD_STARTS };
+    let name_of_check = if kind == "Job" { JOB_ENDS } else { WORKLOAD_STARTS };
     let check = Check::new(scenario, name_of_check, promise);
     let check = check.about(Subject::workload(name)).when(Situation::NoFault);
     check.with_outcome(outcome, not_started(problem, log, late))
@@ -428,15 +435,7 @@ fn result(
 /// The finding of a problem, with the container's last log lines and the delays of the cluster that it has met.
 pub fn not_started(problem: Problem, log: Vec<String>, (may_be_too_early, delays): (bool, Vec<Delay>)) -> Finding {
     let Problem { pod, container, cause, .. } = problem;
-    Finding::NotStarted {
-        pod,
-        container,
-        cause: Box::new(cause),
-        log,
-        may_be_too_early,
-        delays: delays.into(),
-        invented: [].into(),
-    }
+    NotStarted { pod, container, cause, log, may_be_too_early, delays, invented: vec![] }.into()
 }
 
 #[cfg(test)]

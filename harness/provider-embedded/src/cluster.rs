@@ -9,7 +9,7 @@ use gauntlet_cluster::traffic::{Counters, Dialled, OutsideHost, TrafficFault};
 use gauntlet_cluster::{Access, Cluster, Progress};
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::duration::micros;
-use gauntlet_core::finding::{Delay, DelayKind};
+use gauntlet_core::startup::{Delay, DelayKind};
 use gauntlet_core::supply::{Supplies, Supply};
 use gauntlet_core::{Capability, Error};
 use gauntlet_embedded::admin::{Client, ContainerId};

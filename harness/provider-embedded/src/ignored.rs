@@ -3,17 +3,24 @@
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::images::{containers, pod_spec_path};
 use gauntlet_core::manifests::list;
-use gauntlet_core::remark::Remark;
+use gauntlet_core::{Finding, findings};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
+findings! {
+    NotEnforced { settings: BTreeMap<String, Vec<String>> } = "not-enforced" => {
+        let settings = settings.iter().map(|(setting, objects)| format!("{setting} ({})", objects.join(", ")));
+        format!("this cluster ignores {}", settings.collect::<Vec<_>>().join("; "))
+    };
+}
+
 /// The remark that names them, if these objects have any.
-pub fn remark(objects: &[Value]) -> Option<Remark> {
+pub fn remark(objects: &[Value]) -> Option<Finding> {
     let mut settings: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for object in objects {
         of(object).for_each(|setting| settings.entry(setting.to_owned()).or_default().push(name_of(object)));
     }
-    (!settings.is_empty()).then_some(Remark::NotEnforced { settings })
+    (!settings.is_empty()).then_some(Finding::from(NotEnforced { settings }))
 }
 
 fn of(object: &Value) -> impl Iterator<Item = &'static str> {

@@ -29,9 +29,8 @@ use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::{Access, Cluster, Provider};
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::manifests::placement::place_anywhere;
-use gauntlet_core::remark::Remark;
 use gauntlet_core::supply::Supplies;
-use gauntlet_core::{Contract, Error, Seed};
+use gauntlet_core::{Contract, Error, Finding, Seed};
 use gauntlet_embedded::{ClusterInfo, ClusterStatus, Config};
 use pulls::Pulled;
 use room::Amounts;
@@ -149,7 +148,7 @@ impl Provider for Embedded {
         gauntlet_cluster::images::listening(objects, images).into_iter().map(on_pod_network).collect()
     }
 
-    fn remarks(&self, objects: &[Value]) -> Vec<Remark> {
+    fn remarks(&self, objects: &[Value]) -> Vec<Finding> {
         let shortage = room::shortage(Amounts::requested(objects), Amounts::of_machine());
         shortage.into_iter().chain(ignored::remark(objects)).collect()
     }

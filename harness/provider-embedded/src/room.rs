@@ -2,9 +2,13 @@
 //! so that pods with unusually large requests can still be scheduled.
 
 use gauntlet_core::manifests::room::most_requested;
-use gauntlet_core::remark::Remark;
+use gauntlet_core::{Finding, findings};
 use gauntlet_embedded::Capacity;
 use serde_json::Value;
+
+findings! {
+    MachineTooSmall { cpus: Option<u64>, memory_gib: Option<u64> } = "machine-too-small" => lacking(*cpus, *memory_gib);
+}
 
 const GIB: f64 = 1024.0 * 1024.0 * 1024.0;
 
@@ -63,13 +67,19 @@ pub fn capacity(asked: Amounts) -> Capacity {
 }
 
 /// The remark for pods that request more than this machine has.
-pub fn shortage(asked: Amounts, machine: Amounts) -> Option<Remark> {
+pub fn shortage(asked: Amounts, machine: Amounts) -> Option<Finding> {
     let cpu = is_claimed(asked.cpu, HALF.cpu, MOST.cpu) && asked.cpu > machine.cpu;
     let memory = is_claimed(asked.memory, HALF.memory, MOST.memory) && asked.memory > machine.memory;
     // The amounts are positive and at most `MOST`.
     let cpus = cpu.then(|| asked.cpu.ceil() as u64);
     let memory_gib = memory.then(|| (asked.memory / GIB).ceil() as u64);
-    (cpu || memory).then_some(Remark::Shortage { cpus, memory_gib })
+    (cpu || memory).then_some(Finding::from(MachineTooSmall { cpus, memory_gib }))
+}
+
+fn lacking(cpus: Option<u64>, memory_gib: Option<u64>) -> String {
+    let missing = [cpus.map(|cpus| format!("{cpus} CPUs")), memory_gib.map(|gib| format!("{gib} GiB of memory"))];
+    let missing: Vec<String> = missing.into_iter().flatten().collect();
+    format!("this machine does not have {}: pods run without it", missing.join(" and "))
 }
 
 #[cfg(test)]
@@ -102,8 +112,8 @@ mod tests {
         for (asked, expected) in [
             (amounts(1.0, 1.0), None),
             (amounts(6.0, 20.0), None),
-            (amounts(1.0, 32.0), Some(Remark::Shortage { cpus: None, memory_gib: Some(32) })),
-            (amounts(16.0, 32.0), Some(Remark::Shortage { cpus: Some(16), memory_gib: Some(32) })),
+            (amounts(1.0, 32.0), Some(Finding::from(MachineTooSmall { cpus: None, memory_gib: Some(32) }))),
+            (amounts(16.0, 32.0), Some(Finding::from(MachineTooSmall { cpus: Some(16), memory_gib: Some(32) }))),
             (amounts(1000.0, 1.0), None),
         ] {
             assert_eq!(shortage(asked, machine), expected, "{asked:?}");

@@ -2,9 +2,9 @@
 //! and as JUnit.
 
 use crate::table::fitting;
-use crate::text::words::plural;
 use gauntlet_core::ExitCode;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::words::plural;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

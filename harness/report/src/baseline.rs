@@ -1,8 +1,8 @@
 //! Text for the comparison of a run with its baseline.
 
 use crate::text::metric;
-use crate::text::words::number;
 use gauntlet_core::baseline::{Change, Comparison, MetricComparison, Sample};
+use gauntlet_core::words::number;
 
 /// `1 regressed, 8 steady, 2 too few repetitions; against baseline.jsonl, significance level 5 %`.
 pub fn headline(comparison: &Comparison) -> String {

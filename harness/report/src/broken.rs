@@ -1,8 +1,7 @@
 //! The summary text of broken promises, shared by all reports.
 
 use crate::model::{RunModel, ScenarioOutcome};
-use crate::text::check::{detail, title};
-use crate::text::summary::summary;
+use crate::text::check::summary;
 use gauntlet_core::CheckResult;
 
 /// A promise that was broken in a scenario.
@@ -38,7 +37,7 @@ pub fn of<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<Broken<'a>
 impl Broken<'_> {
     /// The headline: the lead result's summary, or else the broken promise.
     pub fn sentence(&self) -> String {
-        let what = || self.says.map_or_else(|| title(self.lead), str::to_owned);
+        let what = || self.says.map_or_else(|| self.lead.check.title(), str::to_owned);
         summary(self.lead).unwrap_or_else(|| format!("Broken: {}", what()))
     }
 
@@ -55,7 +54,7 @@ impl Broken<'_> {
 
 /// What was expected, and what was seen.
 pub fn seen(result: &CheckResult) -> String {
-    format!("expected: {}; seen: {}", title(result), detail(result))
+    format!("expected: {}; seen: {}", result.check.title(), result.finding)
 }
 
 #[cfg(test)]
@@ -66,13 +65,8 @@ mod tests {
     use gauntlet_core::event::Record;
     use gauntlet_core::{Check, Finding, Outcome};
 
-    fn result(promise: &str, name: &str, summary: Option<&str>) -> CheckResult {
-        let finding = Finding::Recorded {
-            title: name.into(),
-            detail: "after 9.1 s".into(),
-            summary: summary.map(str::to_owned),
-            moment: None,
-        };
+    fn result(promise: &str, name: &'static str, summary: Option<&str>) -> CheckResult {
+        let finding = Finding { summary: summary.map(str::to_owned), ..Finding::quote("after 9.1 s") };
         Check::new("a", name, promise).broken(finding)
     }
 

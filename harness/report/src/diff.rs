@@ -6,15 +6,15 @@ mod names;
 mod timeline;
 
 use crate::model::{RunModel, ScenarioOutcome};
-use crate::text::check::{detail, title, word};
+use crate::text::check::word;
 use crate::text::metric;
-use crate::text::words::number;
 use crate::times::PHASES;
 use gauntlet_core::check::pairs;
 use gauntlet_core::digest;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::RunHeader;
 use gauntlet_core::terminal::printable;
+use gauntlet_core::words::number;
 use gauntlet_core::{Metric, Verdict};
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -102,8 +102,8 @@ fn checks(text: &mut String, before: &ScenarioOutcome, after: &ScenarioOutcome) 
         match new.or(old) {
             _ if was == is => same += 1,
             Some(result) => {
-                let seen = new.map_or(String::new(), |new| format!(": {}", detail(new)));
-                let _ = writeln!(text, "  {}: {was} → {is}{seen}", title(result));
+                let seen = new.map_or(String::new(), |new| format!(": {}", new.finding));
+                let _ = writeln!(text, "  {}: {was} → {is}{seen}", result.check.title());
             }
             None => {}
         }

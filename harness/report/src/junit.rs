@@ -10,14 +10,12 @@ use crate::model::{RunModel, ScenarioOutcome};
 use crate::promises::{JudgedPromise, NotJudged, PromiseResult};
 use crate::reporter::Reporter;
 use crate::text;
-use crate::text::check::{detail, title};
 use crate::text::metric;
-use crate::text::proof::proof;
 use crate::text::verdict::{control, reasons};
-use crate::text::words::number;
 use chrono::DateTime;
 use gauntlet_core::baseline::Comparison;
 use gauntlet_core::verdict::FaultRecord;
+use gauntlet_core::words::number;
 use gauntlet_core::{Metric, Observations, Verdict};
 use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, TestSuite};
 use std::collections::BTreeSet;
@@ -137,7 +135,7 @@ fn run_properties(run: &RunModel) -> Vec<Property> {
     properties.extend(judged.map(|judged| Property::new("promises", judged)));
     properties.extend(header.mutant.as_deref().map(|mutant| Property::new("mutant", mutant)));
     let remarks = header.remarks.iter().chain(&run.remarks);
-    properties.extend(remarks.map(|remark| Property::new("remark", text::remark::remark(remark))));
+    properties.extend(remarks.map(|remark| Property::new("remark", remark.to_string())));
     properties.extend(header.unconfirmed().into_iter().map(|id| Property::new("unconfirmed promise", id)));
     properties
         .extend(header.stand_ins.iter().map(|(image, runs)| Property::new(format!("stand-in.{image}"), runs.as_str())));
@@ -189,7 +187,7 @@ fn case(run: &RunModel, outcome: &ScenarioOutcome, folder: &Path) -> TestCase {
     let observations = &outcome.observations;
     let checks = observations.checks.iter().map(|r| {
         let accepted = run.why_accepted(r).map_or(String::new(), |why| format!("; {why}"));
-        format!("{}: {}: {}{accepted}", run.word(r), title(r), detail(r))
+        format!("{}: {}: {}{accepted}", run.word(r), r.check.title(), r.finding)
     });
     let faults = observations.faults.iter().map(fault);
     // Jenkins and GitLab turn attachments into links. Each needs its own line.
@@ -203,8 +201,8 @@ fn case(run: &RunModel, outcome: &ScenarioOutcome, folder: &Path) -> TestCase {
 }
 
 fn fault(fault: &FaultRecord) -> String {
-    let (effect, healed) = (proof(&fault.effect), proof(&fault.healed));
-    let (description, control) = (text::fault::fault(&fault.description), control(&fault.control));
+    let (effect, healed) = (fault.effect.to_string(), fault.healed.to_string());
+    let (description, control) = (fault.description.clone(), control(&fault.control));
     format!("fault: {description}\n  effect: {effect}\n  healed: {healed}\n  control: {control}")
 }
 

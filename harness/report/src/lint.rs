@@ -1,6 +1,5 @@
 //! Mistakes in manifests as text, JUnit and SARIF.
 
-use crate::text::mistake::mistake;
 use gauntlet_core::expectation::{ALL, Expectation};
 use gauntlet_core::lint::Problem;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
@@ -25,7 +24,7 @@ pub struct Located {
 impl fmt::Display for Located {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (file, line, object, breaks) = (&self.file, self.line, &self.object, self.breaks.id);
-        let text = format!("{file}:{line}: {object}: {} [{breaks}]", mistake(&self.problem.kind));
+        let text = format!("{file}:{line}: {object}: {} [{breaks}]", self.problem.kind);
         // A name with a line break must not pass for a line of its own.
         f.write_str(&text.replace('\n', "\\n"))
     }
@@ -43,7 +42,7 @@ pub fn junit(found: &[Located]) -> Result<String, String> {
     }
     for ((file, object), mistakes) in objects {
         let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
-        status.set_message(mistake(&mistakes[0].problem.kind));
+        status.set_message(mistakes[0].problem.kind.to_string());
         status.set_type(mistakes[0].breaks.id);
         let describe = |located: &&Located| format!("{located}\n  {}", located.breaks.url());
         status.set_description(mistakes.iter().map(describe).collect::<Vec<String>>().join("\n"));
@@ -65,7 +64,7 @@ pub fn sarif(found: &[Located], version: &str) -> Value {
     let result = |located: &Located| {
         let place = json!({"artifactLocation": {"uri": located.file}, "region": {"startLine": located.line}});
         json!({"ruleId": located.breaks.id, "level": "error", "locations": [{"physicalLocation": place}],
-            "message": {"text": format!("{}: {}", located.object, mistake(&located.problem.kind))}})
+            "message": {"text": format!("{}: {}", located.object, located.problem.kind)}})
     };
     let driver = json!({"name": "gauntlet", "version": version, "rules": ALL.iter().map(rule).collect::<Vec<Value>>()});
     json!({"$schema": "https://json.schemastore.org/sarif-2.1.0.json", "version": "2.1.0",
@@ -75,12 +74,12 @@ pub fn sarif(found: &[Located], version: &str) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_core::Finding;
     use gauntlet_core::expectation::REFERS;
-    use gauntlet_core::lint::MistakeKind;
 
     fn found() -> [Located; 1] {
         let (file, object) = ("deploy/web.yaml", "Service shop/web");
-        let problem = Problem { kind: MistakeKind::SelectsNone, about: String::new() };
+        let problem = Problem { kind: Finding::quote("it selects no pods"), about: String::new() };
         [Located { breaks: REFERS, file: file.into(), line: 7, object: object.into(), problem }]
     }
 

@@ -1,7 +1,7 @@
 //! The network matrix as text: cell counts, then each unexpected cell with the policies that apply to it.
 
-use crate::text::matrix::{connection, finding, policies, seen, tally};
 use gauntlet_core::Outcome;
+use gauntlet_core::matrix::sentences::{connection, finding, policies, seen, tally};
 use gauntlet_core::matrix::{Cell, Matrix};
 use std::fmt::Write as _;
 
@@ -55,7 +55,7 @@ mod tests {
             expected: Expected::Denied("Ingress Rules".into()),
             seen: [(Seen::Open, 2)].into(),
             outcome,
-            finding: Some(CellFinding::Recorded { text: "2 of 2 got through".into() }),
+            finding: Some(CellFinding::Unexpected { count: 2, of: 2, example: "web-0".into(), seen: Seen::Open }),
             policies: vec![PolicyEffect::not_selected(ConnectionEnd::Destination)],
         }
     }
@@ -67,7 +67,7 @@ mod tests {
         assert_eq!(
             text,
             "matrix of 3 cells: 1 as expected, 1 broken, 0 unknown, 1 not judged\n  \
-             BROKEN: web → db 5432/tcp: expected denied (Ingress Rules), seen open: 2 of 2 got through\n      \
+             BROKEN: web → db 5432/tcp: expected denied (Ingress Rules), seen open: 2 of 2 probes, such as web-0 (open)\n      \
              no policy selects the destination for ingress, so it is open there"
         );
     }

@@ -9,7 +9,7 @@ use gauntlet_core::baseline::{Comparison, Measurement, Origin};
 use gauntlet_core::contract::accepted::Accepted;
 use gauntlet_core::digest::Digest;
 use gauntlet_core::event::{Event, Promised, Record, RunHeader, Stage};
-use gauntlet_core::remark::Remark;
+use gauntlet_core::startup::NotStarted;
 use gauntlet_core::supply::{Supplies, Supply};
 use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::{CheckResult, ExitCode, Finding, Metric, Observations, Outcome, Verdict};
@@ -32,7 +32,7 @@ pub struct RunModel {
     /// Each stage with its detail and duration, in order. Unfinished stages have no duration.
     pub stages: Vec<(Stage, String, Option<u64>)>,
     /// Remarks in addition to those in the header.
-    pub remarks: Vec<Remark>,
+    pub remarks: Vec<Finding>,
     /// Notes and diagnostics that belong to no scenario.
     pub notes: Vec<At<String>>,
     pub diagnostics: Vec<DiagnosticsFile>,
@@ -115,7 +115,7 @@ impl RunModel {
                 }
             }
             Event::Note { scenario: None, text } => self.notes.push((at, text.clone())),
-            Event::Action { scenario: None, action } => self.notes.push((at, text::words::action(action))),
+            Event::Action { scenario: None, action } => self.notes.push((at, text::action::action(action))),
             Event::DiagnosticsCollected { scenario: None, file } => self.diagnostics.push(file.clone()),
             Event::BaselineCompared(comparison) => self.compared = Some(comparison.clone()),
             Event::Error { stage, message, hints } => {
@@ -241,7 +241,7 @@ impl RunModel {
         if !ids.is_empty() {
             caveats.push(format!("accepted as broken, but held in this run: {}", ids.join(", ")));
         }
-        caveats.extend(header.remarks.iter().chain(&self.remarks).map(text::remark::remark));
+        caveats.extend(header.remarks.iter().chain(&self.remarks).map(ToString::to_string));
         caveats.extend(self.not_judged().into_iter().map(|why| format!("not judged: {why}")));
         if self.has_cluster() {
             caveats.extend(self.substitutes(header));
@@ -291,8 +291,8 @@ impl RunModel {
     fn not_judged(&self) -> BTreeSet<String> {
         let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
         let reason = |result: &CheckResult| match result.check.promise.as_str() {
-            "" => text::check::detail(result),
-            promise => format!("{} ({promise})", text::check::detail(result)),
+            "" => result.finding.to_string(),
+            promise => format!("{} ({promise})", result.finding),
         };
         checks.filter(|result| result.outcome == Outcome::NotJudged).map(reason).collect()
     }
@@ -348,10 +348,12 @@ impl ScenarioOutcome {
 
     /// Other workloads that were not ready when the startup failure became certain.
     fn not_up_either(&self) -> impl Iterator<Item = String> {
-        let others = self.observations.checks.iter().filter(|result| {
-            result.outcome == Outcome::Unknown && matches!(result.finding, Finding::NotStarted { .. })
-        });
-        others.filter_map(text::summary::summary).map(|why| format!("also not ready: {why}"))
+        let others = self
+            .observations
+            .checks
+            .iter()
+            .filter(|result| result.outcome == Outcome::Unknown && result.finding.is::<NotStarted>());
+        others.filter_map(text::check::summary).map(|why| format!("also not ready: {why}"))
     }
 
     /// Failures that are accepted, each with the reason.
@@ -384,8 +386,8 @@ impl ScenarioOutcome {
 
 /// Describes a result that does not affect the verdict.
 fn looks(result: &CheckResult) -> String {
-    let (word, title) = (text::check::word(result), text::check::title(result));
-    format!("{word}: {title} ({}): {}", result.check.promise, text::check::detail(result))
+    let (word, title) = (text::check::word(result), result.check.title());
+    format!("{word}: {title} ({}): {}", result.check.promise, result.finding)
 }
 
 #[cfg(test)]

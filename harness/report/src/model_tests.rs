@@ -2,7 +2,6 @@
 
 use super::*;
 use gauntlet_core::digest::Expected;
-use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::verdict::{FaultId, FaultRecord, SkipReason};
 use gauntlet_core::{Check, Finding, Proof, RunId, Seed, names};
 
@@ -40,13 +39,13 @@ pub(crate) fn header(scenarios: &[&str]) -> Event {
 const UNTRUSTED_TEXT: &str = "after 9.1 s, allowed are 12 s <&> \u{1b}[31m";
 
 pub(crate) fn observations(outcome: Outcome) -> Observations {
-    let shown = || Proof::Shown(gauntlet_core::Observed::StoreEmpty);
+    let shown = || Proof::Shown(Finding::quote("seen"));
     let fault = FaultRecord::new(FaultId::new("kill", 1), "kill a", shown().into());
-    let check = Check::new("a", names::REPLICA_TAKEOVER, "redis.failover");
+    let check = Check::new("a", "replica-takeover", "redis.failover");
     let failover = Metric::seconds(names::FAILOVER_TIME, 9.1).limit(12.0);
     Observations {
         faults: vec![FaultRecord { effect: shown(), healed: shown(), ..fault }],
-        checks: vec![check.with_outcome(outcome, Finding::message(UNTRUSTED_TEXT)).with(failover)],
+        checks: vec![check.with_outcome(outcome, Finding::quote(UNTRUSTED_TEXT)).with(failover)],
         ..Observations::default()
     }
 }
@@ -70,7 +69,7 @@ pub(crate) fn finished(scenario: &str, verdict: Verdict, observations: Observati
 }
 
 pub(crate) fn skipped() -> Verdict {
-    Verdict::Skipped { reason: SkipReason::NotApplicable { cause: Inapplicable::Recorded("nothing to test".into()) } }
+    Verdict::Skipped { reason: SkipReason::NotApplicable { cause: Finding::quote("nothing to test") } }
 }
 
 /// One scenario of each verdict.
@@ -143,7 +142,7 @@ fn a_run_that_judged_nothing_says_so_in_every_report() {
 #[test]
 fn a_reason_for_not_judging_is_reported_once() {
     let mut seen = observations(Outcome::Held);
-    let why = || Finding::message("Service web sends to port 8081");
+    let why = || Finding::quote("Service web sends to port 8081");
     seen.checks.extend(["web", "web (web-0)"].map(|name| Check::new("a", name, "p").not_judged(why())));
     let run = RunModel::of(&[header(&["a"]), finished("a", seen.judge(), seen)].map(|event| Record::new(0, event)));
     assert_eq!(
@@ -157,8 +156,7 @@ fn a_run_of_stand_ins_alone_has_passed_for_its_manifests_only() {
     let Event::RunStarted(header) = header(&["a"]) else { unreachable!("a header") };
     let stand_ins =
         ["nginx", "shop/web"].map(|image| (image.to_owned(), "a stand-in that does nothing".to_owned())).into();
-    let remarks =
-        vec![Remark::IncompleteManifests { secrets: vec![], undefined: [("Certificate".to_owned(), 1)].into() }];
+    let remarks = vec![Finding::quote("custom resources without a definition were left out: 1 Certificate")];
     let header = RunHeader { stand_ins, remarks, ..header };
     let held = observations(Outcome::Held);
     let events = [Event::RunStarted(header), cluster_ready(), finished("a", held.judge(), held)];
@@ -194,7 +192,7 @@ fn stand_ins_are_reported_only_if_a_cluster_was_started() {
 #[test]
 fn duplicate_remarks_appear_once_in_every_report() {
     const SAYS: &str = "not judged: the endpoint outside";
-    let remark = || Event::Remark { remark: Remark::Recorded(SAYS.to_owned()) };
+    let remark = || Event::Remark { remark: Finding::quote(SAYS.to_owned()) };
     let held = observations(Outcome::Held);
     let events = [header(&["a"]), remark(), remark(), finished("a", held.judge(), held)];
     let (run, folder) = (RunModel::of(&events.map(|event| Record::new(0, event))), std::path::Path::new("r"));

@@ -4,6 +4,7 @@ use super::*;
 use crate::model::tests::{finished, header, observations, skipped};
 use crate::text::promise::{by_result, headline, why, word};
 use gauntlet_core::event::{Event, Record, RunHeader};
+use gauntlet_core::property::Compared;
 use gauntlet_core::verdict::MissingCapability;
 use gauntlet_core::{Finding, Observations};
 
@@ -84,7 +85,7 @@ fn a_promise_does_not_hold_after_an_unproven_fault() {
 #[test]
 fn a_promise_of_which_something_was_not_judged_has_held_in_part() {
     let mut seen = observations(Outcome::Held);
-    let open = seen.checks[0].check.named("other").not_judged(Finding::message("a stand-in answers"));
+    let open = seen.checks[0].check.named("other").not_judged(Finding::quote("a stand-in answers"));
     seen.checks.push(open);
     let run = run(&["a"], |_| {}, vec![finished("a", seen.judge(), seen)]);
     assert_eq!(word_and_reason(&run), ("partly judged", "what was judged held; open: a stand-in answers".to_owned()));
@@ -130,7 +131,7 @@ fn a_promise_of_an_absent_program_is_configured_or_broken() {
 /// Whether a cluster has a program outside the deployment is unknown; only observed behaviour proves it.
 #[test]
 fn observed_behaviour_proves_a_promise_of_an_external_program() {
-    let setting = || Finding::Conformance { properties: vec!["rule".into()], differences: vec![] };
+    let setting = || Finding::from(Compared { properties: vec!["rule".into()], differences: vec![] });
     let of = |findings: Vec<Finding>| {
         let Event::RunStarted(mut header) = header(&["a"]) else { unreachable!("a header") };
         header.promises[0].absent_program = Some("a policy engine".into());
@@ -141,7 +142,7 @@ fn observed_behaviour_proves_a_promise_of_an_external_program() {
         word_and_reason(&RunModel::of(&events.map(|event| Record::new(0, event)))).0
     };
     assert_eq!(of(vec![setting()]), "configured, not proven");
-    assert_eq!(of(vec![setting(), Finding::message("a pod was refused")]), "held");
+    assert_eq!(of(vec![setting(), Finding::quote("a pod was refused")]), "held");
 }
 
 #[test]

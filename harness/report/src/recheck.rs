@@ -1,6 +1,6 @@
 //! Text output of a recheck, differences first.
 
-use crate::text::check::{detail, title, word};
+use crate::text::check::word;
 use crate::text::verdict::control;
 use gauntlet_core::checks::recheck::{Recheck, Row};
 use gauntlet_core::terminal::printable;
@@ -43,7 +43,7 @@ fn scenario(text: &mut String, recheck: &Recheck, all: bool) {
             "  {number} results were not rechecked, since no data was saved for them; promises: {promises}"
         );
         for kept in recheck.kept.iter().filter(|_| all) {
-            let _ = writeln!(text, "    {} ({})", title(kept), word(kept));
+            let _ = writeln!(text, "    {} ({})", kept.check.title(), word(kept));
         }
     }
 }
@@ -52,9 +52,9 @@ fn result(text: &mut String, row: &Row) {
     let (new, now) = (&row.new, word(&row.new));
     let then = row.old.as_ref().map_or("not checked", word);
     let change = if row.differs() { format!("{then} → {now}") } else { now.to_owned() };
-    let _ = writeln!(text, "  {}: {}: {change}", new.check.promise, title(new));
-    let seen = detail(new);
-    let _ = match row.old.as_ref().map(detail).filter(|then| *then != seen) {
+    let _ = writeln!(text, "  {}: {}: {change}", new.check.promise, new.check.title());
+    let seen = new.finding.to_string();
+    let _ = match row.old.as_ref().map(|old| old.finding.to_string()).filter(|then| *then != seen) {
         Some(then) => writeln!(text, "    then: {then}\n    now: {seen}"),
         None => writeln!(text, "    {seen}"),
     };
@@ -64,13 +64,14 @@ fn result(text: &mut String, row: &Row) {
 mod tests {
     use super::*;
     use crate::model::tests::observations;
+    use gauntlet_core::Outcome;
     use gauntlet_core::checks::Checked;
     use gauntlet_core::checks::recheck::recheck;
-    use gauntlet_core::{Finding, Outcome};
+    use gauntlet_core::finding::Took;
 
     fn checked(name: &str, outcome: Outcome) -> Recheck {
         let seen = observations(Outcome::Held);
-        let result = seen.checks[0].check.with_outcome(outcome, Finding::Took { us: 40_000_000, limit_us: None });
+        let result = seen.checks[0].check.with_outcome(outcome, Took { us: 40_000_000, limit_us: None });
         recheck(name, &seen.judge(), &seen, &[Checked { results: vec![result], control: None }])
     }
 

@@ -3,8 +3,8 @@
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text;
 use crate::text::metric;
-use crate::text::words::number;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::words::number;
 use gauntlet_core::{Check, Metric, Verdict};
 use std::time::Duration;
 
@@ -128,7 +128,7 @@ fn repetition(outcome: &ScenarioOutcome, metrics: &[&Metric]) -> Repetition {
         Verdict::Passed(_) => vec![],
         Verdict::Failed => {
             let broken = outcome.observations.checks.iter().filter(|result| result.is_broken());
-            broken.map(text::check::title).collect()
+            broken.map(|result| result.check.title()).collect()
         }
         other => text::verdict::reasons(other, &outcome.observations),
     };

@@ -5,7 +5,7 @@ use gauntlet_core::event::{Event, Phase};
 use gauntlet_core::matrix::Matrix;
 use gauntlet_core::timeline::{Action, DiagnosticsFile, KubernetesEvent, PodSeen, Series};
 use gauntlet_core::verdict::FaultId;
-use gauntlet_core::{Check, CheckResult, FaultDescription};
+use gauntlet_core::{Check, CheckResult};
 use std::collections::BTreeMap;
 
 /// A value with its time, in milliseconds since the Unix epoch.
@@ -34,7 +34,7 @@ pub struct ScenarioTimeline {
 #[derive(Debug, PartialEq)]
 pub struct FaultWindow {
     pub id: FaultId,
-    pub description: FaultDescription,
+    pub description: String,
     pub from_ms: u64,
     pub healed_ms: Option<u64>,
 }

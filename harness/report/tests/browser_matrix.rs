@@ -41,7 +41,7 @@ fn cell(from: usize, to: usize, port: u16) -> Cell {
         expected,
         seen: [(seen, 3)].into(),
         outcome,
-        finding: differs.then(|| CellFinding::Recorded { text: "3 of 3 <b>so</b>".to_owned() }),
+        finding: differs.then(|| CellFinding::Unexpected { count: 3, of: 3, example: "<b>so</b>".to_owned(), seen }),
         policies: if differs { vec![policy] } else { vec![] },
     }
 }

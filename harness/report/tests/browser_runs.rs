@@ -6,9 +6,8 @@ mod support;
 use gauntlet_core::baseline::{Change, Comparison, MetricComparison, Sample};
 use gauntlet_core::check::MetricId;
 use gauntlet_core::event::{self, Event, Record, Stage};
-use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::verdict::SkipReason;
-use gauntlet_core::{Observations, Outcome, Unit, Verdict, names};
+use gauntlet_core::{Finding, Observations, Outcome, Unit, Verdict, names};
 use gauntlet_report::{RunModel, page};
 use serde_json::Value;
 use support::browser::{Browser, Loaded};
@@ -115,9 +114,7 @@ fn a_link_to_a_skipped_scenario_opens_the_table_that_says_why() {
     live_test::only_when_asked();
     let skipped = Event::ScenarioFinished {
         scenario: "ingress.routes".into(),
-        verdict: Verdict::Skipped {
-            reason: SkipReason::NotApplicable { cause: Inapplicable::NotDeployed { component: Component::Ingress } },
-        },
+        verdict: Verdict::Skipped { reason: SkipReason::NotApplicable { cause: Finding::quote("it has no Ingress") } },
         observations: Observations::default(),
         took_ms: 0,
         rerun: String::new(),

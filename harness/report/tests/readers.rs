@@ -4,7 +4,6 @@
 mod support;
 
 use gauntlet_core::event::{self, Event, Record};
-use gauntlet_report::text::check::{detail, title};
 use gauntlet_report::{RunModel, junit};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -44,7 +43,10 @@ fn jenkins_accepts_the_file_and_parsers_find_the_whole_failure() {
         if let Event::Checked { result, .. } = record.event
             && result.is_broken()
         {
-            assert!(text.contains(&title(&result)) && text.contains(&detail(&result)), "{result:?} is not in {text}");
+            assert!(
+                text.contains(&result.check.title()) && text.contains(&result.finding.to_string()),
+                "{result:?} is not in {text}"
+            );
         }
     }
     assert!(text.contains("run again: gauntlet run "), "{text}");

@@ -126,6 +126,10 @@ pub enum Command {
     /// Record metrics of runs and detect regressions
     #[command(subcommand)]
     Baseline(BaselineCommand),
+    /// Print the script that completes commands and options in a shell
+    Completions { shell: clap_complete::Shell },
+    /// Print the manual page, for `man -l -`
+    Manual,
 }
 
 /// The option of every command that renders.

@@ -51,7 +51,7 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
 /// Rechecks the saved inputs of a scenario; `None` if it saved none.
 fn recheck_inputs(folder: &Folder, outcome: &ScenarioOutcome) -> Result<Option<Vec<Checked>>, Error> {
     let scenario = &outcome.scenario;
-    let Some((inputs, histories)) = histories::saved_inputs(scenario, &folder.scenario(scenario))? else {
+    let Some((inputs, histories)) = histories::saved_inputs(&folder.scenario(scenario))? else {
         return Ok(None);
     };
     let check = |saved: &SavedInput| saved.input.check(|client| histories.get(saved.histories.get(client)?));

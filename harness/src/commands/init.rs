@@ -4,9 +4,9 @@ use crate::cli::InitArgs;
 use crate::console::say;
 use crate::deployment::{ensure_renderer, manifests};
 use gauntlet_core::error::WithContext;
-use gauntlet_core::proposal::{self, LeftOut, Source, propose};
+use gauntlet_core::proposal::{self, LeftOut, SCHEMA_FILE, Source, propose};
 use gauntlet_core::{Contract, Error, ExitCode};
-use gauntlet_systems::CONTRACT;
+use gauntlet_systems::{CONTRACT, SCHEMA};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -47,6 +47,10 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
             .hint("this is a bug in gauntlet: please report it with these manifests")
     })?;
     let mut files = vec![(into.join(CONTRACT), proposal.text)];
+    // The schema of an earlier proposal is no reason to ask for `--force`.
+    if std::fs::read_to_string(into.join(SCHEMA_FILE)).ok().as_deref() != Some(SCHEMA) {
+        files.push((into.join(SCHEMA_FILE), SCHEMA.to_owned()));
+    }
     if !proposal.definitions.is_empty() {
         files.push((into.join(DEFINITIONS), stream(&proposal.definitions)));
     }
@@ -95,20 +99,17 @@ fn accept(path: &Path) -> Result<ExitCode, Error> {
 
 /// Returns the text without `unconfirmed: true` and the related advice comments, and the number of keys removed.
 fn confirmed(text: &str) -> (String, usize) {
-    // The second is the key's former name.
-    const MARKS: [&str; 2] = ["unconfirmed: true", "guessed: true"];
+    const MARK: &str = "unconfirmed: true";
     let mut count = 0;
     let mut kept = String::new();
     for line in text.split_inclusive('\n') {
-        if MARKS.contains(&line.trim()) {
+        if line.trim() == MARK {
             count += 1;
         } else if line.trim_start().starts_with('#') {
             kept.push_str(if proposal::is_advice(line) { "" } else { line });
         } else {
-            count += MARKS.iter().map(|mark| line.matches(mark).count()).sum::<usize>();
-            let without =
-                |line: String, mark: &&str| line.replace(&format!(", {mark}"), "").replace(&format!("{mark}, "), "");
-            kept.push_str(&MARKS.iter().fold(line.to_owned(), without));
+            count += line.matches(MARK).count();
+            kept.push_str(&line.replace(&format!(", {MARK}"), "").replace(&format!("{MARK}, "), ""));
         }
     }
     (kept, count)
@@ -188,7 +189,7 @@ mod tests {
 
     #[test]
     fn accepting_removes_the_unconfirmed_keys() {
-        let text = "# starts, stays ready, restarts and drains. Unconfirmed entries are reported but do not affect the verdict. Check them against\n# two, as the document says\na:\n  - id: x\n    unconfirmed: true\nb: [{of: a, unconfirmed: true}, {guessed: true, of: b}]\n";
+        let text = "# starts, stays ready, restarts and drains. Unconfirmed entries are reported but do not affect the verdict. Check them against\n# two, as the document says\na:\n  - id: x\n    unconfirmed: true\nb: [{of: a, unconfirmed: true}, {unconfirmed: true, of: b}]\n";
         let (confirmed, count) = confirmed(text);
         assert_eq!(confirmed, "# two, as the document says\na:\n  - id: x\nb: [{of: a}, {of: b}]\n");
         assert_eq!(count, 3);

@@ -11,15 +11,20 @@ use gauntlet_cluster::render::{self, NotRendered};
 use gauntlet_cluster::validation::Validator;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::expectation::{ACCEPTED, Expectation};
-use gauntlet_core::lint::{self, Findings, Mistake, MistakeKind, Problem, Refusals};
+use gauntlet_core::lint::{self, Findings, Mistake, Problem, Refusals};
 use gauntlet_core::manifests::Manifest;
-use gauntlet_core::{Error, ExitCode};
+use gauntlet_core::words::plural;
+use gauntlet_core::{Error, ExitCode, findings};
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::{Located, junit, sarif};
-use gauntlet_report::text::words::plural;
 use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
+
+findings! {
+    OutsideFile { file: String } = "outside-file"
+        => format!("it reads {file}, outside of its folder, so `kubectl apply -k` refuses it");
+}
 
 /// # Errors
 /// The manifests cannot be read, or a file cannot be written.
@@ -118,7 +123,7 @@ fn outside_file(root: &Path, file: &Path, here: &Path) -> Located {
         file: relative(&kustomization, here),
         line: line.map_or(1, |line| line + 1),
         object: "Kustomization".to_owned(),
-        problem: Problem::new(file.clone(), MistakeKind::OutsideFile { file }),
+        problem: Problem::new(file.clone(), OutsideFile { file }),
     }
 }
 

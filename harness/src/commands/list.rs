@@ -7,7 +7,6 @@ use crate::deployment;
 use gauntlet_core::expectation::{self, Expectation};
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::plan;
-use gauntlet_report::text::inapplicable::inapplicable;
 use gauntlet_systems as systems;
 use scenarios::registry;
 
@@ -47,7 +46,7 @@ fn of_one(system: &str, overlay: Option<&str>) -> Result<(), Error> {
         let info = scenario.info();
         say(format!("  {:22} {}", info.name, info.summary));
         if let Err(cause) = plan::applies(scenario, deployment) {
-            say(format!("  {:22} skipped: {}", "", inapplicable(&cause)));
+            say(format!("  {:22} skipped: {}", "", cause.to_string()));
         }
     }
     let unconfirmed: Vec<&str> = found.contract.unconfirmed_promises().collect();

@@ -12,6 +12,7 @@ mod doctor;
 mod init;
 mod lint;
 mod list;
+mod manual;
 mod providers;
 mod report;
 mod rerun;
@@ -42,6 +43,8 @@ pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
         Command::Diff(arguments) => diff::diff(&arguments),
         Command::Check(arguments) => check::check(&arguments),
         Command::Baseline(command) => baseline::baseline(&command),
+        Command::Completions { shell } => Ok(manual::completions(shell)),
+        Command::Manual => manual::manual(),
     }
 }
 

@@ -9,8 +9,7 @@ use crate::{console, deployment, interrupt};
 use gauntlet_cluster::Kubernetes;
 use gauntlet_cluster::diagnostics::Bounds;
 use gauntlet_core::contract::accepted::day;
-use gauntlet_core::remark::Remark;
-use gauntlet_core::{Error, ExitCode, RunId, Seed, Selection};
+use gauntlet_core::{Error, ExitCode, Finding, RunId, Seed, Selection, findings};
 use gauntlet_engine::diagnostics;
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::plan::{self, Planned};
@@ -25,6 +24,11 @@ use scenarios::registry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
+
+findings! {
+    LongScenarios { scenarios: Vec<String> } = "long-scenarios"
+        => format!("not run by default, since it takes longer: --only {}", scenarios.join(","));
+}
 
 /// Executes the run. With `--events`, an error is also written to the event stream.
 ///
@@ -160,7 +164,7 @@ fn without_long_scenarios(mut system: System, planned: Vec<Planned>, arguments: 
     let applies = |it: &&Planned| system.deployment().is_some_and(|deployment| it.scenario.applies(deployment).is_ok());
     let names: BTreeSet<&str> = long.iter().filter(applies).map(|it| it.scenario.info().name).collect();
     if !names.is_empty() {
-        system.remarks.push(Remark::LongScenarios { scenarios: names.into_iter().map(str::to_owned).collect() });
+        system.remarks.push(Finding::from(LongScenarios { scenarios: names.into_iter().map(str::to_owned).collect() }));
     }
     (system, planned)
 }

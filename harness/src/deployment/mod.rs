@@ -20,15 +20,22 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifests;
 use gauntlet_core::manifests::apart;
 use gauntlet_core::proposal::{DefaultContract, Source, default_contract};
-use gauntlet_core::remark::Remark;
-use gauntlet_core::{Contract, Error, expectation, lint, suggest};
+use gauntlet_core::{Contract, Error, Finding, expectation, findings, lint, suggest};
 use gauntlet_engine::phases::Inputs;
 use gauntlet_engine::setup::System;
 use gauntlet_systems as systems;
 use manifests::{Read, STANDARD_INPUT};
+use namespace::namespace_advice;
 use scenarios::registry;
 use std::path::Path;
 use std::sync::Arc;
+
+findings! {
+    OtherNamespace { namespace: String } = "other-namespace"
+        => format!("objects refer to others in another namespace: {}", namespace_advice(namespace));
+    NodesNeeded { nodes: u8 } = "nodes-needed"
+        => format!("its pods need {nodes} nodes to be restarted and drained; use --nodes to test with fewer");
+}
 
 /// Loads the deployment that the arguments select. `pulls_images` is whether the run's clusters have nodes of their own, which pull images.
 ///
@@ -261,10 +268,10 @@ async fn without_contract(paths: &[String], arguments: &RunArgs, pulls_images: b
             .map_err(|problems| Error::input(format!("these manifests cannot be used:\n{problems}")))?;
     let mistakes = lint::mistakes(&Manifests::of(&manifests));
     let suggested = namespace::suggested(mistakes.iter().map(|mistake| &mistake.problem));
-    remarks.extend(suggested.map(|namespace| Remark::OtherNamespace { namespace: namespace.to_owned() }));
+    remarks.extend(suggested.map(|namespace| Finding::from(OtherNamespace { namespace: namespace.to_owned() })));
     let nodes = apart::nodes_needed(&objects);
     if arguments.nodes.is_none() && u64::from(nodes) > apart::LEAST {
-        remarks.push(Remark::NodesNeeded { nodes });
+        remarks.push(Finding::from(NodesNeeded { nodes }));
     }
     let mut system = System::of_rendered(contract, overlay, Rendered { objects, by }, remarks);
     (system.left_out, system.inputs) = (left_out, Arc::new(inputs));

@@ -1,7 +1,6 @@
 //! Suggests `--namespace` when objects without a namespace refer to objects in one.
 
 use gauntlet_core::lint::Problem;
-use gauntlet_report::text::remark::namespace_advice;
 use std::collections::BTreeMap;
 
 /// Suggests the `--namespace` that resolves the most problems; `None` if no problem is caused by a missing namespace.
@@ -16,6 +15,11 @@ pub fn suggested<'a>(problems: impl Iterator<Item = &'a Problem>) -> Option<&'a 
 /// The suggestion as a sentence.
 pub fn advice<'a>(problems: impl Iterator<Item = &'a Problem>) -> Option<String> {
     suggested(problems).map(namespace_advice)
+}
+
+/// Advises `--namespace` for objects that set none.
+pub fn namespace_advice(namespace: &str) -> String {
+    format!("`--namespace {namespace}` puts objects without a namespace there")
 }
 
 #[cfg(test)]

@@ -7,7 +7,8 @@
 //! - `gauntlet.test/overlay`: the overlay that it is a variant of, where that is not the default one
 //! - `gauntlet.test/load-restrictor`: `LoadRestrictionsNone` if it reads files outside of its folder and its overlay may not
 
-use gauntlet_core::{Check, Error, Situation, names, suggest, yaml};
+use gauntlet_core::checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, WORKLOAD_STARTS};
+use gauntlet_core::{Check, Error, Situation, suggest, yaml};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -41,8 +42,8 @@ impl Mutant {
     /// Whether this check counts as detecting the mutant, regardless of its promise. A failure to start does not count,
     /// unless the mutant names that check or its scenario is `deployment.ready`.
     pub fn is_noticed_by(&self, check: &Check) -> bool {
-        const OF_SET_UP: [&str; 3] = [names::MANIFESTS_ACCEPTED, names::WORKLOAD_STARTS, names::JOB_ENDS];
-        let is_of_set_up = OF_SET_UP.contains(&check.id.name()) && check.situation == Some(Situation::NoFault);
+        let is_of_set_up = [MANIFESTS_ACCEPTED, WORKLOAD_STARTS, JOB_ENDS].into_iter().any(|kind| check.is(kind))
+            && check.situation == Some(Situation::NoFault);
         match &self.check {
             Some(id) => *id == check.id.to_string(),
             None => !is_of_set_up || self.scenario == "deployment.ready",
@@ -102,6 +103,7 @@ fn names(root: &Path) -> Vec<(String, String)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_core::checks::kinds::STEADY_STATE;
 
     fn system(mutants: &[(&str, &str)]) -> tempfile::TempDir {
         let root = tempfile::tempdir().unwrap();
@@ -138,16 +140,16 @@ mod tests {
     #[test]
     fn a_mutant_that_does_not_come_up_is_not_noticed_by_that_alone() {
         for (scenario, named, broken, expected) in [
-            ("pod.kill", None, names::STEADY_STATE, true),
-            ("pod.kill", None, names::WORKLOAD_STARTS, false),
-            ("pod.kill", Some("pod.kill/workload-starts"), names::WORKLOAD_STARTS, true),
-            ("pod.kill", Some("pod.kill/unavailability"), names::STEADY_STATE, false),
-            ("deployment.ready", None, names::WORKLOAD_STARTS, true),
+            ("pod.kill", None, STEADY_STATE, true),
+            ("pod.kill", None, WORKLOAD_STARTS, false),
+            ("pod.kill", Some("pod.kill/workload-starts"), WORKLOAD_STARTS, true),
+            ("pod.kill", Some("pod.kill/unavailability"), STEADY_STATE, false),
+            ("deployment.ready", None, WORKLOAD_STARTS, true),
         ] {
             let (name, folder, check) = (String::new(), PathBuf::new(), named.map(str::to_owned));
             let mutant = Mutant { scenario: scenario.to_owned(), name, folder, promise: None, check, overlay: None };
             let check = Check::new(scenario, broken, "p").when(Situation::NoFault);
-            assert_eq!(mutant.is_noticed_by(&check), expected, "{scenario} {named:?} {broken}");
+            assert_eq!(mutant.is_noticed_by(&check), expected, "{scenario} {named:?} {broken:?}");
         }
     }
 }

@@ -97,6 +97,10 @@ pub fn an_existing_contract_is_replaced_only_with_force() {
 
     assert_eq!(place.gauntlet(&["init", "shop.yaml", "--force"]).code, 0);
     assert!(std::fs::read_to_string(&contract).unwrap().contains("name: shop\n"));
+    assert!(place.path("gauntlet/system.schema.json").is_file());
+
+    std::fs::remove_file(&contract).unwrap();
+    assert_eq!(place.gauntlet(&["init", "shop.yaml"]).code, 0, "the schema alone needs no --force");
 }
 
 pub fn an_overlay_is_referred_to() {

@@ -1,7 +1,9 @@
 //! Repository conventions that a test can check: allowed dependencies between crates, and a doc comment on every
-//! module. [`dependencies`] checks third-party crates, [`vocabulary`] retired words.
+//! module. [`dependencies`] checks third-party crates, [`documents`] the form of the documentation, [`vocabulary`]
+//! retired words.
 
 mod dependencies;
+mod documents;
 mod vocabulary;
 
 use std::collections::BTreeMap;
@@ -35,7 +37,7 @@ fn crates_depend_only_on_what_the_architecture_allows() {
     let allowed: BTreeMap<&str, &[&str]> = BTreeMap::from([
         // Network faults are the same data everywhere; that crate is pure and depends on no workspace crate.
         ("harness/embedded/traffic", &[][..]),
-        ("harness/core", &["embedded-traffic"]),
+        ("harness/core", &[]),
         ("harness/report", &["gauntlet-core"]),
         ("harness/systems", &["gauntlet-core"]),
         ("harness/programs", &["gauntlet-core"]),
@@ -210,4 +212,21 @@ fn rust_files(folder: &Path) -> Vec<PathBuf> {
         }
     }
     files
+}
+
+#[test]
+fn every_code_of_a_finding_is_declared_once() {
+    let mut codes: BTreeMap<String, Vec<PathBuf>> = BTreeMap::new();
+    for file in ["harness", "scenarios"].iter().flat_map(|folder| rust_files(&root().join(folder))) {
+        let text = std::fs::read_to_string(&file).unwrap();
+        for block in text.split("\nfindings! {\n").skip(1).filter_map(|rest| rest.split("\n}\n").next()) {
+            let quoted = block.split(" = \"").skip(1).filter_map(|rest| rest.split_once('"'));
+            for (code, _) in quoted.filter(|(_, rest)| rest.trim_start().starts_with("=>")) {
+                codes.entry(code.to_owned()).or_default().push(file.clone());
+            }
+        }
+    }
+    assert!(codes.contains_key("timed-out"), "no declaration was found");
+    codes.retain(|_, files| files.len() > 1);
+    assert!(codes.is_empty(), "declared more than once: {codes:?}");
 }

@@ -1,8 +1,7 @@
-//! One term for one thing: the retired words of `docs/glossary.md` occur in no public name and in no message.
+//! One term for one thing: the retired words of `docs/reference/glossary.md` occur in no public name and in no message.
 //!
 //! The glossary's last column lists them. A word in backticks is retired as a name only, because a sentence may need it.
-//! Messages are the string literals of the code, the help of the command line and what the templates of the page show. The
-//! conversion of old recordings is left out.
+//! Messages are the string literals of the code, the help of the command line and what the templates of the page show.
 
 use std::collections::BTreeMap;
 
@@ -190,12 +189,12 @@ fn contains(words: &[String], term: &[String]) -> bool {
 
 #[test]
 fn retired_words_occur_in_no_public_name_and_in_no_message() {
-    let glossary = std::fs::read_to_string(root().join("docs/glossary.md")).unwrap();
+    let glossary = std::fs::read_to_string(root().join("docs/reference/glossary.md")).unwrap();
     let retired = retired(&glossary);
     assert!(retired.len() > 10, "the glossary lists no retired words");
     let mut uses: BTreeMap<String, Vec<String>> = BTreeMap::new();
     let files = ["harness", "scenarios"].iter().flat_map(|folder| rust_files(&root().join(folder)));
-    let is_exempt = |part: &str| matches!(part, "tests" | "schema1.rs") || part.ends_with("tests.rs");
+    let is_exempt = |part: &str| part == "tests" || part.ends_with("tests.rs");
     for file in files.filter(|file| !file.iter().any(|part| is_exempt(&part.to_string_lossy()))) {
         let text = std::fs::read_to_string(&file).unwrap();
         let code = before_inline_tests(&text);
@@ -226,12 +225,12 @@ fn retired_words_occur_in_no_public_name_and_in_no_message() {
     }
     let found: Vec<String> =
         uses.iter().map(|(word, places)| format!("`{word}` is retired:\n  {}", places.join("\n  "))).collect();
-    assert!(found.is_empty(), "use the terms of docs/glossary.md\n{}", found.join("\n"));
+    assert!(found.is_empty(), "use the terms of docs/reference/glossary.md\n{}", found.join("\n"));
 }
 
 #[test]
 fn vague_words_occur_in_no_comment_name_or_message() {
-    let glossary = std::fs::read_to_string(root().join("docs/glossary.md")).unwrap();
+    let glossary = std::fs::read_to_string(root().join("docs/reference/glossary.md")).unwrap();
     let listed = glossary.lines().find(|line| line.contains("these vague words")).expect("the glossary lists them");
     let vague: Vec<&str> = listed.split('*').skip(1).step_by(2).collect();
     assert!(vague.len() > 5, "{listed}");
@@ -239,7 +238,7 @@ fn vague_words_occur_in_no_comment_name_or_message() {
     let mut found = Vec::new();
     for file in ["harness", "scenarios"].iter().flat_map(|folder| rust_files(&root().join(folder))) {
         let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        if name.starts_with("schema1") || name == "vocabulary.rs" {
+        if name == "vocabulary.rs" {
             continue;
         }
         for (line, number) in std::fs::read_to_string(&file).unwrap().lines().zip(1..) {
@@ -251,12 +250,12 @@ fn vague_words_occur_in_no_comment_name_or_message() {
             }
         }
     }
-    assert!(found.is_empty(), "name the subject and the action, see docs/glossary.md\n{}", found.join("\n"));
+    assert!(found.is_empty(), "name the subject and the action, see docs/reference/glossary.md\n{}", found.join("\n"));
 }
 
 #[test]
 fn retired_words_are_not_shown_by_the_page() {
-    let glossary = std::fs::read_to_string(root().join("docs/glossary.md")).unwrap();
+    let glossary = std::fs::read_to_string(root().join("docs/reference/glossary.md")).unwrap();
     let mut retired = retired(&glossary);
     retired.retain(|_, in_messages| *in_messages);
     let templates: Vec<_> = std::fs::read_dir(root().join("harness/report/templates")).unwrap().collect();

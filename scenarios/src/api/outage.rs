@@ -1,6 +1,7 @@
 //! `api.outage`: the API server is down for two minutes. Services must keep serving clients, jobs must keep
 //! finishing, and controllers must catch up afterwards. It needs no contract.
 
+use crate::workload::checks::UNAVAILABILITY;
 use crate::workload::{Histories, Load, Writers, checks, now_us, start_asking};
 use gauntlet_chaos::api_outage::ApiOutage;
 use gauntlet_chaos::replace::PodId;
@@ -8,15 +9,20 @@ use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::inapplicable::Inapplicable;
-use gauntlet_core::remark::Remark;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Info, Situation, Subject, expectation, names};
+use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::sync::OnceLock;
 use std::time::Duration;
+
+findings! {
+    NoPodDeleted = "no-pod-deleted" => format!("{NO_CATCH_UP}: no Deployment has several pods, so none was deleted");
+    ReplacedBeforeOutage { workload: String } = "replaced-before-outage"
+        => format!("{NO_CATCH_UP}: the deleted pod of {workload} was replaced before the API server went down");
+}
 
 /// Duration of the outage: a parameter of the fault, not a timeout. Liveness probes fail after 30 s by default, lenient
 /// ones after 60 s, and leaders give up their lease after 15 s.
@@ -43,7 +49,7 @@ impl Scenario for ApiServerOutage {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         crate::replacement::has_lasting_pods(deployment)
     }
 
@@ -76,7 +82,7 @@ impl Scenario for ApiServerOutage {
             return Writers::conclude(writers, None).await;
         };
         let situation = Situation::ApiAway;
-        let check = ctx.check(names::STEADY_STATE, expectation::REPLACES.id).when(situation.clone());
+        let check = ctx.check(STEADY_STATE, expectation::REPLACES.id).when(situation.clone());
         let is_steady = ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;
         fleet.await_service(SERVED, SERVED_WITHIN).await?;
         // Pod changes during the outage reach the API server only afterwards, and Services follow then.
@@ -95,7 +101,7 @@ fn check_jobs(ctx: &ScenarioContext, histories: &Histories, window: TimeWindow) 
     for pipeline in ctx.deployment().pipelines() {
         let (client, limit) = (pipeline.name.as_str(), pipeline.done_within.0.max(checks::SHORTEST_LIMIT));
         let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
-        let check = ctx.check(names::UNAVAILABILITY, promise).when(Situation::ApiAway).about(Subject::client(client));
+        let check = ctx.check(UNAVAILABILITY, promise).when(Situation::ApiAway).about(Subject::client(client));
         checks::served(ctx, histories, check, checks::Served { client, groups: None, window, limit, metric: None });
     }
     checks::jobs_done(ctx, histories, &Situation::ApiAway, INTERRUPTED_JOBS_PERCENT);
@@ -116,11 +122,11 @@ pub(crate) fn replaceable(workloads: &[Workload], snapshot: &Snapshot) -> Vec<(W
 
 /// Why controllers had nothing to catch up with, judging by the last state before the outage; `None` if a pod was
 /// missing.
-fn nothing_missed(lost_pod_of: Option<&Workload>, left: &Snapshot) -> Option<Remark> {
+fn nothing_missed(lost_pod_of: Option<&Workload>, left: &Snapshot) -> Option<Finding> {
     let Some(workload) = lost_pod_of else {
-        return Some(Remark::NoPodDeleted);
+        return Some(Finding::from(NoPodDeleted));
     };
-    is_complete(workload, left).then(|| Remark::ReplacedBeforeOutage { workload: workload.name.clone() })
+    is_complete(workload, left).then(|| Finding::from(ReplacedBeforeOutage { workload: workload.name.clone() }))
 }
 
 /// Whether as many pods are ready as the workload asks for.
@@ -128,6 +134,8 @@ fn is_complete(workload: &Workload, snapshot: &Snapshot) -> bool {
     let ready = workload.pods(snapshot).filter(|pod| is_ready(pod)).count();
     workload.counts(snapshot).is_some_and(|(_, wanted)| i32::try_from(ready).is_ok_and(|ready| ready >= wanted))
 }
+
+const NO_CATCH_UP: &str = "whether controllers catch up once the API server is back is not judged";
 
 #[cfg(test)]
 mod tests {
@@ -173,7 +181,7 @@ mod tests {
         for (replacement, expected) in [
             (None, None),
             (Some(pod("b", false)), None),
-            (Some(pod("b", true)), Some(Remark::ReplacedBeforeOutage { workload: "api".into() })),
+            (Some(pod("b", true)), Some(Finding::from(ReplacedBeforeOutage { workload: "api".into() }))),
         ] {
             let pods = std::iter::once(pod("a", true)).chain(replacement).collect();
             let deployments = vec![Arc::new(serde_json::from_value(deployment.clone()).unwrap())];

@@ -3,7 +3,7 @@
 //! allow for them. Then the promised [`thresholds`] are tested.
 
 use super::replicas::ReplicaHistory;
-use super::target::{Target, has_autoscaler, record_absent, targets, timed_out};
+use super::target::{NoCpuAutoscaler, Target, has_autoscaler, record_absent, targets, timed_out};
 use super::{pace, thresholds};
 use futures::future::{join_all, select_all};
 use gauntlet_chaos::load::LoadPods;
@@ -13,16 +13,39 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::{HumanDuration, micros};
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::{NotObserved, StartupCause};
-use gauntlet_core::inapplicable::{Component, Inapplicable};
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Control, Error, Finding, Info, Metric, Observed, Proof, Subject, Unit, expectation, names};
+use gauntlet_core::startup::StartupCause;
+use gauntlet_core::words::{list, seconds};
+use gauntlet_core::{
+    Control, Error, Finding, Info, Metric, Proof, Subject, Unit, check_kinds, expectation, findings, names,
+};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
+
+check_kinds! {
+    MAXIMUM_STARTS = "maximum-starts", "{subject} can run its autoscaler's maximum number of replicas",
+        "{subject} cannot reach its autoscaler's maximum of pods: {finding}";
+    SCALES_OUT = "scales-out", "the autoscaler of {subject} adds pods up to its maximum",
+        "the autoscaler of {subject} does not add pods up to its maximum: {finding}";
+}
+
+findings! {
+    UseIsLimited { limited: gauntlet_core::lint::LimitedUse } = "use-is-limited" => limited.to_string();
+    SlowScaleUp { after_us: u64, pods: i32, most: i32 } = "slow-scale-up" => {
+        let after = seconds(*after_us);
+        format!(
+            "its autoscaler scales up more slowly than a test waits: {pods} of {most} pods after {after}"
+        )
+    };
+    NotScaledByLoad = "not-scaled-by-load" => "the autoscaler has no target for CPU utilization, or no room to add pods";
+    AutoscalersActive { autoscalers: Vec<String> } = "autoscalers-active"
+        => format!("metrics are available to {}", list(autoscalers));
+}
 
 /// An autoscaler at least doubles the pods every 15 s, unless its manifest says otherwise.
 const SCALED_WITHIN: Duration = Duration::from_secs(300);
@@ -49,7 +72,7 @@ impl Scenario for AutoscalerLoad {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         has_autoscaler(deployment, &expectation::SCALES)
     }
 
@@ -60,9 +83,9 @@ impl Scenario for AutoscalerLoad {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let snapshot = ctx.view().snapshot();
         let targets = targets(ctx.deployed_objects(), &snapshot);
-        record_absent(ctx, names::SCALES_OUT, &expectation::SCALES);
+        record_absent(ctx, SCALES_OUT, &expectation::SCALES);
         if targets.is_empty() {
-            ctx.inapplicable(Inapplicable::NotDeployed { component: Component::CpuAutoscaler });
+            ctx.inapplicable(NoCpuAutoscaler);
             return Ok(());
         }
         record_untested(ctx, &targets);
@@ -73,12 +96,12 @@ impl Scenario for AutoscalerLoad {
         let mut busy = Vec::new();
         for target in targets {
             if let Some(limited) = target.unreachable {
-                ctx.record(target.check(ctx, names::SCALES_OUT).broken(Finding::LimitedUse(limited)));
+                ctx.record(target.check(ctx, SCALES_OUT).broken(UseIsLimited { limited }));
                 continue;
             }
             match target.is_measured(ctx).await {
                 Ok(()) => busy.push(target),
-                Err(why) => ctx.record(target.check(ctx, names::SCALES_OUT).broken(why)),
+                Err(why) => ctx.record(target.check(ctx, SCALES_OUT).broken(why)),
             }
         }
         if busy.is_empty() {
@@ -86,7 +109,7 @@ impl Scenario for AutoscalerLoad {
             return Ok(());
         }
         let autoscalers = busy.iter().map(|target| target.autoscaler.clone()).collect();
-        let control: Control = Proof::Shown(Observed::AutoscalersActive { autoscalers }).into();
+        let control: Control = Proof::Shown(AutoscalersActive { autoscalers }.into()).into();
         let faults = busy.iter().map(|it| LoadPods::new(it.scaled.clone(), &it.autoscaler, it.aim * TIMES)).collect();
         // Histories begin before the load, since an autoscaler has added pods by the time that the load is proven.
         let watched: Vec<_> = busy.iter().map(|target| (target, ReplicaHistory::begin(target.workload()))).collect();
@@ -113,8 +136,8 @@ fn record_untested(ctx: &ScenarioContext, targets: &[Target]) {
     for scaler in ctx.deployment().autoscalers() {
         let (name, Some(promise)) = (scaler.workload.as_str(), &scaler.promise) else { continue };
         if targets.iter().all(|target| target.scaled.name != name) {
-            let check = ctx.check(names::SCALES_OUT, promise.as_str()).about(Subject::workload(name));
-            ctx.record(check.not_judged(Finding::not_observed(NotObserved::NotScaledByLoad)));
+            let check = ctx.check(SCALES_OUT, promise.as_str()).about(Subject::workload(name));
+            ctx.record(check.not_judged(NotScaledByLoad));
         }
     }
 }
@@ -132,17 +155,17 @@ impl Target {
         };
         let what = format!("{} pods of {name}", self.most);
         let wanted = view.until(&what, SCALED_WITHIN, progress, settled).await.unwrap_or(growth.wanted);
-        let check = self.check(ctx, names::SCALES_OUT);
+        let check = self.check(ctx, SCALES_OUT);
         if wanted <= self.scaled.replicas {
             let last_seen = format!("it wants {wanted} pods, as before");
             return ctx.record(check.broken(timed_out(STALLED_AFTER, last_seen)));
         }
         let pods = Metric::new(names::PODS_AT_MOST, wanted.into(), Unit::Pods);
-        ctx.record(check.held(Finding::AsExpected).with(pods));
+        ctx.record(check.held(AsExpected).with(pods));
         pace::check(ctx, self, history, loaded);
         if wanted < self.most {
-            let slow = NotObserved::SlowScaleUp { after_us: micros(SCALED_WITHIN), pods: wanted, most: self.most };
-            return ctx.record(self.check(ctx, names::MAXIMUM_STARTS).unknown(Finding::not_observed(slow)));
+            let slow = Finding::from(SlowScaleUp { after_us: micros(SCALED_WITHIN), pods: wanted, most: self.most });
+            return ctx.record(self.check(ctx, MAXIMUM_STARTS).unknown(slow));
         }
         self.await_maximum(ctx).await;
     }
@@ -161,17 +184,17 @@ impl Target {
         };
         let what = format!("all pods of {} to be ready", self.scaled.name);
         let ready = view.until(&what, READY_WITHIN, ctx.progress(), is_ready).await;
-        let check = self.check(ctx, names::MAXIMUM_STARTS);
+        let check = self.check(ctx, MAXIMUM_STARTS);
         let problems = problems(std::slice::from_ref(&workload), &view.snapshot(), &Existing::default());
         ctx.record(match (ready, only_quota(&problems, unready.overdue(Instant::now()))) {
-            (Ok(()), _) => check.held(Finding::AsExpected),
+            (Ok(()), _) => check.held(AsExpected),
             // A simulated node's capacity is only declared, and a real cluster may add nodes.
             (Err(_), _) if ctx.cluster().is_simulated() && is_only_room_lacking(&problems) => {
                 check.unknown(timed_out(READY_WITHIN, last_seen))
             }
             // Other nodes have the size of the machine that runs the test, which no rerun changes.
             (Err(_), _) if is_only_room_lacking(&problems) => check.not_judged(timed_out(READY_WITHIN, last_seen)),
-            (Err(_), Some(quota)) => check.broken(Finding::not_started(quota.clone())),
+            (Err(_), Some(quota)) => check.broken(quota.clone()),
             (Err(_), None) => check.broken(timed_out(READY_WITHIN, last_seen)),
         });
     }

@@ -5,18 +5,29 @@ use super::replicas::ReplicaHistory;
 use super::target::{Target, merged, timed_out};
 use crate::workload::now_us;
 use gauntlet_core::duration::micros;
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scaling::is_disabled;
 use gauntlet_core::scaling::up::{OffPace, ScaleUp};
-use gauntlet_core::{Finding, names};
+use gauntlet_core::{check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use std::time::Duration;
+
+check_kinds! {
+    SCALE_UP_PACE = "scale-up-pace", "the autoscaler of {subject} adds pods at the promised rate",
+        "the autoscaler of {subject} does not add pods at the promised rate: {finding}";
+}
+
+findings! {
+    AddedTooFast { pods: u32, allowed: u32 } = "added-too-fast"
+        => format!("{pods} pods at a time when {allowed} were allowed");
+}
 
 /// Records whether the scale-up rate so far is as promised. `loaded` is the time in `history` by which the autoscaler
 /// had seen the load.
 pub fn check(ctx: &ScenarioContext, target: &Target, history: &ReplicaHistory, loaded: Duration) {
     let promised = target.promised_rules(ctx.deployment(), "scaleUp");
     let Some((promise, rules)) = promised.filter(|(_, rules)| !is_disabled(rules)) else { return };
-    let mut check = target.check(ctx, names::SCALE_UP_PACE);
+    let mut check = target.check(ctx, SCALE_UP_PACE);
     check.promise = promise.to_owned();
     history.note(&ctx.view().snapshot());
     let rules = ScaleUp::of(&merged(&target.scale_up, rules));
@@ -24,8 +35,8 @@ pub fn check(ctx: &ScenarioContext, target: &Target, history: &ReplicaHistory, l
     ctx.record(match rules.judge(&steps, most, loaded, now) {
         // The next step may still come in time. The check of the maximum reports that it was not awaited.
         None if steps.last().is_none_or(|(_, pods)| *pods < most) => return,
-        None => check.held(Finding::AsExpected),
-        Some(OffPace::TooFast { pods, allowed }) => check.broken(Finding::AddedTooFast { pods, allowed }),
+        None => check.held(AsExpected),
+        Some(OffPace::TooFast { pods, allowed }) => check.broken(AddedTooFast { pods, allowed }),
         Some(OffPace::TooSlow { before, pods, due, after, at }) => {
             let at_ms = now_us().saturating_sub(micros(now - at)) / 1000;
             check.broken(timed_out(after, format!("from {before} to {pods}, promised {due}"))).at(at_ms)

@@ -3,7 +3,7 @@
 //! takes minutes.
 
 use super::replicas::ReplicaHistory;
-use super::target::{Target, has_autoscaler, merged, record_absent, targets, timed_out};
+use super::target::{NoCpuAutoscaler, Target, has_autoscaler, merged, record_absent, targets, timed_out};
 use crate::workload::{checks, now_us, start_asking};
 use futures::future::try_join_all;
 use gauntlet_chaos::load::{LoadPods, Scaled};
@@ -12,16 +12,39 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::{HumanDuration, micros};
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::inapplicable::{Component, Inapplicable};
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scaling::down::{ScaleDown, ScaledDown, first_removal};
 use gauntlet_core::scaling::is_disabled;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, expectation, names};
+use gauntlet_core::words::seconds;
+use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, check_kinds, expectation, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use serde_json::Value;
 use std::sync::OnceLock;
 use std::time::Duration;
+
+check_kinds! {
+    SCALES_IN = "scales-in", "the autoscaler of {subject} removes pods after the load, down to its minimum",
+        "the autoscaler of {subject} does not remove pods as it should: {finding}";
+}
+
+findings! {
+    ScaleDownDisabled = "scale-down-disabled" => "`selectPolicy: Disabled` prevents scale-down";
+    BelowMinimum { pods: u32, least: u32 } = "below-minimum" => format!("{pods} pods are left, promised at least {least}");
+    RemovedTooSoon { after_us: u64, window_us: Option<u64> } = "removed-too-soon" => {
+        let promised = window_us.map_or("none".to_owned(), |us| format!("none within {}", seconds(us)));
+        format!("a pod was removed after {}, promised {promised}", seconds(*after_us))
+    };
+    RemovedTooFast { pods: u32, allowed: u32 } = "removed-too-fast"
+        => format!("{pods} pods were left at a time when its policies require at least {allowed}");
+    PodsStillNeeded = "pods-still-needed" => "its metrics require these pods even without the load";
+    SlowScaleDown { us: u64 } = "slow-scale-down" => {
+        let takes = seconds(*us);
+        format!("`spec.behavior.scaleDown` lets it take {takes}, which is longer than a test waits")
+    };
+    NoPodAdded { after_us: u64 } = "no-pod-added"
+        => format!("no pod was added within {} under load, so that none could be removed", seconds(*after_us));
+}
 
 /// Simulated usage as a multiple of the autoscaler's target: enough to add a few pods.
 const TIMES: u32 = 4;
@@ -45,7 +68,7 @@ impl Scenario for AutoscalerScaleDown {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         has_autoscaler(deployment, &expectation::SCALES_DOWN)
     }
 
@@ -59,9 +82,9 @@ impl Scenario for AutoscalerScaleDown {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
-        record_absent(ctx, names::SCALES_IN, &expectation::SCALES_DOWN);
+        record_absent(ctx, SCALES_IN, &expectation::SCALES_DOWN);
         if targets.is_empty() {
-            ctx.inapplicable(Inapplicable::NotDeployed { component: Component::CpuAutoscaler });
+            ctx.inapplicable(NoCpuAutoscaler);
             return Ok(());
         }
         let mut cases = Vec::new();
@@ -100,7 +123,7 @@ struct Case {
 impl Case {
     /// Returns `None` if the result is already known without load, or cannot be determined.
     async fn prepare(ctx: &ScenarioContext, target: Target) -> Option<Self> {
-        let mut check = target.check(ctx, names::SCALES_IN).when(Situation::ScaledDown);
+        let mut check = target.check(ctx, SCALES_IN).when(Situation::ScaledDown);
         if check.promise == expectation::SCALES.id {
             expectation::SCALES_DOWN.id.clone_into(&mut check.promise);
         }
@@ -110,14 +133,14 @@ impl Case {
             promised = rules;
         }
         if is_disabled(&target.scale_down) && !is_disabled(promised) && check.promise != expectation::SCALES_DOWN.id {
-            ctx.record(check.broken(Finding::ScaleDownDisabled));
+            ctx.record(check.broken(ScaleDownDisabled));
             return None;
         }
         let rules = ScaleDown::of(&merged(&target.scale_down, promised));
         let takes = rules.takes_at_most(target.least + 1, target.least);
         if takes > LONGEST {
-            let slow = NotObserved::SlowScaleDown { us: micros(takes) };
-            ctx.record(check.unknown(Finding::not_observed(slow)));
+            let slow = Finding::from(SlowScaleDown { us: micros(takes) });
+            ctx.record(check.unknown(slow));
             return None;
         }
         if let Err(why) = target.is_measured(ctx).await {
@@ -148,15 +171,15 @@ impl Case {
         let added = ctx.view().until(&what, ADDED_WITHIN, ctx.progress(), has_more).await;
         scaled.unload(ctx.cluster()).await?;
         if added.is_err() {
-            let none = NotObserved::NoPodAdded { after_us: micros(ADDED_WITHIN) };
-            ctx.record(self.check.unknown(Finding::not_observed(none)));
+            let none = Finding::from(NoPodAdded { after_us: micros(ADDED_WITHIN) });
+            ctx.record(self.check.unknown(none));
             return Ok(None);
         }
         let (ended_us, history) = (now_us(), ReplicaHistory::begin(workload));
         let judged = self.await_removal(ctx, &history).await;
         let is_needed = matches!(judged, Ok(ScaledDown::TooLate(..))) && self.target.wants_no_fewer(ctx).await;
         ctx.record(match judged {
-            Ok(_) if is_needed => self.check.unknown(Finding::not_observed(NotObserved::PodsStillNeeded)),
+            Ok(_) if is_needed => self.check.unknown(PodsStillNeeded),
             Ok(seen) => self.result(seen),
             Err(late) => self.check.unknown(late.finding(None)),
         });
@@ -184,13 +207,13 @@ impl Case {
         let (check, least) = (&self.check, self.target.least);
         match seen {
             ScaledDown::ToMinimum(after) => check.held(Finding::took(after, None)),
-            ScaledDown::NotAtAll => check.held(Finding::AsExpected),
-            ScaledDown::BelowMinimum(pods) => check.broken(Finding::BelowMinimum { pods, least }),
+            ScaledDown::NotAtAll => check.held(AsExpected),
+            ScaledDown::BelowMinimum(pods) => check.broken(BelowMinimum { pods, least }),
             ScaledDown::TooSoon(after) => {
                 let (after_us, window_us) = (micros(after), self.rules.window().map(micros));
-                check.broken(Finding::RemovedTooSoon { after_us, window_us })
+                check.broken(RemovedTooSoon { after_us, window_us })
             }
-            ScaledDown::TooFast { pods, allowed } => check.broken(Finding::RemovedTooFast { pods, allowed }),
+            ScaledDown::TooFast { pods, allowed } => check.broken(RemovedTooFast { pods, allowed }),
             ScaledDown::TooLate(pods, after) => {
                 check.broken(timed_out(after, format!("{pods} pods, and its minimum is {least}")))
             }

@@ -8,10 +8,10 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::duration::micros;
 use gauntlet_core::expectation::Expectation;
-use gauntlet_core::inapplicable::{Component, Inapplicable};
+use gauntlet_core::finding::TimedOut;
 use gauntlet_core::lint::LimitedUse;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
-use gauntlet_core::{Check, Finding, Situation, Subject, expectation, lint};
+use gauntlet_core::{Check, CheckKind, Finding, Situation, Subject, expectation, findings, lint};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::autoscaling::v2::{
     HorizontalPodAutoscaler, HorizontalPodAutoscalerCondition, HorizontalPodAutoscalerStatus,
@@ -19,6 +19,12 @@ use k8s_openapi::api::autoscaling::v2::{
 use kube::Api;
 use serde_json::Value;
 use std::time::Duration;
+
+findings! {
+    NotMeasured { message: String } = "not-measured" => message.clone();
+    NoAutoscaler = "no-autoscaler" => "it has no HorizontalPodAutoscaler";
+    pub NoCpuAutoscaler = "no-cpu-autoscaler" => "no autoscaler can scale up on CPU usage";
+}
 
 /// Timeout for an autoscaler to get pod metrics: they are scraped every 15 s, and not in a pod's first seconds.
 const MEASURED_WITHIN: Duration = Duration::from_secs(90);
@@ -88,7 +94,7 @@ impl Target {
     }
 
     /// A check of this autoscaler, under the contract's promise if there is one.
-    pub fn check(&self, ctx: &ScenarioContext, name: &str) -> Check {
+    pub fn check(&self, ctx: &ScenarioContext, name: CheckKind) -> Check {
         let promised = ctx.deployment().autoscalers().find(|scaler| scaler.workload.value == self.scaled.name);
         let promise = promised.and_then(|scaler| scaler.promise.as_ref());
         let check = ctx.check(name, promise.map_or(expectation::SCALES.id, |promise| promise.as_str()));
@@ -121,7 +127,7 @@ impl Target {
         };
         let what = format!("{} to get pod metrics", self.autoscaler);
         let measured = ctx.poll_until(&what, MEASURED_WITHIN, look).await;
-        measured.map_err(|late| Finding::NotMeasured { message: late.last_seen })
+        measured.map_err(|late| Finding::from(NotMeasured { message: late.last_seen }))
     }
 
     /// Whether the autoscaler has as many pods as its metrics ask for: neither its window nor its policies keep any.
@@ -152,25 +158,25 @@ impl Target {
 }
 
 /// Breaks the promises about autoscalers that the deployment does not have.
-pub fn record_absent(ctx: &ScenarioContext, name: &str, expected: &Expectation) {
+pub fn record_absent(ctx: &ScenarioContext, name: CheckKind, expected: &Expectation) {
     let manifests = Manifest::rendered(ctx.deployed_objects());
     let scalers = manifests.iter().filter(|it| it.kind() == "HorizontalPodAutoscaler");
     let scaled: Vec<&Value> = scalers.map(|it| &it.object["spec"]["scaleTargetRef"]["name"]).collect();
     let has_other = manifests.iter().any(|it| it.kind() == "ScaledObject");
     if scaled.is_empty() && !has_other && ctx.deployment().expects(expected) {
-        ctx.record_absent(ctx.check(name, expected.id), Component::Autoscaler);
+        ctx.record_absent(ctx.check(name, expected.id), NoAutoscaler);
     }
     for promised in ctx.deployment().autoscalers().filter(|it| scaled.iter().all(|name| **name != it.workload.value)) {
         let Some(promise) = &promised.promise else { continue };
         let check = ctx.check(name, promise.as_str()).about(Subject::workload(promised.workload.as_str()));
-        ctx.record_absent(check, Component::Autoscaler);
+        ctx.record_absent(check, NoAutoscaler);
     }
 }
 
 /// Whether a deployment has something for scenarios of autoscalers.
-pub fn has_autoscaler(deployment: Deployment<'_>, expected: &Expectation) -> Result<(), Inapplicable> {
+pub fn has_autoscaler(deployment: Deployment<'_>, expected: &Expectation) -> Result<(), Finding> {
     let has_one = deployment.autoscalers().next().is_some() || deployment.expects(expected);
-    has_one.then_some(()).ok_or(Inapplicable::NotDeployed { component: Component::Autoscaler })
+    has_one.then_some(()).ok_or(Finding::from(NoAutoscaler))
 }
 
 /// The deployed rules, overridden by the promised ones.
@@ -180,7 +186,7 @@ pub fn merged(deployed: &Value, promised: &Value) -> Value {
 }
 
 pub fn timed_out(after: Duration, last_seen: String) -> Finding {
-    Finding::TimedOut { after_us: micros(after), limit_us: None, last_seen: Some(last_seen) }
+    Finding::from(TimedOut { after_us: micros(after), limit_us: None, last_seen: Some(last_seen) })
 }
 
 #[cfg(test)]

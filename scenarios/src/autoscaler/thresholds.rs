@@ -6,12 +6,17 @@ use super::target::Target;
 use futures::future::try_join_all;
 use gauntlet_chaos::load::LoadPods;
 use gauntlet_cluster::poll::TimedOut;
-use gauntlet_core::finding::PropertyDifference;
-use gauntlet_core::{Check, CheckResult, Control, Error, Finding, names};
+use gauntlet_core::property::{Compared, PropertyDifference};
+use gauntlet_core::{Check, CheckResult, Control, Error, Finding, check_kinds};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscalerStatus;
 use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
+
+check_kinds! {
+    THRESHOLDS = "thresholds", "the autoscaler of {subject} adds pods above its promised targets, and none below",
+        "the autoscaler of {subject} has other thresholds than promised: {finding}";
+}
 
 /// Autoscalers evaluate metrics every 15 s; a busy machine takes longer.
 const DECIDES_WITHIN: Duration = Duration::from_secs(60);
@@ -63,7 +68,7 @@ async fn observe(ctx: &ScenarioContext, target: &Target, steps: &[Step]) -> Resu
         }
         decisions.push((step, await_decision(ctx, target, step).await.map_err(Undecided::finding)));
     }
-    ctx.record(judge(&target.check(ctx, names::THRESHOLDS), decisions));
+    ctx.record(judge(&target.check(ctx, THRESHOLDS), decisions));
     Ok(())
 }
 
@@ -155,10 +160,10 @@ fn judge(check: &Check, decisions: Vec<(Step, Decision)>) -> CheckResult {
         }
     }
     match open.into_iter().min_by_key(|(is_delayed, _)| *is_delayed) {
-        _ if !differences.is_empty() => check.broken(Finding::Conformance { properties, differences }),
+        _ if !differences.is_empty() => check.broken(Compared { properties, differences }),
         Some((false, why)) => check.unknown(why),
         Some((true, why)) => check.not_judged(why),
-        None => check.held(Finding::Conformance { properties, differences }),
+        None => check.held(Compared { properties, differences }),
     }
 }
 
@@ -229,7 +234,7 @@ mod tests {
 
     #[test]
     fn thresholds_hold_only_if_every_step_was_decided_as_promised() {
-        let open = |is_delayed: bool| (is_delayed, Finding::message("late"));
+        let open = |is_delayed: bool| (is_delayed, Finding::quote("late"));
         for (low, high, outcome) in [
             (Ok(false), Ok(true), Outcome::Held),
             (Ok(true), Err(open(false)), Outcome::Broken),
@@ -237,7 +242,7 @@ mod tests {
             (Ok(false), Err(open(true)), Outcome::NotJudged),
             (Err(open(true)), Err(open(false)), Outcome::Unknown),
         ] {
-            let check = Check::new("autoscaler.load", names::THRESHOLDS, "p");
+            let check = Check::new("autoscaler.load", THRESHOLDS, "p");
             assert_eq!(judge(&check, vec![(LOW, low), (HIGH, high)]).outcome, outcome);
         }
     }

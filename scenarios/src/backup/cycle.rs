@@ -3,9 +3,10 @@
 use super::dataset::TestDataset;
 use super::restore;
 use super::settling::settled;
-use super::take::{self, Target};
+use super::take::{self, BACKUP_JOB, BackupFiles, Target};
 use super::wipe::Wipe;
-use crate::workload::{Fleet, Load, checks, now_us};
+use crate::workload::checks::SERVED_AGAIN;
+use crate::workload::{ClientsStalled, Fleet, Load, checks, now_us};
 use gauntlet_chaos::Fault;
 use gauntlet_chaos::volumes::LoseVolumes;
 use gauntlet_cluster::jobs::Ended;
@@ -13,10 +14,30 @@ use gauntlet_cluster::volumes;
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::{Dataset, Read};
 use gauntlet_core::contract::store::Backup;
+use gauntlet_core::dataset::comparison::DatasetCompared;
 use gauntlet_core::event::Phase;
-use gauntlet_core::{Check, CheckResult, Control, Error, Finding, Metric, Outcome, Proof, Situation, Unproven, names};
+use gauntlet_core::finding::{AsExpected, Quoted, TimedOut};
+use gauntlet_core::{
+    Check, CheckKind, CheckResult, Control, Error, Finding, Metric, Outcome, Proof, Situation, check_kinds, findings,
+    names,
+};
 use gauntlet_engine::ScenarioContext;
 use std::time::{Duration, Instant};
+
+check_kinds! {
+    BACKUP_FILES = "backup-files", "the backup's files are complete",
+        "the backup of {subject} left no complete set of files: {finding}";
+    pub DATA_RESTORED = "data-restored", "everything acknowledged before the backup is restored{after}",
+        "{subject} was not restored completely{after}: {finding}";
+    LOG_ARCHIVED = "log-archived", "the write-ahead log of {subject} is archived",
+        "the write-ahead log of {subject} is not archived: {finding}";
+    RESTORE_WORKS = "restore-works", "the documented restore works{after}",
+        "the documented restore of {subject} failed{after}: {finding}";
+}
+
+findings! {
+    pub NoCompleteBackup = "no-complete-backup" => "there is no complete backup to restore from";
+}
 
 /// Successful operations per client that show that it is working.
 const AT_WORK: u64 = 20;
@@ -130,12 +151,12 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         dataset.fill(number + AFTER_MOMENT).await?;
         // The changes that must not be restored have to be archived too.
         let later = dataset.moment(target.backup.within.0).await?;
-        let check = target.check(ctx, names::LOG_ARCHIVED).when(Situation::NoFault);
+        let check = target.check(ctx, LOG_ARCHIVED).when(Situation::NoFault);
         if let Some(cause) = moment.unarchived.or(later.unarchived) {
-            ctx.record(check.broken(Finding::NotArchived { cause }));
+            ctx.record(check.broken(cause));
             return Ok(None);
         }
-        ctx.record(check.held(Finding::AsExpected));
+        ctx.record(check.held(AsExpected));
         Ok(Some((Some(target.backup.to_moment(&moment.time)), before)))
     }
 
@@ -148,7 +169,7 @@ impl<K: TestDataset> BackupCycle<'_, K> {
     }
 
     /// A check in the situation after the data loss.
-    fn check(&self, name: &str) -> Check {
+    fn check(&self, name: CheckKind) -> Check {
         self.target.check(self.ctx, name).when(self.loss.situation())
     }
 
@@ -164,7 +185,7 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         let histories = fleet.finish().await?;
         let load = match worked {
             true => checks::control(ctx, &histories),
-            false => Proof::Missing(Unproven::ClientsStalled { operations: AT_WORK, is_after_backup: true }).into(),
+            false => Proof::Missing(ClientsStalled { operations: AT_WORK, is_after_backup: true }.into()).into(),
         };
         let control = if load.is_clean() { unchanged(self.dataset, before).await.unwrap_or(load) } else { load };
         let time = self.check_taken(ended.as_ref()).await?;
@@ -174,18 +195,18 @@ impl<K: TestDataset> BackupCycle<'_, K> {
     /// Checks the backup's job and its files. Returns the timestamp in their names, if all are present.
     async fn check_taken(&self, ended: Option<&Ended>) -> Result<Option<String>, Error> {
         let (ctx, target) = (self.ctx, self.target);
-        let check = target.check(ctx, names::BACKUP_JOB);
+        let check = target.check(ctx, BACKUP_JOB);
         ctx.record(match take::succeeded(ended, target.backup.within.0) {
-            Ok(_) => check.held(Finding::AsExpected),
-            Err(finding @ Finding::TimedOut { .. }) => check.broken(finding).at(now_us() / 1000),
+            Ok(_) => check.held(AsExpected),
+            Err(finding) if finding.is::<TimedOut>() => check.broken(finding).at(now_us() / 1000),
             Err(finding) => check.broken(finding),
         });
         let Some(ended) = ended else { return Ok(None) };
         let (patterns, entries) = (target.patterns(), take::list(ctx, target).await?);
         let time = take::files(&patterns, &entries, ended);
-        let check = check.named(names::BACKUP_FILES);
+        let check = check.named(BACKUP_FILES);
         ctx.record(match time.clone() {
-            Ok(time) => check.held(Finding::BackupFiles { time: Some(time), expected: patterns, found: vec![] }),
+            Ok(time) => check.held(BackupFiles { time: Some(time), expected: patterns, found: vec![] }),
             Err(finding) => check.broken(finding),
         });
         Ok(time.ok())
@@ -213,10 +234,10 @@ impl<K: TestDataset> BackupCycle<'_, K> {
     ) -> Result<bool, Error> {
         let (ctx, started) = (self.ctx, Instant::now());
         let target = Target { backup: backup.unwrap_or(self.target.backup), ..self.target };
-        let check = self.check(names::RESTORE_WORKS);
+        let check = self.check(RESTORE_WORKS);
         let restored = match time {
             Some(time) => restore::restore(ctx, target, time, self.loss.word()).await?,
-            None => Err(Finding::NoBackup),
+            None => Err(NoCompleteBackup.into()),
         };
         let works = restored.is_ok();
         let took = Metric::seconds(self.loss.restore_time(), started.elapsed().as_secs_f64());
@@ -226,7 +247,7 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         }
         let read = settled(ctx, self.dataset, before).await;
         let is_unreadable = matches!(read, Read::Unreadable { .. });
-        let is_back = is_restored(ctx, self.check(names::DATA_RESTORED), read);
+        let is_back = is_restored(ctx, self.check(DATA_RESTORED), read);
         // Missing data may be why the system is not steady, so stop. Unreadable data may be caused by an unsteady
         // system, so go on.
         if !is_back && !is_unreadable {
@@ -238,11 +259,11 @@ impl<K: TestDataset> BackupCycle<'_, K> {
 
     /// Whether clients work again: readable data does not prove that writes succeed or that jobs are processed.
     async fn check_served(&self) -> Result<bool, Error> {
-        let (ctx, check) = (self.ctx, self.check(names::SERVED_AGAIN));
+        let (ctx, check) = (self.ctx, self.check(SERVED_AGAIN));
         let fleet = Fleet::start(ctx, &format!("after-{}", self.number), Load::every_ms(50)).await?;
         let served = fleet.await_progress(|_| true, AT_WORK, AT_WORK_WITHIN).await?;
         ctx.record(match &served {
-            Ok(()) => check.held(Finding::AsExpected),
+            Ok(()) => check.held(AsExpected),
             Err(late) => check.broken(late.finding(None)),
         });
         let histories = fleet.finish().await?;
@@ -254,8 +275,8 @@ impl<K: TestDataset> BackupCycle<'_, K> {
 /// succeeded: otherwise the backup may be partial.
 fn judged(check: &Check, restored: Result<(), Finding>, backup_succeeded: bool, took: Metric) -> CheckResult {
     match restored {
-        Ok(()) if backup_succeeded => check.held(Finding::AsExpected).with(took),
-        Ok(()) => check.held(Finding::AsExpected),
+        Ok(()) if backup_succeeded => check.held(AsExpected).with(took),
+        Ok(()) => check.held(AsExpected),
         Err(finding) => check.broken(finding),
     }
 }
@@ -263,10 +284,10 @@ fn judged(check: &Check, restored: Result<(), Finding>, backup_succeeded: bool, 
 /// Compares the data before any loss; `None` if it is unchanged.
 async fn unchanged<K: TestDataset>(dataset: &K, before: &K::Dump) -> Option<Control> {
     match dataset.dump().await {
-        Err(text) => Some(Proof::Missing(Unproven::Message { text }).into()),
+        Err(text) => Some(Proof::Missing(Quoted { text }.into()).into()),
         Ok(now) => {
             let comparison = dataset.compared(before.clone(), now).compare();
-            let finding = Finding::Dataset(comparison.clone());
+            let finding = Finding::from(DatasetCompared { comparison: comparison.clone() });
             (!comparison.is_same()).then_some(Control::NotClean { client: None, finding })
         }
     }
@@ -284,12 +305,12 @@ mod tests {
 
     #[test]
     fn only_a_restore_that_works_from_a_backup_whose_job_succeeded_gives_a_metric() {
-        let check = Check::new("backup.redis", names::RESTORE_WORKS, "redis.backup");
+        let check = Check::new("backup.redis", RESTORE_WORKS, "redis.backup");
         for (restored, backup_succeeded, outcome, metrics) in [
             (Ok(()), true, Outcome::Held, 1),
             (Ok(()), false, Outcome::Held, 0),
-            (Err(Finding::NoBackup), true, Outcome::Broken, 0),
-            (Err(Finding::NoBackup), false, Outcome::Broken, 0),
+            (Err(NoCompleteBackup.into()), true, Outcome::Broken, 0),
+            (Err(NoCompleteBackup.into()), false, Outcome::Broken, 0),
         ] {
             let took = Metric::seconds(names::RESTORE_TIME_AFTER_DELETION, 9.0);
             let result = judged(&check, restored, backup_succeeded, took);

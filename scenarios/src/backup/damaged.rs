@@ -6,8 +6,28 @@ use super::take::{self, Target};
 use gauntlet_chaos::cut::CutFile;
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::event::Phase;
-use gauntlet_core::{Check, CheckResult, Control, Error, Finding, Observed, Proof, names};
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::{Check, CheckKind, CheckResult, Control, Error, Finding, Proof, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
+
+check_kinds! {
+    CORRUPTED_BACKUP_REFUSED = "corrupted-backup-refused", "a restore from a corrupted file does not report success",
+        "a restore of {subject} reported success from a corrupted file";
+    EMPTY_BACKUP_REFUSED = "empty-backup-refused", "a restore from an empty file does not report success",
+        "a restore of {subject} reported success from an empty file";
+    pub INCOMPLETE_BACKUP_REPORTED = "incomplete-backup-reported", "no incomplete backup reports success{during}",
+        "a backup of {subject} could not save everything{during}, and still {finding}";
+    pub INTACT_BACKUP_RESTORES = "intact-backup-restores", "the backup is restored once its file is complete again";
+    pub TRUNCATED_BACKUP_REFUSED = "truncated-backup-refused",
+        "a restore from a truncated file does not report success",
+        "a restore of {subject} reported success without all of its backup: {finding}";
+}
+
+findings! {
+    pub RestoredDamaged { file: String, damage: Damage } = "restored-damaged"
+        => format!("it reported success {}", despite(file, *damage));
+    pub BackupsRestored = "backups-restored" => "everything was restored from the same backups without damage";
+}
 
 /// File extensions of formats that have a checksum and verify their last byte.
 const WITH_CHECKSUM: [&str; 4] = ["gz", "tgz", "xz", "bz2"];
@@ -28,7 +48,7 @@ pub(super) async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>, k
     let times = entries.iter().filter_map(|entry| files::time_in(pattern, &entry.path));
     let time = times.max().ok_or_else(|| Error::harness("the backup that was restored is gone"))?;
     let file = files::fill(pattern, time);
-    let control = Control::from(Proof::Shown(Observed::BackupsRestored));
+    let control = Control::from(Proof::Shown(BackupsRestored.into()));
     let mut tried = Vec::new();
     for &damage in kinds {
         let fault = CutFile::damaged(target.claim(ctx).await?, &file, damage);
@@ -36,26 +56,26 @@ pub(super) async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>, k
         let restored = ctx.with_fault(fault, &control, restore::restore(ctx, target, time, &name)).await?;
         tried.extend(restored.map(|observed| (damage, observed.seen)));
     }
-    let check = target.check(ctx, names::INTACT_BACKUP_RESTORES);
+    let check = target.check(ctx, INTACT_BACKUP_RESTORES);
     let intact = restore::restore(ctx, target, time, "intact").await?;
     let is_restorable = intact.is_ok();
     ctx.record(match intact {
-        Ok(()) => check.held(Finding::AsExpected),
+        Ok(()) => check.held(AsExpected),
         Err(finding) => check.unknown(finding),
     });
     for (damage, result) in tried {
-        let accepted = Finding::RestoredDamaged { file: file.clone(), damage };
+        let accepted = Finding::from(RestoredDamaged { file: file.clone(), damage });
         ctx.record(refused(&check.named(check_name(damage)), result, accepted, is_restorable));
     }
     Ok(())
 }
 
 /// The name of the check that a backup with this damage is refused.
-pub(super) fn check_name(damage: Damage) -> &'static str {
+pub(super) fn check_name(damage: Damage) -> CheckKind {
     match damage {
-        Damage::Half => names::TRUNCATED_BACKUP_REFUSED,
-        Damage::Empty => names::EMPTY_BACKUP_REFUSED,
-        Damage::LastByte => names::CORRUPTED_BACKUP_REFUSED,
+        Damage::Half => TRUNCATED_BACKUP_REFUSED,
+        Damage::Empty => EMPTY_BACKUP_REFUSED,
+        Damage::LastByte => CORRUPTED_BACKUP_REFUSED,
     }
 }
 
@@ -74,9 +94,19 @@ pub(super) fn refused(
     }
 }
 
+/// The clause that describes a damaged file from which a restore reported success.
+fn despite(file: &str, damage: Damage) -> String {
+    match damage {
+        Damage::Half => format!("with half of {file} missing"),
+        Damage::Empty => format!("although {file} was empty"),
+        Damage::LastByte => format!("although the last byte of {file} was changed"),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::backup::cycle::NoCompleteBackup;
     use gauntlet_core::Outcome;
 
     #[test]
@@ -98,10 +128,11 @@ mod tests {
         for (tried, is_restorable, expected) in [
             (Ok(()), true, Outcome::Broken),
             (Ok(()), false, Outcome::Broken),
-            (Err(Finding::message("end of file")), true, Outcome::Held),
-            (Err(Finding::message("no such role")), false, Outcome::Unknown),
+            (Err(Finding::quote("end of file")), true, Outcome::Held),
+            (Err(Finding::quote("no such role")), false, Outcome::Unknown),
         ] {
-            let result = refused(&Check::new("s", "refused", "p"), tried, Finding::NoBackup, is_restorable);
+            let result =
+                refused(&Check::new("s", "refused", "p"), tried, Finding::from(NoCompleteBackup), is_restorable);
             assert_eq!(result.outcome, expected, "{is_restorable}");
         }
     }

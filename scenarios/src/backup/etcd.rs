@@ -5,7 +5,7 @@
 use super::damaged::restore_damaged;
 use super::dataset::TestDataset;
 use super::take::Target;
-use super::trip::backup_and_restore;
+use super::trip::{NoStoreWithBackup, backup_and_restore};
 use crate::etcd::answers::EtcdStatus;
 use crate::workload::Client;
 use crate::workload::tool::Tool;
@@ -16,9 +16,8 @@ use gauntlet_core::dataset::Compared;
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::dataset::etcd::EtcdDump;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::inapplicable::{Inapplicable, StoreType};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Error, Info};
+use gauntlet_core::{Capability, Error, Finding, Info};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::time::Duration;
 
@@ -96,8 +95,8 @@ impl Scenario for BackupEtcd {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
-        Target::find(deployment, is_etcd).map(drop).ok_or(Inapplicable::NoBackup { store_type: StoreType::Etcd })
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
+        Target::find(deployment, is_etcd).map(drop).ok_or(Finding::from(NoStoreWithBackup { store_type: "etcd" }))
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {

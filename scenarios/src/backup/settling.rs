@@ -2,7 +2,7 @@
 
 use super::dataset::TestDataset;
 use gauntlet_core::checks::input::Read;
-use gauntlet_core::finding::DatasetComparison;
+use gauntlet_core::dataset::comparison::DatasetComparison;
 use gauntlet_engine::ScenarioContext;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -60,7 +60,7 @@ impl Readings {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::finding::DatasetItems;
+    use gauntlet_core::dataset::comparison::DatasetItems;
     use std::collections::BTreeMap;
 
     fn missing(missing: usize) -> Option<DatasetComparison> {

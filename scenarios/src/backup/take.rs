@@ -10,9 +10,9 @@ use gauntlet_core::contract::store::{Backup, Store, StoreKind};
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::micros;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::remark::Remark;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject, names as checks};
+use gauntlet_core::finding::{OtherValue, TimedOut};
+use gauntlet_core::startup::{Delay, delayed};
+use gauntlet_core::{Check, CheckKind, CheckResult, Error, Finding, Situation, Subject, check_kinds, findings, words};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::batch::v1::CronJob;
 use serde::Deserialize;
@@ -20,6 +20,35 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::mem::discriminant;
 use std::time::Duration;
+
+check_kinds! {
+    BACKUP_FAILED_JOBS_KEPT = "backup-failed-jobs-kept", "as many failed backup jobs are kept as promised",
+        "for the backup of {subject}, it is not true that {title}: {finding}";
+    pub BACKUP_JOB = "backup-job", "the backup job succeeds{during}", "the backup of {subject} failed: {finding}";
+    BACKUP_NOT_SUSPENDED = "backup-not-suspended", "the backup schedule is not suspended",
+        "for the backup of {subject}, it is not true that {title}: {finding}";
+    BACKUP_SCHEDULE = "backup-schedule", "the backup schedule is the promised one",
+        "for the backup of {subject}, it is not true that {title}: {finding}";
+    BACKUP_SUCCESSFUL_JOBS_KEPT = "backup-successful-jobs-kept", "as many successful backup jobs are kept as promised",
+        "for the backup of {subject}, it is not true that {title}: {finding}";
+}
+
+findings! {
+    pub BackupFiles { time: Option<String>, expected: Vec<String>, found: Vec<String> } = "backup-files" => match time {
+        Some(time) => format!("the files from {time}"),
+        None => {
+            let found = if found.is_empty() { "no files at all".to_owned() } else { words::list(found) };
+            format!("no complete set of {} from the time of the job; found {found}", words::list(expected))
+        }
+    };
+    OtherBackupTested { backup: String } = "other-backup-tested"
+        => format!("only the contract's first backup of each type of store is tested, which is {backup}");
+    JobFailedEarly { job: String } = "job-failed-early" => format!(
+            "the job {job} failed within seconds, and NetworkPolicies admit a new pod up to 1.2 s after its start, as \
+             on real clusters; run it with --ideal to see whether that was the cause"
+        );
+    JobDelayed { job: String, delays: Vec<Delay> } = "job-delayed" => format!("the job {job} failed: {}", delayed(delays));
+}
 
 /// A file or folder on the claim.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -57,8 +86,8 @@ impl<'a> Target<'a> {
         let backup = &self.backup.name.value;
         for other in Target::all(ctx.deployment()).filter(|other| other.backup.name.value != *backup) {
             if discriminant(&other.store.kind) == discriminant(&self.store.kind) {
-                let reason = NotObserved::OtherBackupTested { backup: backup.clone() };
-                ctx.record(other.check(ctx, checks::DATA_RESTORED).not_judged(Finding::not_observed(reason)));
+                let reason = Finding::from(OtherBackupTested { backup: backup.clone() });
+                ctx.record(other.check(ctx, super::cycle::DATA_RESTORED).not_judged(reason));
             }
         }
     }
@@ -73,7 +102,7 @@ impl<'a> Target<'a> {
     }
 
     /// A check about the store under the backup's promise.
-    pub fn check(&self, ctx: &ScenarioContext, name: &str) -> Check {
+    pub fn check(&self, ctx: &ScenarioContext, name: CheckKind) -> Check {
         ctx.check(name, self.promise()).about(Subject::store(&self.store.name.value))
     }
 
@@ -116,19 +145,19 @@ pub fn compare(check: &Check, backup: &Backup, cron_job: &CronJob) -> Vec<CheckR
     let spec = json!(cron_job.spec);
     let compare = |name, expected: Value, found: Value| {
         let (check, is_kept) = (check.named(name).when(Situation::NoFault), expected == found);
-        let finding = Finding::Value { expected: expected.to_string(), found: found.to_string() };
+        let finding = Finding::from(OtherValue { expected: expected.to_string(), found: found.to_string() });
         if is_kept { check.held(finding) } else { check.broken(finding) }
     };
     let is_suspended = json!(spec["suspend"].as_bool().unwrap_or(false));
     let limits = [
-        (checks::BACKUP_SUCCESSFUL_JOBS_KEPT, backup.keep_successful, "successfulJobsHistoryLimit"),
-        (checks::BACKUP_FAILED_JOBS_KEPT, backup.keep_failed, "failedJobsHistoryLimit"),
+        (BACKUP_SUCCESSFUL_JOBS_KEPT, backup.keep_successful, "successfulJobsHistoryLimit"),
+        (BACKUP_FAILED_JOBS_KEPT, backup.keep_failed, "failedJobsHistoryLimit"),
     ];
     let limits = limits.into_iter().filter_map(|(name, expected, field)| {
         expected.map(|expected| compare(name, json!(expected), spec[field].clone()))
     });
-    let schedule = compare(checks::BACKUP_SCHEDULE, json!(backup.schedule), spec["schedule"].clone());
-    [schedule, compare(checks::BACKUP_NOT_SUSPENDED, json!(false), is_suspended)].into_iter().chain(limits).collect()
+    let schedule = compare(BACKUP_SCHEDULE, json!(backup.schedule), spec["schedule"].clone());
+    [schedule, compare(BACKUP_NOT_SUSPENDED, json!(false), is_suspended)].into_iter().chain(limits).collect()
 }
 
 /// The backup's Job, to be run under a name.
@@ -158,9 +187,9 @@ pub async fn remark_on_delays(ctx: &ScenarioContext, namespace: &str, name: &str
         delays.extend(met_delays(ctx.cluster(), problem, &snapshot, &policies).await);
     }
     if !delays.is_empty() {
-        ctx.remark(Remark::JobDelayed { job: name.to_owned(), delays });
+        ctx.remark(JobDelayed { job: name.to_owned(), delays });
     } else if failed.iter().any(|problem| may_be_too_early(problem, &snapshot, &policies)) {
-        ctx.remark(Remark::JobFailedEarly { job: name.to_owned() });
+        ctx.remark(JobFailedEarly { job: name.to_owned() });
     }
 }
 
@@ -187,10 +216,10 @@ pub async fn list(ctx: &ScenarioContext, target: Target<'_>) -> Result<Vec<Entry
 pub fn succeeded(ended: Option<&Ended>, within: Duration) -> Result<&Ended, Finding> {
     match ended {
         Some(ended) if ended.succeeded => Ok(ended),
-        Some(ended) => Err(Finding::message(&ended.why)),
+        Some(ended) => Err(Finding::quote(&ended.why)),
         None => {
             let after_us = micros(within);
-            Err(Finding::TimedOut { after_us, limit_us: None, last_seen: None })
+            Err(TimedOut { after_us, limit_us: None, last_seen: None }.into())
         }
     }
 }
@@ -206,10 +235,12 @@ pub fn files(patterns: &[String], entries: &[Entry], ended: &Ended) -> Result<St
     let is_complete = |time: &&&str| found.iter().all(|times| times.contains(*time));
     let mut complete = found.iter().flatten().filter(is_complete);
     let time = complete.find(|time| from.as_str() <= **time && **time <= to.as_str());
-    time.map(|time| (*time).to_owned()).ok_or_else(|| Finding::BackupFiles {
-        time: None,
-        expected: patterns.to_vec(),
-        found: entries.iter().map(|entry| format!("{} ({} bytes)", entry.path, entry.size)).collect(),
+    time.map(|time| (*time).to_owned()).ok_or_else(|| {
+        Finding::from(BackupFiles {
+            time: None,
+            expected: patterns.to_vec(),
+            found: entries.iter().map(|entry| format!("{} ({} bytes)", entry.path, entry.size)).collect(),
+        })
     })
 }
 
@@ -251,7 +282,7 @@ mod tests {
             let entries = [entry(&format!("{a}/A.s"), 1), entry(&format!("{b}/B.s"), size)];
             assert_eq!(files(&patterns, &entries, &ended()).is_ok(), is_there, "{entries:?}");
         }
-        let none = Finding::BackupFiles { time: None, expected: patterns.to_vec(), found: vec![] };
+        let none = Finding::from(BackupFiles { time: None, expected: patterns.to_vec(), found: vec![] });
         assert_eq!(files(&patterns, &[], &ended()), Err(none));
     }
 

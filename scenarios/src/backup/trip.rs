@@ -7,15 +7,20 @@ use super::dataset::TestDataset;
 use super::nats::NatsDataset;
 use super::redis::RedisDataset;
 use super::take::{self, Target};
+use crate::members::NoCli;
 use crate::workload::Client;
 use crate::workload::tool::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::StoreKind;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::inapplicable::{Inapplicable, StoreType};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Error, Info};
+use gauntlet_core::{Capability, Error, Finding, Info, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
+
+findings! {
+    pub NoStoreWithBackup { store_type: &'static str } = "no-store-with-backup"
+        => format!("this overlay has no {store_type} with a backup");
+}
 
 pub struct BackupRedis;
 
@@ -37,12 +42,10 @@ impl Scenario for BackupRedis {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         match Target::find(deployment, is_redis) {
-            None => Err(Inapplicable::NoBackup { store_type: StoreType::RedisCluster }),
-            Some(target) if target.store.cli.is_empty() => {
-                Err(Inapplicable::NoCli { store: target.store.name.value.clone() })
-            }
+            None => Err(NoStoreWithBackup { store_type: "Redis Cluster" }.into()),
+            Some(target) if target.store.cli.is_empty() => Err(NoCli { store: target.store.name.value.clone() }.into()),
             Some(_) => Ok(()),
         }
     }
@@ -71,9 +74,9 @@ impl Scenario for BackupNats {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         match Target::find(deployment, is_nats) {
-            None => Err(Inapplicable::NoBackup { store_type: StoreType::NatsJetstream }),
+            None => Err(NoStoreWithBackup { store_type: "JetStream cluster" }.into()),
             Some(_) => Ok(()),
         }
     }
@@ -97,7 +100,7 @@ pub async fn backup_and_restore<K: TestDataset>(
 ) -> Result<bool, Error> {
     target.record_untested(ctx);
     let cron_job = target.cron_job(ctx).await?;
-    for result in take::compare(&target.check(ctx, "cron-job"), target.backup, &cron_job) {
+    for result in take::compare(&target.check(ctx, "cron-job".into()), target.backup, &cron_job) {
         ctx.record(result);
     }
     for (number, loss) in [(1, Loss::Deletion), (2, Loss::Volumes)] {

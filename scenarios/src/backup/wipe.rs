@@ -6,8 +6,13 @@ use async_trait::async_trait;
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::{Disturbance, Fault};
 use gauntlet_cluster::poll::poll_until;
-use gauntlet_core::{Error, Observed, Proof};
+use gauntlet_core::{Error, Finding, Proof, findings};
 use std::time::Duration;
+
+findings! {
+    StoreEmpty = "store-empty" => "none of the previous data can be read";
+    StoreTakesData = "store-takes-data" => "the store accepts writes";
+}
 
 const SHOWS_WITHIN: Duration = Duration::from_secs(60);
 
@@ -43,13 +48,13 @@ enum StoreState {
 }
 
 impl<K: TestDataset> Wipe<'_, K> {
-    async fn look(&self, wanted: StoreState) -> Result<Observed, String> {
+    async fn look(&self, wanted: StoreState) -> Result<Finding, String> {
         if matches!(wanted, StoreState::TakesData) {
-            return self.dataset.takes_data().await.map(|()| Observed::StoreTakesData);
+            return self.dataset.takes_data().await.map(|()| Finding::from(StoreTakesData));
         }
         let dump = self.dataset.dump().await?;
         if self.dataset.is_empty(&dump) {
-            Ok(Observed::StoreEmpty)
+            Ok(StoreEmpty.into())
         } else {
             Err(format!("still there: {}", self.dataset.summary(&dump)))
         }

@@ -5,23 +5,29 @@
 use super::api_client::{self, ApiClient};
 use super::members::Members;
 use super::restarts::Restarts;
-use crate::workload::checks::{self, Allowance, Served};
-use crate::workload::{Histories, now_us, start_asking};
+use crate::workload::checks::{self, Allowance, SERVED_AGAIN, Served};
+use crate::workload::{ClientsStalled, Histories, now_us, start_asking};
 use gauntlet_chaos::control_plane::ControlPlaneOutage;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::Writes;
+use gauntlet_core::checks::kinds::STEADY_STATE;
+use gauntlet_core::checks::load::WRITES_NEED_QUORUM;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::ControlPlane;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::history::OperationGroup;
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Control, Error, Info, Proof, Situation, Subject, Unproven, names};
+use gauntlet_core::{Control, Error, Finding, Info, Proof, Situation, Subject, findings, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::sync::OnceLock;
 use std::time::Duration;
+
+findings! {
+    NoControlPlanePromised = "no-control-plane-promised"
+        => "this overlay promises nothing about the cluster's control plane";
+}
 
 /// Acknowledged writes that show that the API works.
 const AT_WORK: u64 = 50;
@@ -35,8 +41,8 @@ const WITHOUT_QUORUM_FOR: Duration = Duration::from_secs(60);
 
 pub struct ControlPlaneMemberLoss;
 
-fn objective(deployment: Deployment<'_>) -> Result<&ControlPlane, Inapplicable> {
-    deployment.control_plane().ok_or(Inapplicable::NotInContract { entry: ContractEntry::ControlPlane })
+fn objective(deployment: Deployment<'_>) -> Result<&ControlPlane, Finding> {
+    deployment.control_plane().ok_or(Finding::from(NoControlPlanePromised))
 }
 
 impl Scenario for ControlPlaneMemberLoss {
@@ -50,7 +56,7 @@ impl Scenario for ControlPlaneMemberLoss {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         objective(deployment).map(drop)
     }
 
@@ -63,7 +69,7 @@ impl Scenario for ControlPlaneMemberLoss {
         let client = ApiClient::start(ctx).await?;
         let control = match client.await_writes(ctx, AT_WORK, AT_WORK_WITHIN).await && client.counts().1 == 0 {
             true => control,
-            false => Proof::Missing(Unproven::ClientsStalled { operations: AT_WORK, is_after_backup: false }).into(),
+            false => Proof::Missing(ClientsStalled { operations: AT_WORK, is_after_backup: false }.into()).into(),
         };
         let restarts = Restarts::from_now(ctx).await?;
         // The leader is determined last, so that it has no time to change before it is killed.
@@ -81,7 +87,7 @@ impl Scenario for ControlPlaneMemberLoss {
         ctx.phase(Phase::Judge);
         judge_writes(ctx, objective, &written, &windows);
         let Some(last) = windows.last().filter(|last| last.is_whole) else { return Ok(()) };
-        let check = ctx.check(names::STEADY_STATE, objective.promise.as_str()).when(last.situation.clone());
+        let check = ctx.check(STEADY_STATE, objective.promise.as_str()).when(last.situation.clone());
         let is_steady = ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;
         let requested = fleet.finish_after_recovery(is_steady).await?;
         for window in &windows {
@@ -187,13 +193,13 @@ fn judge_writes(ctx: &ScenarioContext, objective: &ControlPlane, written: &Histo
     for Window { situation, served, within, unserved, .. } in windows {
         let metric = Some(names::LONGEST_UNAVAILABILITY);
         let served = Served { client, groups: None, window: *served, limit: *within, metric };
-        checks::served(ctx, written, check(names::SERVED_AGAIN).when(situation.clone()), served);
+        checks::served(ctx, written, check(SERVED_AGAIN).when(situation.clone()), served);
         if let Some(unserved) = *unserved {
-            let check = check(names::WRITES_NEED_QUORUM).when(situation.clone());
+            let check = check(WRITES_NEED_QUORUM).when(situation.clone());
             checks::needs_quorum(ctx, written, client, check, (unserved, OperationGroup::etcd_writes()));
         }
     }
-    let (check, allowance) = (check("writes"), Allowance { plain_percent: 0.0, replicated: 0 });
+    let (check, allowance) = (check("writes".into()), Allowance { plain_percent: 0.0, replicated: 0 });
     let writes = Writes { check, client: client.to_owned(), has_replicas: false, allowance, excused: vec![] };
     written.check(ctx, CheckInput::Writes(writes));
 }

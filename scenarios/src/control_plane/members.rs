@@ -1,12 +1,14 @@
 //! The etcd members of the control plane, and the check that it is whole again after a fault.
 
 use crate::etcd::answers::{CatchUp, EtcdStatus};
+use crate::members::{MEMBERS_AGREE, MEMBERS_CATCH_UP};
 use crate::workload::now_us;
 use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::ControlPlane;
 use gauntlet_cluster::nodes::{self, Heartbeat};
 use gauntlet_cluster::poll::TimedOut;
-use gauntlet_core::{Check, Error, Finding, Metric, Situation, Subject, names};
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::{Check, CheckKind, Error, Metric, Situation, Subject, names};
 use gauntlet_engine::ScenarioContext;
 use std::time::{Duration, Instant};
 
@@ -28,7 +30,7 @@ impl<'a> Members<'a> {
         Ok(Self { ctx, control_plane: ctx.cluster().control_plane()?, promise })
     }
 
-    pub fn check(&self, name: &str, situation: &Situation) -> Check {
+    pub fn check(&self, name: CheckKind, situation: &Situation) -> Check {
         self.ctx.check(name, self.promise).about(Subject::store(SUBJECT)).when(situation.clone())
     }
 
@@ -50,9 +52,9 @@ impl<'a> Members<'a> {
 
     /// Checks that all members follow one leader, and returns its node.
     pub async fn check_agreement(&self) -> Option<String> {
-        let (agreed, check) = (self.await_leader().await, self.check(names::MEMBERS_AGREE, &Situation::NoFault));
+        let (agreed, check) = (self.await_leader().await, self.check(MEMBERS_AGREE, &Situation::NoFault));
         self.ctx.record(match &agreed {
-            Ok(_) => check.held(Finding::AsExpected),
+            Ok(_) => check.held(AsExpected),
             Err(late) => check.broken(late.finding(None)),
         });
         agreed.ok()
@@ -60,12 +62,12 @@ impl<'a> Members<'a> {
 
     /// Checks that the control plane is whole and current again within that time.
     pub async fn check_return(&self, situation: &Situation, within: Duration) -> bool {
-        let (started, check) = (Instant::now(), self.check(names::MEMBERS_CATCH_UP, situation));
+        let (started, check) = (Instant::now(), self.check(MEMBERS_CATCH_UP, situation));
         let returned = self.await_return(started + within).await;
         self.ctx.record(match &returned {
             Ok(()) => {
                 let metric = Metric::seconds(names::REJOIN_TIME, started.elapsed().as_secs_f64());
-                check.held(Finding::AsExpected).with(metric.limit(within.as_secs_f64()))
+                check.held(AsExpected).with(metric.limit(within.as_secs_f64()))
             }
             Err(late) => check.broken(late.finding(Some(within))).at(now_us() / 1000),
         });

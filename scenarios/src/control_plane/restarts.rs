@@ -3,12 +3,12 @@
 //!
 //! Workloads that hold a Lease are not judged: leader election requires a leader that cannot renew its Lease to stop.
 
-use crate::running::{self, Instance, Running};
+use crate::members::SURVIVORS_KEEP_RUNNING;
+use crate::running::{self, Instance, Restart, Restarted, Running};
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::finding::Restart;
-use gauntlet_core::{CheckResult, Error, Finding, Situation, Subject, names};
+use gauntlet_core::{CheckResult, Error, Finding, Situation, Subject};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::api::core::v1::Pod;
@@ -43,10 +43,10 @@ impl Restarts {
         for (workload, before) in &mut self.0 {
             let now = containers(workload, &snapshot);
             let restarted = restarted(before, &now);
-            let check = ctx.check(names::SURVIVORS_KEEP_RUNNING, promise).when(situation.clone());
+            let check = ctx.check(SURVIVORS_KEEP_RUNNING, promise).when(situation.clone());
             let check = check.about(Subject::workload(&workload.name));
             let (at_ms, pods) = (running::first_ms(&restarted, &now), running::pods(&restarted));
-            let finding = Finding::Restarts { pods: before.keys().cloned().collect(), restarted };
+            let finding = Finding::from(Restarted { pods: before.keys().cloned().collect(), restarted });
             let result = if pods.is_empty() { check.held(finding) } else { check.broken(finding) };
             let result = at_ms.into_iter().fold(result, CheckResult::at);
             if !before.is_empty() {

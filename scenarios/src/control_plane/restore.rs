@@ -7,25 +7,30 @@
 use super::config_maps::{ConfigMaps, Stored};
 use super::members::Members;
 use crate::api::replaceable;
-use crate::backup::cycle::is_restored;
+use crate::backup::cycle::{DATA_RESTORED, is_restored};
 use crate::workload::start_asking;
 use gauntlet_chaos::control_plane::{ControlPlaneOutage, LoseControlPlaneData};
 use gauntlet_chaos::replace::{KillPods, PodId};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::input::Read;
+use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::dataset::Compared;
 use gauntlet_core::dataset::etcd::{EtcdDump, EtcdKey};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Info, Situation, digest, names};
+use gauntlet_core::{Error, Finding, Info, Situation, digest, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 use std::time::Duration;
+
+findings! {
+    NoControlPlaneRestorePromised = "no-control-plane-restore-promised"
+        => "this overlay promises no restore of the cluster's control plane";
+}
 
 /// ConfigMaps in the snapshot. Afterwards a third of them is deleted, a third changed, and as many are added.
 const KEYS: u32 = 30;
@@ -35,10 +40,10 @@ const READ_WITHIN: Duration = Duration::from_secs(60);
 pub struct ControlPlaneRestore;
 
 /// The promise of the restore, and the time that it may take.
-fn objective(deployment: Deployment<'_>) -> Result<(&str, Duration), Inapplicable> {
+fn objective(deployment: Deployment<'_>) -> Result<(&str, Duration), Finding> {
     let found =
         deployment.control_plane().and_then(|it| Some((it.restore_promise.as_ref()?.as_str(), it.whole_within.0)));
-    found.ok_or(Inapplicable::NotInContract { entry: ContractEntry::ControlPlaneRestore })
+    found.ok_or(Finding::from(NoControlPlaneRestorePromised))
 }
 
 impl Scenario for ControlPlaneRestore {
@@ -53,7 +58,7 @@ impl Scenario for ControlPlaneRestore {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         objective(deployment).map(drop)
     }
 
@@ -80,7 +85,7 @@ impl Scenario for ControlPlaneRestore {
             Ok(now) => Read::Compared(Compared::Etcd { before, now: dump(now) }),
             Err(late) => Read::Unreadable { message: late.last_seen },
         };
-        is_restored(ctx, members.check(names::DATA_RESTORED, &situation), read);
+        is_restored(ctx, members.check(DATA_RESTORED, &situation), read);
         let workloads = ctx.lasting_workloads();
         let unmet = |snapshot: &Snapshot| {
             let mut unmet = ready::unmet_conditions(&workloads, snapshot, ready::now());
@@ -88,7 +93,7 @@ impl Scenario for ControlPlaneRestore {
             unmet.extend(stale.map(|(pod, _)| format!("{} was not started again by its node", pod.name)));
             unmet
         };
-        let check = ctx.check(names::STEADY_STATE, promise).when(situation);
+        let check = ctx.check(STEADY_STATE, promise).when(situation);
         let within = ctx.deployment().contract.steady_state.within.0;
         let is_steady = ctx.check_until(check, "the steady state", within, unmet).await;
         fleet.finish_after_recovery(is_steady).await?;

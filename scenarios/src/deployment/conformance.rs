@@ -2,12 +2,15 @@
 
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::lint::Refusals;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{CheckResult, Error, Info, conformance};
+use gauntlet_core::{CheckResult, Error, Finding, Info, conformance, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use serde_json::Value;
+
+findings! {
+    NothingToCompare = "nothing-to-compare" => "the contract promises nothing that manifests alone show";
+}
 
 pub struct Conformance;
 
@@ -22,11 +25,11 @@ impl Scenario for Conformance {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         // Without any object, each entry that can be compared is missing.
         let compared = conformance::check(self.info().name, deployment, &[]);
         let has_any = !compared.is_empty();
-        has_any.then_some(()).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Conformance })
+        has_any.then_some(()).ok_or(Finding::from(NothingToCompare))
     }
 
     fn is_smoke_test(&self) -> bool {

@@ -6,12 +6,20 @@ use gauntlet_cluster::agent_pod::{self, AGENT_LABEL};
 use gauntlet_core::conformance::admitted_resources;
 use gauntlet_core::contract::workload::Resources;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject, names};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, PostParams};
 use serde_json::{Value, json};
+
+check_kinds! {
+    LIMITS_APPLIED = "limits-applied", "a container without resources gets the promised defaults in {subject}",
+        "{subject} is not deployed as promised: {finding}";
+}
+
+findings! {
+    DryRunRefused { message: String } = "dry-run-refused" => format!("a pod was refused in a dry run: {message}");
+}
 
 /// The name of the pod and of its container.
 const NAME: &str = "gauntlet-limits";
@@ -27,7 +35,7 @@ const OF_LIMIT_RANGER: [&str; 2] = [" usage per Container ", " ratio per Contain
 pub async fn check(ctx: &ScenarioContext) -> Result<(), Error> {
     for limits in ctx.deployment().limits().collect::<Vec<_>>() {
         let (namespace, Some(promise)) = (limits.namespace.as_str(), &limits.promise) else { continue };
-        let check = ctx.check(names::LIMITS_APPLIED, promise.as_str()).when(Situation::NoFault);
+        let check = ctx.check(LIMITS_APPLIED, promise.as_str()).when(Situation::NoFault);
         let admitted = dry_run(ctx, namespace).await?;
         ctx.record(judge(&check.about(Subject::object(namespace)), &limits.default, admitted));
     }
@@ -56,9 +64,9 @@ fn judge(check: &Check, promised: &Resources, admitted: Result<Value, String>) -
     match admitted {
         Ok(resources) => admitted_resources(check, promised, &resources),
         Err(message) if OF_LIMIT_RANGER.iter().any(|part| message.contains(part)) => {
-            check.broken(Finding::message(message))
+            check.broken(Finding::quote(message))
         }
-        Err(message) => check.not_judged(Finding::not_observed(NotObserved::DryRunRefused { message })),
+        Err(message) => check.not_judged(DryRunRefused { message }),
     }
 }
 
@@ -82,7 +90,7 @@ mod tests {
             (Err("minimum cpu usage per Pod is 200m, but request is 100m"), NotJudged),
             (Err("exceeded quota: compute, requested: pods=1"), NotJudged),
         ] {
-            let check = Check::new("deployment.ready", names::LIMITS_APPLIED, "limits");
+            let check = Check::new("deployment.ready", LIMITS_APPLIED, "limits");
             let result = judge(&check, &promised, admitted.clone().map_err(str::to_owned));
             assert_eq!(result.outcome, expected, "{admitted:?}");
         }

@@ -4,14 +4,24 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::prerequisites::Claim;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::{self, ACCEPTED, Expectation, REFERS};
-use gauntlet_core::inapplicable::Inapplicable;
-use gauntlet_core::lint::{Findings, Mistake, MistakeKind, Refusals};
+use gauntlet_core::finding::{AsExpected, by_name};
+use gauntlet_core::lint::{Findings, Mistake, Refusals};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, lint, names};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, check_kinds, findings, lint};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+
+check_kinds! {
+    pub MANIFESTS_CONSISTENT = "manifests-consistent", "the manifests have no mistakes";
+}
+
+findings! {
+    pub InManifests { mistakes: BTreeMap<String, Vec<Finding>> } = "in-manifests"
+        => by_name(mistakes)
+        => "{finding}";
+}
 
 pub struct Manifests;
 
@@ -26,7 +36,7 @@ impl Scenario for Manifests {
         }
     }
 
-    fn applies(&self, _deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, _deployment: Deployment<'_>) -> Result<(), Finding> {
         Ok(())
     }
 
@@ -53,15 +63,15 @@ impl Scenario for Manifests {
         let Findings { mistakes, unchecked } = lint::check(&manifests, refusals.as_deref().unwrap_or_default());
         let results = |expected: Expectation| {
             let promise = deployment.contract.promise_of(expected.id);
-            let check = Check::new(self.info().name, names::MANIFESTS_CONSISTENT, promise).when(Situation::NoFault);
+            let check = Check::new(self.info().name, MANIFESTS_CONSISTENT, promise).when(Situation::NoFault);
             let judged = match finding(&mistakes, expected) {
                 // Only a cluster can show that workloads start and nodes can be drained.
-                None => (expected == REFERS).then(|| check.held(Finding::AsExpected)),
+                None => (expected == REFERS).then(|| check.held(AsExpected)),
                 Some(finding) => Some(check.broken(finding)),
             };
             let unasked = refusals.as_ref().err().filter(|_| expected == ACCEPTED).map(|error| {
                 let hints = error.hints.iter().map(|hint| format!("\nhint: {hint}")).collect::<String>();
-                check.unknown(Finding::message(format!("no API server could be asked: {error}{hints}")))
+                check.unknown(Finding::quote(format!("no API server could be asked: {error}{hints}")))
             });
             judged
                 .into_iter()
@@ -78,12 +88,12 @@ impl Scenario for Manifests {
 
 /// The mistakes against one expectation, by object; `None` if there are none.
 fn finding(mistakes: &[Mistake<'_>], expected: Expectation) -> Option<Finding> {
-    let mut found: BTreeMap<String, Vec<MistakeKind>> = BTreeMap::new();
+    let mut found: BTreeMap<String, Vec<Finding>> = BTreeMap::new();
     for mistake in mistakes.iter().filter(|mistake| mistake.breaks == expected) {
         let object = format!("{} {}", mistake.manifest.kind(), mistake.manifest.name());
         found.entry(object).or_default().push(mistake.problem.kind.clone());
     }
-    (!found.is_empty()).then_some(Finding::InManifests { mistakes: found })
+    (!found.is_empty()).then_some(Finding::from(InManifests { mistakes: found }))
 }
 
 /// A claim that is created before anything is applied, since the contract says so.

@@ -4,28 +4,32 @@
 //! Where the deployment does not even come up, this scenario is the first to run and has the reasons among its results.
 
 use super::limits;
+use super::manifests::{InManifests, MANIFESTS_CONSISTENT};
 use super::ports::{self, REQUESTS_PER_SECOND};
 use crate::redis::replication;
-use crate::running::{self, Running};
+use crate::running::{self, Restarted, Running};
 use crate::workload::ask_once;
 use gauntlet_cluster::ready::{self, is_ready};
 use gauntlet_cluster::startup::{
     Existing, Problem, Workload, late_policies, may_be_too_early, met_delays, problems, unready,
 };
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::checks::findings::NoLongerReady;
+use gauntlet_core::checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, STAYS_READY, WORKLOAD_STARTS};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::{NotObserved, StartupCause};
-use gauntlet_core::inapplicable::Inapplicable;
-use gauntlet_core::lint::{MistakeKind, Refusals};
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::lint::Refusals;
 use gauntlet_core::manifests::endpoint::{self, Endpoint, Members};
-use gauntlet_core::manifests::undeclared::{NamedBy, UndeclaredPort};
+use gauntlet_core::manifests::undeclared::{NamedBy, UndeclaredPort, UndeclaredPorts};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::scenario::ClusterNeed;
+use gauntlet_core::startup::StartupCause;
+use gauntlet_core::words::lasting;
 use gauntlet_core::{
-    Check, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, conformance, expectation, lint, names,
+    Check, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, conformance, expectation, findings, lint,
 };
 use gauntlet_engine::invented::unless_invented;
 use gauntlet_engine::startup::{self, last_lines, not_started};
@@ -39,6 +43,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
+
+findings! {
+    LivenessFails { messages: BTreeMap<String, String> } = "liveness-fails" => {
+        let pods = messages.iter().map(|(pod, message)| format!("{pod}: {message}"));
+        pods.collect::<Vec<String>>().join("; ")
+    };
+    pub JobRuns { job: String, us: u64 } = "job-runs" => format!("job {job} had not ended after {}", lasting(*us));
+    pub JobWithStandIn { job: String } = "job-with-stand-in" => format!(
+            "the job {job} is still running and involves a stand-in: it may finish with the real program"
+        );
+    NothingCreated { resource: String, has_status: bool } = "nothing-created" => {
+        let why =
+            if *has_status { "see its status" } else { "it has no status either, so no operator seems to run" };
+        format!("nothing was created for {resource}: {why}")
+    };
+    MissingObjects { objects: Vec<String> } = "missing-objects"
+        => format!("its pods cannot start without {}", objects.join(", "));
+}
 
 /// Longer than a program that fails at startup needs to exit.
 const SHORTEST: Duration = Duration::from_secs(15);
@@ -65,7 +87,7 @@ impl Scenario for Ready {
         }
     }
 
-    fn applies(&self, _deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, _deployment: Deployment<'_>) -> Result<(), Finding> {
         Ok(())
     }
 
@@ -151,7 +173,7 @@ async fn unless_crashed_with_invented(ctx: &ScenarioContext, workload: &Workload
     let snapshot = ctx.view().snapshot();
     // Higher codes are those of signals.
     let has_exited = |crash: &Problem| matches!(crash.cause, StartupCause::CrashLoop { exit_code: Some(..128), .. });
-    let has_ended = matches!(result.finding, Finding::Restarts { .. } | Finding::NoLongerReady { .. });
+    let has_ended = result.finding.is::<Restarted>() || result.finding.is::<NoLongerReady>();
     let crash = workload.last_crash(&snapshot).filter(|crash| result.is_broken() && has_ended && has_exited(crash));
     let Some(crash) = crash else { return result };
     let invented = ctx.invented_values(&crash, &snapshot);
@@ -164,10 +186,10 @@ async fn unless_crashed_with_invented(ctx: &ScenarioContext, workload: &Workload
 
 /// A scenario begins only once the API has accepted every object and every workload that serves is ready.
 fn confirm_start(ctx: &ScenarioContext) {
-    let held = |name, promise| ctx.check(name, promise).when(Situation::NoFault).held(Finding::AsExpected);
-    ctx.record(held(names::MANIFESTS_ACCEPTED, expectation::ACCEPTED.id));
+    let held = |name, promise| ctx.check(name, promise).when(Situation::NoFault).held(AsExpected);
+    ctx.record(held(MANIFESTS_ACCEPTED, expectation::ACCEPTED.id));
     if ctx.workloads.iter().any(Workload::is_serving) {
-        ctx.record(held(names::WORKLOAD_STARTS, expectation::STARTS.id));
+        ctx.record(held(WORKLOAD_STARTS, expectation::STARTS.id));
     }
 }
 
@@ -176,11 +198,10 @@ fn confirm_start(ctx: &ScenarioContext) {
 fn record_unserved_resources(ctx: &ScenarioContext) {
     for (resource, has_status) in ctx.unserved_resources() {
         let check = ctx
-            .check(names::WORKLOAD_STARTS, expectation::STARTS.id)
+            .check(WORKLOAD_STARTS, expectation::STARTS.id)
             .when(Situation::NoFault)
             .about(Subject::object(resource));
-        let why =
-            Finding::not_observed(NotObserved::NothingCreated { resource: resource.clone(), has_status: *has_status });
+        let why = Finding::from(NothingCreated { resource: resource.clone(), has_status: *has_status });
         ctx.record(if *has_status { check.not_judged(why) } else { check.unknown(why) });
     }
 }
@@ -191,10 +212,10 @@ fn record_undeclared_probes(ctx: &ScenarioContext) {
     let ports = ctx.undeclared_ports().iter().filter(|port| port.named_by == NamedBy::Probe);
     let ports: Vec<UndeclaredPort> = ports.cloned().collect();
     let workloads: BTreeSet<&str> = ports.iter().map(|port| port.workload.as_str()).collect();
-    let check = ctx.check(names::WORKLOAD_STARTS, expectation::STARTS.id).when(Situation::NoFault);
+    let check = ctx.check(WORKLOAD_STARTS, expectation::STARTS.id).when(Situation::NoFault);
     for workload in workloads {
         // Reports show the same reason once, however many workloads have it.
-        let why = Finding::not_observed(NotObserved::UndeclaredPorts { ports: ports.clone() });
+        let why = Finding::from(UndeclaredPorts { ports: ports.clone() });
         ctx.record(check.clone().about(Subject::workload(workload)).not_judged(why));
     }
 }
@@ -204,9 +225,9 @@ fn record_undeclared_probes(ctx: &ScenarioContext) {
 fn check_admission(ctx: &ScenarioContext) {
     // Objects that were left out may admit clients too.
     let manifests = Manifest::rendered(&[ctx.deployed_objects(), ctx.left_out()].concat());
-    let check = ctx.check(names::MANIFESTS_CONSISTENT, expectation::ANSWERS.id).when(Situation::NoFault);
+    let check = ctx.check(MANIFESTS_CONSISTENT, expectation::ANSWERS.id).when(Situation::NoFault);
     for (service, mistake) in lint::closed_services(&Manifests::of(&manifests)) {
-        ctx.record(check.clone().about(Subject::client(service.name())).broken(Finding::in_manifest(mistake)));
+        ctx.record(check.clone().about(Subject::client(service.name())).broken(mistake));
     }
 }
 
@@ -219,7 +240,7 @@ async fn check_running_jobs(ctx: &ScenarioContext) {
     let jobs = ctx.workloads.iter().filter(|workload| !workload.is_serving()).filter(has_pods);
     let jobs: Vec<Workload> = jobs.cloned().collect();
     let settled = |snapshot: &Snapshot| settled(&jobs, snapshot, ready::now());
-    let check = ctx.check(names::JOB_ENDS, expectation::STARTS.id).when(Situation::NoFault);
+    let check = ctx.check(JOB_ENDS, expectation::STARTS.id).when(Situation::NoFault);
     let settled = ctx.view().until("jobs to run or to have ended", WITHIN, ctx.progress(), settled).await;
     if !matches!(settled, Ok(Settled::InOrder)) {
         let namespaces = jobs.iter().map(|job| job.namespace.clone()).collect();
@@ -244,7 +265,7 @@ async fn check_running_jobs(ctx: &ScenarioContext) {
     let (undecided, others): (Vec<&Workload>, Vec<&Workload>) =
         jobs.iter().partition(|job| job.is_undecided(&snapshot));
     for job in undecided {
-        let why = Finding::not_observed(NotObserved::JobWithStandIn { job: job.name.clone() });
+        let why = Finding::from(JobWithStandIn { job: job.name.clone() });
         ctx.record(check.clone().about(Subject::workload(&job.name)).not_judged(why));
     }
     let within = ctx.deployment().contract.steady_state.within.0;
@@ -277,8 +298,8 @@ fn settled(jobs: &[Workload], snapshot: &Snapshot, now: Timestamp) -> Result<Set
 /// unless its command never exits.
 fn still_runs(check: &Check, job: &Workload, snapshot: &Snapshot, age: Duration, within: Duration) -> Vec<CheckResult> {
     if (age < within || job.may_run_on) && job.endless_command(snapshot).is_none() {
-        let runs = NotObserved::JobRuns { job: job.name.clone(), us: age.as_secs() * 1_000_000 };
-        return vec![check.not_judged(Finding::not_observed(runs))];
+        let runs = Finding::from(JobRuns { job: job.name.clone(), us: age.as_secs() * 1_000_000 });
+        return vec![check.not_judged(runs)];
     }
     let awaited = Workload { may_run_on: false, ..job.clone() };
     let found = unready(std::slice::from_ref(&awaited), snapshot, &Existing::default(), &[], age);
@@ -347,17 +368,17 @@ impl Ready {
         let existing = Existing::read(ctx.access(), &namespaces).await;
         for (namespace, name, spec) in cron_jobs {
             let missing = existing.missing(&namespace, &spec);
-            let check = ctx.check(names::MANIFESTS_CONSISTENT, expectation::REFERS.id).when(Situation::NoFault);
+            let check = ctx.check(MANIFESTS_CONSISTENT, expectation::REFERS.id).when(Situation::NoFault);
             if missing.is_empty() {
                 // If a kind could not be listed, its objects are unknown.
                 if existing.is_complete() {
-                    ctx.record(check.about(Subject::workload(name)).held(Finding::AsExpected));
+                    ctx.record(check.about(Subject::workload(name)).held(AsExpected));
                 }
                 continue;
             }
-            let mistake = MistakeKind::MissingObjects { objects: missing };
+            let mistake = Finding::from(MissingObjects { objects: missing });
             let mistakes = BTreeMap::from([(format!("CronJob {name}"), vec![mistake])]);
-            ctx.record(check.about(Subject::workload(name)).broken(Finding::InManifests { mistakes }));
+            ctx.record(check.about(Subject::workload(name)).broken(InManifests { mistakes }));
         }
     }
 }
@@ -495,7 +516,7 @@ impl<'a> Watched<'a> {
         if self.first.is_empty() {
             return None;
         }
-        let check = ctx.check(names::STAYS_READY, expectation::STAYS_READY.id).when(Situation::NoFault);
+        let check = ctx.check(STAYS_READY, expectation::STAYS_READY.id).when(Situation::NoFault);
         let check = check.about(Subject::workload(&self.workload.name));
         let restarted = running::restarts(&self.first, &self.last);
         let messages = failed
@@ -504,14 +525,14 @@ impl<'a> Watched<'a> {
         let messages: BTreeMap<String, String> =
             messages.map(|((_, pod), message)| (pod.clone(), message.clone())).collect();
         if restarted.is_empty() && !messages.is_empty() {
-            return Some(check.broken(Finding::LivenessFails { messages }));
+            return Some(check.broken(LivenessFails { messages }));
         }
         if restarted.is_empty() && !self.lost.is_empty() {
-            return Some(check.broken(Finding::NoLongerReady { pods: self.lost.into_iter().collect() }));
+            return Some(check.broken(NoLongerReady { pods: self.lost.into_iter().collect() }));
         }
         let at_ms = running::first_ms(&restarted, &self.last);
         let is_kept = restarted.is_empty();
-        let finding = Finding::Restarts { pods: self.first.into_keys().collect(), restarted };
+        let finding = Finding::from(Restarted { pods: self.first.into_keys().collect(), restarted });
         let result = if is_kept { check.held(finding) } else { check.broken(finding) };
         Some(at_ms.into_iter().fold(result, CheckResult::at))
     }
@@ -574,7 +595,7 @@ mod tests {
 
     #[test]
     fn a_job_that_is_not_awaited_fails_only_if_its_command_never_exits() {
-        let check = Check::new("deployment.ready", names::JOB_ENDS, expectation::STARTS.id);
+        let check = Check::new("deployment.ready", JOB_ENDS, expectation::STARTS.id);
         let work = json!(["sh", "-c", "until nc -z db 5432; do sleep 1; done"]);
         let endless = json!(["sh", "-c", "while true; do sleep 1; done"]);
         for (command, seconds, outcome) in [(&work, 192, Outcome::NotJudged), (&endless, 60, Outcome::Broken)] {
@@ -597,8 +618,8 @@ mod tests {
             let results = still_runs(&check, &job, &snapshot, age, Duration::from_secs(300));
             assert_eq!(results.iter().map(|it| it.outcome).collect::<Vec<_>>(), [outcome], "{command} {seconds}");
             if outcome == Outcome::NotJudged {
-                let runs = NotObserved::JobRuns { job: "loop".to_owned(), us: 192_000_000 };
-                assert_eq!(results[0].finding, Finding::not_observed(runs));
+                let runs = Finding::from(JobRuns { job: "loop".to_owned(), us: 192_000_000 });
+                assert_eq!(results[0].finding, runs);
             }
         }
     }

@@ -87,7 +87,7 @@ pub async fn exhaust(ctx: &ScenarioContext, budget: &Budget, workload: &Workload
         limit,
         requested,
         other_pods: others.iter().map(|pod| pod.name_any()).collect(),
-        not_back: returned.err().map(|late| Late::TimedOut {
+        not_back: returned.err().map(|late| Late {
             at_us: now_us(),
             after_us: micros(late.after),
             last_seen: late.last_seen,

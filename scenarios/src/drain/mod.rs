@@ -19,9 +19,13 @@ use crate::workload::now_us;
 use gauntlet_cluster::nodes::{Emptied, empty, left_on};
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::disruption::{Drain, DrainResult};
-use gauntlet_core::{Check, Error, Subject};
+use gauntlet_core::{Check, Error, Subject, check_kinds};
 use gauntlet_engine::ScenarioContext;
 use std::time::Duration;
+
+check_kinds! {
+    DRAIN_COMPLETES = "drain-completes", "draining {subject} completes", "{subject} cannot be drained: {finding}";
+}
 
 /// Evicts the pods of a cordoned node. Records and returns whether it was empty in time.
 async fn empty_node(ctx: &ScenarioContext, node: &str, within: Duration, check: &Check) -> Result<bool, Error> {

@@ -1,16 +1,15 @@
 //! `drain.nodes`: every node in turn is drained while clients send requests to every Service and write to every store.
 //! It needs no contract.
 
-use super::empty_node;
+use super::{DRAIN_COMPLETES, empty_node};
 use crate::workload::{Writers, checks, now_us, start_asking};
 use gauntlet_chaos::cordon::Cordon;
 use gauntlet_cluster::nodes;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Control, Error, Info, Situation, expectation, names};
+use gauntlet_core::{Capability, Control, Error, Finding, Info, Situation, expectation};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -34,7 +33,7 @@ impl Scenario for DrainNodes {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         crate::replacement::has_lasting_pods(deployment)
     }
 
@@ -69,7 +68,7 @@ impl Scenario for DrainNodes {
 /// Drains one node and brings it back. Whether it was empty in time, and all pods were ready again.
 async fn drain(ctx: &ScenarioContext, node: &str, control: &Control) -> Result<bool, Error> {
     nodes::check_drainable(ctx.access(), ctx.view(), node).await?;
-    let check = ctx.check(names::DRAIN_COMPLETES, expectation::DRAINS.id);
+    let check = ctx.check(DRAIN_COMPLETES, expectation::DRAINS.id);
     let empty = empty_node(ctx, node, EMPTY_WITHIN, &check);
     let Some(observed) = ctx.with_fault(Cordon::new(node), control, empty).await? else { return Ok(false) };
     let check = check.when(Situation::NodeDrained(node.to_owned()));

@@ -2,8 +2,8 @@
 //! work. No eviction may take a quorum's members below its floor, evictions beyond a budget are refused, and clients lose nothing.
 
 use super::watch::Watcher;
-use super::{attempt, empty_node};
-use crate::workload::checks::{Allowance, Served, acknowledged_data, served};
+use super::{DRAIN_COMPLETES, attempt, empty_node};
+use crate::workload::checks::{Allowance, Served, UNAVAILABILITY, acknowledged_data, served};
 use crate::workload::fleet::Histories;
 use crate::workload::{Client, Load, now_us, start_load};
 use futures::future::join_all;
@@ -19,10 +19,21 @@ use gauntlet_core::contract::policy::{Budget, Quorum};
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::inapplicable::{Component, ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Control, Error, Info, Situation, Subject, names};
+use gauntlet_core::{
+    Capability, CheckKind, Control, Error, Finding, Info, Situation, Subject, check_kinds, findings, names,
+};
 use gauntlet_engine::{Scenario, ScenarioContext};
+
+check_kinds! {
+    QUORUM_KEPT = "quorum-kept", "every eviction leaves a quorum of {subject} ready";
+    REQUESTS_NOT_CUT = "requests-not-cut", "pods of {subject} finish in-flight requests before they terminate";
+}
+
+findings! {
+    NoDrainPromised = "no-drain-promised" => "the contract promises nothing about draining nodes";
+    NoQuorumToKeep = "no-quorum-to-keep" => "this overlay has no quorum to keep";
+}
 
 pub struct DrainQuorum;
 
@@ -37,12 +48,12 @@ impl Scenario for DrainQuorum {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         if deployment.contract.objectives.drain.is_none() {
-            return Err(Inapplicable::NotInContract { entry: ContractEntry::Drain });
+            return Err(NoDrainPromised.into());
         }
         if deployment.quorums().next().is_none() {
-            return Err(Inapplicable::NotDeployed { component: Component::Quorum });
+            return Err(NoQuorumToKeep.into());
         }
         Ok(())
     }
@@ -65,7 +76,7 @@ impl Scenario for DrainQuorum {
         let histories = fleet.finish_after_recovery(is_steady).await?;
         ctx.phase(Phase::Judge);
         for quorum in ctx.deployment().quorums() {
-            check_quorum(ctx, &watcher, quorum, names::QUORUM_KEPT);
+            check_quorum(ctx, &watcher, quorum, QUORUM_KEPT);
         }
         check_unavailability(ctx, drain, &histories, window);
         let allowance = Allowance { plain_percent: drain.plain_loss_percent, replicated: 0 };
@@ -135,7 +146,7 @@ async fn drain_node(
     let lost_before = lost_quorum(ctx, watcher);
     let (within, situation) = (drain.within.0, Situation::NodeDrained(node.to_owned()));
     watcher.began(situation.clone());
-    let check = ctx.check(names::DRAIN_COMPLETES, drain.promise.as_str());
+    let check = ctx.check(DRAIN_COMPLETES, drain.promise.as_str());
     let observed = ctx.with_fault(Cordon::new(node), control, async {
         let is_empty = empty_node(ctx, node, within, &check).await?;
         if let Some(lost) = lost_quorum(ctx, watcher).filter(|lost| Some(lost) != lost_before.as_ref()) {
@@ -159,7 +170,7 @@ fn lost_quorum(ctx: &ScenarioContext, watcher: &Watcher) -> Option<String> {
 }
 
 /// Checks that the quorum was still ready whenever a member began terminating. `name` is that of the check.
-pub(crate) fn check_quorum(ctx: &ScenarioContext, watcher: &Watcher, quorum: &Quorum, name: &str) {
+pub(crate) fn check_quorum(ctx: &ScenarioContext, watcher: &Watcher, quorum: &Quorum, name: CheckKind) {
     let (deployment, workload) = (ctx.deployment(), &quorum.workload.value);
     ctx.check_input(CheckInput::Quorum(disruption::Quorum {
         check: ctx.check(name, quorum.promise.as_str()).about(Subject::workload(workload)),
@@ -174,11 +185,11 @@ fn check_unavailability(ctx: &ScenarioContext, drain: &Drain, histories: &Histor
     let present: Vec<&str> = Client::all(ctx.deployment()).iter().map(Client::name).collect();
     for allowed in drain.unavailable_at_most.iter().filter(|allowed| present.contains(&allowed.of.as_str())) {
         let (client, limit) = (allowed.of.as_str(), allowed.window.0);
-        let check = ctx.check(names::UNAVAILABILITY, drain.promise.as_str()).about(Subject::client(client));
+        let check = ctx.check(UNAVAILABILITY, drain.promise.as_str()).about(Subject::client(client));
         let metric = Some(names::LONGEST_UNAVAILABILITY);
         served(ctx, histories, check.clone(), Served { client, groups: None, window, limit, metric });
         if let Some(limit) = allowed.cut_at_most {
-            let (check, client) = (check.named(names::REQUESTS_NOT_CUT), client.to_owned());
+            let (check, client) = (check.named(REQUESTS_NOT_CUT), client.to_owned());
             histories.check(ctx, CheckInput::Cuts(Cuts { check, client, window, limit }));
         }
     }

@@ -3,27 +3,42 @@
 //! that return must catch up, and no acknowledged write may be lost.
 
 use super::answers::{CatchUp, EtcdStatus};
+use crate::members::{MEMBERS_AGREE, MEMBERS_CATCH_UP, NoStore, NoWorkload, SURVIVORS_KEEP_RUNNING};
 use crate::nats::members::Members;
 use crate::nats::quorum_loss::{await_restart, victims};
 use crate::running;
+use crate::running::Restarted;
 use crate::untested::{Tested, record_other_stores};
-use crate::workload::checks::{self, Served};
+use crate::workload::checks::{self, SERVED_AGAIN, Served};
 use crate::workload::{Client, Fleet, Histories, Load, now_us, start_load};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::ready;
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::load::{READS_NEED_QUORUM, WRITES_NEED_QUORUM};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::history::OperationGroup;
-use gauntlet_core::inapplicable::{Inapplicable, StoreType};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, Control, Error, Finding, Info, Metric, Situation, Subject, expectation, names};
+use gauntlet_core::words::plural;
+use gauntlet_core::{
+    Check, CheckKind, Control, Error, Finding, Info, Metric, Situation, Subject, expectation, findings, names,
+};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use kube::ResourceExt;
 use std::time::{Duration, Instant};
+
+findings! {
+    TooFewMembers { store: String, members: u32 } = "too-few-members"
+        => format!("{store} with {} cannot survive the loss of one", plural(*members as usize, "member"));
+    TooFewEndpoints { store: String, endpoints: usize, members: u32 } = "too-few-endpoints" => {
+        let endpoints = plural(*endpoints, "endpoint");
+        format!("the contract has {endpoints} of {store}, so not all {members} members can be queried")
+    };
+}
 
 /// Successful operations per client that show that it is working.
 const AT_WORK: u64 = 50;
@@ -59,23 +74,23 @@ struct Etcd<'a> {
 
 impl<'a> Etcd<'a> {
     /// The first etcd that can be tested, or else why the first cannot.
-    fn of(deployment: Deployment<'a>) -> Result<Self, Inapplicable> {
+    fn of(deployment: Deployment<'a>) -> Result<Self, Finding> {
         let stores = deployment.stores().filter(|store| store.kind == StoreKind::Etcd);
         let first = stores.map(|store| Self::of_store(deployment, store)).min_by_key(Result::is_err);
-        first.unwrap_or(Err(Inapplicable::NoStore { store_type: StoreType::Etcd }))
+        first.unwrap_or(Err(NoStore { store_type: "etcd" }.into()))
     }
 
-    fn of_store(deployment: Deployment<'a>, store: &'a Store) -> Result<Self, Inapplicable> {
+    fn of_store(deployment: Deployment<'a>, store: &'a Store) -> Result<Self, Finding> {
         let name = &store.name.value;
         let workload = deployment.workload(&store.workload.value);
-        let workload = workload.ok_or_else(|| Inapplicable::NoWorkload { store: name.clone() })?;
+        let workload = workload.ok_or_else(|| Finding::from(NoWorkload { store: name.clone() }))?;
         let members = deployment.replicas(workload);
         if members < 3 {
-            return Err(Inapplicable::TooFewMembers { store: name.clone(), members });
+            return Err(TooFewMembers { store: name.clone(), members }.into());
         }
         let endpoints = store.endpoints.len();
         if endpoints < members as usize {
-            return Err(Inapplicable::TooFewEndpoints { store: name.clone(), endpoints, members });
+            return Err(TooFewEndpoints { store: name.clone(), endpoints, members }.into());
         }
         let objective = deployment.consensus(name);
         let promise = objective.map(|it| &it.promise).or(store.promise.as_ref());
@@ -108,7 +123,7 @@ impl Scenario for MemberLoss {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         Etcd::of(deployment).map(drop)
     }
 
@@ -157,7 +172,7 @@ struct Loss<'a> {
 }
 
 impl Loss<'_> {
-    fn check(&self, name: &str) -> Check {
+    fn check(&self, name: CheckKind) -> Check {
         self.ctx.check(name, self.etcd.promise).about(Subject::store(self.etcd.name()))
     }
 
@@ -170,9 +185,9 @@ impl Loss<'_> {
     async fn check_agreement(&self) -> Option<String> {
         let look = async || self.ask().await?.leader(self.etcd.members);
         let agreed = self.ctx.poll_until("all members to follow one leader", AGREE_WITHIN, look).await;
-        let check = self.check(names::MEMBERS_AGREE).when(Situation::NoFault);
+        let check = self.check(MEMBERS_AGREE).when(Situation::NoFault);
         self.ctx.record(match &agreed {
-            Ok(_) => check.held(Finding::AsExpected),
+            Ok(_) => check.held(AsExpected),
             Err(late) => check.broken(late.finding(None)),
         });
         agreed.ok()
@@ -213,8 +228,8 @@ impl Loss<'_> {
 
         let now = self.members.running(&others, &ctx.view().snapshot());
         let restarted = running::restarts(&before, &now);
-        let check = self.check(names::SURVIVORS_KEEP_RUNNING).when(Situation::QuorumLost);
-        let (is_kept, finding) = (restarted.is_empty(), Finding::Restarts { pods: others, restarted });
+        let check = self.check(SURVIVORS_KEEP_RUNNING).when(Situation::QuorumLost);
+        let (is_kept, finding) = (restarted.is_empty(), Finding::from(Restarted { pods: others, restarted }));
         ctx.record(if is_kept { check.held(finding) } else { check.broken(finding) });
         let window = Window {
             situation: Situation::QuorumLost,
@@ -232,12 +247,12 @@ impl Loss<'_> {
         let catch_up = CatchUp::default();
         let look = async || catch_up.check(&self.ask().await?, self.etcd.members);
         let caught_up = self.ctx.poll_until("all members to catch up", within, look).await;
-        let check = self.check(names::MEMBERS_CATCH_UP).when(situation.clone());
+        let check = self.check(MEMBERS_CATCH_UP).when(situation.clone());
         let is_whole = caught_up.is_ok();
         self.ctx.record(match caught_up {
             Ok(()) => {
                 let metric = Metric::seconds(names::REJOIN_TIME, started.elapsed().as_secs_f64());
-                check.held(Finding::AsExpected).with(metric.limit(within.as_secs_f64()))
+                check.held(AsExpected).with(metric.limit(within.as_secs_f64()))
             }
             Err(late) => check.broken(late.finding(None)).at(now_us() / 1000),
         });
@@ -259,12 +274,11 @@ fn judge(
     for window in [Some(without_leader), without_quorum].into_iter().flatten() {
         let metric = Some(names::LONGEST_UNAVAILABILITY);
         let served = Served { client: name, groups: None, window: window.served, limit: window.within, metric };
-        checks::served(ctx, histories, check(names::SERVED_AGAIN, window), served);
+        checks::served(ctx, histories, check(SERVED_AGAIN, window), served);
         let Some(unserved) = window.unserved else { continue };
-        for (id, group) in [
-            (names::WRITES_NEED_QUORUM, OperationGroup::etcd_writes()),
-            (names::READS_NEED_QUORUM, OperationGroup::etcd_reads()),
-        ] {
+        for (id, group) in
+            [(WRITES_NEED_QUORUM, OperationGroup::etcd_writes()), (READS_NEED_QUORUM, OperationGroup::etcd_reads())]
+        {
             checks::needs_quorum(ctx, histories, name, check(id, window), (unserved, group));
         }
     }

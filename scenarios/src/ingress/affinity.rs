@@ -5,15 +5,26 @@
 
 use super::table::{Annotations, Route, boolean, means_no, service_of};
 use gauntlet_cluster::ready::is_ready;
-use gauntlet_core::ingress::IngressMistake;
 use gauntlet_core::manifests::{Manifest, Manifests, list, target_port};
-use gauntlet_core::{Finding, Outcome};
+use gauntlet_core::{Finding, Outcome, findings};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
+
+findings! {
+    SessionAffinity { returning: usize, new: usize } = "session-affinity" => described(*returning, *new);
+    NoCookie { affinity: Option<String> } = "no-cookie" => {
+        let found = affinity.as_deref().unwrap_or("absent");
+        format!("the affinity annotation is {found}, not cookie: no cookie is set")
+    };
+    ServiceChoosesPod = "service-chooses-pod"
+        => "service-upstream leaves the choice of a pod to the Service, which ignores cookies";
+    CookieForPattern { path: String } = "cookie-for-pattern"
+        => format!("clients do not send the cookie back: its path is the pattern {path}");
+}
 
 /// The default cookie name.
 const COOKIE: &str = "INGRESSCOOKIE";
@@ -24,17 +35,17 @@ pub fn is_wanted(wanted: &Annotations) -> bool {
 }
 
 /// Why the affinity annotations have no effect.
-pub fn without_effect(route: &Route) -> Option<IngressMistake> {
+pub fn without_effect(route: &Route) -> Option<Finding> {
     let annotations = &route.annotations;
     let affinity = annotations.get("affinity");
     if affinity.is_none_or(|kind| kind != "cookie") {
-        return Some(IngressMistake::NoCookie { affinity: affinity.cloned() });
+        return Some(Finding::from(NoCookie { affinity: affinity.cloned() }));
     }
     if boolean(annotations, "service-upstream") == Some(true) {
-        return Some(IngressMistake::ServiceChoosesPod);
+        return Some(Finding::from(ServiceChoosesPod));
     }
     let is_lost = route.plain_path() != route.path && !annotations.contains_key("session-cookie-path");
-    is_lost.then(|| IngressMistake::CookieForPattern { path: route.path.clone() })
+    is_lost.then(|| Finding::from(CookieForPattern { path: route.path.clone() }))
 }
 
 /// Finds the pods of routes on which the controller chooses them by a cookie.
@@ -131,7 +142,17 @@ impl Visits {
             (2.., 1) => Outcome::Held,
             _ => Outcome::Unknown,
         };
-        (outcome, Finding::SessionAffinity { returning, new })
+        (outcome, Finding::from(SessionAffinity { returning, new }))
+    }
+}
+
+/// Compares the number of pods that served a returning client with the number that served new clients.
+fn described(returning: usize, new: usize) -> String {
+    match (returning, new) {
+        (0, _) => "it is not known which pod answered the returning client".to_owned(),
+        (1, 2..) => format!("one pod answered a returning client, and {new} answered new ones"),
+        (1, _) => "new clients also reached only one pod, so the cookie may have had no effect".to_owned(),
+        _ => format!("{returning} pods answered one client that sent its cookies back"),
     }
 }
 
@@ -182,12 +203,12 @@ mod tests {
 
     #[test]
     fn some_annotations_leave_clients_without_their_pod() {
-        let other = IngressMistake::NoCookie { affinity: Some("Cookie".to_owned()) };
-        let pattern = IngressMistake::CookieForPattern { path: "/api/.*".to_owned() };
+        let other = Finding::from(NoCookie { affinity: Some("Cookie".to_owned()) });
+        let pattern = Finding::from(CookieForPattern { path: "/api/.*".to_owned() });
         for (more, at, expected) in [
             (&[][..], "/", None),
             (&[("affinity", "Cookie")], "/", Some(other)),
-            (&[("service-upstream", "true")], "/", Some(IngressMistake::ServiceChoosesPod)),
+            (&[("service-upstream", "true")], "/", Some(Finding::from(ServiceChoosesPod))),
             (&[("service-upstream", "false")], "/", None),
             (&[("use-regex", "true")], "/api/.*", Some(pattern)),
             (&[("use-regex", "true"), ("session-cookie-path", "/api")], "/api/.*", None),
@@ -208,7 +229,7 @@ mod tests {
             (&["a"], &["a", "b"], Outcome::Broken),
             (&["a", "b"], &[], Outcome::Unknown),
         ] {
-            let seen = Finding::SessionAffinity { returning: same.len(), new: new.len() };
+            let seen = Finding::from(SessionAffinity { returning: same.len(), new: new.len() });
             let visits = Visits { new: pods(new), same: pods(same) };
             assert_eq!(visits.judge(), (expected, seen), "{new:?} {same:?}");
         }

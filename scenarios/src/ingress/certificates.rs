@@ -1,9 +1,9 @@
 //! Certificates of Ingresses: in which Secrets ingress-nginx looks for that of a host, and whether clients accept what is there. Pure.
 
 use super::table::Owner;
-use gauntlet_core::ingress::{CertificateProblem, IngressMistake};
 use gauntlet_core::manifests::certificate::{entries_naming, first_in};
 use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_core::{Finding, findings};
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
 use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
@@ -11,8 +11,18 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::sign::CertifiedKey;
 use rustls::{CertificateError, Error, InconsistentKeys, RootCertStore};
+use serde::Serialize;
 use serde_json::Value;
 use std::collections::BTreeSet;
+
+findings! {
+    pub CertificateInSecret { secret: String, problem: CertificateProblem } = "certificate-in-secret"
+        => format!("the Secret {secret} {}", described(problem));
+    DefaultCertificate = "default-certificate"
+        => "clients get the controller's default certificate: the Ingress names no Secret with a certificate for this host and its key";
+    ServedCertificate { problem: CertificateProblem } = "served-certificate"
+        => format!("the server {}", described(problem));
+}
 
 /// A host in the rules of an Ingress.
 #[derive(Debug, PartialEq, Eq)]
@@ -124,13 +134,13 @@ pub fn key_pair(certificate: &str, key: &str, host: &str) -> Result<Option<Strin
 
 /// Why clients of a host reject the certificate that a handshake presented, in DER. `default` is the controller's
 /// default certificate, in PEM. The issuer is not verified.
-pub fn rejection(presented: &[u8], default: &str, host: &str, now: UnixTime) -> Option<IngressMistake> {
+pub fn rejection(presented: &[u8], default: &str, host: &str, now: UnixTime) -> Option<Finding> {
     let presented = CertificateDer::from(presented);
     if CertificateDer::from_pem_slice(default.as_bytes()).is_ok_and(|default| default == presented) {
-        return Some(IngressMistake::DefaultCertificate);
+        return Some(Finding::from(DefaultCertificate));
     }
     let other_host = covers(&presented, host).err().map(|message| CertificateProblem::OtherHost { message });
-    other_host.or_else(|| out_of_date(&presented, now)).map(|problem| IngressMistake::ServedCertificate { problem })
+    other_host.or_else(|| out_of_date(&presented, now)).map(|problem| Finding::from(ServedCertificate { problem }))
 }
 
 /// Whether a certificate is for a host.
@@ -170,6 +180,56 @@ fn foreign_key(certificate: CertificateDer<'static>, key: &[u8]) -> Option<Certi
     match CertifiedKey::from_der(vec![certificate], key, &ring::default_provider()) {
         Err(Error::InconsistentKeys(InconsistentKeys::KeyMismatch)) => Some(CertificateProblem::OtherPrivateKey),
         _ => None,
+    }
+}
+
+/// Why a TLS Secret is invalid for a host.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum CertificateProblem {
+    NoCertificate,
+    NoPrivateKey,
+    /// `tls.crt` holds no PEM certificate, with the parser's error.
+    UnreadableCertificate {
+        message: String,
+    },
+    /// `tls.key` holds no PEM private key, with the parser's error.
+    UnreadablePrivateKey {
+        message: String,
+    },
+    /// The certificate does not match the host, with the verifier's error.
+    OtherHost {
+        message: String,
+    },
+    Expired {
+        days_ago: u64,
+    },
+    NotYetValid {
+        days_left: u64,
+    },
+    /// The private key belongs to another certificate.
+    OtherPrivateKey,
+}
+
+/// Describes the problem of a TLS Secret.
+fn described(problem: &CertificateProblem) -> String {
+    match problem {
+        CertificateProblem::NoCertificate => "has no tls.crt".to_owned(),
+        CertificateProblem::NoPrivateKey => "has no tls.key".to_owned(),
+        CertificateProblem::UnreadableCertificate { message } => {
+            format!("has no PEM certificate in tls.crt: {message}")
+        }
+        CertificateProblem::UnreadablePrivateKey { message } => {
+            format!("has no PEM private key in tls.key: {message}")
+        }
+        CertificateProblem::OtherHost { message } => {
+            format!("has a certificate that does not match the host: {message}")
+        }
+        CertificateProblem::Expired { days_ago } => format!("has a certificate that expired {days_ago} days ago"),
+        CertificateProblem::NotYetValid { days_left } => {
+            format!("has a certificate that is not valid for another {days_left} days")
+        }
+        CertificateProblem::OtherPrivateKey => "has a tls.key that does not match its tls.crt".to_owned(),
     }
 }
 
@@ -269,9 +329,9 @@ Kfwo/rULCpT7t85fc6xpmivxJ56hRANCAAT2ZuO36cue88gTndGNCEGBqhU0j+F7
             rejection(&presented, default, host, UnixTime::since_unix_epoch(std::time::Duration::from_secs(now)))
         };
         assert_eq!(of("", "shop.example", NOW), None);
-        assert_eq!(of(CERTIFICATE, "shop.example", NOW), Some(IngressMistake::DefaultCertificate));
+        assert_eq!(of(CERTIFICATE, "shop.example", NOW), Some(Finding::from(DefaultCertificate)));
         let problem = CertificateProblem::Expired { days_ago: 2 };
-        assert_eq!(of("", "shop.example", 4_733_683_200), Some(IngressMistake::ServedCertificate { problem }));
+        assert_eq!(of("", "shop.example", 4_733_683_200), Some(Finding::from(ServedCertificate { problem })));
         assert!(of("", "other.example", NOW).is_some());
     }
 

@@ -6,8 +6,19 @@
 
 use super::proxy::Response;
 use super::table::{Annotations, boolean, means_no};
-use gauntlet_core::ingress::IngressMistake;
+use gauntlet_core::{Finding, findings};
 use std::collections::BTreeSet;
+
+findings! {
+    CorsNotEnabled { annotation: String } = "cors-not-enabled"
+        => format!("{annotation} has no effect without enable-cors: \"true\", and no CORS header is sent");
+    OriginRefused { origin: String, allowed: Option<String> } = "origin-refused"
+        => format!("{origin} is not allowed: Access-Control-Allow-Origin is {}", allowed.as_deref().unwrap_or("absent"));
+    OriginAllowed { origin: String, allowed: String } = "origin-allowed"
+        => format!("{origin} is allowed although no annotation lists it: Access-Control-Allow-Origin is {allowed}");
+    OtherMethods { origin: String, allowed: String, meant: String } = "other-methods"
+        => format!("{origin} may use the methods {allowed:?}, expected {meant}");
+}
 
 /// The default allowed methods.
 const METHODS: &str = "GET, PUT, POST, DELETE, PATCH, OPTIONS";
@@ -76,10 +87,10 @@ pub fn preflights(wanted: &Annotations) -> Vec<(String, bool)> {
 }
 
 /// The mistake if an Ingress has CORS annotations but no `enable-cors`, neither true nor false.
-pub fn without_effect(wanted: &Annotations) -> Option<IngressMistake> {
+pub fn without_effect(wanted: &Annotations) -> Option<Finding> {
     let name = wanted.keys().find(|name| name.starts_with("cors-"))?;
     let is_open = !wanted.contains_key("enable-cors");
-    is_open.then(|| IngressMistake::CorsNotEnabled { annotation: name.clone() })
+    is_open.then(|| Finding::from(CorsNotEnabled { annotation: name.clone() }))
 }
 
 /// The `Origin` that a browser sends for a configured origin: with a scheme, and without a trailing slash.
@@ -89,15 +100,15 @@ fn example(origin: &str) -> String {
 }
 
 /// What is wrong with the answer to a preflight from that origin.
-pub fn mistake(wanted: &Annotations, (origin, is_meant): (&str, bool), answer: &Response) -> Option<IngressMistake> {
+pub fn mistake(wanted: &Annotations, (origin, is_meant): (&str, bool), answer: &Response) -> Option<Finding> {
     let is_its = |allowed: &&String| *allowed == "*" || allowed.eq_ignore_ascii_case(origin);
     match answer.allow_origin.as_ref().filter(is_its) {
         None if is_meant => {
             let allowed = answer.allow_origin.clone();
-            return Some(IngressMistake::OriginRefused { origin: origin.to_owned(), allowed });
+            return Some(Finding::from(OriginRefused { origin: origin.to_owned(), allowed }));
         }
         Some(allowed) if !is_meant => {
-            return Some(IngressMistake::OriginAllowed { origin: origin.to_owned(), allowed: allowed.clone() });
+            return Some(Finding::from(OriginAllowed { origin: origin.to_owned(), allowed: allowed.clone() }));
         }
         _ => {}
     }
@@ -109,10 +120,8 @@ pub fn mistake(wanted: &Annotations, (origin, is_meant): (&str, bool), answer: &
     let found = answer.allow_methods.as_deref().unwrap_or_default();
     // For `*` the controller answers with its default.
     let is_other = is_meant && !meant.contains('*') && methods(meant) != methods(found);
-    is_other.then(|| IngressMistake::OtherMethods {
-        origin: origin.to_owned(),
-        allowed: found.to_owned(),
-        meant: meant.to_owned(),
+    is_other.then(|| {
+        Finding::from(OtherMethods { origin: origin.to_owned(), allowed: found.to_owned(), meant: meant.to_owned() })
     })
 }
 
@@ -153,7 +162,7 @@ mod tests {
     #[test]
     fn annotations_for_cors_do_nothing_until_it_is_enabled() {
         let origin = ("cors-allow-origin", "https://shop.example");
-        let not_enabled = IngressMistake::CorsNotEnabled { annotation: "cors-allow-origin".to_owned() };
+        let not_enabled = Finding::from(CorsNotEnabled { annotation: "cors-allow-origin".to_owned() });
         for (pairs, expected) in [
             (vec![], None),
             (vec![origin], Some(not_enabled)),
@@ -168,14 +177,16 @@ mod tests {
     fn an_answer_fits_where_the_right_origins_may_use_the_right_methods() {
         let shop = "https://shop.example";
         let refused = |allowed: Option<&str>| {
-            Some(IngressMistake::OriginRefused { origin: shop.to_owned(), allowed: allowed.map(str::to_owned) })
+            Some(Finding::from(OriginRefused { origin: shop.to_owned(), allowed: allowed.map(str::to_owned) }))
         };
-        let methods = |allowed: &str| IngressMistake::OtherMethods {
-            origin: shop.to_owned(),
-            allowed: allowed.to_owned(),
-            meant: "GET, POST".to_owned(),
+        let methods = |allowed: &str| {
+            Finding::from(OtherMethods {
+                origin: shop.to_owned(),
+                allowed: allowed.to_owned(),
+                meant: "GET, POST".to_owned(),
+            })
         };
-        let foreign = IngressMistake::OriginAllowed { origin: FOREIGN.to_owned(), allowed: "*".to_owned() };
+        let foreign = Finding::from(OriginAllowed { origin: FOREIGN.to_owned(), allowed: "*".to_owned() });
         for (origin, is_meant, allow_origin, methods, expected) in [
             (shop, true, Some(shop), "POST, GET", None),
             (shop, true, Some("*"), "GET,POST", None),

@@ -3,12 +3,21 @@
 
 use super::table::{Annotations, Route};
 use gauntlet_cluster::access::error_message;
-use gauntlet_core::lint::MistakeKind;
-use gauntlet_core::remark::Remark;
+use gauntlet_core::lint::DENIED;
+use gauntlet_core::{Finding, findings};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use std::collections::BTreeSet;
+
+findings! {
+    MissingCredentials { secret: String } = "missing-credentials"
+        => format!("{DENIED}: the Secret {secret} with its credentials is missing");
+    CredentialsWithoutKey { secret: String } = "credentials-without-key"
+        => format!("{DENIED}: the Secret {secret} with its credentials has no key auth");
+    CredentialsUnreadable { namespace: String, secret: String, message: String } = "credentials-unreadable"
+        => format!("not judged: the credentials in Secret {namespace}/{secret}, which cannot be read: {message}");
+}
 
 /// Marks routes as denied if the cluster lacks their credentials.
 pub async fn deny_without(ctx: &ScenarioContext, routes: &mut [Route]) {
@@ -19,7 +28,7 @@ pub async fn deny_without(ctx: &ScenarioContext, routes: &mut [Route]) {
         let found = match api.get_opt(&name).await {
             Ok(found) => found,
             Err(error) => {
-                ctx.remark(Remark::CredentialsUnreadable { namespace, secret: name, message: error_message(&error) });
+                ctx.remark(CredentialsUnreadable { namespace, secret: name, message: error_message(&error) });
                 continue;
             }
         };
@@ -34,13 +43,13 @@ pub async fn deny_without(ctx: &ScenarioContext, routes: &mut [Route]) {
 }
 
 /// Why ingress-nginx denies a route whose Secret has these keys, or is not there.
-fn denial(annotations: &Annotations, secret: &str, keys: Option<&BTreeSet<String>>) -> Option<MistakeKind> {
+fn denial(annotations: &Annotations, secret: &str, keys: Option<&BTreeSet<String>>) -> Option<Finding> {
     // In an `auth-map` Secret each key is a user.
     let is_map = annotations.get("auth-secret-type").is_some_and(|kind| kind == "auth-map");
     let secret = secret.to_owned();
     match keys {
-        None => Some(MistakeKind::MissingCredentials { secret }),
-        Some(keys) if !is_map && !keys.contains("auth") => Some(MistakeKind::CredentialsWithoutKey { secret }),
+        None => Some(Finding::from(MissingCredentials { secret })),
+        Some(keys) if !is_map && !keys.contains("auth") => Some(Finding::from(CredentialsWithoutKey { secret })),
         Some(_) => None,
     }
 }
@@ -52,11 +61,11 @@ mod tests {
     #[test]
     fn a_route_is_denied_where_its_secret_has_no_credentials() {
         let secret = || "users".to_owned();
-        let missing = || Some(MistakeKind::MissingCredentials { secret: secret() });
+        let missing = || Some(Finding::from(MissingCredentials { secret: secret() }));
         for (kind, keys, expected) in [
             ("auth-file", None, missing()),
             ("auth-file", Some("auth"), None),
-            ("auth-file", Some("users"), Some(MistakeKind::CredentialsWithoutKey { secret: secret() })),
+            ("auth-file", Some("users"), Some(Finding::from(CredentialsWithoutKey { secret: secret() }))),
             ("auth-map", Some("users"), None),
             ("auth-map", None, missing()),
         ] {

@@ -2,11 +2,15 @@
 //!
 //! Rules: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration, "Annotations" and "ConfigMap".
 
+use super::promises::{HTTPS_REDIRECT, SESSION_AFFINITY, TIMEOUTS_AS_SET, TLS_VERSIONS};
+use super::routes::{ROUTES_ANSWER, SLOW_RESPONSE_ARRIVES, WEBSOCKET_STAYS};
+use super::settings::{CORS_AS_SET, RATE_LIMITED};
 use super::table::{ANNOTATIONS, Owner};
+use super::termination::CERTIFICATE_SERVED;
 use super::tls_versions::CONFIG_MAP;
 use crate::unimplemented::Setting;
 use gauntlet_core::manifests::{Manifest, list};
-use gauntlet_core::{names, pattern};
+use gauntlet_core::{CheckKind, pattern};
 use serde_json::Value;
 
 /// The annotations that the other modules implement. `backend-protocol` is implemented for some values.
@@ -16,19 +20,19 @@ const IMPLEMENTED: &str = "affinity auth-secret auth-secret-type auth-type cors-
     use-regex";
 
 /// Patterns of settings and the checks that they can affect; the first match counts. Any other setting can affect all.
-const AFFECTED: [(&str, &[&str]); 7] = [
+const AFFECTED: [(&str, &[CheckKind]); 7] = [
     (
         "*buffer* *-log *log-* *opentelemetry* *gzip* *brotli* allow-snippet-annotations annotations-risk-level auth-realm \
          cors-allow-credentials cors-allow-headers cors-expose-headers cors-max-age hsts* mirror-* proxy-body-size \
          proxy-cookie-* proxy-redirect-* server-alias server-tokens websocket-services x-forwarded-prefix",
         &[],
     ),
-    ("limit-* global-rate-limit*", &[names::RATE_LIMITED]),
-    ("affinity-* session-cookie-* load-balance upstream-hash-by*", &[names::SESSION_AFFINITY]),
-    ("ssl-ciphers ssl-prefer-server-ciphers", &[names::TLS_VERSIONS, names::CERTIFICATE_SERVED]),
-    ("*ssl-redirect use-port-in-redirects preserve-trailing-slash http-redirect-code", &[names::HTTPS_REDIRECT]),
-    ("*-timeout proxy-next-upstream*", &[names::TIMEOUTS_AS_SET, names::WEBSOCKET_STAYS, names::SLOW_RESPONSE_ARRIVES]),
-    ("cors-* custom-headers add-headers", &[names::CORS_AS_SET]),
+    ("limit-* global-rate-limit*", &[RATE_LIMITED]),
+    ("affinity-* session-cookie-* load-balance upstream-hash-by*", &[SESSION_AFFINITY]),
+    ("ssl-ciphers ssl-prefer-server-ciphers", &[TLS_VERSIONS, CERTIFICATE_SERVED]),
+    ("*ssl-redirect use-port-in-redirects preserve-trailing-slash http-redirect-code", &[HTTPS_REDIRECT]),
+    ("*-timeout proxy-next-upstream*", &[TIMEOUTS_AS_SET, WEBSOCKET_STAYS, SLOW_RESPONSE_ARRIVES]),
+    ("cors-* custom-headers add-headers", &[CORS_AS_SET]),
 ];
 
 /// Settings that can make a request succeed which fails without them. The others can only refuse or lift a limit.
@@ -55,13 +59,13 @@ pub fn affecting(objects: &[Value], (namespace, name): Owner<'_>, check: &str) -
     let setting = |name: &str| Setting { name: name.to_owned(), can_repair: is_any(REPAIRING, name) };
     let settings = left_out.filter(|name| affects(name, check)).map(setting);
     // Another controller serves the same routes, and ignores the annotations of ingress-nginx.
-    let class = other_class(own).filter(|_| check != names::ROUTES_ANSWER);
+    let class = other_class(own).filter(|_| check != ROUTES_ANSWER.name);
     settings.chain(class.map(|class| setting(&format!("ingressClassName: {class}")))).collect()
 }
 
 fn affects(setting: &str, check: &str) -> bool {
     let known = AFFECTED.iter().find(|(patterns, _)| !setting.contains('/') && is_any(patterns, setting));
-    known.is_none_or(|(_, checks)| checks.contains(&check))
+    known.is_none_or(|(_, checks)| checks.iter().any(|kind| kind.name == check))
 }
 
 /// The annotations for a controller that are not implemented; those of ingress-nginx without their prefix.
@@ -127,7 +131,7 @@ mod tests {
             (vec![plain(), ingress("other", "auth-url", "http://login")], false, false),
         ] {
             let is_affected = |check| !affecting(&objects, ("shop", "web"), check).is_empty();
-            assert_eq!([names::ROUTES_ANSWER, names::RATE_LIMITED].map(is_affected), [routes, rate], "{objects:?}");
+            assert_eq!([ROUTES_ANSWER.name, RATE_LIMITED.name].map(is_affected), [routes, rate], "{objects:?}");
         }
     }
 }

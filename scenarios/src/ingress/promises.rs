@@ -3,17 +3,31 @@
 
 use super::affinity::{self, Visits};
 use super::proxy::Proxy;
-use super::routes::IDLE;
-use super::settings::{as_set, check, has, record};
+use super::routes::{IDLE, OtherStatus};
+use super::settings::{IngressMistake, IngressMistakes, as_set, check, has, record};
 use super::table::{Annotations, Owner, Route};
 use super::{nginx, redirect, timeouts, tls_versions};
 use gauntlet_core::contract::policy::Ingress;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::ingress::{IngressMistake, NoSilence};
-use gauntlet_core::{Check, CheckResult, Finding, names};
+use gauntlet_core::finding::{NoReadyPod, OneReadyPod, RequestFailed};
+use gauntlet_core::{Check, CheckKind, CheckResult, Finding, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
+use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+
+check_kinds! {
+    pub HTTPS_REDIRECT = "https-redirect", "the Ingress {subject} redirects HTTP to HTTPS";
+    pub SESSION_AFFINITY = "session-affinity", "the Ingress {subject} routes a returning client to the same pod";
+    pub TIMEOUTS_AS_SET = "timeouts-as-set",
+        "the Ingress {subject} keeps idle connections open for its configured timeouts";
+    pub TLS_VERSIONS = "tls-versions", "the Ingress {subject} offers exactly the configured TLS versions";
+}
+
+findings! {
+    TimeoutsConfigured { reason: NoSilence } = "timeouts-configured" => timeouts_configured(*reason);
+    ConnectionEnded { url: String, message: String } = "connection-ended"
+        => format!("{url}: {message}, and nginx would have waited");
+}
 
 /// The most new clients to try until two pods have answered; with two pods a few are nearly always enough.
 const NEW_CLIENTS: usize = 20;
@@ -40,7 +54,7 @@ impl Promises<'_> {
     }
 
     /// The promise is that of the entry of the contract that has one of these annotations.
-    fn check(&self, name: &str, annotations: &[&str]) -> Check {
+    fn check(&self, name: CheckKind, annotations: &[&str]) -> Check {
         let is_promised = |ingress: &Ingress| annotations.iter().any(|annotation| has(annotation)(ingress));
         check(self.ctx, self.ingress, name, is_promised)
     }
@@ -49,12 +63,12 @@ impl Promises<'_> {
         if !redirect::is_wanted(self.wanted) {
             return None;
         }
-        let check = self.check(names::HTTPS_REDIRECT, &redirect::ANNOTATIONS);
+        let check = self.check(HTTPS_REDIRECT, &redirect::ANNOTATIONS);
         let mut mistakes = BTreeMap::new();
         for url in self.urls() {
             match self.proxy.ask_plainly(&url).await {
                 Ok(answer) => mistakes.extend(redirect::mistake(&answer).map(|mistake| (url, vec![mistake]))),
-                Err(message) => return Some(check.unknown(Finding::NoAnswer { url, message })),
+                Err(message) => return Some(check.unknown(RequestFailed { url, message })),
             }
         }
         Some(as_set(&check, mistakes))
@@ -67,24 +81,24 @@ impl Promises<'_> {
     /// Sends requests as new clients until two pods have answered, then repeatedly as one returning client.
     async fn affinity(&self) -> Option<CheckResult> {
         let route = self.routes.first().filter(|_| affinity::is_wanted(self.wanted))?;
-        let (check, url) = (self.check(names::SESSION_AFFINITY, &["affinity"]), route.url());
+        let (check, url) = (self.check(SESSION_AFFINITY, &["affinity"]), route.url());
         if let Some(mistake) = self.routes.iter().find_map(|route| affinity::without_effect(route)) {
-            return Some(check.broken(Finding::IngressMistake { mistake: Box::new(mistake) }));
+            return Some(check.broken(IngressMistake { mistake }));
         }
         let too_few = match route.pods.len() {
-            0 => Some(NotObserved::NoReadyPod),
-            1 => Some(NotObserved::OneReadyPod),
+            0 => Some(Finding::from(NoReadyPod)),
+            1 => Some(Finding::from(OneReadyPod)),
             _ => None,
         };
         if let Some(reason) = too_few {
-            return Some(check.not_judged(Finding::not_observed(reason)));
+            return Some(check.not_judged(reason));
         }
         Some(match self.visit(&url).await {
             Ok(visits) => {
                 let (outcome, finding) = visits.judge();
                 check.with_outcome(outcome, finding)
             }
-            Err(message) => check.unknown(Finding::NoAnswer { url, message }),
+            Err(message) => check.unknown(RequestFailed { url, message }),
         })
     }
 
@@ -112,16 +126,16 @@ impl Promises<'_> {
         if annotations.is_empty() {
             return None;
         }
-        let check = self.check(names::TIMEOUTS_AS_SET, &annotations);
+        let check = self.check(TIMEOUTS_AS_SET, &annotations);
         let mistakes = self.other_times();
         if !mistakes.is_empty() {
-            return Some(check.broken(Finding::IngressMistakes { mistakes }));
+            return Some(check.broken(IngressMistakes { mistakes }));
         }
         Some(match self.silence(no_silence).await {
             Ok(Ok(())) => check.held(Finding::took(Duration::from_secs(IDLE), None)),
             // The program may have closed it: nothing promises that it does not.
             Ok(Err(finding)) => check.not_judged(finding),
-            Err(reason) => check.held(Finding::TimeoutsConfigured { reason }),
+            Err(reason) => check.held(TimeoutsConfigured { reason }),
         })
     }
 
@@ -131,7 +145,7 @@ impl Promises<'_> {
     }
 
     /// Routes on which nginx's timeouts differ from the wanted ones.
-    fn other_times(&self) -> BTreeMap<String, Vec<IngressMistake>> {
+    fn other_times(&self) -> BTreeMap<String, Vec<Finding>> {
         let mistakes = |route: &&Route| timeouts::mistakes(self.wanted, |directive| self.setting(route, directive));
         let of_routes = self.routes.iter().map(|route| (route.url(), mistakes(route)));
         of_routes.filter(|(_, mistakes)| !mistakes.is_empty()).collect()
@@ -157,8 +171,8 @@ impl Promises<'_> {
         }
         Ok(match self.proxy.ask(&url, Some(IDLE)).await {
             Ok(answer) if answer.status == 101 => Ok(()),
-            Ok(answer) => Err(Finding::Status { url, status: answer.status }),
-            Err(message) => Err(Finding::not_observed(NotObserved::ConnectionEnded { url, message })),
+            Ok(answer) => Err(OtherStatus { url, status: answer.status }.into()),
+            Err(message) => Err(ConnectionEnded { url, message }.into()),
         })
     }
 
@@ -166,13 +180,37 @@ impl Promises<'_> {
     /// certificate works with every version, whereas a host's own may not.
     async fn tls_versions(&self) -> Option<CheckResult> {
         let wanted = self.wanted.get("ssl-protocols").filter(|_| !self.routes.is_empty())?;
-        let check = self.check(names::TLS_VERSIONS, &["ssl-protocols"]);
+        let check = self.check(TLS_VERSIONS, &["ssl-protocols"]);
         let host = "default.invalid";
         let configured = tls_versions::configured(self.ctx.deployed_objects());
         let tried = self.proxy.handshakes(host).await;
         Some(match tried.and_then(|found| tls_versions::judge(wanted, configured.as_deref(), &found.versions)) {
             Ok((outcome, finding)) => check.with_outcome(outcome, finding),
-            Err(message) => check.unknown(Finding::NoAnswer { url: format!("https://{host}"), message }),
+            Err(message) => check.unknown(RequestFailed { url: format!("https://{host}"), message }),
         })
     }
+}
+
+/// Why nginx's timeout was not tested with an idle connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NoSilence {
+    /// Another check tests it with a promised WebSocket.
+    WebsocketPromised,
+    /// Other connections used up the available time.
+    NoTimeLeft,
+    /// nginx waits for a minute at most.
+    AtMostMinute,
+    NoWebsocket,
+}
+
+/// Explains why timeouts were checked only in the nginx configuration, and not with an idle connection.
+fn timeouts_configured(reason: NoSilence) -> String {
+    let why = match reason {
+        NoSilence::WebsocketPromised => "a promised WebSocket is tested separately",
+        NoSilence::NoTimeLeft => "there was no time left for it",
+        NoSilence::AtMostMinute => "no read timeout is longer than about a minute",
+        NoSilence::NoWebsocket => "no pod accepts a WebSocket there",
+    };
+    format!("checked only in the nginx configuration; no idle connection was tested, since {why}")
 }

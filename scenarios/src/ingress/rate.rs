@@ -2,9 +2,23 @@
 
 use super::proxy::Burst;
 use super::table::{Annotations, Route};
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::ingress::IngressMistake;
-use gauntlet_core::{Finding, Outcome};
+use gauntlet_core::words::milliseconds;
+use gauntlet_core::{Finding, Outcome, findings};
+
+findings! {
+    RequestsRefused { refused: u32, of: u32, within_us: u64, per_second: u32 } = "requests-refused" => {
+        let within = milliseconds(*within_us);
+        format!("{refused} of {of} requests within {within} were refused; the limit is {per_second} per second")
+    };
+    SlowRequests { sent: u32, within_us: u64, per_second: u32 } = "slow-requests" => format!(
+            "none of {sent} requests within {} was refused: they were sent too slowly to exceed {per_second} per second",
+            milliseconds(*within_us)
+        );
+    LimitNotNumber { limit: String } = "limit-not-number"
+        => format!("limit-rps is `{limit}`, which is not a number: no request is refused");
+    LimitBelowLoad { annotation: String, limit: u32, load: u32 } = "limit-below-load"
+        => format!("{annotation} is {limit}, but clients send {load} requests per second");
+}
 
 /// The default of `limit-burst-multiplier`.
 const MULTIPLIER: u32 = 5;
@@ -38,17 +52,17 @@ pub fn wanted(annotations: &Annotations) -> Option<Limit> {
 }
 
 /// Why the controller ignores the limit of an Ingress.
-pub fn mistake(deployed: &Annotations) -> Option<IngressMistake> {
+pub fn mistake(deployed: &Annotations) -> Option<Finding> {
     let rate = deployed.get("limit-rps").filter(|rate| rate.parse::<i64>().is_err())?;
-    Some(IngressMistake::LimitNotNumber { limit: rate.clone() })
+    Some(Finding::from(LimitNotNumber { limit: rate.clone() }))
 }
 
 /// The mistake if a limit would reject the contract's `load`, in requests per second from one address.
-pub fn too_strict(deployed: &Annotations, load: u32) -> Option<IngressMistake> {
+pub fn too_strict(deployed: &Annotations, load: u32) -> Option<Finding> {
     let refuses = |name: &str, seconds: u32| {
         let limit = deployed.get(name)?.parse::<u32>().ok().filter(|limit| *limit > 0)?;
         let is_below = limit < load.saturating_mul(seconds);
-        is_below.then(|| IngressMistake::LimitBelowLoad { annotation: name.to_owned(), limit, load })
+        is_below.then(|| Finding::from(LimitBelowLoad { annotation: name.to_owned(), limit, load }))
     };
     refuses("limit-rps", 1).or_else(|| refuses("limit-rpm", 60))
 }
@@ -108,7 +122,7 @@ impl Limit {
     /// The finding for a burst of `of` requests.
     pub fn seen(self, of: u32, sent: &Burst) -> Finding {
         let within_us = sent.ms.saturating_mul(1000);
-        Finding::RateLimit { refused: sent.refused, of, within_us, per_second: self.rate }
+        Finding::from(RequestsRefused { refused: sent.refused, of, within_us, per_second: self.rate })
     }
 
     /// Judges a burst of [`Limit::above`] requests.
@@ -123,8 +137,8 @@ impl Limit {
             _ if passed > allowed => (Outcome::Broken, self.seen(count, sent)),
             0 => {
                 let within_us = sent.ms.saturating_mul(1000);
-                let slow = NotObserved::SlowRequests { sent: count, within_us, per_second: self.rate };
-                (Outcome::Unknown, Finding::not_observed(slow))
+                let slow = Finding::from(SlowRequests { sent: count, within_us, per_second: self.rate });
+                (Outcome::Unknown, slow)
             }
             _ => (Outcome::Held, self.seen(count, sent)),
         }
@@ -158,7 +172,7 @@ mod tests {
 
     #[test]
     fn a_rate_with_a_unit_is_reported_verbatim() {
-        let with_unit = IngressMistake::LimitNotNumber { limit: "10r/s".to_owned() };
+        let with_unit = Finding::from(LimitNotNumber { limit: "10r/s".to_owned() });
         for (rate, expected) in [("10", None), ("0", None), ("10r/s", Some(with_unit))] {
             assert_eq!(mistake(&Annotations::from([("limit-rps".to_owned(), rate.to_owned())])), expected, "{rate}");
         }
@@ -176,7 +190,7 @@ mod tests {
         ] {
             let found = too_strict(&Annotations::from([(name.to_owned(), limit.to_owned())]), load);
             let expected =
-                below.map(|limit| IngressMistake::LimitBelowLoad { annotation: name.to_owned(), limit, load });
+                below.map(|limit| Finding::from(LimitBelowLoad { annotation: name.to_owned(), limit, load }));
             assert_eq!(found, expected, "{name} {limit} {load}");
         }
         assert_eq!(too_strict(&Annotations::new(), 50), None);
@@ -209,13 +223,13 @@ mod tests {
     #[test]
     fn a_fast_burst_shows_a_limit_that_is_absent_or_lets_too_little_pass() {
         let limit = Limit { rate: 50, burst: 250 };
-        let seen = |refused, within_us| Finding::RateLimit { refused, of: 600, within_us, per_second: 50 };
-        let slow = NotObserved::SlowRequests { sent: 600, within_us: 9_000_000, per_second: 50 };
+        let seen = |refused, within_us| Finding::from(RequestsRefused { refused, of: 600, within_us, per_second: 50 });
+        let slow = Finding::from(SlowRequests { sent: 600, within_us: 9_000_000, per_second: 50 });
         for (refused, ms, expected) in [
             (300, 900, (Outcome::Held, seen(300, 900_000))),
             (0, 900, (Outcome::Broken, seen(0, 900_000))),
             (10, 900, (Outcome::Broken, seen(10, 900_000))),
-            (0, 9000, (Outcome::Unknown, Finding::not_observed(slow))),
+            (0, 9000, (Outcome::Unknown, slow)),
             (1, 9000, (Outcome::Held, seen(1, 9_000_000))),
             (500, 3500, (Outcome::Broken, seen(500, 3_500_000))),
         ] {

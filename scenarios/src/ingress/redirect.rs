@@ -5,7 +5,14 @@
 use super::nginx::PLAIN_PORT;
 use super::proxy::Response;
 use super::table::{Annotations, Route, boolean, means_no};
-use gauntlet_core::ingress::IngressMistake;
+use gauntlet_core::{Finding, findings};
+
+findings! {
+    RedirectedElsewhere { location: String } = "redirected-elsewhere"
+        => format!("plain HTTP is redirected to {location:?}, which is not HTTPS");
+    NotRedirected { status: u16 } = "not-redirected"
+        => format!("plain HTTP is answered with {status} and not redirected to HTTPS");
+}
 
 /// Either annotation requests the redirect.
 pub const ANNOTATIONS: [&str; 2] = ["force-ssl-redirect", "ssl-redirect"];
@@ -24,12 +31,12 @@ pub fn is_wanted(wanted: &Annotations) -> bool {
 }
 
 /// What is wrong with the answer to a request over plain HTTP. A program may redirect by itself.
-pub fn mistake(answer: &Response) -> Option<IngressMistake> {
+pub fn mistake(answer: &Response) -> Option<Finding> {
     let (status, location) = (answer.status, answer.location.as_deref().unwrap_or_default());
     match status {
         301 | 302 | 303 | 307 | 308 if location.starts_with("https://") => None,
-        301 | 302 | 303 | 307 | 308 => Some(IngressMistake::RedirectedElsewhere { location: location.to_owned() }),
-        _ => Some(IngressMistake::NotRedirected { status }),
+        301 | 302 | 303 | 307 | 308 => Some(Finding::from(RedirectedElsewhere { location: location.to_owned() })),
+        _ => Some(Finding::from(NotRedirected { status })),
     }
 }
 
@@ -76,8 +83,8 @@ mod tests {
 
     #[test]
     fn only_a_redirect_to_https_will_do() {
-        let elsewhere = |location: &str| Some(IngressMistake::RedirectedElsewhere { location: location.to_owned() });
-        let answered = |status: u16| Some(IngressMistake::NotRedirected { status });
+        let elsewhere = |location: &str| Some(Finding::from(RedirectedElsewhere { location: location.to_owned() }));
+        let answered = |status: u16| Some(Finding::from(NotRedirected { status }));
         for (status, location, expected) in [
             (308, Some("https://shop.example/"), None),
             (301, Some("https://shop.example/"), None),

@@ -3,6 +3,7 @@
 //! configured.
 
 use super::nginx::configuration;
+use super::promises::NoSilence;
 use super::proxy::{Proxy, Response};
 use super::table::{Owner, Route, routes, subject};
 use super::termination::Termination;
@@ -12,17 +13,39 @@ use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::inapplicable::{Component, Inapplicable};
-use gauntlet_core::ingress::NoSilence;
-use gauntlet_core::lint::MistakeKind;
+use gauntlet_core::finding::{AsExpected, RequestFailed};
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::remark::Remark;
+use gauntlet_core::manifests::undeclared::UndeclaredPorts;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, Error, Finding, Info, Situation, Subject, expectation, names};
+use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
+use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
+
+check_kinds! {
+    pub ROUTES_ANSWER = "routes-answer", "every route of the Ingress {subject} leads to a pod that answers";
+    pub SLOW_RESPONSE_ARRIVES = "slow-response-arrives",
+        "the Ingress {subject} waits more than a minute for an HTTP response";
+    pub WEBSOCKET_STAYS = "websocket-stays", "a WebSocket through the Ingress {subject} stays open while it is idle";
+}
+
+findings! {
+    #[derive(Deserialize)]
+    pub SilentRoutes { mistakes: BTreeMap<String, Finding>, last_seen: BTreeMap<String, String> } = "silent-routes"
+        => {
+            let mistakes = mistakes.iter().map(|(url, mistake)| (url.clone(), mistake.to_string()));
+            gauntlet_core::words::lines(&mistakes.chain(last_seen.clone()).collect())
+        }
+        => "{finding}";
+    pub OtherStatus { url: String, status: u16 } = "other-status" => format!("{url} answers with {status}");
+    ResponseNotDelayed { url: String } = "response-not-delayed"
+        => format!("{url} did not delay its response: only a stand-in does so on request");
+    RoutesLeadOutside { urls: Vec<String> } = "routes-lead-outside"
+        => format!("routes not tested, since no pods of the deployment are behind their Services: {}", urls.join(", "));
+    pub NoIngress = "no-ingress" => "it has no Ingress";
+    NoIngressToService = "no-ingress-to-service" => "no Ingress leads to a Service of the deployment";
+}
 
 /// NetworkPolicies and DNS pick up new pods with a delay.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
@@ -50,10 +73,10 @@ impl Scenario for IngressRoutes {
         &[Tool::IngressProxy]
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         let has_route = deployment.ingresses().next().is_some() || traefik::has_route(deployment);
         let applies = has_route || deployment.expects(&expectation::INGRESS_ROUTES);
-        applies.then_some(()).ok_or(Inapplicable::NotDeployed { component: Component::Ingress })
+        applies.then_some(()).ok_or(Finding::from(NoIngress))
     }
 
     fn needs_contract(&self) -> bool {
@@ -74,19 +97,16 @@ impl Scenario for IngressRoutes {
             && routes.is_empty()
             && ctx.deployment().expects(&expectation::INGRESS_ROUTES)
         {
-            ctx.record_absent(
-                ctx.check(names::ROUTES_ANSWER, expectation::INGRESS_ROUTES.id),
-                Component::IngressToService,
-            );
+            ctx.record_absent(ctx.check(ROUTES_ANSWER, expectation::INGRESS_ROUTES.id), NoIngressToService);
         }
         if !outward.is_empty() {
             let urls: Vec<String> = outward.iter().map(Route::url).collect();
-            ctx.remark(Remark::RoutesLeadOutside { urls });
+            ctx.remark(RoutesLeadOutside { urls });
         }
         let is_judged = through_own_controller(ctx, &mut routes).await? || is_judged;
         if routes.is_empty() {
             if !is_judged {
-                ctx.inapplicable(Inapplicable::NotDeployed { component: Component::IngressToService });
+                ctx.inapplicable(NoIngressToService);
             }
             return Ok(());
         }
@@ -103,29 +123,29 @@ impl Scenario for IngressRoutes {
             Ok(proxy) => proxy,
             Err(complaint) => {
                 for ingress in ingresses {
-                    ctx.record(check(ctx, ingress, names::ROUTES_ANSWER).broken(Finding::message(&complaint)));
+                    ctx.record(check(ctx, ingress, ROUTES_ANSWER).broken(Finding::quote(&complaint)));
                 }
                 return Ok(());
             }
         };
         for ingress in ingresses {
             let own: Vec<&Route> = routes.iter().filter(|route| route.owner() == ingress).collect();
-            let mistakes: BTreeMap<String, MistakeKind> =
+            let mistakes: BTreeMap<String, Finding> =
                 own.iter().filter_map(|route| Some((route.url(), route.backend.clone().err()?))).collect();
             let last_seen = silent(ctx, &proxy, &own).await;
             let is_silent = |url: &String| mistakes.contains_key(url) || last_seen.contains_key(url);
             let answering = own.iter().copied().filter(|route| !is_silent(&route.url()));
             let answering: Vec<&Route> = answering.collect();
-            let check = check(ctx, ingress, names::ROUTES_ANSWER);
+            let check = check(ctx, ingress, ROUTES_ANSWER);
             settings::record(
                 ctx,
                 ingress,
                 match undeclared(ctx, &own) {
                     _ if !mistakes.is_empty() || !last_seen.is_empty() => {
-                        check.broken(Finding::SilentRoutes { mistakes, last_seen })
+                        check.broken(SilentRoutes { mistakes, last_seen })
                     }
                     Some(why) => check.not_judged(why),
-                    None => check.held(Finding::AsExpected),
+                    None => check.held(AsExpected),
                 },
             );
             if let Some(result) = termination.judge(ctx, &proxy, ingress, &own).await {
@@ -166,12 +186,12 @@ fn record_absent(ctx: &ScenarioContext, routes: &[Route]) {
     let promised: BTreeSet<_> =
         absent.filter_map(|it| Some((it.name.as_str(), it.promise.as_ref()?.as_str()))).collect();
     for (name, promise) in promised {
-        let check = ctx.check(names::ROUTES_ANSWER, promise).about(Subject::object(name));
-        ctx.record_absent(check, Component::IngressToService);
+        let check = ctx.check(ROUTES_ANSWER, promise).about(Subject::object(name));
+        ctx.record_absent(check, NoIngressToService);
     }
 }
 
-fn check(ctx: &ScenarioContext, ingress: Owner<'_>, name: &str) -> Check {
+fn check(ctx: &ScenarioContext, ingress: Owner<'_>, name: CheckKind) -> Check {
     let promised = settings::entries(ctx, ingress).first().copied();
     let promise = promised.and_then(|ingress| ingress.promise.as_ref());
     let check = ctx.check(name, promise.map_or(expectation::INGRESS_ROUTES.id, |promise| promise.as_str()));
@@ -183,7 +203,7 @@ fn check(ctx: &ScenarioContext, ingress: Owner<'_>, name: &str) -> Check {
 pub fn undeclared(ctx: &ScenarioContext, routes: &[&Route]) -> Option<Finding> {
     let mut addresses = routes.iter().filter_map(|route| route.backend.as_ref().ok());
     let port = addresses.find_map(|to| ctx.undeclared_ports().iter().find(|port| port.is_behind_address(to)))?;
-    Some(Finding::not_observed(NotObserved::UndeclaredPorts { ports: vec![port.clone()] }))
+    Some(Finding::from(UndeclaredPorts { ports: vec![port.clone()] }))
 }
 
 /// Routes with a backend on which no pod answers: the last error for each URL.
@@ -224,14 +244,14 @@ async fn stays_open(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner<'_>
     for path in paths {
         let Some(route) = routes.iter().find(|route| route.path == *path) else { continue };
         is_tried = true;
-        let check = check(ctx, ingress, names::WEBSOCKET_STAYS);
+        let check = check(ctx, ingress, WEBSOCKET_STAYS);
         let finding = match proxy.ask(&route.url(), Some(IDLE)).await {
             Ok(answer) if answer.status == 101 => {
                 settings::record(ctx, ingress, check.held(Finding::took(Duration::from_secs(IDLE), None)));
                 continue;
             }
-            Ok(answer) => Finding::Status { url: route.url(), status: answer.status },
-            Err(message) => Finding::NoAnswer { url: route.url(), message },
+            Ok(answer) => Finding::from(OtherStatus { url: route.url(), status: answer.status }),
+            Err(message) => Finding::from(RequestFailed { url: route.url(), message }),
         };
         settings::record(ctx, ingress, check.broken(finding));
     }
@@ -248,16 +268,16 @@ async fn slow_responses(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner
         .collect();
     for path in paths {
         let Some(route) = routes.iter().find(|route| route.path == *path) else { continue };
-        let (check, url) = (check(ctx, ingress, names::SLOW_RESPONSE_ARRIVES), route.url());
+        let (check, url) = (check(ctx, ingress, SLOW_RESPONSE_ARRIVES), route.url());
         let answer = proxy.ask_with_delay(&url, IDLE).await;
         settings::record(
             ctx,
             ingress,
             match answer {
-                Ok(answer) if !answer.is_from_pod() => check.broken(Finding::Status { url, status: answer.status }),
+                Ok(answer) if !answer.is_from_pod() => check.broken(OtherStatus { url, status: answer.status }),
                 Ok(answer) if answer.is_delayed => check.held(Finding::took(Duration::from_secs(IDLE), None)),
-                Ok(_) => check.not_judged(Finding::not_observed(NotObserved::ResponseNotDelayed { url })),
-                Err(message) => check.unknown(Finding::NoAnswer { url, message }),
+                Ok(_) => check.not_judged(ResponseNotDelayed { url }),
+                Err(message) => check.unknown(RequestFailed { url, message }),
             },
         );
     }

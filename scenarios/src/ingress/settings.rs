@@ -1,8 +1,8 @@
 //! Checks Ingress settings other than routing: certificates, CORS and rate limits. Other annotations are judged in
 //! `promises`.
 
-use super::certificates::{self, Host};
-use super::promises::Promises;
+use super::certificates::{self, CertificateInSecret, Host};
+use super::promises::{NoSilence, Promises};
 use super::proxy::{Burst, Proxy};
 use super::rate::{self, Limit};
 use super::table::{ANNOTATIONS, Annotations, Owner, Route, is_about, subject};
@@ -10,17 +10,49 @@ use super::{cors, left_out};
 use crate::unimplemented;
 use gauntlet_cluster::access::error_message;
 use gauntlet_core::contract::policy::Ingress;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::inapplicable::Component;
-use gauntlet_core::ingress::{IngressMistake, NoSilence};
-use gauntlet_core::remark::Remark;
-use gauntlet_core::{Check, CheckResult, Finding, Situation, expectation, names, pattern};
+use gauntlet_core::finding::{AsExpected, RequestFailed, by_name};
+use gauntlet_core::words::list;
+use gauntlet_core::{Check, CheckKind, CheckResult, Finding, Situation, check_kinds, expectation, findings, pattern};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use rustls::pki_types::UnixTime;
+use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+
+check_kinds! {
+    CERTIFICATE_FITS = "certificate-fits", "certificates of the Ingress {subject} are valid and match its hosts";
+    pub CORS_AS_SET = "cors-as-set",
+        "the Ingress {subject} allows CORS requests from the configured origins and no others";
+    pub RATE_LIMITED = "rate-limited", "the Ingress {subject} refuses requests above its limit, and none below";
+}
+
+findings! {
+    pub IngressMistake { mistake: Finding } = "ingress-mistake" => &mistake.message;
+    pub IngressMistakes { mistakes: BTreeMap<String, Vec<Finding>> } = "ingress-mistakes"
+        => by_name(mistakes)
+        => "{finding}";
+    RateLimitTooHigh { per_second: u32 } = "rate-limit-too-high"
+        => format!("one client cannot exceed the limit of {per_second} requests per second");
+    CertificatesNotRead { hosts: Vec<String> } = "certificates-not-read"
+        => format!("the Secret with the certificate for {} is absent or cannot be read", list(hosts));
+    pub CertificateUnreadable { secret: String, message: String } = "certificate-unreadable"
+        => format!("not judged: the certificate in the Secret {secret}: {message}");
+    #[derive(Deserialize)]
+    CertificateMissing { secret: String } = "certificate-missing"
+        => format!("not judged: the certificate in the Secret {secret}, which the manifests do not contain");
+    RateLimitWithoutLoad { ingress: String } = "rate-limit-without-load" => format!(
+            "not judged: whether the rate limit of the Ingress {ingress} allows its clients' load; that needs a \
+             contract with `requestsPerSecond` on an endpoint for its host"
+        );
+    RateLimitNotTried { ingress: String, per_second: u32 } = "rate-limit-not-tried" => format!(
+            "not judged: the rate limit of the Ingress {ingress}, since one client cannot reach {per_second} requests \
+             per second"
+        );
+    NoCertificate = "no-certificate"
+        => "it has no certificate: it names no Secret, or one that nothing in the manifests creates";
+}
 
 /// Earlier requests count against the rate limit for a while.
 const FORGOTTEN_WITHIN: Duration = Duration::from_secs(20);
@@ -30,7 +62,12 @@ pub fn entries<'a>(ctx: &'a ScenarioContext, ingress: Owner<'_>) -> Vec<&'a Ingr
     ctx.deployment().ingresses().filter(|entry| is_about(entry, ctx.deployed_objects(), ingress)).collect()
 }
 
-pub fn check(ctx: &ScenarioContext, ingress: Owner<'_>, name: &str, is_promised: impl Fn(&Ingress) -> bool) -> Check {
+pub fn check(
+    ctx: &ScenarioContext,
+    ingress: Owner<'_>,
+    name: CheckKind,
+    is_promised: impl Fn(&Ingress) -> bool,
+) -> Check {
     let mut promised = entries(ctx, ingress).into_iter();
     let promise = promised.find(|promised| is_promised(promised)).and_then(|ingress| ingress.promise.as_ref());
     let check = ctx.check(name, promise.map_or(expectation::INGRESS_SETTINGS.id, |promise| promise.as_str()));
@@ -63,29 +100,29 @@ pub async fn annotations(
     let wanted = wanted(&first.annotations, promised.flat_map(|promised| &promised.annotations));
     Promises { ctx, proxy, ingress, routes, wanted: &wanted }.judge(no_silence).await;
     let preflights = cors::preflights(&wanted);
-    let of_cors = || check(ctx, ingress, names::CORS_AS_SET, has("enable-cors"));
+    let of_cors = || check(ctx, ingress, CORS_AS_SET, has("enable-cors"));
     if let Some(mistake) = cors::without_effect(&wanted) {
-        ctx.record(of_cors().broken(Finding::IngressMistake { mistake: Box::new(mistake) }));
+        ctx.record(of_cors().broken(IngressMistake { mistake }));
     } else if !preflights.is_empty() {
         let check = of_cors();
         record(ctx, ingress, answers_preflights(proxy, &check, &wanted, &preflights, routes).await);
     }
-    let of_rate = || check(ctx, ingress, names::RATE_LIMITED, has("limit-rps"));
+    let of_rate = || check(ctx, ingress, RATE_LIMITED, has("limit-rps"));
     let load = load(ctx, first);
     let too_strict = || rate::too_strict(&first.annotations, load?);
     if let Some(mistake) = rate::mistake(&first.annotations).or_else(too_strict) {
-        return ctx.record(of_rate().broken(Finding::IngressMistake { mistake: Box::new(mistake) }));
+        return ctx.record(of_rate().broken(IngressMistake { mistake }));
     }
     if load.is_none() && rate::wanted(&wanted).is_some() {
-        ctx.remark(Remark::RateLimitWithoutLoad { ingress: name.to_owned() });
+        ctx.remark(RateLimitWithoutLoad { ingress: name.to_owned() });
     }
     match rate::wanted(&wanted) {
         Some(limit) if limit.can_be_exceeded() => {
             record(ctx, ingress, limits(ctx, proxy, &of_rate(), limit, &first.url()).await);
         }
         Some(Limit { rate: per_second, .. }) => {
-            ctx.remark(Remark::RateLimitTooHigh { ingress: name.to_owned(), per_second });
-            ctx.record(of_rate().not_judged(Finding::not_observed(NotObserved::RateLimitTooHigh { per_second })));
+            ctx.remark(RateLimitNotTried { ingress: name.to_owned(), per_second });
+            ctx.record(of_rate().not_judged(RateLimitTooHigh { per_second }));
         }
         None => {}
     }
@@ -128,7 +165,7 @@ pub async fn answers_preflights(
         for (origin, is_meant) in preflights {
             let answer = match proxy.preflight(&url, origin).await {
                 Ok(answer) => answer,
-                Err(message) => return check.unknown(Finding::NoAnswer { url, message }),
+                Err(message) => return check.unknown(RequestFailed { url, message }),
             };
             if let Some(mistake) = cors::mistake(wanted, (origin.as_str(), *is_meant), &answer) {
                 mistakes.entry(url.clone()).or_insert_with(|| vec![mistake]);
@@ -139,10 +176,10 @@ pub async fn answers_preflights(
 }
 
 /// Whether nothing is wrong on any address or host.
-pub fn as_set(check: &Check, mistakes: BTreeMap<String, Vec<IngressMistake>>) -> CheckResult {
+pub fn as_set(check: &Check, mistakes: BTreeMap<String, Vec<Finding>>) -> CheckResult {
     match mistakes.is_empty() {
-        true => check.held(Finding::AsExpected),
-        false => check.broken(Finding::IngressMistakes { mistakes }),
+        true => check.held(AsExpected),
+        false => check.broken(IngressMistakes { mistakes }),
     }
 }
 
@@ -165,7 +202,7 @@ pub async fn limits(ctx: &ScenarioContext, proxy: &Proxy<'_>, check: &Check, lim
             let (outcome, finding) = limit.judge(&sent);
             check.with_outcome(outcome, finding)
         }
-        Err(message) => check.unknown(Finding::NoAnswer { url: url.to_owned(), message }),
+        Err(message) => check.unknown(RequestFailed { url: url.to_owned(), message }),
     }
 }
 
@@ -182,7 +219,7 @@ pub async fn certificates(ctx: &ScenarioContext) {
     hosts.retain(|host| is_judged(ctx, host));
     for host in &hosts {
         let found = mistakes(ctx, host).await;
-        if let Err(Remark::CertificateMissing { secret }) = &found
+        if let Some(CertificateMissing { secret }) = &found.as_ref().err().and_then(Finding::read)
             && !certificates::is_requested(&[ctx.deployed_objects(), ctx.left_out()].concat(), host, secret)
             && record_absent_certificate(ctx, host.owner())
         {
@@ -191,7 +228,7 @@ pub async fn certificates(ctx: &ScenarioContext) {
         judged.push((host, found.map_err(|remark| ctx.remark(remark)).ok()));
     }
     for (ingress, hosts) in by_ingress(judged) {
-        let check = check(ctx, ingress, names::CERTIFICATE_FITS, |promised| promised.tls.is_some());
+        let check = check(ctx, ingress, CERTIFICATE_FITS, |promised| promised.tls.is_some());
         ctx.record(hosts.judge(&check));
     }
 }
@@ -201,7 +238,7 @@ fn record_absent_certificate(ctx: &ScenarioContext, ingress: Owner<'_>) -> bool 
     let is_promised = |entry: &Ingress| entry.tls.is_some() && entry.promise.is_some();
     let has_promise = entries(ctx, ingress).into_iter().any(is_promised);
     if has_promise {
-        ctx.record_absent(check(ctx, ingress, names::CERTIFICATE_FITS, is_promised), Component::Certificate);
+        ctx.record_absent(check(ctx, ingress, CERTIFICATE_FITS, is_promised), NoCertificate);
     }
     has_promise
 }
@@ -209,7 +246,7 @@ fn record_absent_certificate(ctx: &ScenarioContext, ingress: Owner<'_>) -> bool 
 /// The hosts of one Ingress that have no good certificate.
 #[derive(Default)]
 struct Unfit {
-    mistakes: BTreeMap<String, Vec<IngressMistake>>,
+    mistakes: BTreeMap<String, Vec<Finding>>,
     /// Hosts whose Secret is absent or unreadable.
     unread: Vec<String>,
 }
@@ -218,14 +255,14 @@ impl Unfit {
     /// The check holds only if the certificate of every host was read.
     fn judge(self, check: &Check) -> CheckResult {
         match self.mistakes.is_empty() && !self.unread.is_empty() {
-            true => check.not_judged(Finding::not_observed(NotObserved::CertificatesNotRead { hosts: self.unread })),
+            true => check.not_judged(CertificatesNotRead { hosts: self.unread }),
             false => as_set(check, self.mistakes),
         }
     }
 }
 
 /// Groups hosts by their Ingress. Each comes with its mistakes, or `None` if its certificate was not read.
-fn by_ingress(judged: Vec<(&Host, Option<Vec<IngressMistake>>)>) -> BTreeMap<Owner<'_>, Unfit> {
+fn by_ingress(judged: Vec<(&Host, Option<Vec<Finding>>)>) -> BTreeMap<Owner<'_>, Unfit> {
     let mut found: BTreeMap<_, Unfit> = BTreeMap::new();
     for (host, mistakes) in judged {
         let of_ingress = found.entry(host.owner()).or_default();
@@ -253,20 +290,19 @@ pub fn is_judged(ctx: &ScenarioContext, host: &Host) -> bool {
 ///
 /// # Errors
 /// The name of a Secret, and why its certificate could not be read.
-async fn mistakes(ctx: &ScenarioContext, host: &Host) -> Result<Vec<IngressMistake>, Remark> {
+async fn mistakes(ctx: &ScenarioContext, host: &Host) -> Result<Vec<Finding>, Finding> {
     let api: Api<Secret> = Api::namespaced(ctx.access().client.clone(), &host.namespace);
     let mut mistakes = Vec::new();
     for name in &host.secrets {
-        let secret = api
-            .get_opt(name)
-            .await
-            .map_err(|error| Remark::CertificateUnreadable { secret: name.clone(), message: error_message(&error) })?;
-        let secret = secret.ok_or_else(|| Remark::CertificateMissing { secret: name.clone() })?;
+        let secret = api.get_opt(name).await.map_err(|error| {
+            Finding::from(CertificateUnreadable { secret: name.clone(), message: error_message(&error) })
+        })?;
+        let secret = secret.ok_or_else(|| Finding::from(CertificateMissing { secret: name.clone() }))?;
         let data = secret.data.unwrap_or_default();
         let value = |key: &str| data.get(key).map(|value| value.0.as_slice());
         match certificates::problem(value("tls.crt"), value("tls.key"), &host.name, UnixTime::now()) {
             None => return Ok(vec![]),
-            Some(problem) => mistakes.push(IngressMistake::Certificate { secret: name.clone(), problem }),
+            Some(problem) => mistakes.push(Finding::from(CertificateInSecret { secret: name.clone(), problem })),
         }
     }
     Ok(mistakes)
@@ -275,8 +311,8 @@ async fn mistakes(ctx: &ScenarioContext, host: &Host) -> Result<Vec<IngressMista
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::ingress::certificates::CertificateProblem;
     use gauntlet_core::Outcome;
-    use gauntlet_core::ingress::CertificateProblem;
 
     #[test]
     fn promised_annotations_override_differing_ones() {
@@ -309,8 +345,8 @@ mod tests {
         // Two Ingresses with the same name.
         let (a, b) = (host("a"), host("b"));
         let problem = CertificateProblem::NoCertificate;
-        let wrong = Some(vec![IngressMistake::Certificate { secret: "tls".to_owned(), problem }]);
-        let check = Check::new("ingress.routes", names::CERTIFICATE_FITS, "tls");
+        let wrong = Some(vec![Finding::from(CertificateInSecret { secret: "tls".to_owned(), problem })]);
+        let check = Check::new("ingress.routes", CERTIFICATE_FITS, "tls");
         for (judged, expected) in [
             (vec![(&a, Some(vec![])), (&b, wrong.clone())], &[Outcome::Held, Outcome::Broken][..]),
             (vec![(&a, None)], &[Outcome::NotJudged]),

@@ -1,11 +1,15 @@
 //! The routes of Ingresses: which host and path lead to which port of which Service. Pure.
 
-use gauntlet_core::Subject;
 use gauntlet_core::contract::policy::Ingress;
-use gauntlet_core::lint::{self, MistakeKind};
+use gauntlet_core::lint;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
+use gauntlet_core::{Finding, Subject, findings};
 use serde_json::Value;
 use std::collections::BTreeMap;
+
+findings! {
+    pub MissingBackend = "missing-backend" => "it routes to a Service or port that does not exist";
+}
 
 /// Annotations of ingress-nginx without their prefix, such as `proxy-read-timeout`.
 pub type Annotations = BTreeMap<String, String>;
@@ -23,7 +27,7 @@ pub struct Route {
     pub path: String,
     pub kind: PathKind,
     /// `name.namespace.svc:port`, or why it leads nowhere.
-    pub backend: Result<String, MistakeKind>,
+    pub backend: Result<String, Finding>,
     /// Whether its Service points outside the deployment: an ExternalName, or manually managed endpoints.
     pub leads_out: bool,
     pub annotations: Annotations,
@@ -95,7 +99,7 @@ fn of_ingress(manifests: &Manifests<'_>, ingress: &Manifest) -> Vec<Route> {
     let leads_to = |path: &Value, service: &Value| match (&credentials, lint::refused_path(ingress, path)) {
         (Err(why), _) => Err(why.clone()),
         (_, Some(why)) => Err(why),
-        _ => address(manifests, ingress.namespace(), service).ok_or(MistakeKind::MissingBackend),
+        _ => address(manifests, ingress.namespace(), service).ok_or(Finding::from(MissingBackend)),
     };
     let route = |host: &Value, path: &Value, backend: &Value| {
         let service = Some(&backend["service"]).filter(|service| !service.is_null())?;

@@ -5,17 +5,22 @@
 use super::certificates::{self, Host};
 use super::nginx::{DEFAULT_SERVER, Tls, key_file};
 use super::proxy::Proxy;
-use super::settings::{as_set, check, entries, is_judged};
+use super::settings::{CertificateUnreadable, as_set, check, entries, is_judged};
 use super::table::{Owner, Route};
 use super::tls_versions;
-use gauntlet_core::remark::Remark;
-use gauntlet_core::{CheckResult, Error, Finding, names};
+use gauntlet_core::finding::RequestFailed;
+use gauntlet_core::{CheckResult, Error, check_kinds};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use rustls::pki_types::UnixTime;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+
+check_kinds! {
+    pub CERTIFICATE_SERVED = "certificate-served",
+        "TLS clients of the Ingress {subject} get a valid certificate for their host";
+}
 
 /// The host name in the certificate that ingress-nginx generates for itself.
 const DEFAULT_HOST: &str = "ingress.local";
@@ -84,14 +89,14 @@ impl Termination {
         if hosts.is_empty() {
             return None;
         }
-        let check = check(ctx, ingress, names::CERTIFICATE_SERVED, |promised| promised.tls.is_some());
+        let check = check(ctx, ingress, CERTIFICATE_SERVED, |promised| promised.tls.is_some());
         let mut mistakes = BTreeMap::new();
         for host in hosts {
             let none = || "neither TLSv1.2 nor TLSv1.3 is accepted".to_owned();
             let presented = match proxy.handshakes(&host).await.and_then(|found| found.certificate.ok_or_else(none)) {
                 Ok(presented) => presented,
                 Err(message) => {
-                    return Some(check.unknown(Finding::NoAnswer { url: format!("https://{host}"), message }));
+                    return Some(check.unknown(RequestFailed { url: format!("https://{host}"), message }));
                 }
             };
             let mistake = certificates::rejection(&presented, &self.default, &host, UnixTime::now());
@@ -133,7 +138,7 @@ async fn read(ctx: &ScenarioContext, host: &Host, name: &str) -> Served {
     match certificates::key_pair(&text("tls.crt"), &text("tls.key"), &host.name) {
         Ok(pair) => pair.map_or(Served::Default, Served::Own),
         Err(message) => {
-            ctx.remark(Remark::CertificateUnreadable { secret: name.to_owned(), message });
+            ctx.remark(CertificateUnreadable { secret: name.to_owned(), message });
             Served::Unknown
         }
     }

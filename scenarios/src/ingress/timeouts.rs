@@ -3,8 +3,14 @@
 //! ingress-nginx accepts a number of seconds without a unit, and ignores everything else.
 
 use super::table::Annotations;
-use gauntlet_core::ingress::IngressMistake;
-use gauntlet_core::pattern;
+use gauntlet_core::{Finding, findings, pattern};
+
+findings! {
+    OtherTimeout { annotation: String, wanted: String, directive: String, found: Option<String> } = "other-timeout" => {
+        let found = found.as_deref().unwrap_or("absent");
+        format!("{annotation} should be {wanted}, but nginx's {directive} is {found}")
+    };
+}
 
 /// Annotations, and the directives of nginx that they set.
 const TIMES: [(&str, &str); 3] = [
@@ -23,17 +29,19 @@ pub fn annotations(wanted: &Annotations) -> Vec<&'static str> {
 }
 
 /// The timeouts that differ from the wanted ones. `setting` returns nginx's value of a directive on the route.
-pub fn mistakes<'a>(wanted: &Annotations, setting: impl Fn(&str) -> Option<&'a str>) -> Vec<IngressMistake> {
+pub fn mistakes<'a>(wanted: &Annotations, setting: impl Fn(&str) -> Option<&'a str>) -> Vec<Finding> {
     let differing = named(wanted).filter_map(|(name, directive, value)| {
         let found = setting(directive);
         // A wildcard also matches an absent directive.
         let is_it =
             found.map_or(value == "*", |found| pattern::matches(value, found.strip_suffix('s').unwrap_or(found)));
-        (!is_it).then(|| IngressMistake::OtherTimeout {
-            annotation: name.to_owned(),
-            wanted: value.to_owned(),
-            directive: directive.to_owned(),
-            found: found.map(str::to_owned),
+        (!is_it).then(|| {
+            Finding::from(OtherTimeout {
+                annotation: name.to_owned(),
+                wanted: value.to_owned(),
+                directive: directive.to_owned(),
+                found: found.map(str::to_owned),
+            })
         })
     });
     differing.collect()
@@ -65,12 +73,12 @@ mod tests {
             ("3600", None, false),
             ("*", None, true),
         ] {
-            let other = IngressMistake::OtherTimeout {
+            let other = Finding::from(OtherTimeout {
                 annotation: "proxy-read-timeout".to_owned(),
                 wanted: value.to_owned(),
                 directive: "proxy_read_timeout".to_owned(),
                 found: found.map(str::to_owned),
-            };
+            });
             let expected = if fits { vec![] } else { vec![other] };
             let mistakes = mistakes(&of(&[("proxy-read-timeout", value)]), |_| found);
             assert_eq!(mistakes, expected, "{value} {found:?}");

@@ -3,9 +3,14 @@
 //! Rule: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/configmap, "ssl-protocols".
 
 use gauntlet_core::manifests::Manifest;
-use gauntlet_core::{Finding, Outcome};
+use gauntlet_core::{Finding, Outcome, findings};
 use serde_json::Value;
 use std::collections::BTreeSet;
+
+findings! {
+    TlsVersionsOffered { found: String, is_default: bool, wanted: Option<String> } = "tls-versions-offered"
+        => described(found, *is_default, wanted.as_deref());
+}
 
 /// The ConfigMap, as the documentation of ingress-nginx installs it.
 pub const CONFIG_MAP: (&str, &str) = ("ingress-nginx", "ingress-nginx-controller");
@@ -46,7 +51,23 @@ pub fn judge(wanted: &str, configured: Option<&str>, accepted: &[String]) -> Res
     let is_same = wanted == "*" || versions(wanted) == versions(&found);
     let outcome = if is_same { Outcome::Held } else { Outcome::Broken };
     let wanted = (!is_same).then(|| wanted.to_owned());
-    Ok((outcome, Finding::TlsVersions { found, is_default: configured.is_none(), wanted }))
+    Ok((outcome, Finding::from(TlsVersionsOffered { found, is_default: configured.is_none(), wanted })))
+}
+
+/// Describes the TLS versions that the controller offers, and the `wanted` ones if they differ.
+fn described(found: &str, is_default: bool, wanted: Option<&str>) -> String {
+    match (wanted, is_default) {
+        (None, false) => format!("only {found} are accepted, as the controller's ConfigMap sets"),
+        (None, true) => format!(
+            "only {found} are accepted, by the controller's default: the manifests do not set this, and a cluster's controller may differ"
+        ),
+        (Some(wanted), false) => {
+            format!("{wanted} is expected, but {found} are accepted, as the controller's ConfigMap sets")
+        }
+        (Some(wanted), true) => {
+            format!("{wanted} is expected, but ingress-nginx has no annotation for it: its default is {found}")
+        }
+    }
 }
 
 #[cfg(test)]
@@ -78,7 +99,7 @@ mod tests {
             let (found, is_default) = (configured.unwrap_or(DEFAULT).to_owned(), configured.is_none());
             let wanted_instead = (expected == Outcome::Broken).then(|| wanted.to_owned());
             let accepted: Vec<String> = found.split(' ').map(str::to_owned).collect();
-            let seen = Finding::TlsVersions { found, is_default, wanted: wanted_instead };
+            let seen = Finding::from(TlsVersionsOffered { found, is_default, wanted: wanted_instead });
             assert_eq!(judge(wanted, configured, &accepted), Ok((expected, seen)), "{wanted} {configured:?}");
         }
     }

@@ -7,14 +7,30 @@ use super::scrape::{Judge, SEEN_WITHIN};
 use super::waits;
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_core::contract::policy::{Alert, words};
-use gauntlet_core::finding::{AlertState, NotObserved};
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::list;
-use gauntlet_core::{Check, CheckResult, Error, Finding, names};
+use gauntlet_core::{Check, CheckResult, Error, Finding, check_kinds, findings};
 use k8s_openapi::jiff::Timestamp;
 use serde_json::Value;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
+
+check_kinds! {
+    ALERT_FIRES = "alert-fires", "the alert {subject} reaches an Alertmanager when its targets are unreachable";
+    pub ALERT_SILENT = "alert-silent", "the alert {subject} does not fire while the system is healthy";
+    ALERT_WAITS = "alert-waits", "the alert {subject} fires once its cause has lasted for the promised duration";
+}
+
+findings! {
+    NoSeries { alert: String } = "no-series"
+        => format!("no target exports a metric of the alert {alert}, so it can never fire");
+    AlwaysActive { alert: String } = "always-active" => format!("the alert {alert} is active without its cause too");
+    AlertActive { expression: String } = "alert-active" => format!("it is firing: {expression}");
+    NoAlertRule = "no-alert-rule" => "no PrometheusRule defines it";
+    OtherSeverity { severity: String, promised: String } = "other-severity"
+        => format!("its severity is {severity}, promised {promised}");
+}
 
 /// An alert that could not reach an Alertmanager is resent after a minute.
 const DELIVERED_WITHIN: Duration = Duration::from_secs(90);
@@ -44,7 +60,7 @@ impl Judge<'_> {
             self.ctx.poll_until("Prometheus to evaluate its rules", SEEN_WITHIN, evaluated).await.map_err(harness)?;
         let metrics = get("label/__name__/values").await.map_err(Error::harness)?;
         for alert in &self.monitoring.alerts {
-            let check = self.check(names::ALERT_SILENT, &alert.name);
+            let check = self.check(ALERT_SILENT, &alert.name);
             self.ctx.record(silence(&check, alert, &rules, &metrics, &self.excuses));
         }
         Ok(active(&rules))
@@ -63,7 +79,7 @@ impl Judge<'_> {
     /// Replays the cause of each alert. The labels of `targets` lack what a left-out relabeling would have set.
     pub async fn replay_alerts(&self, rules: &Value, targets: Option<&Value>) -> Result<(), Error> {
         for alert in &self.monitoring.alerts {
-            let check = self.check(names::ALERT_WAITS, &alert.name);
+            let check = self.check(ALERT_WAITS, &alert.name);
             let mut result = waits::judge(&check, alert, rules, targets).await?;
             if result.is_broken() && alert.target.is_some() {
                 let failure = Failure::SilentAlert { expression: &alert.expression };
@@ -78,7 +94,7 @@ impl Judge<'_> {
     /// their checks can break but not hold.
     pub async fn firing_alerts(&self, prometheus: &Prometheus<'_>, active: &[String]) {
         for alert in self.monitoring.alerts.iter().filter(|alert| alert.is_about_targets()) {
-            let check = self.check(names::ALERT_FIRES, &alert.name);
+            let check = self.check(ALERT_FIRES, &alert.name);
             let (has_answered, other) = (AtomicBool::new(false), OnceLock::new());
             let look = async || {
                 let delivered = prometheus.delivered().await?;
@@ -93,12 +109,12 @@ impl Judge<'_> {
             let seen = self.ctx.poll_until(&format!("the alert {}", alert.name), DELIVERED_WITHIN, look).await;
             self.ctx.record(match (seen, other.into_inner()) {
                 (Ok(()), _) if active.contains(&alert.name) => {
-                    check.not_judged(Finding::not_observed(NotObserved::AlwaysActive { alert: alert.name.clone() }))
+                    check.not_judged(AlwaysActive { alert: alert.name.clone() })
                 }
-                (Ok(()), _) => check.held(Finding::AsExpected),
+                (Ok(()), _) => check.held(AsExpected),
                 (Err(_), Some(severity)) => {
-                    let state = AlertState::OtherSeverity { severity, promised: alert.severity.clone() };
-                    check.broken(Finding::Alert { state })
+                    let state = Finding::from(OtherSeverity { severity, promised: alert.severity.clone() });
+                    check.broken(state)
                 }
                 (Err(late), None) if has_answered.into_inner() => self.excuses.judge(
                     &check,
@@ -123,12 +139,12 @@ fn silence(check: &Check, alert: &Alert, rules: &Value, metrics: &Value, excuses
             let expression = &query(rule);
             // Gauntlet serves the `kube_*` series itself, without relabelings.
             let reads_scraped_series = words(expression).filter(exists).any(|metric| !metric.starts_with("kube_"));
-            let finding = Finding::Alert { state: AlertState::On { expression: expression.clone() } };
+            let finding = Finding::from(AlertActive { expression: expression.clone() });
             excuses.judge(check, Failure::ActiveAlert { expression, reads_scraped_series }, finding)
         }
-        None if own.is_empty() => check.broken(Finding::Alert { state: AlertState::NoRule }),
-        None if own.iter().any(has_series) => check.held(Finding::AsExpected),
-        None => check.not_judged(Finding::not_observed(NotObserved::NoSeries { alert: alert.name.clone() })),
+        None if own.is_empty() => check.broken(NoAlertRule),
+        None if own.iter().any(has_series) => check.held(AsExpected),
+        None => check.not_judged(NoSeries { alert: alert.name.clone() }),
     }
 }
 
@@ -175,7 +191,7 @@ mod tests {
 
     #[test]
     fn an_alert_is_silent_only_where_it_has_a_rule_and_series() {
-        let check = Check::new("monitoring.scrape", names::ALERT_SILENT, "monitoring");
+        let check = Check::new("monitoring.scrape", ALERT_SILENT, "monitoring");
         let rule = |name: &str, state: &str| json!({"name": name, "query": "shop_up == 0", "state": state});
         for (rules, metrics, expected) in [
             (vec![rule("ShopDown", "inactive"), rule("Other", "firing")], json!(["shop_up"]), Outcome::Held),
@@ -194,7 +210,7 @@ mod tests {
 
     #[test]
     fn a_left_out_filter_excuses_only_an_active_alert_on_scraped_series() {
-        let check = Check::new("monitoring.scrape", names::ALERT_SILENT, "monitoring");
+        let check = Check::new("monitoring.scrape", ALERT_SILENT, "monitoring");
         let excuses = Excuses::new(vec![LeftOut { label: "zone".to_owned(), changes: Changes::Targets }], &json!({}));
         let metrics = json!(["shop_up", "kube_pod_info"]);
         for (query, state, expected) in [

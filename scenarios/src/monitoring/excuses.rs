@@ -3,11 +3,15 @@
 
 use super::relabelings::{Changes, LeftOut};
 use gauntlet_core::contract::policy::words;
-use gauntlet_core::finding::NotObserved;
 use gauntlet_core::manifests::list;
-use gauntlet_core::{Check, CheckResult, Finding};
+use gauntlet_core::{Check, CheckResult, Finding, findings};
 use serde_json::Value;
 use std::collections::BTreeSet;
+
+findings! {
+    RelabelingsLeftOut { labels: Vec<String> } = "relabelings-left-out"
+        => format!("relabelings that read {} were left out, since the values are unknown", gauntlet_core::words::list(labels));
+}
 
 /// The label that holds the name of a metric.
 const NAME: &str = "__name__";
@@ -81,19 +85,19 @@ impl Excuses {
 /// Why a check that depends on these rules is not judged.
 pub fn not_applied<'a>(rules: impl IntoIterator<Item = &'a LeftOut>) -> Finding {
     let labels: BTreeSet<String> = rules.into_iter().map(|rule| rule.label.clone()).collect();
-    Finding::not_observed(NotObserved::RelabelingsLeftOut { labels: labels.into_iter().collect() })
+    Finding::from(RelabelingsLeftOut { labels: labels.into_iter().collect() })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::monitoring::alerts::ALERT_SILENT;
     use gauntlet_core::Outcome::{Broken, NotJudged};
-    use gauntlet_core::names;
     use serde_json::json;
 
     #[test]
     fn a_left_out_rule_excuses_only_what_it_may_cause() {
-        let check = Check::new("monitoring.scrape", names::ALERT_SILENT, "monitoring");
+        let check = Check::new("monitoring.scrape", ALERT_SILENT, "monitoring");
         let rules = json!({"groups": [{"rules": [{"record": "zone:up", "expr": "sum by (zone) (up)"}]}]});
         let label = |name: &str| Changes::Label(name.to_owned());
         let active = |expression, reads_scraped_series| Failure::ActiveAlert { expression, reads_scraped_series };
@@ -114,7 +118,7 @@ mod tests {
             (Changes::UnknownLabels, silent("up{zone=\"a\"} == 0"), NotJudged),
         ] {
             let excuses = Excuses::new(vec![LeftOut { label: "node".to_owned(), changes: changes.clone() }], &rules);
-            let result = excuses.judge(&check, failure, Finding::message("wrong"));
+            let result = excuses.judge(&check, failure, Finding::quote("wrong"));
             assert_eq!(result.outcome, expected, "{changes:?} {failure:?}");
         }
     }

@@ -1,13 +1,18 @@
 //! The `relabelings` and `metricRelabelings` of monitors, as rules for Prometheus, and why the operator rejects
 //! invalid ones. Pure.
 
-use gauntlet_core::Finding;
-use gauntlet_core::finding::{InvalidRegex, InvalidRelabeling};
 use gauntlet_core::manifests::list;
+use gauntlet_core::{Finding, findings};
 use regex::{Captures, Regex};
+use serde::Serialize;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
+
+findings! {
+    MonitorRejected { endpoint: usize, field: String, rule: usize, cause: InvalidRelabeling } = "monitor-rejected"
+        => format!("the Prometheus Operator rejects the monitor: endpoint {endpoint}, {field}[{rule}]: {}", described(cause));
+}
 
 /// Labels that the operator sets for every monitor.
 const STANDARD: [&str; 6] = ["job", "namespace", "service", "pod", "container", "endpoint"];
@@ -192,7 +197,7 @@ pub fn rejection(monitor: &Value) -> Option<Finding> {
         ["relabelings", "metricRelabelings"].into_iter().find_map(|field| {
             let (rule, cause) =
                 list(endpoint, field).enumerate().find_map(|(index, rule)| Some((index, invalid(rule)?)))?;
-            Some(Finding::MonitorRejected { endpoint: number, field: field.to_owned(), rule, cause })
+            Some(Finding::from(MonitorRejected { endpoint: number, field: field.to_owned(), rule, cause }))
         })
     })
 }
@@ -269,6 +274,69 @@ fn invalid_repetition(pattern: &str) -> Option<InvalidRegex> {
         }
         found.name("nested").map(|_| InvalidRegex::NestedRepetition)
     })
+}
+
+/// Why a relabeling is invalid for Prometheus 2. Actions are in lower case, and fields have the operator's names.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum InvalidRelabeling {
+    /// Go does not compile the rule's regex.
+    Regex {
+        regex: String,
+        cause: InvalidRegex,
+    },
+    UnknownAction {
+        action: String,
+    },
+    /// A field that the action needs is missing or invalid.
+    NeedsField {
+        action: String,
+        field: String,
+    },
+    /// A field is set that the action does not take.
+    ForbiddenField {
+        action: String,
+        field: String,
+    },
+    /// The action takes only these fields, and another is set.
+    OnlyFields {
+        action: String,
+        fields: Vec<String>,
+    },
+}
+
+/// Why Go does not compile a regex.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum InvalidRegex {
+    /// The count of a repetition is above this maximum.
+    RepeatCount { max: u32 },
+    /// A repetition operator directly follows another.
+    NestedRepetition,
+    /// A syntax error, with the parser's message.
+    Syntax { message: String },
+}
+
+fn described(cause: &InvalidRelabeling) -> String {
+    match cause {
+        InvalidRelabeling::Regex { regex, cause } => {
+            format!("the regex `{regex}` is invalid: {}", described_regex(cause))
+        }
+        InvalidRelabeling::UnknownAction { action } => format!("the action `{action}` does not exist"),
+        InvalidRelabeling::NeedsField { action, field } => format!("the action `{action}` needs a valid `{field}`"),
+        InvalidRelabeling::ForbiddenField { action, field } => format!("the action `{action}` takes no `{field}`"),
+        InvalidRelabeling::OnlyFields { action, fields } => {
+            format!("the action `{action}` takes only `{}`", fields.join("` and `"))
+        }
+    }
+}
+
+fn described_regex(cause: &InvalidRegex) -> String {
+    match cause {
+        InvalidRegex::RepeatCount { max } => format!("a repeat count is above {max}"),
+        InvalidRegex::NestedRepetition => "invalid nested repetition operator".to_owned(),
+        InvalidRegex::Syntax { message } => message.clone(),
+    }
 }
 
 #[cfg(test)]
@@ -351,7 +419,7 @@ mod tests {
             for field in ["relabelings", "metricRelabelings"] {
                 let found = rejection(&json!({"spec": {"endpoints": [{}, {field: [rule]}]}}));
                 let rejected =
-                    |cause| Finding::MonitorRejected { endpoint: 1, field: field.to_owned(), rule: 0, cause };
+                    |cause| Finding::from(MonitorRejected { endpoint: 1, field: field.to_owned(), rule: 0, cause });
                 assert_eq!(found, expected.clone().map(rejected), "{rule}");
             }
         }

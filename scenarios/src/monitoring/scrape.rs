@@ -3,6 +3,7 @@
 //! Alertmanager when all targets are unreachable. A replay checks that each alert fires once its cause has lasted the
 //! promised time.
 
+use super::alerts::ALERT_SILENT;
 use super::excuses::{Excuses, Failure, not_applied};
 use super::kube_state;
 use super::prometheus::{Prometheus, Settings, Side};
@@ -20,11 +21,10 @@ use gauntlet_core::contract::workload::ImageSource;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::list;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
+use gauntlet_core::{Check, CheckKind, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::Api;
@@ -34,6 +34,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+
+check_kinds! {
+    METRIC_THERE = "metric-there", "the metric {subject} exists";
+    TARGET_SCRAPED = "target-scraped", "Prometheus scrapes every target of {subject}";
+}
+
+findings! {
+    MetricOfStandIn { metric: String } = "metric-of-stand-in"
+        => format!("a stand-in without metrics runs in place of the program that exports {metric}");
+    NoMonitoringPromised = "no-monitoring-promised" => "the contract promises no monitoring";
+}
 
 /// Targets are scraped and rules evaluated every 5 s; network policies apply to a new pod with a delay.
 pub(super) const SEEN_WITHIN: Duration = Duration::from_secs(45);
@@ -55,8 +66,8 @@ impl Scenario for MonitoringScrape {
         &[Tool::Prometheus]
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
-        deployment.monitoring().map(drop).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Monitoring })
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
+        deployment.monitoring().map(drop).ok_or(Finding::from(NoMonitoringPromised))
     }
 
     fn disturbs_nothing(&self) -> bool {
@@ -76,13 +87,13 @@ impl Scenario for MonitoringScrape {
         let judge = Judge { ctx, monitoring, excuses };
         let rejected = rejected(ctx.deployed_objects());
         for (monitor, finding) in &rejected {
-            ctx.record(judge.check(names::TARGET_SCRAPED, monitor).broken(finding.clone()));
+            ctx.record(judge.check(TARGET_SCRAPED, monitor).broken(finding.clone()));
         }
         let prometheus = match Prometheus::start(ctx, identity, &settings).await? {
             Ok(prometheus) => prometheus,
             Err(rule_error) => {
                 for alert in &monitoring.alerts {
-                    ctx.record(judge.check(names::ALERT_SILENT, &alert.name).broken(Finding::message(&rule_error)));
+                    ctx.record(judge.check(ALERT_SILENT, &alert.name).broken(Finding::quote(&rule_error)));
                 }
                 return Ok(());
             }
@@ -148,7 +159,7 @@ pub(super) struct Judge<'a> {
 }
 
 impl Judge<'_> {
-    pub fn check(&self, name: &str, subject: &str) -> Check {
+    pub fn check(&self, name: CheckKind, subject: &str) -> Check {
         let promise = self.monitoring.promise.as_ref().map_or("", |promise| promise.as_str());
         self.ctx.check(name, promise).when(Situation::NoFault).about(Subject::entry(subject))
     }
@@ -176,7 +187,7 @@ impl Judge<'_> {
                 }
             };
             let what = format!("the targets of {}", target.name);
-            let check = self.check(names::TARGET_SCRAPED, &target.name);
+            let check = self.check(TARGET_SCRAPED, &target.name);
             let failure = self.ctx.poll_until(&what, SEEN_WITHIN, look).await.err().map(|late| late.finding(None));
             let own = monitors(self.ctx.deployed_objects()).filter(|(name, _)| *name == target.name);
             let left_out: Vec<LeftOut> = own.flat_map(|(_, monitor)| relabelings::left_out(monitor)).collect();
@@ -203,16 +214,14 @@ impl Judge<'_> {
                     .ok_or_else(|| "no series".to_owned())
             };
             let seen = self.ctx.poll_until(&format!("the metric {}", metric.name), SEEN_WITHIN, look).await;
-            let check = self.check(names::METRIC_THERE, &metric.name);
+            let check = self.check(METRIC_THERE, &metric.name);
             match seen {
-                Ok(()) => self.ctx.record(check.held(Finding::AsExpected)),
+                Ok(()) => self.ctx.record(check.held(AsExpected)),
                 Err(_)
                     if !images.is_empty()
                         && images.iter().all(|image| matches!(image.runs, ImageSource::Listener(_))) =>
                 {
-                    self.ctx.record(check.not_judged(Finding::not_observed(NotObserved::MetricOfStandIn {
-                        metric: metric.name.clone(),
-                    })));
+                    self.ctx.record(check.not_judged(MetricOfStandIn { metric: metric.name.clone() }));
                 }
                 Err(late) => self.ctx.record(self.excuses.judge(&check, Failure::MissingMetric, late.finding(None))),
             }
@@ -249,7 +258,7 @@ fn scraped(check: &Check, failure: Option<Finding>, found: Found, left_out: &[Le
     });
     match failure {
         Some(finding) if !may_be_caused => check.broken(finding),
-        None if left_out.is_empty() => check.held(Finding::AsExpected),
+        None if left_out.is_empty() => check.held(AsExpected),
         _ => check.not_judged(not_applied(left_out)),
     }
 }
@@ -337,7 +346,7 @@ mod tests {
 
     #[test]
     fn a_rule_that_is_left_out_excuses_only_the_failures_that_it_may_cause() {
-        let check = Check::new("monitoring.scrape", names::TARGET_SCRAPED, "monitoring");
+        let check = Check::new("monitoring.scrape", TARGET_SCRAPED, "monitoring");
         let rule = |changes: Changes| vec![LeftOut { label: "zone".to_owned(), changes }];
         let [none, silent, answering] = [(false, false), (true, false), (true, true)]
             .map(|(has_targets, has_answers)| Found { has_targets, has_answers });
@@ -351,7 +360,7 @@ mod tests {
             (true, silent, rule(Changes::Url), Outcome::NotJudged),
             (true, none, rule(Changes::Url), Outcome::Broken),
         ] {
-            let result = scraped(&check, fails.then(|| Finding::message("refused")), found, &left_out);
+            let result = scraped(&check, fails.then(|| Finding::quote("refused")), found, &left_out);
             assert_eq!(result.outcome, expected, "{fails} {found:?} {left_out:?}");
         }
     }

@@ -7,13 +7,30 @@ use gauntlet_core::contract::policy::Alert;
 use gauntlet_core::contract::series::Course;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::finding::{AlertState, NotObserved};
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::list;
-use gauntlet_core::{Check, CheckResult, Error, Finding};
+use gauntlet_core::words::lasting;
+use gauntlet_core::{Check, CheckResult, Error, Finding, findings};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::{Output, Stdio};
 use std::time::Duration;
+
+findings! {
+    UnknownCause = "unknown-cause"
+        => "its cause cannot be derived from its expression; name series under which it fires in the contract, such as \
+         `firesWhen: ['redis_up{job=\"redis\"} 0']`";
+    NoPromtool = "no-promtool" => "this machine lacks promtool; install Debian's package prometheus";
+    NotReplayed { message: String } = "not-replayed" => format!("promtool cannot replay its cause: {message}");
+    AlertWithoutCause { expression: String } = "alert-without-cause"
+        => format!("it fires although its cause is absent: {expression}");
+    AlertTooEarly { promised_us: u64 } = "alert-too-early"
+        => format!("it fires before its cause has lasted for {}", lasting(*promised_us));
+    AlertTooLate { after_us: u64, promised_us: u64 } = "alert-too-late" => {
+        let (after, promised) = (lasting(*after_us), lasting(*promised_us));
+        format!("it does not fire although its cause has lasted for {after}, promised {promised}")
+    };
+}
 
 /// Replaying a day takes a second.
 const REPLAYED_WITHIN: Duration = Duration::from_secs(60);
@@ -39,10 +56,10 @@ const FIRES: &str = "# fires";
 pub async fn judge(check: &Check, alert: &Alert, rules: &Value, targets: Option<&Value>) -> Result<CheckResult, Error> {
     let lost = alert.target.as_ref().and_then(|monitor| loss_of(monitor.as_str(), targets?));
     let Some(examples) = lost.or_else(|| examples(alert)) else {
-        return Ok(check.unknown(Finding::not_observed(NotObserved::UnknownCause)));
+        return Ok(check.unknown(UnknownCause));
     };
     let Some(promtool) = programs::find("promtool") else {
-        return Ok(check.unknown(Finding::not_observed(NotObserved::NoPromtool)));
+        return Ok(check.unknown(NoPromtool));
     };
     let folder = tempfile::tempdir().with_context(|| "cannot create a folder for promtool")?;
     let times = Times::new(alert, rules);
@@ -142,18 +159,18 @@ fn result(check: &Check, alert: &Alert, times: &Times, succeeded: bool, text: &s
     let failed = |question: &str| text.lines().any(|line| line.contains("expr: ") && line.contains(question));
     let promised_us = alert.lasting.0.as_secs() * 1_000_000;
     let state = if succeeded {
-        return check.held(Finding::AsExpected);
+        return check.held(AsExpected);
     } else if failed(SILENT) {
-        AlertState::WithoutCause { expression: alert.expression.clone() }
+        Finding::from(AlertWithoutCause { expression: alert.expression.clone() })
     } else if failed(WAITS) {
-        AlertState::TooEarly { promised_us }
+        Finding::from(AlertTooEarly { promised_us })
     } else if failed(FIRES) {
-        AlertState::TooLate { after_us: (times.deadline - times.cause) * 1_000_000, promised_us }
+        Finding::from(AlertTooLate { after_us: (times.deadline - times.cause) * 1_000_000, promised_us })
     } else {
         let message = text.trim().to_owned();
-        return check.unknown(Finding::not_observed(NotObserved::NotReplayed { message }));
+        return check.unknown(NotReplayed { message });
     };
-    check.broken(Finding::Alert { state })
+    check.broken(state)
 }
 
 #[cfg(test)]

@@ -4,17 +4,41 @@
 use super::members::Members;
 use super::peers::{CaughtUp, NatsStatus};
 use super::{AT_WORK_WITHIN, JetStream};
-use crate::running::{self, Running};
-use crate::workload::checks::{self, Allowance, Served};
+use crate::members::SURVIVORS_KEEP_RUNNING;
+use crate::running::{self, Restarted, Running};
+use crate::workload::checks::{self, Allowance, SERVED_AGAIN, Served};
 use crate::workload::fleet::{Fleet, Histories};
 use crate::workload::{Client, now_us};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::history::OperationGroup;
-use gauntlet_core::{Error, Finding, Metric, Situation, Subject, names};
+use gauntlet_core::words::list;
+use gauntlet_core::{Error, Finding, Metric, Situation, Subject, check_kinds, findings, names};
 use gauntlet_engine::ScenarioContext;
+use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+check_kinds! {
+    REPLICAS_CURRENT = "replicas-current", "all replicas of all streams are current again{after}",
+        "not every replica of every stream was current{after}: {finding}";
+    STREAM_REPLICAS = "stream-replicas", "every stream has its replicas";
+}
+
+findings! {
+    StreamReplicas { expected: u32, streams: BTreeMap<String, Option<u32>> } = "stream-replicas"
+        => {
+            let wrong = streams.iter().filter(|(_, replicas)| **replicas != Some(*expected));
+            let wrong = wrong.map(|(stream, replicas)| match replicas {
+                Some(replicas) => format!("{stream} has {replicas} replicas, not {expected}"),
+                None => format!("there is no stream {stream}"),
+            });
+            let wrong: Vec<String> = wrong.collect();
+            let names: Vec<String> = streams.keys().cloned().collect();
+            if wrong.is_empty() { format!("{} with {expected} each", list(&names)) } else { wrong.join("; ") }
+        }
+        => "{finding}";
+}
 
 /// A period in which clients should be served, in microseconds since 1970.
 #[derive(Debug, Clone)]
@@ -43,8 +67,8 @@ pub(super) async fn stream_replicas(
         answer.map_err(|late| Error::harness(format!("the streams are not healthy before the fault: {late}")))?;
     let (expected, streams) = (jetstream.replicas, answer.replicas(jetstream.streams));
     let is_kept = streams.values().all(|replicas| *replicas == Some(expected));
-    let check = ctx.check(names::STREAM_REPLICAS, jetstream.durability()).about(Subject::store(jetstream.name()));
-    let finding = Finding::StreamReplicas { expected, streams };
+    let check = ctx.check(STREAM_REPLICAS, jetstream.durability()).about(Subject::store(jetstream.name()));
+    let finding = Finding::from(StreamReplicas { expected, streams });
     ctx.record(if is_kept { check.held(finding) } else { check.broken(finding) });
     Ok(answer)
 }
@@ -83,7 +107,7 @@ pub(super) async fn recovery(
     let (within, started) = (jetstream.objective.whole_within.0, Instant::now());
     let current = await_current(ctx, jetstream, fleet, within).await;
     let took = started.elapsed();
-    let check = ctx.check(names::REPLICAS_CURRENT, jetstream.promise()).when(situation.clone());
+    let check = ctx.check(REPLICAS_CURRENT, jetstream.promise()).when(situation.clone());
     ctx.record(match &current {
         Ok(_) => {
             let metric = Metric::seconds(names::REPLICAS_CURRENT_TIME, took.as_secs_f64());
@@ -113,7 +137,7 @@ pub(super) fn await_service(
             (name, (Subject::client(name), None), other.window.0)
         });
         for (client, (subject, groups), limit) in own.into_iter().chain(others) {
-            let check = ctx.check(names::SERVED_AGAIN, jetstream.promise()).about(subject);
+            let check = ctx.check(SERVED_AGAIN, jetstream.promise()).about(subject);
             let (from_us, to_us) = (window.from_us, window.to_us);
             let metric = Some(names::LONGEST_UNAVAILABILITY);
             let served = Served { client, groups, window: TimeWindow { from_us, to_us }, limit, metric };
@@ -130,10 +154,10 @@ pub(super) fn survivors(
     situation: Situation,
 ) {
     let restarted = running::restarts(before, now);
-    let check = ctx.check(names::SURVIVORS_KEEP_RUNNING, jetstream.promise()).when(situation);
+    let check = ctx.check(SURVIVORS_KEEP_RUNNING, jetstream.promise()).when(situation);
     let at_ms = running::first_ms(&restarted, now).unwrap_or_else(|| now_us() / 1000);
     let is_kept = restarted.is_empty();
-    let finding = Finding::Restarts { pods: before.keys().cloned().collect(), restarted };
+    let finding = Finding::from(Restarted { pods: before.keys().cloned().collect(), restarted });
     ctx.record(if is_kept { check.held(finding) } else { check.broken(finding).at(at_ms) });
 }
 

@@ -3,12 +3,13 @@
 use super::checks;
 use super::peers::{self, NatsStatus};
 use super::{AT_WORK_WITHIN, JetStream, LOST_QUORUM};
+use crate::certificate_names::{NAMES_COVERED, NamesNotCovered};
 use crate::running::{Instance, Running};
 use crate::workload::Fleet;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::workload::Workload;
-use gauntlet_core::{Error, Finding, Situation, Subject, names};
+use gauntlet_core::{Error, Situation, Subject};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, Probe};
 use kube::ResourceExt;
@@ -53,9 +54,9 @@ impl<'a> Members<'a> {
         match pods.map_err(|late| Error::harness(late.to_string()))? {
             Ok(pods) => Ok(Some(Self { workload, pods })),
             Err(certificates) => {
-                let check = ctx.check(names::NAMES_COVERED, jetstream.membership());
+                let check = ctx.check(NAMES_COVERED, jetstream.membership());
                 let check = check.about(Subject::store(jetstream.name())).when(Situation::NoFault);
-                ctx.record(check.broken(Finding::NamesNotCovered { certificates }));
+                ctx.record(check.broken(NamesNotCovered { certificates }));
                 Ok(None)
             }
         }

@@ -16,13 +16,20 @@ pub use partition::Partition;
 pub use peer_loss::PeerLoss;
 pub use quorum_loss::QuorumLoss;
 
+use crate::members::NoFailover;
 use crate::workload::Load;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Consensus;
 use gauntlet_core::contract::store::{Store, StoreKind};
-use gauntlet_core::inapplicable::{Inapplicable, StoreType};
+use gauntlet_core::words::plural;
+use gauntlet_core::{Finding, findings};
 use std::time::Duration;
+
+findings! {
+    TooFewStreamReplicas { replicas: u32 } = "too-few-stream-replicas"
+        => format!("streams with {} cannot survive losing one", plural(*replicas as usize, "replica"));
+}
 
 /// The slowest election: followers become candidates 4 to 9 s after the last heartbeat (nats-server, `raft.go`).
 const SLOWEST_ELECTION: Duration = Duration::from_secs(9);
@@ -63,11 +70,11 @@ impl<'a> JetStream<'a> {
     }
 
     /// Applies if there is a JetStream cluster with enough replicas to survive losing one.
-    fn applies(deployment: Deployment<'a>) -> Result<(), Inapplicable> {
+    fn applies(deployment: Deployment<'a>) -> Result<(), Finding> {
         match Self::of(deployment) {
-            None => Err(Inapplicable::NoFailover { store_type: StoreType::NatsJetstream }),
+            None => Err(NoFailover { store_type: "JetStream cluster" }.into()),
             Some(jetstream) if jetstream.replicas < 3 => {
-                Err(Inapplicable::TooFewStreamReplicas { replicas: jetstream.replicas })
+                Err(TooFewStreamReplicas { replicas: jetstream.replicas }.into())
             }
             Some(_) => Ok(()),
         }

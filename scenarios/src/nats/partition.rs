@@ -14,15 +14,19 @@ use gauntlet_chaos::traffic::CutTraffic;
 use gauntlet_cluster::traffic::Party;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::checks::REFUSALS_NEEDED;
+use gauntlet_core::checks::load::NOTHING_ACKNOWLEDGED;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Control, Error, Info, Situation, Subject, names};
+use gauntlet_core::{Control, Error, Finding, Info, Situation, Subject, check_kinds};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+
+check_kinds! {
+    MAJORITY_SERVED = "majority-served", "clients of {subject} are served{during}";
+}
 
 pub struct Partition;
 
@@ -40,7 +44,7 @@ impl Scenario for Partition {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         JetStream::applies(deployment)
     }
 
@@ -176,11 +180,11 @@ impl Cut {
     /// Checks that the minority's client got no acknowledgement, and that the majority's clients were served.
     fn check(&self, ctx: &ScenarioContext, jetstream: JetStream<'_>, histories: &Histories) {
         let situation = || self.window.situation.clone();
-        let check = ctx.check(names::NOTHING_ACKNOWLEDGED, jetstream.promise()).when(situation());
+        let check = ctx.check(NOTHING_ACKNOWLEDGED, jetstream.promise()).when(situation());
         refusals(ctx, histories, &self.victim, check, self.during);
         for (client, _) in histories.pinned(ctx.deployment()).filter(|(client, _)| *client != self.victim) {
             // A pinned client is named after its server's pod.
-            let check = ctx.check(names::MAJORITY_SERVED, jetstream.promise()).about(Subject::pod(client));
+            let check = ctx.check(MAJORITY_SERVED, jetstream.promise()).about(Subject::pod(client));
             let (window, limit) = (self.during, jetstream.budget());
             let served_by = Served { client, groups: None, window, limit, metric: None };
             served(ctx, histories, check.when(situation()), served_by);

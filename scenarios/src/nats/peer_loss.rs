@@ -12,9 +12,8 @@ use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Control, Error, Info, Situation};
+use gauntlet_core::{Control, Error, Finding, Info, Situation};
 use gauntlet_engine::{Scenario, ScenarioContext};
 
 pub struct PeerLoss;
@@ -30,7 +29,7 @@ impl Scenario for PeerLoss {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         JetStream::applies(deployment)
     }
 

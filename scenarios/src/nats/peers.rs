@@ -1,6 +1,6 @@
 //! Parses and evaluates the replica state reported by the leaders of streams and consumers. Pure.
 
-use gauntlet_core::finding::NameNotCovered;
+use crate::certificate_names::NameNotCovered;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -11,14 +11,19 @@ use crate::workload::checks::refusals;
 use crate::workload::{now_us, start_load};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::load::NOTHING_ACKNOWLEDGED;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Info, Situation, names};
+use gauntlet_core::{Error, Finding, Info, Situation, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::time::Duration;
+
+findings! {
+    StreamsNotOnEveryServer = "streams-not-on-every-server"
+        => "not every server has every stream, so some streams may keep their quorum";
+}
 
 pub struct QuorumLoss;
 
@@ -33,10 +38,10 @@ impl Scenario for QuorumLoss {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         JetStream::applies(deployment)?;
         match JetStream::of(deployment) {
-            Some(jetstream) if jetstream.replicas != jetstream.servers => Err(Inapplicable::StreamsNotOnEveryServer),
+            Some(jetstream) if jetstream.replicas != jetstream.servers => Err(StreamsNotOnEveryServer.into()),
             _ => Ok(()),
         }
     }
@@ -73,7 +78,7 @@ impl Scenario for QuorumLoss {
 
         ctx.phase(Phase::Judge);
         let without = TimeWindow { from_us: observed.effective_us, to_us: observed.observed_us };
-        let check = ctx.check(names::NOTHING_ACKNOWLEDGED, jetstream.promise()).when(Situation::QuorumLost);
+        let check = ctx.check(NOTHING_ACKNOWLEDGED, jetstream.promise()).when(Situation::QuorumLost);
         refusals(ctx, &histories, jetstream.name(), check, without);
         let alone_until_us = observed.effective_us + LOST_QUORUM.as_micros() as u64;
         let window = Window {

@@ -19,12 +19,11 @@ use gauntlet_core::contract::network::{Network, Protocol};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::matrix::PolicyEffect;
 use gauntlet_core::matrix::judge::{self, ControlProbes, Enforcement, Probed};
 use gauntlet_core::matrix::probes::{MatrixProbes, ProbedCell};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Control, Error, Info, Metric, Unit, names};
+use gauntlet_core::{Capability, Control, Error, Finding, Info, Metric, Unit, check_kinds, findings, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
@@ -32,6 +31,15 @@ use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
+
+check_kinds! {
+    REACHABILITY = "reachability", "{subject} reaches its allowed destinations and no others";
+}
+
+findings! {
+    NoNetworkPromised = "no-network-promised" => "this overlay promises nothing about network connectivity";
+    NoNetworkRestrictionsPromised = "no-network-restrictions-promised" => "the contract restricts no ingress or egress";
+}
 
 pub struct NetworkMatrix;
 
@@ -59,10 +67,10 @@ impl Scenario for NetworkMatrix {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
-        let network = network(deployment).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Network })?;
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
+        let network = network(deployment).ok_or(Finding::from(NoNetworkPromised))?;
         if network.restricted_ingress.is_empty() && network.restricted_egress.is_empty() {
-            return Err(Inapplicable::NotInContract { entry: ContractEntry::NetworkRestrictions });
+            return Err(NoNetworkRestrictionsPromised.into());
         }
         Ok(())
     }
@@ -135,7 +143,7 @@ impl Trial<'_> {
         let controls = self.questions.control_probes(&before, &after);
         let cells = self.questions.plan.cells.iter();
         let cells = cells.map(|cell| self.probed(cell, &sweep, &controls, enforcement, &policies)).collect();
-        let check = ctx.check(names::REACHABILITY, self.questions.network.promise.as_str());
+        let check = ctx.check(REACHABILITY, self.questions.network.promise.as_str());
         let is_unconfirmed = ctx.is_unconfirmed(&check.promise);
         let probes = MatrixProbes { check, enforcement, cells };
         let matrix = probes.matrix();

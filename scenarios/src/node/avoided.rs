@@ -2,14 +2,16 @@
 //! some requests must fail. Afterwards Services exclude these pods, unless they publish not-ready addresses.
 
 use super::outage::{is_behind, node_of};
+use crate::workload::checks::FEW_REQUESTS_FAIL;
 use crate::workload::clients::SERVICES;
 use crate::workload::{Fleet, Histories, checks, now_us};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::history::{Attempt, OperationGroup};
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::{Finding, Situation, Subject, expectation, names};
+use gauntlet_core::{Finding, Situation, Subject, expectation};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::Value;
@@ -76,10 +78,14 @@ impl AfterNotice {
             let (of, failed) = (attempts.len() as u64, attempts.iter().filter(|it| !it.is_ok()).count() as u64);
             let Some(is_too_much) = is_too_much(failed, of) else { continue };
             let promise = objective.and_then(|it| it.promise.as_ref()).map_or(expectation::SERVES.id, |it| it.as_str());
-            let check = ctx.check(names::FEW_REQUESTS_FAIL, promise).when(situation.clone());
+            let check = ctx.check(FEW_REQUESTS_FAIL, promise).when(situation.clone());
             let check = check.about(Subject::client(&endpoint.name));
-            let finding =
-                Finding::FailedRequests { failed, of, limit_percent: FAILED_PERCENT as f64, in_short_bursts: false };
+            let finding = Finding::from(FailedRequests {
+                failed,
+                of,
+                limit_percent: FAILED_PERCENT as f64,
+                in_short_bursts: false,
+            });
             let median_failure = attempts.iter().filter(|it| !it.is_ok()).nth(failed as usize / 2);
             let amid_us = median_failure.map_or(0, |attempt| attempt.invoked.wall_us);
             ctx.record(match checks::why_late(attempts, endpoint).filter(|_| is_too_much) {

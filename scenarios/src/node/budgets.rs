@@ -6,12 +6,18 @@ use futures::future::try_join_all;
 use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready::{is_finished, is_ready, pods_of};
 use gauntlet_core::contract::policy::{Budget, Disruption};
-use gauntlet_core::{Error, Finding, Situation, Subject, names};
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::{Error, Situation, Subject, check_kinds};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::Arc;
 use std::time::Duration;
+
+check_kinds! {
+    BUDGET_PROTECTS_REST = "budget-protects-rest",
+        "the disruption budget of {subject} protects its remaining pods{during}";
+}
 
 /// How long the controllers may take to count the pods of an unreachable node as unhealthy.
 const COUNTED_WITHIN: Duration = Duration::from_secs(30);
@@ -37,10 +43,10 @@ async fn check(ctx: &ScenarioContext, budget: &Budget, lost: &[String], situatio
         Some((_, pod)) => Err(format!("the eviction of {pod} is not refused")),
         None => Ok(false),
     };
-    let check = ctx.check(names::BUDGET_PROTECTS_REST, budget.promise.as_str());
+    let check = ctx.check(BUDGET_PROTECTS_REST, budget.promise.as_str());
     let check = check.about(Subject::workload(name)).when(situation.clone());
     match ctx.poll_until(&format!("the budget of {name} to count lost pods"), COUNTED_WITHIN, is_decided).await {
-        Ok(true) => ctx.record(check.held(Finding::AsExpected)),
+        Ok(true) => ctx.record(check.held(AsExpected)),
         Ok(false) => ctx.note(format!("{name}: the outage left no ready pod that its budget has to protect")),
         // An API that was only too busy to answer says nothing about the budget.
         Err(late) => ctx.record(match answer().await? {

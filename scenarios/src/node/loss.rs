@@ -7,9 +7,8 @@ use crate::redis::placement::PlacedCluster;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Info, Situation};
+use gauntlet_core::{Error, Finding, Info, Situation};
 use gauntlet_engine::{Scenario, ScenarioContext};
 
 /// A scenario with one kind of node outage.
@@ -53,7 +52,7 @@ impl Scenario for NodeLoss {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         crate::replacement::has_lasting_pods(deployment)
     }
 

@@ -13,13 +13,20 @@ use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{node_loss, ready};
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::{Check, Error, Situation, expectation, names};
+use gauntlet_core::{Check, Error, Situation, check_kinds, expectation};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
+
+check_kinds! {
+    NONE_LEFT_OVER = "none-left-over", "no pod is left over{after}", "evicted pods did not terminate{after}: {finding}";
+    REPLACED_ELSEWHERE = "replaced-elsewhere", "other nodes take over its pods{during}",
+        "other nodes did not take over all evicted pods: {finding}";
+}
 
 /// How long the cluster may take to mark a node unreachable: its controller waits 40 s or 50 s for a heartbeat
 /// (`--node-monitor-grace-period`), and checks every 5 s.
@@ -51,7 +58,7 @@ pub async fn lose(
         await_noticed(ctx, nodes).await?;
         once_noticed.await?;
         if stays_away {
-            replace_elsewhere(ctx, nodes, check(names::REPLACED_ELSEWHERE), within).await?;
+            replace_elsewhere(ctx, nodes, check(REPLACED_ELSEWHERE), within).await?;
             return Ok(None);
         }
         let after_notice = AfterNotice::observe(ctx, &fleet, nodes).await;
@@ -64,10 +71,10 @@ pub async fn lose(
         Writers::conclude(writers, None).await?;
         return fleet.finish().await.map(drop);
     };
-    let is_steady = ctx.check_steady_state(&check(names::STEADY_STATE), within).await;
+    let is_steady = ctx.check_steady_state(&check(STEADY_STATE), within).await;
     if stays_away && is_steady {
         let unmet = |snapshot: &Snapshot| left_over(&ctx.workloads, snapshot);
-        ctx.check_until(check(names::NONE_LEFT_OVER), "evicted pods to terminate", within, unmet).await;
+        ctx.check_until(check(NONE_LEFT_OVER), "evicted pods to terminate", within, unmet).await;
     }
     let histories = fleet.finish_after_recovery(is_steady).await?;
     let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };

@@ -6,27 +6,37 @@
 //! one that does.
 
 use crate::volumes::own::OwnVolumes;
-use crate::workload::checks::{self, Allowance, Served};
+use crate::workload::checks::{self, Allowance, MESSAGES_INTACT, SERVED_AGAIN, Served};
 use crate::workload::writers::{SYNC_LAG, allowed, may_lose};
 use crate::workload::{Client, Histories, Writers, now_us};
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::kinds::STEADY_STATE;
+use gauntlet_core::checks::load::ACKNOWLEDGED_WRITES;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::duration::{HumanDuration, micros};
 use gauntlet_core::error::WithContext;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Error, Finding, Info, Situation, Subject, expectation, names};
+use gauntlet_core::words::milliseconds;
+use gauntlet_core::{Capability, Error, Finding, Info, Situation, Subject, expectation, findings, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::Api;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
+
+findings! {
+    DisksLostLittle { lost_us: u64, allowed_us: u64 } = "disks-lost-little" => {
+        let (lost, allowed) = (milliseconds(*lost_us), milliseconds(*allowed_us));
+        format!("the disks lost the last {lost} of unsynced writes, and this store may lose {allowed}")
+    };
+    NoDurableStore = "no-durable-store" => "this overlay has no store that has to write to disk";
+    NoDurableStoreVolumes = "no-durable-store-volumes" => "no store that has to write to disk has persistent volumes";
+}
 
 /// Linux writes back older data by itself (`vm.dirty_expire_centisecs`), so no store can lose more.
 const WRITTEN_BACK: Duration = Duration::from_secs(30);
@@ -64,9 +74,9 @@ impl Scenario for StorePowerLoss {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         let writes = deployment.stores().any(|store| store.kind.synced_within().is_some());
-        writes.then_some(()).ok_or(Inapplicable::NotDeployed { component: Component::DurableStore })
+        writes.then_some(()).ok_or(Finding::from(NoDurableStore))
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
@@ -74,7 +84,7 @@ impl Scenario for StorePowerLoss {
         let stores = on_disks(ctx.deployment(), &ctx.view().snapshot());
         record_absent_volumes(ctx);
         let Some(first) = stores.first() else {
-            ctx.inapplicable(Inapplicable::NotDeployed { component: Component::DurableStoreVolumes });
+            ctx.inapplicable(NoDurableStoreVolumes);
             return Ok(());
         };
         let nodes: BTreeSet<&String> = stores.iter().flat_map(|it| &it.nodes).collect();
@@ -146,9 +156,8 @@ fn record_absent_volumes(ctx: &ScenarioContext) {
         let pods = ready::pods_of(workload, &snapshot);
         let mut volumes = pods.iter().flat_map(|pod| pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten()));
         if !pods.is_empty() && volumes.all(|it| it.persistent_volume_claim.is_none() && it.host_path.is_none()) {
-            let check =
-                ctx.check(names::ACKNOWLEDGED_WRITES, promise.as_str()).about(Subject::store(&store.name.value));
-            ctx.record_absent(check, Component::DurableStoreVolumes);
+            let check = ctx.check(ACKNOWLEDGED_WRITES, promise.as_str()).about(Subject::store(&store.name.value));
+            ctx.record_absent(check, NoDurableStoreVolumes);
         }
     }
 }
@@ -236,7 +245,7 @@ impl Trial<'_> {
             }
             ctx.note("disks lost almost no unsynced data: cutting the power again");
         };
-        let check = ctx.check(names::STEADY_STATE, expectation::REPLACES.id).when(Situation::PowerCut);
+        let check = ctx.check(STEADY_STATE, expectation::REPLACES.id).when(Situation::PowerCut);
         let is_steady = ctx.check_steady_state(&check, within).await;
         writers.fleet().await_service_of(is_store, AT_WORK, within).await?;
         let window = TimeWindow { from_us: injected_us, to_us: now_us() };
@@ -271,15 +280,15 @@ fn judge(
     let check = |name| ctx.check(name, store.promise()).when(Situation::PowerCut).about(Subject::client(store.name()));
     let metric = Some(names::LONGEST_UNAVAILABILITY);
     let served = Served { client: store.name(), groups: None, window, limit, metric };
-    checks::served(ctx, histories, check(names::SERVED_AGAIN), served);
+    checks::served(ctx, histories, check(SERVED_AGAIN), served);
     // Such a store may lose all that its client wrote before the cut, however often the power is cut.
     let may_lose_all = store.may_lose >= WRITTEN_BACK;
     if may_lose_all || !cuts.iter().any(|cut| cut.is_conclusive(store.may_lose)) {
         let lost_us = cuts.iter().map(|cut| cut.lost_us).max().unwrap_or_default();
-        let reason = NotObserved::DisksLostLittle { lost_us, allowed_us: micros(store.may_lose) };
+        let reason = Finding::from(DisksLostLittle { lost_us, allowed_us: micros(store.may_lose) });
         let is_stream = matches!(store.store.kind, StoreKind::NatsJetstream { .. });
-        let check = check(if is_stream { names::MESSAGES_INTACT } else { names::ACKNOWLEDGED_WRITES });
-        let finding = Finding::not_observed(reason);
+        let check = check(if is_stream { MESSAGES_INTACT } else { ACKNOWLEDGED_WRITES });
+        let finding = reason;
         ctx.record(if may_lose_all { check.not_judged(finding) } else { check.unknown(finding) });
         return;
     }

@@ -2,7 +2,8 @@
 //! after an operator has force-deleted them.
 
 use super::outage::node_of;
-use crate::volumes::is_scheduled;
+use crate::volumes::bound::VolumeMoved;
+use crate::volumes::{VOLUMES_BOUND_TO_NODE, is_scheduled};
 use futures::future::try_join_all;
 use gauntlet_cluster::node_loss;
 use gauntlet_cluster::nodes::is_controlled;
@@ -10,8 +11,8 @@ use gauntlet_cluster::ready::is_finished;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::volumes::VolumePromise;
-use gauntlet_core::finding::VolumeState;
-use gauntlet_core::{Error, Finding, Situation, Subject, names, pattern};
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::{CheckKind, Error, Finding, Situation, Subject, pattern};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -48,16 +49,18 @@ pub async fn check_bound(ctx: &ScenarioContext, lost: &[String], situation: &Sit
         ctx.note("the lost node has none of the volumes that are bound to a node");
     }
     let judge = async |(promised, claim, pod): &(&VolumePromise, String, Arc<Pod>)| {
-        let check = ctx.check(names::VOLUMES_BOUND_TO_NODE, promised.promise.as_str());
+        let kind =
+            CheckKind { title: "the volume {subject} keeps its pod from other nodes{during}", ..VOLUMES_BOUND_TO_NODE };
+        let check = ctx.check(kind, promised.promise.as_str());
         let check = check.about(Subject::object(claim.as_str())).when(situation.clone());
         ctx.note(format!("force-deleting {}, which has the volume of {claim}", pod.name_any()));
         node_loss::force_delete(ctx.access(), pod).await?;
         let what = format!("the scheduler to decide on the replacement of {}", pod.name_any());
         let look = |snapshot: &Snapshot| replacement(&before, snapshot, pod, claim, lost);
         ctx.record(match ctx.view().wait_for(&what, DECIDED_WITHIN, ctx.progress(), look).await {
-            Ok(Replacement::KeptByVolume) => check.held(Finding::AsExpected),
-            Ok(Replacement::Moved(node)) => check.broken(Finding::Volume { state: VolumeState::Moved { node } }),
-            Ok(Replacement::KeptOtherwise(why)) => check.not_judged(Finding::message(&why)),
+            Ok(Replacement::KeptByVolume) => check.held(AsExpected),
+            Ok(Replacement::Moved(node)) => check.broken(VolumeMoved { node }),
+            Ok(Replacement::KeptOtherwise(why)) => check.not_judged(Finding::quote(&why)),
             Err(late) => check.unknown(late.finding(None)),
         });
         Ok::<_, Error>(())

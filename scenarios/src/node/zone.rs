@@ -11,14 +11,30 @@ use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::inapplicable::{Component, ContractEntry, Inapplicable};
+use gauntlet_core::finding::{AsExpected, NoReadyPod};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, names};
+use gauntlet_core::{Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+
+check_kinds! {
+    QUORUM_IN_OTHER_ZONES = "quorum-in-other-zones", "the loss of any zone leaves a quorum of {subject}";
+    SPREAD_OVER_ZONES = "spread-over-zones", "pods of {subject} are in several zones",
+        "{subject} is not spread over zones as configured: {finding}";
+}
+
+findings! {
+    OneZone { zone: String } = "one-zone" => format!("all of its pods are in {zone}");
+    OutsideZone { zone: String, pods: u32, quorum: u32 } = "outside-zone"
+        => format!("the loss of {zone} leaves {pods} of its pods, promised at least {quorum}")
+        => "{subject} has too many pods in one zone: {finding}";
+    pub TooFewZones = "too-few-zones" => "the nodes are not in two zones or more, of which one has several nodes";
+    NoZonesPromised = "no-zones-promised" => "no promise of this overlay is about zones";
+    NoReplicatedWorkload = "no-replicated-workload" => "no workload has several replicas";
+    NoZoneSpreadWorkload = "no-zone-spread-workload" => "no workload with several pods asks to be spread over zones";
+}
 
 pub struct ZoneLoss;
 
@@ -33,14 +49,14 @@ impl Scenario for ZoneLoss {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         // Without a contract, the running pods determine whether zone spreading is requested.
         if !deployment.contract.promises.is_empty() && !is_promised(deployment) {
-            return Err(Inapplicable::NotInContract { entry: ContractEntry::Zones });
+            return Err(NoZonesPromised.into());
         }
         let mut serving = deployment.workloads().filter(|workload| workload.kind.is_serving());
         let several = serving.any(|workload| deployment.replicas(workload) > 1);
-        several.then_some(()).ok_or(Inapplicable::NotDeployed { component: Component::ReplicatedWorkload })
+        several.then_some(()).ok_or(Finding::from(NoReplicatedWorkload))
     }
 
     fn needs_contract(&self) -> bool {
@@ -60,20 +76,20 @@ impl Scenario for ZoneLoss {
         }
         let zones = zones(&snapshot, workers);
         let Some(groups) = groups(&zones) else {
-            ctx.inapplicable(Inapplicable::TooFewZones);
+            ctx.inapplicable(TooFewZones);
             return Ok(());
         };
         let spreads = spreads(&ctx.workloads, &snapshot, &zones);
         if spreads.is_empty() && !is_promised(ctx.deployment()) {
-            ctx.inapplicable(Inapplicable::NotDeployed { component: Component::ZoneSpreadWorkload });
+            ctx.inapplicable(NoZoneSpreadWorkload);
             return Ok(());
         }
         for (workload, spread) in spreads {
-            let check = ctx.check(names::SPREAD_OVER_ZONES, expectation::SPREADS.id);
+            let check = ctx.check(SPREAD_OVER_ZONES, expectation::SPREADS.id);
             let check = check.about(Subject::workload(&workload));
             ctx.record(match spread {
-                Ok(()) => check.held(Finding::AsExpected),
-                Err(zone) => check.broken(Finding::OneZone { zone }),
+                Ok(()) => check.held(AsExpected),
+                Err(zone) => check.broken(OneZone { zone }),
             });
         }
         check_quorums(ctx, &snapshot, &zones);
@@ -98,11 +114,11 @@ fn check_quorums(ctx: &ScenarioContext, snapshot: &Snapshot, zones: &BTreeMap<St
         let all = deployment.workload(name).map(|workload| pods_of(workload, snapshot)).unwrap_or_default();
         let staying = all.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none() && !is_finished(pod));
         let nodes: Vec<&str> = staying.filter_map(|pod| node_of(pod)).map(String::as_str).collect();
-        let check = ctx.check(names::QUORUM_IN_OTHER_ZONES, promised.promise.as_str()).about(Subject::workload(name));
+        let check = ctx.check(QUORUM_IN_OTHER_ZONES, promised.promise.as_str()).about(Subject::workload(name));
         ctx.record(match fewest_left(&nodes, zones) {
-            Some((zone, pods)) if pods >= quorum => check.held(Finding::OutsideZone { zone, pods, quorum }),
-            Some((zone, pods)) => check.broken(Finding::OutsideZone { zone, pods, quorum }),
-            None => check.unknown(Finding::not_observed(NotObserved::NoReadyPod)),
+            Some((zone, pods)) if pods >= quorum => check.held(OutsideZone { zone, pods, quorum }),
+            Some((zone, pods)) => check.broken(OutsideZone { zone, pods, quorum }),
+            None => check.unknown(NoReadyPod),
         });
     }
 }

@@ -3,15 +3,24 @@
 
 use crate::workload::Client;
 use crate::workload::tool::Tool;
+use gauntlet_core::checks::findings::OpenConnections;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::manifests::connections::needed;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Finding, Info, Situation, Subject, names};
+use gauntlet_core::{Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::time::Duration;
+
+check_kinds! {
+    CONNECTIONS_SUFFICE = "connections-suffice", "{subject} has enough connections for all pods";
+}
+
+findings! {
+    NoConnectionsPromised = "no-connections-promised"
+        => "the contract does not say how many PostgreSQL connections pods keep open";
+}
 
 /// Hundreds of connections, one after the other, to a server that forks a process for each.
 const OPENED_WITHIN: Duration = Duration::from_secs(120);
@@ -38,8 +47,8 @@ impl Scenario for Connections {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
-        let cause = Inapplicable::NotInContract { entry: ContractEntry::Connections };
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
+        let cause = Finding::from(NoConnectionsPromised);
         subjects(deployment).next().map(drop).ok_or(cause)
     }
 
@@ -50,23 +59,23 @@ impl Scenario for Connections {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.without_fault();
         for (connections, store) in subjects(ctx.deployment()) {
-            let check = ctx.check(names::CONNECTIONS_SUFFICE, &connections.promise);
+            let check = ctx.check(CONNECTIONS_SUFFICE, &connections.promise);
             let check = check.when(Situation::NoFault).about(Subject::Store(store.name.value.clone()));
             let needed = match needed(ctx.deployed_objects(), ctx.deployment(), connections) {
                 Ok(needed) => needed,
                 Err(why) => {
-                    ctx.record(check.broken(Finding::in_manifest(why)));
+                    ctx.record(check.broken(why));
                     continue;
                 }
             };
             let client = Tool::client(ctx, &Client::Postgres(store)).await?;
             let output = client.ask(&["postgres-connections", "--needed", &needed.to_string()], OPENED_WITHIN).await;
-            let finding = output.and_then(|output| serde_json::from_str(&output).map_err(|error| error.to_string()));
+            let finding = output.and_then(|output| serde_json::from_str::<Finding>(&output).map_err(|error| error.to_string()));
             let finding = finding.map_err(|why| {
                 Error::harness(format!("cannot count the connections that {} has: {why}", store.name.value))
             })?;
-            ctx.record(match &finding {
-                Finding::Connections { refusal: None, .. } => check.held(finding),
+            ctx.record(match finding.read() {
+                Some(OpenConnections { refusal: None, .. }) => check.held(finding),
                 _ => check.broken(finding),
             });
         }

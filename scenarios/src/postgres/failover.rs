@@ -4,8 +4,9 @@
 
 use super::members::{Answers, Members};
 use super::roles::{self, Disorder, State};
+use crate::members::{NoFailover, NoMemberAnswered, PRIMARY_REJOINS, REPLICA_TAKEOVER, REPLICAS_IN_SYNC, TakenOver};
 use crate::untested::{Tested, record_other_stores};
-use crate::workload::checks::{self, Allowance, Served};
+use crate::workload::checks::{self, Allowance, SERVED_AGAIN, Served};
 use crate::workload::{Fleet, Load, now_us, start_load};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::outage::NodeOutage;
@@ -13,13 +14,37 @@ use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::inapplicable::{Inapplicable, StoreType};
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Check, Control, Error, Finding, Info, Metric, Situation, Subject, expectation, names};
+use gauntlet_core::words::{list, plural};
+use gauntlet_core::{
+    Capability, Check, Control, Error, Finding, Info, Metric, Situation, Subject, check_kinds, expectation, findings,
+    names,
+};
 use gauntlet_engine::experiment::Observed;
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::time::{Duration, Instant};
+
+check_kinds! {
+    COMMITS_CONFIRMED = "commits-confirmed",
+        "a replica of {subject} confirms each commit before it is acknowledged to clients",
+        "losing the primary of {subject} may lose acknowledged writes: {finding}";
+    ONE_PRIMARY = "one-primary", "{subject} has one primary at a time",
+        "{subject} had several primaries, which accept different writes: {finding}";
+}
+
+findings! {
+    Primaries { members: Vec<String> } = "primaries" => match &members[..] {
+        [one] => format!("{one} alone"),
+        all => format!("{} at the same time", list(all)),
+    };
+    Confirmations { replicas: u32, are_awaited: bool } = "confirmations" => match (replicas, are_awaited) {
+        (0, _) => "no replica confirms what is committed".to_owned(),
+        (_, false) => "the primary waits for no replica".to_owned(),
+        _ => format!("by {}", plural(*replicas as usize, "replica")),
+    };
+    ProtectedNode { pod: String } = "protected-node" => format!("{pod} runs on a node that must not be disturbed");
+}
 
 /// Successes of every client that show that it is served again.
 const AT_WORK: u64 = 50;
@@ -111,8 +136,8 @@ impl Scenario for Failover {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
-        let cause = Inapplicable::NoFailover { store_type: StoreType::Postgres };
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
+        let cause = Finding::from(NoFailover { store_type: "PostgreSQL" });
         terms(deployment).map(drop).ok_or(cause)
     }
 
@@ -142,7 +167,7 @@ impl Scenario for Failover {
             Loss::Server => Situation::PodDown(primary.clone()),
             Loss::Node => Situation::NodeLost,
         };
-        let check = ctx.check(names::REPLICA_TAKEOVER, terms.promise).about(Subject::pod(&primary)).when(situation);
+        let check = ctx.check(REPLICA_TAKEOVER, terms.promise).about(Subject::pod(&primary)).when(situation);
         let answers = Answers::default();
         let loss = PrimaryLoss { ctx, terms: &terms, members: &members, primary: &primary, check, answers: &answers };
         let observed = tokio::select! {
@@ -161,7 +186,7 @@ impl Scenario for Failover {
             limit: terms.within,
             metric: Some(names::FAILOVER_TIME),
         };
-        let check = loss.check.named(names::SERVED_AGAIN).about(Subject::client(name));
+        let check = loss.check.named(SERVED_AGAIN).about(Subject::client(name));
         checks::served(ctx, &histories, check, served);
         match terms.allowance {
             Some(allowance) => checks::rows(ctx, &histories, terms.store, allowance, terms.promise),
@@ -185,8 +210,8 @@ async fn await_primary(ctx: &ScenarioContext, members: &Members<'_>, terms: &Ter
     let subject = Subject::store(&terms.store.name.value);
     let check = |name| ctx.check(name, terms.promise).about(subject).when(Situation::NoFault);
     ctx.record(match &late.last_seen {
-        Disorder::Primaries(pods) => check(names::ONE_PRIMARY).broken(Finding::Primaries { members: pods.clone() }),
-        Disorder::Other(_) => check(names::REPLICAS_IN_SYNC).broken(late.finding(None)),
+        Disorder::Primaries(pods) => check(ONE_PRIMARY).broken(Primaries { members: pods.clone() }),
+        Disorder::Other(_) => check(REPLICAS_IN_SYNC).broken(late.finding(None)),
     });
     None
 }
@@ -207,12 +232,12 @@ async fn check_confirmations(ctx: &ScenarioContext, members: &Members<'_>, terms
         }
     };
     let subject = Subject::store(&terms.store.name.value);
-    let check = ctx.check(names::COMMITS_CONFIRMED, terms.promise).about(subject).when(Situation::NoFault);
-    let finding = |state: &State| Finding::Confirmations { replicas: state.confirming, are_awaited: state.waits };
+    let check = ctx.check(COMMITS_CONFIRMED, terms.promise).about(subject).when(Situation::NoFault);
+    let finding = |state: &State| Finding::from(Confirmations { replicas: state.confirming, are_awaited: state.waits });
     ctx.record(match state {
         Ok(state) if state.is_confirmed() => check.held(finding(&state)),
         Ok(state) => check.broken(finding(&state)),
-        Err(why) => check.unknown(Finding::message(why)),
+        Err(why) => check.unknown(Finding::quote(why)),
     });
 }
 
@@ -246,7 +271,7 @@ impl PrimaryLoss<'_> {
             }
             Loss::Node => {
                 let Some(node) = self.node() else {
-                    ctx.inapplicable(Inapplicable::ProtectedNode { pod: self.primary.to_owned() });
+                    ctx.inapplicable(ProtectedNode { pod: self.primary.to_owned() });
                     return Ok(None);
                 };
                 ctx.with_fault(NodeOutage::stop(node), control, observe).await?
@@ -285,7 +310,7 @@ impl PrimaryLoss<'_> {
         self.ctx.record(match found {
             Ok((by, at_us)) => match Duration::from_micros(at_us.saturating_sub(began_us)) {
                 took if took > within => self.check.broken(Finding::took(took, Some(within))).at(deadline_ms),
-                _ => self.check.held(Finding::TakenOver { by }),
+                _ => self.check.held(TakenOver { by }),
             },
             Err(late) => self.check.broken(late.finding(Some(within))).at(deadline_ms),
         });
@@ -303,11 +328,11 @@ impl PrimaryLoss<'_> {
         };
         let what = format!("{} to be a replica in sync", self.primary);
         let rejoined = self.ctx.poll_until(&what, within, look).await;
-        let check = self.check.named(names::PRIMARY_REJOINS);
+        let check = self.check.named(PRIMARY_REJOINS);
         self.ctx.record(match rejoined {
             Ok(()) => {
                 let metric = Metric::seconds(names::REJOIN_TIME, started.elapsed().as_secs_f64());
-                check.held(Finding::AsExpected).with(metric.limit(within.as_secs_f64()))
+                check.held(AsExpected).with(metric.limit(within.as_secs_f64()))
             }
             Err(late) => check.broken(late.finding(None)).at(now_us() / 1000),
         });
@@ -316,13 +341,13 @@ impl PrimaryLoss<'_> {
 
     /// Checks for split brain: two primaries accept different writes, and one's will be discarded.
     fn check_one_primary(&self) {
-        let check = self.check.named(names::ONE_PRIMARY).about(Subject::store(&self.terms.store.name.value));
+        let check = self.check.named(ONE_PRIMARY).about(Subject::store(&self.terms.store.name.value));
         let members = self.answers.read(roles::at_once);
         let is_seen = self.answers.read(|seen| seen.iter().any(|seen| seen.state.is_primary));
         self.ctx.record(match is_seen {
-            _ if !members.is_empty() => check.broken(Finding::Primaries { members }),
-            true => check.held(Finding::AsExpected),
-            false => check.unknown(Finding::not_observed(NotObserved::NoMemberAnswered)),
+            _ if !members.is_empty() => check.broken(Primaries { members }),
+            true => check.held(AsExpected),
+            false => check.unknown(NoMemberAnswered),
         });
     }
 }

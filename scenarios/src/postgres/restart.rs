@@ -1,18 +1,19 @@
 //! `postgres.restart`: every pod of a database is force-deleted. The replacement pods must serve again, with every
 //! committed transaction.
 
+use crate::members::NoStore;
 use crate::untested::{Tested, record_other_stores};
-use crate::workload::checks::{self, Served};
+use crate::workload::checks::{self, SERVED_AGAIN, Served};
 use crate::workload::{Load, start_load};
 use gauntlet_chaos::replace::{KillPods, PodId};
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::inapplicable::{Inapplicable, StoreType};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Info, Situation, Subject, expectation, names};
+use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 
 pub struct Restart;
@@ -35,8 +36,8 @@ impl Scenario for Restart {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
-        subject(deployment).map(drop).ok_or(Inapplicable::NoStore { store_type: StoreType::Postgres })
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
+        subject(deployment).map(drop).ok_or(Finding::from(NoStore { store_type: "PostgreSQL" }))
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
@@ -51,7 +52,7 @@ impl Scenario for Restart {
 
         let pods = pods_of(workload, &ctx.view().snapshot());
         let pods: Vec<PodId> = pods.iter().filter(|pod| is_ready(pod)).map(|pod| PodId::of(pod)).collect();
-        let check = ctx.check(names::STEADY_STATE, promise).when(Situation::PodsKilled);
+        let check = ctx.check(STEADY_STATE, promise).when(Situation::PodsKilled);
         let observe = async {
             let is_steady = ctx.check_steady_state(&check, within).await;
             if is_steady {
@@ -71,7 +72,7 @@ impl Scenario for Restart {
             limit: within,
             metric: Some(names::LONGEST_UNAVAILABILITY),
         };
-        let check = check.named(names::SERVED_AGAIN).about(Subject::client(&store.name.value));
+        let check = check.named(SERVED_AGAIN).about(Subject::client(&store.name.value));
         checks::served(ctx, &histories, check, served);
         Ok(())
     }

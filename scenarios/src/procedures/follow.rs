@@ -4,22 +4,26 @@ use super::effect::{Expected, Templates, has_images_of, is_complete};
 use super::groups::groups;
 use super::manifests::{self, NEW_TAG};
 use crate::node::hardest;
+use crate::steps::StepFailed;
 use async_trait::async_trait;
 use futures::future::try_join_all;
 use gauntlet_chaos::commands::Before;
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
+use gauntlet_chaos::replace::PodsGone;
 use gauntlet_chaos::rollout_history::is_trimmed;
 use gauntlet_chaos::{Disturbance, Fault};
 use gauntlet_cluster::kubectl::{self, Ended, Kubectl};
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{nodes, ownership};
+use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::model::Ref;
 use gauntlet_core::contract::procedure::{Effect, Procedure, RunValue};
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::{Check, Error, Finding, Observed, Proof, Situation, Subject, Unproven, names};
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::proof::WaitedInVain;
+use gauntlet_core::{Check, CheckKind, Error, Finding, Proof, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::apps::v1::Deployment;
 use kube::ResourceExt;
@@ -28,6 +32,32 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tempfile::TempDir;
+
+check_kinds! {
+    COMMAND_WORKS = "command-works", "`{subject}` works as documented{during}",
+        "the documented command `{subject}` fails{during}: {finding}";
+    OVERLAY_BUILDS = "overlay-builds", "`{subject}` refers to a folder that builds",
+        "the documented command `{subject}` fails{during}: {finding}";
+    PROCEDURE_WORKS = "procedure-works", "the procedure `{subject}` does what it says{during}",
+        "the procedure `{subject}` does not do what it says{during}: {finding}";
+}
+
+findings! {
+    CommandFailed { exit_code: Option<i32>, message: String } = "command-failed" => match exit_code {
+        Some(code) => format!("it exited with code {code}: {message}"),
+        None => format!("it timed out; last output: {message}"),
+    };
+    OtherFolderApplied { path: String } = "other-folder-applied"
+        => format!("{path} does not build, so the command applied the run's rendered manifests instead");
+    NoNodeToDrain = "no-node-to-drain" => "no node that may be drained runs pods of the deployment";
+    pub NodesStay = "nodes-stay" => "nodes of this cluster cannot be stopped";
+    NoOtherRelease = "no-other-release" => "there is no other release of the images that run on this cluster";
+    ConfigurationInUse { workload: String } = "configuration-in-use" => format!(
+            "only {workload} itself could tell which configuration it uses: the procedure has no `shownBy`"
+        );
+    NothingToChange = "nothing-to-change" => "nothing existed before that could have changed";
+    ImagesRestored = "images-restored" => "all Deployments run the previous images";
+}
 
 /// Timeout for a rollout to complete before its rollback, and for Deployments to return to their original images.
 const SETTLES_WITHIN: Duration = Duration::from_secs(180);
@@ -83,7 +113,7 @@ impl<'a> Commands<'a> {
         let mut further = self.nodes.iter().skip(1).filter(|_| procedure.needs(RunValue::EachNode));
         while self.follow(pass).await? {
             let (Some(drained), Some(next)) = (pass.node, further.next()) else { return Ok(()) };
-            let check = self.ctx.check(names::STEADY_STATE, procedure.promise.as_str());
+            let check = self.ctx.check(STEADY_STATE, procedure.promise.as_str());
             let check = check.when(Situation::NodeDrained(drained.to_owned()));
             if !self.ctx.check_steady_state(&check, self.ctx.deployment().contract.steady_state.within.0).await {
                 return Ok(());
@@ -97,9 +127,9 @@ impl<'a> Commands<'a> {
     /// Returns false if a command or the effect failed.
     async fn follow(&self, pass: Pass<'_>) -> Result<bool, Error> {
         let procedure = pass.procedure;
-        let check = self.check(pass, names::PROCEDURE_WORKS, &procedure.says.value);
+        let check = self.check(pass, PROCEDURE_WORKS, &procedure.says.value);
         if let Some(why) = self.why_not_here(procedure) {
-            self.ctx.record(check.not_judged(Finding::not_observed(why)));
+            self.ctx.record(check.not_judged(why));
             return Ok(true);
         }
         for (part, value) in &procedure.values {
@@ -120,10 +150,7 @@ impl<'a> Commands<'a> {
             Ok(())
         };
         if let Proof::Missing(why) = self.ctx.with_preparation(release, work).await? {
-            let seen = match why {
-                Unproven::TimedOut { last_seen, .. } => format!("; last seen: {last_seen}"),
-                _ => String::new(),
-            };
+            let seen = why.read::<WaitedInVain>().map_or(String::new(), |it| format!("; last seen: {}", it.last_seen));
             return Err(Error::harness(format!("there is no release to roll back: its pods did not take over{seen}")));
         }
         Ok(has_worked)
@@ -163,7 +190,7 @@ impl<'a> Commands<'a> {
         let changed = async || (show().await? != before).then_some(()).ok_or_else(|| "it is unchanged".to_owned());
         let changed = ctx.poll_until("the configuration to be reloaded", procedure.within.0, changed).await;
         ctx.record(match &changed {
-            Ok(()) => check.held(Finding::AsExpected),
+            Ok(()) => check.held(AsExpected),
             Err(late) => check.broken(late.finding(Some(procedure.within.0))),
         });
         Ok(changed.is_ok())
@@ -194,13 +221,13 @@ impl<'a> Commands<'a> {
     async fn judge(&self, pass: Pass<'_>, expected: &Expected<'_>, check: Check) -> bool {
         let procedure = pass.procedure;
         if let Effect::Reloaded(workload) = &procedure.expect {
-            let why = NotObserved::ConfigurationInUse { workload: workload.value.clone() };
-            self.ctx.record(check.not_judged(Finding::not_observed(why)));
+            let why = Finding::from(ConfigurationInUse { workload: workload.value.clone() });
+            self.ctx.record(check.not_judged(why));
             return true;
         }
         // A further node may have no pods to evict, and must still be schedulable again.
         if !expected.can_show() && pass.node == self.nodes.first().map(String::as_str) {
-            self.ctx.record(check.unknown(Finding::not_observed(NotObserved::NothingToChange)));
+            self.ctx.record(check.unknown(NothingToChange));
             return true;
         }
         let what = format!("the effect of \"{}\"", procedure.says.value);
@@ -224,9 +251,9 @@ impl<'a> Commands<'a> {
             let folder = folder.as_ref().map_or(self.ctx.contract_folder(), TempDir::path);
             self.ctx.note(format!("kubectl {}", parsed.arguments.join(" ")));
             let ended = self.kubectl.run(&parsed, folder, procedure.within.0).await?;
-            let check = self.check(pass, names::COMMAND_WORKS, command);
+            let check = self.check(pass, COMMAND_WORKS, command);
             if let (Some(path), Some(0)) = (unbuilt, ended.exit_code) {
-                self.ctx.record(check.not_judged(Finding::not_observed(NotObserved::OtherFolderApplied { path })));
+                self.ctx.record(check.not_judged(OtherFolderApplied { path }));
             } else if !self.record(&check, ended) {
                 return Ok(false);
             }
@@ -238,8 +265,8 @@ impl<'a> Commands<'a> {
     async fn restart_node(&self, pass: Pass<'_>, command: &str) -> Result<(), Error> {
         let (ctx, node) = (self.ctx, pass.value(RunValue::Node));
         if ctx.cluster().node_lifecycle().is_err() {
-            let check = self.check(pass, names::COMMAND_WORKS, command);
-            ctx.record(check.not_judged(Finding::not_observed(NotObserved::NodesStay)));
+            let check = self.check(pass, COMMAND_WORKS, command);
+            ctx.record(check.not_judged(NodesStay));
             return Ok(());
         }
         ctx.note(format!("{node} is stopped and started in place of `{command}`"));
@@ -254,8 +281,8 @@ impl<'a> Commands<'a> {
         let Ended { exit_code, output_tail: message } = ended;
         let has_worked = exit_code == Some(0);
         self.ctx.record(match has_worked {
-            true => check.held(Finding::AsExpected),
-            false => check.broken(Finding::CommandFailed { exit_code, message }),
+            true => check.held(AsExpected),
+            false => check.broken(CommandFailed { exit_code, message }),
         });
         has_worked
     }
@@ -266,7 +293,7 @@ impl<'a> Commands<'a> {
     async fn builds(&self, pass: Pass<'_>, command: &str, path: &str) -> Result<bool, Error> {
         let folder = self.ctx.mutant_of(path).map_or_else(|| self.ctx.contract_folder().join(path), Into::into);
         let built = kubectl::build(&folder).await?;
-        Ok(self.record(&self.check(pass, names::OVERLAY_BUILDS, command), built))
+        Ok(self.record(&self.check(pass, OVERLAY_BUILDS, command), built))
     }
 
     /// Creates a folder that has the deployed manifests at the documented `path`.
@@ -304,9 +331,9 @@ impl<'a> Commands<'a> {
     }
 
     /// Why the procedure cannot be judged on this cluster, if so.
-    fn why_not_here(&self, procedure: &Procedure) -> Option<NotObserved> {
+    fn why_not_here(&self, procedure: &Procedure) -> Option<Finding> {
         if procedure.needs_node() && self.nodes.is_empty() {
-            return Some(NotObserved::NoNodeToDrain);
+            return Some(Finding::from(NoNodeToDrain));
         }
         let Effect::RolledOut(names) = &procedure.expect else { return None };
         let deployment = self.ctx.deployment();
@@ -316,10 +343,10 @@ impl<'a> Commands<'a> {
             workload.is_some_and(|it| manifests::can_be_released(objects, &it.namespace, &it.name, images))
         };
         let is_new_release = procedure.needs(RunValue::NewTag) || procedure.applied_folders().next().is_some();
-        (is_new_release && !names.iter().all(has_release)).then_some(NotObserved::NoOtherRelease)
+        (is_new_release && !names.iter().all(has_release)).then_some(Finding::from(NoOtherRelease))
     }
 
-    fn check(&self, pass: Pass<'_>, name: &str, about: &str) -> Check {
+    fn check(&self, pass: Pass<'_>, name: CheckKind, about: &str) -> Check {
         let check = self.ctx.check(name, pass.procedure.promise.as_str()).about(Subject::entry(about));
         match pass.node.filter(|_| pass.procedure.needs(RunValue::EachNode)) {
             Some(node) => check.when(Situation::NodeDrained(node.to_owned())),
@@ -401,9 +428,9 @@ impl Fault for Commands<'_> {
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         let there: BTreeSet<String> = fault_context.view.snapshot().pods.iter().filter_map(|pod| pod.uid()).collect();
         match self.pods.difference(&there).count() {
-            0 if self.has_failed.load(Ordering::Relaxed) => Proof::Shown(Observed::StepFailed),
-            0 => Proof::Missing(Unproven::instead(Observed::PodsGone { gone: 0, of: self.pods.len() })),
-            gone => Proof::Shown(Observed::PodsGone { gone, of: self.pods.len() }),
+            0 if self.has_failed.load(Ordering::Relaxed) => Proof::Shown(StepFailed.into()),
+            0 => Proof::Missing(PodsGone { gone: 0, of: self.pods.len() }.into()),
+            gone => Proof::Shown(PodsGone { gone, of: self.pods.len() }.into()),
         }
     }
 
@@ -418,7 +445,7 @@ impl Fault for Commands<'_> {
         };
         let (what, progress) = ("Deployments to run their original images", fault_context.progress.as_ref());
         match fault_context.view.wait_for(what, SETTLES_WITHIN, progress, restored).await {
-            Ok(()) => Proof::Shown(Observed::ImagesRestored),
+            Ok(()) => Proof::Shown(ImagesRestored.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }

@@ -6,7 +6,7 @@
 //! - `manifests`: the folder that they apply
 
 mod effect;
-mod follow;
+pub(crate) mod follow;
 mod groups;
 mod manifests;
 
@@ -15,15 +15,19 @@ use crate::workload::{Load, Writers, checks, start_asking};
 use follow::Commands;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::procedure::Procedure;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Error, Info, Situation, expectation, names};
+use gauntlet_core::{Capability, Error, Finding, Info, Situation, expectation, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::sync::OnceLock;
 use std::time::Duration;
+
+findings! {
+    NoProceduresPromised = "no-procedures-promised" => "the contract lists no `procedures`";
+}
 
 /// How long a Service with several pods may be unavailable: pods are replaced one at a time.
 const LIMIT: Duration = checks::SHORTEST_LIMIT;
@@ -50,9 +54,9 @@ impl Scenario for ProceduresPrinted {
         &[Tool::Kubectl]
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         let has_one = deployment.procedures().next().is_some();
-        has_one.then_some(()).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Procedures })
+        has_one.then_some(()).ok_or(Finding::from(NoProceduresPromised))
     }
 
     fn needs_second_node(&self, deployment: Deployment<'_>) -> bool {
@@ -64,7 +68,7 @@ impl Scenario for ProceduresPrinted {
         let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
         let (control, mut writers) = Writers::start_with(ctx, &others, control, Load::LIGHT).await?;
         let situation = Situation::ProceduresFollowed;
-        let check = ctx.check(names::STEADY_STATE, expectation::RESTARTS.id).when(situation.clone());
+        let check = ctx.check(STEADY_STATE, expectation::RESTARTS.id).when(situation.clone());
         // Healing undoes the procedures, so all clients must recover before it.
         let observe = async {
             let is_steady = ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;

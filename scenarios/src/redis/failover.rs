@@ -6,23 +6,32 @@ use super::live::Members;
 use super::replication;
 use super::settings;
 use super::topology::{self, Node, Topology};
+use crate::members::{NoCli, NoFailover, NoMemberAnswered, PRIMARY_REJOINS, REPLICA_TAKEOVER, TakenOver};
 use crate::untested::{Tested, record_other_stores};
 use crate::workload::checks::{self, Allowance, Served};
 use crate::workload::{Load, now_us, start_load};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::kinds::SLOTS_SERVED;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Failover as Objective;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::NotObserved;
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::history::OperationGroup;
-use gauntlet_core::inapplicable::{Inapplicable, StoreType};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, Error, Finding, Info, Metric, Situation, Subject, names};
+use gauntlet_core::{Check, Error, Finding, Info, Metric, Situation, Subject, check_kinds, findings, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::time::{Duration, Instant};
+
+check_kinds! {
+    pub SHARD_SERVED_AGAIN = "shard-served-again", "clients of the lost shard are served again in time";
+}
+
+findings! {
+    MembersAgree { agree: u32, of: u32 } = "members-agree" => format!("{agree} of {of} members agree");
+}
 
 pub struct Failover;
 
@@ -47,10 +56,10 @@ impl Scenario for Failover {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         match subject(deployment) {
-            None => Err(Inapplicable::NoFailover { store_type: StoreType::RedisCluster }),
-            Some((store, _)) if store.cli.is_empty() => Err(Inapplicable::NoCli { store: store.name.value.clone() }),
+            None => Err(NoFailover { store_type: "Redis Cluster" }.into()),
+            Some((store, _)) if store.cli.is_empty() => Err(NoCli { store: store.name.value.clone() }.into()),
             Some(_) => Ok(()),
         }
     }
@@ -66,7 +75,7 @@ impl Scenario for Failover {
         let victim = choose(ctx, &members).await?;
         let budget = objective.budget.for_node_timeout(members.node_timeout(&victim.pod).await?);
         ctx.note(format!("victim: {} (node {}), budget {}", victim.pod, victim.node.id, HumanDuration(budget)));
-        let check = ctx.check(names::REPLICA_TAKEOVER, objective.promise.as_str()).about(Subject::pod(&victim.pod));
+        let check = ctx.check(REPLICA_TAKEOVER, objective.promise.as_str()).about(Subject::pod(&victim.pod));
         let (control, fleet) = start_load(ctx, Load::every_ms(50)).await?;
 
         let began_us = now_us();
@@ -92,7 +101,7 @@ impl Scenario for Failover {
             limit: budget,
             metric: Some(names::FAILOVER_TIME),
         };
-        checks::served(ctx, &histories, check.named(names::SHARD_SERVED_AGAIN), served);
+        checks::served(ctx, &histories, check.named(SHARD_SERVED_AGAIN), served);
         let allowance =
             Allowance { plain_percent: objective.plain_loss_percent, replicated: objective.replicated_loss };
         checks::acknowledged_data(ctx, &histories, allowance, objective.promise.as_str());
@@ -166,16 +175,16 @@ fn check_takeover(
     deadline_ms: u64,
 ) {
     if views.is_empty() {
-        ctx.record(check.unknown(Finding::not_observed(NotObserved::NoMemberAnswered)));
+        ctx.record(check.unknown(NoMemberAnswered));
         return;
     }
     ctx.record(match successor {
-        Ok(by) => check.held(Finding::TakenOver { by }),
+        Ok(by) => check.held(TakenOver { by }),
         Err(late) => check.broken(late).at(deadline_ms),
     });
     let small = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
     let agree = small(views.iter().filter(|view| view.serves_all()).count());
-    let (check, finding) = (check.named(names::SLOTS_SERVED), Finding::Majority { agree, of: small(views.len()) });
+    let (check, finding) = (check.named(SLOTS_SERVED), Finding::from(MembersAgree { agree, of: small(views.len()) }));
     ctx.record(match topology::all_served(views) {
         true => check.held(finding),
         false => check.broken(finding).at(deadline_ms),
@@ -193,11 +202,11 @@ async fn check_return(
     let started = Instant::now();
     let look = async || members.not_in_sync(&victim.pod).await.map_or(Ok(()), Err);
     let rejoined = ctx.poll_until(&format!("{} to be a replica in sync", victim.pod), within, look).await;
-    let check = check.named(names::PRIMARY_REJOINS);
+    let check = check.named(PRIMARY_REJOINS);
     ctx.record(match rejoined {
         Ok(()) => {
             let metric = Metric::seconds(names::REJOIN_TIME, started.elapsed().as_secs_f64());
-            check.held(Finding::AsExpected).with(metric.limit(within.as_secs_f64()))
+            check.held(AsExpected).with(metric.limit(within.as_secs_f64()))
         }
         Err(late) => check.broken(late.finding(None)).at(now_us() / 1000),
     });

@@ -7,9 +7,11 @@ use super::failover::subject;
 use super::live::Members;
 use super::replication;
 use super::topology::{Node, Topology};
+use crate::members::NoMemberAnswered;
 use crate::workload::now_us;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::{Check, Error, Finding, Situation, Subject, names};
+use gauntlet_core::checks::kinds::SLOTS_SERVED;
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::{Check, CheckKind, Error, Situation, Subject};
 use gauntlet_engine::ScenarioContext;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
@@ -52,7 +54,9 @@ impl<'a> PlacedCluster<'a> {
             Some((pod.status.as_ref()?.pod_ip.clone()?, place))
         });
         let placement = Placement { topology, places: places.collect() };
-        let check = ctx.check(names::SLOTS_SERVED, objective.promise.as_str()).about(Subject::store(&store.name.value));
+        let failure = Some("{subject} did not fail over{during}: {finding}");
+        let kind = CheckKind { title: "all slots of {subject} are served{during}", failure, ..SLOTS_SERVED };
+        let check = ctx.check(kind, objective.promise.as_str()).about(Subject::store(&store.name.value));
         Ok(Some(Self { members, check, budget, placement }))
     }
 
@@ -75,10 +79,8 @@ impl<'a> PlacedCluster<'a> {
         let look = async || if placement.has_failed_over(&views().await, lost) { Ok(()) } else { Err(why.clone()) };
         let check = self.check.clone().when(situation.clone());
         ctx.record(match ctx.poll_until("all slots to be served", self.budget, look).await {
-            Ok(()) => check.held(Finding::AsExpected),
-            Err(_) if !remaining.is_empty() && views().await.is_empty() => {
-                check.unknown(Finding::not_observed(NotObserved::NoMemberAnswered))
-            }
+            Ok(()) => check.held(AsExpected),
+            Err(_) if !remaining.is_empty() && views().await.is_empty() => check.unknown(NoMemberAnswered),
             Err(late) => check.broken(late.finding(None)).at(now_us() / 1000),
         });
     }

@@ -3,12 +3,24 @@
 
 use super::live::Members;
 use super::topology::{self, Node, Topology};
+use crate::members::{NoMemberAnswered, REPLICAS_IN_SYNC};
 use gauntlet_core::contract::store::StoreKind;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::{Error, Finding, Situation, Subject, names};
+use gauntlet_core::finding::OtherValue;
+use gauntlet_core::words::list;
+use gauntlet_core::{Error, Finding, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use std::fmt;
 use std::time::Duration;
+
+check_kinds! {
+    REPLICAS_PER_PRIMARY = "replicas-per-primary", "every primary has as many replicas as promised",
+        "the primary {subject} has too few replicas: {finding}";
+}
+
+findings! {
+    UnknownReplicas { addresses: Vec<String> } = "unknown-replicas"
+        => format!("no pod has the address of the replicas at {}", list(addresses));
+}
 
 /// Longer than the initial sync of a small dataset.
 const WITHIN: Duration = Duration::from_secs(30);
@@ -30,12 +42,14 @@ pub async fn check(ctx: &ScenarioContext) -> Result<bool, Error> {
         let check = |name| ctx.check(name, objective.promise.as_str()).when(Situation::NoFault);
         are_in_sync &= matches!(late.last_seen, Problem::TooFew { .. });
         ctx.record(match &late.last_seen {
-            Problem::Hidden(reason) => check(names::REPLICAS_IN_SYNC).unknown(Finding::not_observed(reason.clone())),
-            Problem::Behind(_) => check(names::REPLICAS_IN_SYNC).broken(late.finding(None)),
+            Problem::Hidden(reason) => check(REPLICAS_IN_SYNC).unknown(reason.clone()),
+            Problem::Behind(_) => check(REPLICAS_IN_SYNC).broken(late.finding(None)),
             Problem::TooFew { primary, replicas } => {
-                let finding =
-                    Finding::Value { expected: replicas_per_primary.to_string(), found: replicas.to_string() };
-                check(names::REPLICAS_PER_PRIMARY).about(Subject::pod(primary)).broken(finding)
+                let finding = Finding::from(OtherValue {
+                    expected: replicas_per_primary.to_string(),
+                    found: replicas.to_string(),
+                });
+                check(REPLICAS_PER_PRIMARY).about(Subject::pod(primary)).broken(finding)
             }
         });
     }
@@ -45,7 +59,7 @@ pub async fn check(ctx: &ScenarioContext) -> Result<bool, Error> {
 /// Why a primary may have no replica to take over.
 #[derive(Debug, PartialEq)]
 enum Problem {
-    Hidden(NotObserved),
+    Hidden(Finding),
     /// The state of a replica that is not in sync. Its pod is still ready if the probe only checks for a response.
     Behind(String),
     TooFew {
@@ -66,7 +80,7 @@ impl fmt::Display for Problem {
 
 async fn look(members: &Members<'_>, per_primary: u32) -> Result<(), Problem> {
     let views = members.views(None).await;
-    let view = topology::prevailing(&views).ok_or(Problem::Hidden(NotObserved::NoMemberAnswered))?;
+    let view = topology::prevailing(&views).ok_or(Problem::Hidden(Finding::from(NoMemberAnswered)))?;
     for pod in replicas(view, |node| members.pod_of(node))? {
         if let Some(why) = members.not_in_sync(&pod).await {
             return Err(Problem::Behind(why));
@@ -82,7 +96,7 @@ fn replicas(view: &Topology, pod_of: impl Fn(&Node) -> Option<String>) -> Result
     let addresses: Vec<String> = unknown.map(|node| node.address.clone()).collect();
     match addresses.is_empty() {
         true => Ok(replicas().filter_map(&pod_of).collect()),
-        false => Err(Problem::Hidden(NotObserved::UnknownReplicas { addresses })),
+        false => Err(Problem::Hidden(Finding::from(UnknownReplicas { addresses }))),
     }
 }
 
@@ -114,7 +128,7 @@ mod tests {
     #[test]
     fn replicas_that_cannot_be_queried_do_not_count_as_in_sync() {
         let only_first = |node: &Node| (node.address == "1").then(|| "pod".to_owned());
-        let hidden = Problem::Hidden(NotObserved::UnknownReplicas { addresses: vec!["2".to_owned()] });
+        let hidden = Problem::Hidden(Finding::from(UnknownReplicas { addresses: vec!["2".to_owned()] }));
         assert_eq!(replicas(&view(&[("slave", "a"), ("slave", "b")]), only_first), Err(hidden));
         assert_eq!(replicas(&view(&[("slave", "a"), ("slave,fail", "b")]), only_first), Ok(vec!["pod".to_owned()]));
     }

@@ -5,7 +5,7 @@ use super::live::Members;
 use futures::future::join_all;
 use gauntlet_core::conformance::{self, Setting};
 use gauntlet_core::contract::store::Store;
-use gauntlet_core::finding::PropertyDifference;
+use gauntlet_core::property::{Compared, PropertyDifference};
 use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject};
 use gauntlet_engine::ScenarioContext;
 use kube::ResourceExt;
@@ -41,7 +41,7 @@ fn judged<'a>(
         properties.push(property);
     }
     let is_met = differences.is_empty();
-    let finding = Finding::Conformance { properties, differences };
+    let finding = Finding::from(Compared { properties, differences });
     if is_met { check.held(finding) } else { check.broken(finding) }
 }
 

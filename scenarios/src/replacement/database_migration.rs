@@ -6,16 +6,27 @@ use crate::workload::{Writers, checks, start_asking};
 use gauntlet_chaos::database_migration::{DatabaseMigration, End, InterruptedMigration};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::JobPart;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::inapplicable::{Component, ContractEntry, Inapplicable};
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, names};
+use gauntlet_core::{Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use serde_json::Value;
 use std::sync::OnceLock;
 use std::time::Duration;
+
+check_kinds! {
+    MIGRATION_COMPLETES = "migration-completes", "an interrupted migration by {subject} is completed by another run";
+}
+
+findings! {
+    NoDatabaseMigrationPromised = "no-database-migration-promised"
+        => "the contract names no image that migrates a database";
+    NoDatabaseMigration = "no-database-migration" => "no job and no init container of a Deployment migrates a database";
+}
 
 /// As for a restart: where init containers migrate, pods are replaced one after the other.
 const LIMIT: Duration = checks::SHORTEST_LIMIT;
@@ -23,19 +34,16 @@ const LIMIT: Duration = checks::SHORTEST_LIMIT;
 pub struct ReleaseMigration;
 
 /// Why there is no migration to interrupt. If one is promised and none can be among the manifests, the promise is broken.
-fn without_migration(ctx: &ScenarioContext) -> Inapplicable {
+fn without_migration(ctx: &ScenarioContext) -> Finding {
     let is_named = ctx.deployment().contract.images.iter().flat_map(|image| &image.jobs).any(JobPart::ends);
     let may_migrate = |it: &Value| it["kind"] == "Job" || it.pointer("/spec/template/spec/initContainers/0").is_some();
     if !is_named && ctx.deployed_objects().iter().any(may_migrate) {
-        return Inapplicable::NotInContract { entry: ContractEntry::DatabaseMigration };
+        return Finding::from(NoDatabaseMigrationPromised);
     }
     if ctx.deployment().expects(&expectation::MIGRATES) {
-        ctx.record_absent(
-            ctx.check(names::MIGRATION_COMPLETES, expectation::MIGRATES.id),
-            Component::DatabaseMigration,
-        );
+        ctx.record_absent(ctx.check(MIGRATION_COMPLETES, expectation::MIGRATES.id), NoDatabaseMigration);
     }
-    Inapplicable::NotDeployed { component: Component::DatabaseMigration }
+    Finding::from(NoDatabaseMigration)
 }
 
 impl Scenario for ReleaseMigration {
@@ -49,10 +57,10 @@ impl Scenario for ReleaseMigration {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         let mut parts = deployment.contract.images.iter().flat_map(|image| &image.jobs);
         let migrates = parts.any(JobPart::ends) || deployment.expects(&expectation::MIGRATES);
-        migrates.then_some(()).ok_or(Inapplicable::NotInContract { entry: ContractEntry::DatabaseMigration })
+        migrates.then_some(()).ok_or(Finding::from(NoDatabaseMigrationPromised))
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
@@ -79,7 +87,7 @@ impl Scenario for ReleaseMigration {
             return Writers::conclude(writers, None).await;
         };
         let situation = Situation::MigrationInterrupted;
-        let check = ctx.check(names::STEADY_STATE, expectation::MIGRATES.id).when(situation.clone());
+        let check = ctx.check(STEADY_STATE, expectation::MIGRATES.id).when(situation.clone());
         let is_steady = ctx.check_steady_state(&check, within).await;
         let histories = fleet.finish_after_recovery(is_steady).await?;
         let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
@@ -95,12 +103,12 @@ pub(super) fn release_name(ctx: &ScenarioContext) -> String {
 
 /// Checks that a rerun completes the killed migration.
 async fn check_completed(ctx: &ScenarioContext, workload: &str, migration: &DatabaseMigration, within: Duration) {
-    let check = ctx.check(names::MIGRATION_COMPLETES, expectation::MIGRATES.id).about(Subject::workload(workload));
+    let check = ctx.check(MIGRATION_COMPLETES, expectation::MIGRATES.id).about(Subject::workload(workload));
     let end = |snapshot: &Snapshot| migration.end(snapshot);
     let ended = ctx.view().wait_for("another run to complete the migration", within, ctx.progress(), end).await;
     ctx.record(match ended {
-        Ok(End::Complete) => check.held(Finding::AsExpected),
-        Ok(End::GivenUp(why)) => check.broken(Finding::message(why)),
+        Ok(End::Complete) => check.held(AsExpected),
+        Ok(End::GivenUp(why)) => check.broken(Finding::quote(why)),
         Err(late) => check.broken(late.finding(None)),
     });
 }

@@ -2,28 +2,42 @@
 //! overlay's stores.
 
 use super::moved_data::MovedData;
-use super::upgrade::answered_by;
+use super::upgrade::{OldPods, SERVED_BY_RELEASE, answered_by};
 use super::{SERVED, SERVED_WITHIN};
-use crate::steps::Procedure;
+use crate::steps::{Procedure, StepFailed};
 use crate::workload::{Client, Fleet, Histories, Load, checks, start_asking};
 use async_trait::async_trait;
 use gauntlet_chaos::fault::FaultContext;
+use gauntlet_chaos::replace::{NothingToHeal, PodsGone};
 use gauntlet_chaos::{Disturbance, Fault};
 use gauntlet_cluster::startup::{Workload, workloads};
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::migration::Migration;
 use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, Error, Finding, Info, Observed, Proof, Situation, Unproven, names};
+use gauntlet_core::{Check, Error, Finding, Info, Proof, Situation, check_kinds, findings};
 use gauntlet_engine::release::Release;
 use gauntlet_engine::{Scenario, ScenarioContext};
 use kube::ResourceExt;
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
+
+check_kinds! {
+    DATA_MIGRATED = "data-migrated", "the new {subject} has everything that the old one held",
+        "the new {subject} differs from the old one: {finding}";
+    MIGRATION_WORKS = "migration-works", "every step of the migration works", "the migration failed: {finding}";
+}
+
+findings! {
+    NoMigrationFrom { overlay: String } = "no-migration-from"
+        => format!("the contract has no `migrations` from `{overlay}` to this overlay");
+    NoMigrationsPromised = "no-migrations-promised" => "the contract has no `migrations` to this overlay";
+}
 
 /// As for a restart. A procedure that stops Services with several replicas needs objectives for them in the contract.
 const LIMIT: Duration = checks::SHORTEST_LIMIT;
@@ -46,9 +60,9 @@ impl Scenario for ReleaseMigrate {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         let leads_here = deployment.migrations().next().is_some();
-        leads_here.then_some(()).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Migrations })
+        leads_here.then_some(()).ok_or(Finding::from(NoMigrationsPromised))
     }
 
     fn migrates(&self) -> bool {
@@ -59,7 +73,7 @@ impl Scenario for ReleaseMigrate {
         let (release, before) = (ctx.next_release()?.clone(), ctx.before_release());
         let Some(migration) = migration(before.deployment(), ctx.deployment()) else {
             let overlay = before.deployment().overlay_name.to_owned();
-            ctx.inapplicable(Inapplicable::NoMigrationFrom { overlay });
+            ctx.inapplicable(NoMigrationFrom { overlay });
             return Ok(());
         };
         ctx.prepare_release(&release).await?;
@@ -76,19 +90,19 @@ impl Scenario for ReleaseMigrate {
         let ended = steps.ended.clone();
         let observe = async {
             let is_steady =
-                matches!(ended.get(), Some(Ok(()))) && ctx.check_release(&release, &check(names::STEADY_STATE)).await?;
+                matches!(ended.get(), Some(Ok(()))) && ctx.check_release(&release, &check(STEADY_STATE)).await?;
             if is_steady {
                 services.await_service(SERVED, SERVED_WITHIN).await?;
                 jobs.await_service(AT_WORK, AT_WORK_WITHIN).await?;
-                data.check(ctx, &check(names::DATA_MIGRATED)).await?;
+                data.check(ctx, &check(DATA_MIGRATED)).await?;
             }
             Ok(is_steady)
         };
         let observed = ctx.with_fault(steps, &control, observe).await?;
         if let Some(ended) = ended.get() {
             ctx.record(match ended {
-                Ok(()) => check(names::MIGRATION_WORKS).held(Finding::AsExpected),
-                Err(finding) => check(names::MIGRATION_WORKS).broken(finding.clone()),
+                Ok(()) => check(MIGRATION_WORKS).held(AsExpected),
+                Err(finding) => check(MIGRATION_WORKS).broken(finding.clone()),
             });
         }
         let is_steady = observed.as_ref().is_some_and(|it| it.seen);
@@ -97,7 +111,7 @@ impl Scenario for ReleaseMigrate {
         if let Some(observed) = observed {
             let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
             judge_clients(ctx, &services, &jobs, window, migration);
-            ctx.record(served_by_release(ctx, before.deployment(), &release, &check(names::SERVED_BY_RELEASE)));
+            ctx.record(served_by_release(ctx, before.deployment(), &release, &check(SERVED_BY_RELEASE)));
         }
         Ok(())
     }
@@ -140,8 +154,8 @@ fn served_by_release(
     let old: Vec<&Workload> = old.iter().filter(|old| must_be_removed(before, ctx.deployment(), old, &new)).collect();
     let services = answered_by(&old, &release.objects, &ctx.view().snapshot());
     match services.is_empty() {
-        true => check.held(Finding::AsExpected),
-        false => check.broken(Finding::OldPods { services }),
+        true => check.held(AsExpected),
+        false => check.broken(OldPods { services }),
     }
 }
 
@@ -196,17 +210,17 @@ impl Fault for Steps<'_> {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         if let Some(Err(_)) = self.ended.get() {
-            return Proof::Shown(Observed::StepFailed);
+            return Proof::Shown(StepFailed.into());
         }
         let there: BTreeSet<String> = fault_context.view.snapshot().pods.iter().filter_map(|pod| pod.uid()).collect();
         match self.pods.difference(&there).count() {
-            0 => Proof::Missing(Unproven::instead(Observed::PodsGone { gone: 0, of: self.pods.len() })),
-            gone => Proof::Shown(Observed::PodsGone { gone, of: self.pods.len() }),
+            0 => Proof::Missing(PodsGone { gone: 0, of: self.pods.len() }.into()),
+            gone => Proof::Shown(PodsGone { gone, of: self.pods.len() }.into()),
         }
     }
 
     async fn is_healed(&self, _: &FaultContext) -> Proof {
-        Proof::Shown(Observed::NothingToHeal)
+        Proof::Shown(NothingToHeal.into())
     }
 }
 

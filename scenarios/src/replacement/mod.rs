@@ -26,13 +26,21 @@ use crate::drain::watch::Watcher;
 use crate::workload::{Writers, checks, start_asking};
 use gauntlet_chaos::Fault;
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::expectation::Expectation;
-use gauntlet_core::inapplicable::{Component, Inapplicable};
-use gauntlet_core::{Error, Situation, names};
+use gauntlet_core::{Error, Finding, Situation, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use std::sync::OnceLock;
 use std::time::Duration;
+
+check_kinds! {
+    QUORUM_DURING_ROLLOUT = "quorum-during-rollout", "a rollout leaves a quorum of {subject} ready";
+}
+
+findings! {
+    NoServingWorkload = "no-serving-workload" => "it only has jobs";
+}
 
 /// Responses from each Service that show that it is available again. More would dilute the share of failed requests.
 const SERVED: u64 = 50;
@@ -43,12 +51,9 @@ const SERVED_WITHIN: Duration = Duration::from_secs(30);
 ///
 /// # Errors
 /// There are none.
-pub(crate) fn has_lasting_pods(deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+pub(crate) fn has_lasting_pods(deployment: Deployment<'_>) -> Result<(), Finding> {
     let mut workloads = deployment.workloads();
-    workloads
-        .any(|workload| workload.kind.is_serving())
-        .then_some(())
-        .ok_or(Inapplicable::NotDeployed { component: Component::ServingWorkload })
+    workloads.any(|workload| workload.kind.is_serving()).then_some(()).ok_or(Finding::from(NoServingWorkload))
 }
 
 /// Runs a rollout of these workloads, and checks the quorums that the contract promises for them during rollouts.
@@ -64,7 +69,7 @@ async fn keeping_quorums(
     }
     for quorum in ctx.deployment().quorums() {
         if quorum.during_rollouts && workloads.contains(&quorum.workload.value) {
-            check_quorum(ctx, &watcher, quorum, names::QUORUM_DURING_ROLLOUT);
+            check_quorum(ctx, &watcher, quorum, QUORUM_DURING_ROLLOUT);
         }
     }
     Ok(())
@@ -87,7 +92,7 @@ impl<F: Fault> Replacement<F> {
         let others = OnceLock::new();
         let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
         let (control, writers) = Writers::start(ctx, &others, control).await?;
-        let check = ctx.check(names::STEADY_STATE, self.completes.id).when(self.situation.clone());
+        let check = ctx.check(STEADY_STATE, self.completes.id).when(self.situation.clone());
         let observe = async {
             let is_steady = ctx.check_rollout(&check, ctx.deployment().contract.steady_state.within.0).await;
             if is_steady {

@@ -8,9 +8,8 @@ use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Info, Situation, expectation};
+use gauntlet_core::{Error, Finding, Info, Situation, expectation};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use kube::ResourceExt;
 use std::time::Duration;
@@ -32,7 +31,7 @@ impl Scenario for ReleaseRestart {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         has_lasting_pods(deployment)
     }
 

@@ -9,17 +9,27 @@ use gauntlet_chaos::release::{Defect, FailingRelease, Release};
 use gauntlet_chaos::rollout_history;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::WorkloadKind;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::inapplicable::{Component, Inapplicable};
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Control, Error, Finding, Info, Situation, Subject, expectation, names};
+use gauntlet_core::{Control, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::apps::v1;
 use kube::ResourceExt;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
+
+check_kinds! {
+    ROLLBACK_POSSIBLE = "rollback-possible", "a bad release of {subject} can be rolled back";
+}
+
+findings! {
+    NoDeployment = "no-deployment" => "it has no Deployment";
+    NoRollingDeployment = "no-rolling-deployment" => "no Deployment keeps old pods while a release starts";
+}
 
 /// How long a Service with several pods may be unavailable. The old pods keep running, so this only allows for a busy
 /// machine.
@@ -38,10 +48,10 @@ impl Scenario for ReleaseRollback {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         let mut workloads = deployment.workloads();
         let has_one = workloads.any(|workload| workload.kind == WorkloadKind::Deployment);
-        has_one.then_some(()).ok_or(Inapplicable::NotDeployed { component: Component::Deployment })
+        has_one.then_some(()).ok_or(Finding::from(NoDeployment))
     }
 
     fn needs_contract(&self) -> bool {
@@ -66,7 +76,7 @@ impl Scenario for ReleaseRollback {
             ctx.note(format!("Deployment {} is left as it is: a release of it stops its only pod", other.name_any()));
         }
         if released.is_empty() {
-            ctx.inapplicable(Inapplicable::NotDeployed { component: Component::RollingDeployment });
+            ctx.inapplicable(NoRollingDeployment);
             return Ok(());
         }
         let names: Vec<String> = released.iter().map(|deployment| deployment.name_any()).collect();
@@ -146,7 +156,7 @@ fn deployment_of(migration: &DatabaseMigration) -> Option<(&str, &str)> {
 
 /// Checks that the system is back in its steady state after a rollback.
 async fn check_restored(ctx: &ScenarioContext) -> bool {
-    let check = ctx.check(names::STEADY_STATE, expectation::ROLLS_BACK.id).when(Situation::ReleaseFailed);
+    let check = ctx.check(STEADY_STATE, expectation::ROLLS_BACK.id).when(Situation::ReleaseFailed);
     ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await
 }
 
@@ -164,10 +174,10 @@ async fn is_refused(ctx: &ScenarioContext, releases: &[Release]) -> Result<bool,
 /// Rolls back the Deployments with these namespaces and names as an operator would, and checks that each allows it.
 async fn roll_back(ctx: &ScenarioContext, deployments: Vec<(&str, &str)>) -> Result<(), Error> {
     for (namespace, name) in deployments {
-        let check = ctx.check(names::ROLLBACK_POSSIBLE, expectation::ROLLS_BACK.id);
+        let check = ctx.check(ROLLBACK_POSSIBLE, expectation::ROLLS_BACK.id);
         let check = check.about(Subject::workload(name));
         ctx.record(match rollout_history::roll_back(ctx.access(), namespace, name).await? {
-            None => check.held(Finding::AsExpected),
+            None => check.held(AsExpected),
             Some(why) => check.broken(why),
         });
     }

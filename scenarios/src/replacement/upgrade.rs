@@ -9,18 +9,33 @@ use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::{Workload, workloads};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::kinds::{MANIFESTS_ACCEPTED, STEADY_STATE};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::inapplicable::Inapplicable;
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, Error, Finding, Info, Situation, expectation, names};
+use gauntlet_core::words::list;
+use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, check_kinds, expectation, findings};
 use gauntlet_engine::release::Release;
+use gauntlet_engine::startup::NotAccepted;
 use gauntlet_engine::{Scenario, ScenarioContext};
 use kube::ResourceExt;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 use std::time::Duration;
+
+check_kinds! {
+    pub SERVED_BY_RELEASE = "served-by-release", "no pod of the previous release still answers";
+}
+
+findings! {
+    pub OldPods { services: BTreeMap<String, Vec<String>> } = "old-pods" => {
+        let answered = services.iter().map(|(service, workloads)| format!("{service} by {}", list(workloads)));
+        let answered: Vec<String> = answered.collect();
+        format!("Services are served by workloads that are not in the release: {}", answered.join("; "))
+    };
+}
 
 /// As for a restart: pods are replaced one after the other.
 const LIMIT: Duration = checks::SHORTEST_LIMIT;
@@ -44,7 +59,7 @@ impl Scenario for ReleaseUpgrade {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         super::has_lasting_pods(deployment)
     }
 
@@ -74,7 +89,7 @@ impl Scenario for ReleaseUpgrade {
         let objects = [release.objects.clone(), pods::policies_of_services(&ctx.endpoints, &policies)].concat();
         let upgrade = Upgrade::new(&ctx.run, objects, removed, release.workloads.to_vec());
         let observe = async {
-            let is_up = ctx.check_release(&release, &check(ctx, names::STEADY_STATE)).await?;
+            let is_up = ctx.check_release(&release, &check(ctx, STEADY_STATE)).await?;
             if is_up {
                 fleet.await_service(SERVED, SERVED_WITHIN).await?;
             }
@@ -88,16 +103,16 @@ impl Scenario for ReleaseUpgrade {
         let (old, new) = (workloads(before), workloads(&release.objects));
         let old: Vec<&Workload> = old.iter().filter(|old| !new.contains(old)).collect();
         let services = answered_by(&old, &release.objects, &ctx.view().snapshot());
-        let check = check(ctx, names::SERVED_BY_RELEASE);
+        let check = check(ctx, SERVED_BY_RELEASE);
         ctx.record(match services.is_empty() {
-            true => check.held(Finding::AsExpected),
-            false => check.broken(Finding::OldPods { services }),
+            true => check.held(AsExpected),
+            false => check.broken(OldPods { services }),
         });
         Writers::conclude(writers, Some(observed.seen)).await
     }
 }
 
-fn check(ctx: &ScenarioContext, name: &str) -> Check {
+fn check(ctx: &ScenarioContext, name: CheckKind) -> Check {
     ctx.check(name, expectation::UPGRADES.id).when(Situation::Upgraded)
 }
 
@@ -111,13 +126,13 @@ async fn is_accepted(ctx: &ScenarioContext, release: &Release, by_helm: bool) ->
     }
     let refusals = apply::refusals(ctx.access(), &ctx.run, release.objects.clone()).await?;
     let messages: BTreeMap<String, String> = refusals.into_iter().map(|it| (it.object, it.message)).collect();
-    let check = check(ctx, names::MANIFESTS_ACCEPTED);
+    let check = check(ctx, MANIFESTS_ACCEPTED);
     if messages.is_empty() {
-        ctx.record(check.held(Finding::AsExpected));
+        ctx.record(check.held(AsExpected));
         return Ok(true);
     }
     ctx.without_fault();
-    ctx.record(check.broken(Finding::NotAccepted { messages }));
+    ctx.record(check.broken(NotAccepted { messages }));
     Ok(false)
 }
 

@@ -10,15 +10,24 @@ use gauntlet_core::contract::access::AccountAccess;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::PropertyDifference;
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::permissions::{self, Request};
+use gauntlet_core::property::{Compared, PropertyDifference};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, CheckResult, Error, Finding, Info, Situation, Subject, names};
+use gauntlet_core::{Capability, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::ServiceAccount;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
+
+check_kinds! {
+    PERMISSIONS = "permissions", "{subject} has exactly the promised Kubernetes API permissions",
+        "{subject} has other permissions than promised: {finding}";
+}
+
+findings! {
+    RbacNotEnforced = "rbac-not-enforced" => "the cluster does not enforce RBAC: every request is allowed";
+    NoAccessPromised = "no-access-promised" => "the contract does not say what accounts may do";
+}
 
 /// The namespace of the cluster's system components.
 const OF_CLUSTER: &str = "kube-system";
@@ -36,9 +45,9 @@ impl Scenario for SecurityAccess {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         match deployment.access().next() {
-            None => Err(Inapplicable::NotInContract { entry: ContractEntry::Access }),
+            None => Err(NoAccessPromised.into()),
             Some(_) => Ok(()),
         }
     }
@@ -52,7 +61,7 @@ impl Scenario for SecurityAccess {
         ctx.phase(Phase::Observe);
         let anything = Request::new("delete", "secrets", "");
         if reviews::is_allowed(ctx.access(), &User::stranger(), &anything).await? {
-            ctx.inapplicable(Inapplicable::RbacNotEnforced);
+            ctx.inapplicable(RbacNotEnforced);
             return Ok(());
         }
         let mut results = Vec::new();
@@ -67,13 +76,13 @@ impl Scenario for SecurityAccess {
 
 async fn look_at(ctx: &ScenarioContext, promised: &AccountAccess) -> Result<CheckResult, Error> {
     let (namespace, name) = (promised.namespace.as_str(), promised.account.as_str());
-    let check = ctx.check(names::PERMISSIONS, promised.promise.as_str());
+    let check = ctx.check(PERMISSIONS, promised.promise.as_str());
     let check = check.about(Subject::object(format!("ServiceAccount {name}"))).when(Situation::NoFault);
     // A missing account would be denied everything.
     if !exists(ctx, namespace, name).await? {
         let property = "ServiceAccount".to_owned();
         let differences = vec![PropertyDifference::missing(property.clone())];
-        return Ok(check.broken(Finding::Conformance { properties: vec![property], differences }));
+        return Ok(check.broken(Compared { properties: vec![property], differences }));
     }
     let known = ctx.deployment().contract.prerequisites.namespaces.iter().map(|known| known.as_str());
     let others: Vec<&str> = known.chain([OF_CLUSTER]).filter(|other| *other != namespace).collect();

@@ -4,12 +4,24 @@
 use gauntlet_cluster::forward::{self, Port};
 use gauntlet_cluster::tokens::{Flaw, SUBJECT, Signer};
 use gauntlet_core::contract::tokens::{ECHO_HEADER, ECHOED_HEADER, TokenCheck};
-use gauntlet_core::finding::{NotObserved, PropertyDifference, PropertyValue};
-use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject, names};
+use gauntlet_core::finding::RequestFailed;
+use gauntlet_core::property::{ABSENT, Compared, PropertyDifference};
+use gauntlet_core::{Check, CheckResult, Error, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use http::{HeaderMap, Request};
 use std::collections::BTreeMap;
 use std::time::Duration;
+
+check_kinds! {
+    IDENTITY_FROM_TOKEN = "identity-from-token",
+        "{subject} gets the identity in a token, and not one that a client claims",
+        "it is not true that {title}: {finding}";
+}
+
+findings! {
+    HeaderNotEchoed { header: String } = "header-not-echoed"
+        => format!("only a stand-in reports which value of the header {header} reaches it");
+}
 
 /// The identity that requests claim.
 const FORGED: &str = "somebody-else";
@@ -27,7 +39,7 @@ pub async fn check(
     ports: &[Port<'_>],
 ) -> Result<Option<CheckResult>, Error> {
     let Some(identity) = &promised.identity else { return Ok(None) };
-    let check = ctx.check(names::IDENTITY_FROM_TOKEN, identity.promise.as_str());
+    let check = ctx.check(IDENTITY_FROM_TOKEN, identity.promise.as_str());
     let check = check.about(Subject::workload(promised.workload.as_str())).when(Situation::NoFault);
     let token = signer.header_value(Flaw::None)?;
     let mut answers = Vec::new();
@@ -38,7 +50,7 @@ pub async fn check(
             match forward::send(ctx.access(), *port, request, ANSWERS_WITHIN).await {
                 Ok(answer) => answers.push((path, answer.headers)),
                 Err(error) => {
-                    return Ok(Some(check.unknown(Finding::NoAnswer { url: path.to_owned(), message: error.message })));
+                    return Ok(Some(check.unknown(RequestFailed { url: path.to_owned(), message: error.message })));
                 }
             }
         }
@@ -55,8 +67,8 @@ fn judge(check: &Check, header: &str, answers: &[(&str, HeaderMap)]) -> CheckRes
         let values: Vec<_> = headers.get_all(ECHO_HEADER).iter().map(|it| it.to_str().unwrap_or("?")).collect();
         let found = match values[..] {
             [SUBJECT] => continue,
-            [] => PropertyValue::Absent,
-            _ => PropertyValue::Literal(values.join(", ")),
+            [] => ABSENT.to_owned(),
+            _ => values.join(", "),
         };
         differences.insert(path, PropertyDifference::new(property(path), SUBJECT, found));
     }
@@ -65,11 +77,11 @@ fn judge(check: &Check, header: &str, answers: &[(&str, HeaderMap)]) -> CheckRes
     properties.dedup();
     let differences: Vec<PropertyDifference> = differences.into_values().collect();
     if !differences.is_empty() {
-        check.broken(Finding::Conformance { properties, differences })
+        check.broken(Compared { properties, differences })
     } else if echoed.is_empty() || echoed.len() < answers.len() {
-        check.not_judged(Finding::not_observed(NotObserved::HeaderNotEchoed { header: header.to_owned() }))
+        check.not_judged(HeaderNotEchoed { header: header.to_owned() })
     } else {
-        check.held(Finding::Conformance { properties, differences })
+        check.held(Compared { properties, differences })
     }
 }
 
@@ -90,7 +102,7 @@ mod tests {
             }
             ("/", headers)
         };
-        let check = Check::new("security.tokens", names::IDENTITY_FROM_TOKEN, "identity");
+        let check = Check::new("security.tokens", IDENTITY_FROM_TOKEN, "identity");
         for (other, expected) in [
             (Some(&[SUBJECT][..]), Outcome::Held),
             (Some(&[FORGED]), Outcome::Broken),

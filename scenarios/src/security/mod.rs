@@ -6,7 +6,7 @@ mod gateway;
 mod identity;
 mod pods;
 mod tls;
-mod tokens;
+pub(crate) mod tokens;
 
 pub use access::SecurityAccess;
 pub use pods::SecurityPods;

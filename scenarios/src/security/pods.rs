@@ -18,10 +18,10 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::{Security, Workload};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
+use gauntlet_core::finding::NoReadyPod;
+use gauntlet_core::property::Compared;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
+use gauntlet_core::{Capability, Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use jobs::IdlePod;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, SecurityContext, Volume};
@@ -30,6 +30,25 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
+
+check_kinds! {
+    CONFINEMENT = "confinement", "pods of {subject} have no more privileges than promised",
+        "processes of {subject} run with other privileges than promised: {finding}";
+}
+
+findings! {
+    ImageWithoutSleep { container: String } = "image-without-sleep" => format!(
+            "the image of container {container} has no `sleep`: with `runAsUser` and `runAsGroup` set, it is inspected without that"
+        );
+    SharedProcesses { pod: String } = "shared-processes" => format!(
+            "the containers of {pod} share a process namespace, so their processes cannot be distinguished"
+        );
+    HiddenContainers { errors: BTreeMap<String, String> } = "hidden-containers" => {
+        let each = errors.iter().map(|(container, why)| format!("{container} cannot be inspected: {why}"));
+        if errors.is_empty() { "its containers were not observed".to_owned() } else { each.collect::<Vec<_>>().join("; ") }
+    };
+    NoPodSecurityPromised = "no-pod-security-promised" => "the contract promises no security of pods";
+}
 
 /// Ephemeral containers cannot be removed. They exit after this many seconds, which is longer than needed.
 const LIVES_FOR: u64 = 360;
@@ -70,9 +89,9 @@ impl Scenario for SecurityPods {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         match promised(deployment).is_empty() {
-            true => Err(Inapplicable::NotInContract { entry: ContractEntry::PodSecurity }),
+            true => Err(NoPodSecurityPromised.into()),
             false => Ok(()),
         }
     }
@@ -107,19 +126,19 @@ async fn look_at_workload(
     promised: Promised<'_>,
     snapshot: &Snapshot,
 ) -> (CheckResult, Result<(), Error>) {
-    let check = ctx.check(names::CONFINEMENT, promised.promise);
+    let check = ctx.check(CONFINEMENT, promised.promise);
     let check = check.about(Subject::workload(&promised.workload.name.value)).when(Situation::NoFault);
     if promised.workload.kind.is_serving() {
         let pod = choose(ctx, promised.workload, snapshot);
         return (look_at(ctx, &check, promised, pod).await, Ok(()));
     }
     let Some(idle) = IdlePod::of(ctx, promised.workload) else {
-        return (check.unknown(Finding::not_observed(NotObserved::NoReadyPod)), Ok(()));
+        return (check.unknown(NoReadyPod), Ok(()));
     };
     let result = match idle.start().await {
         Ok(Ok(pod)) => look_at(ctx, &check, promised, Some(pod)).await,
-        Ok(Err(container)) => check.not_judged(Finding::not_observed(NotObserved::ImageWithoutSleep { container })),
-        Err(error) => check.unknown(Finding::message(error.to_string())),
+        Ok(Err(container)) => check.not_judged(ImageWithoutSleep { container }),
+        Err(error) => check.unknown(Finding::quote(error.to_string())),
     };
     (result, idle.remove().await)
 }
@@ -134,11 +153,11 @@ fn choose(ctx: &ScenarioContext, workload: &Workload, snapshot: &Snapshot) -> Op
 
 async fn look_at(ctx: &ScenarioContext, check: &Check, promised: Promised<'_>, pod: Option<Arc<Pod>>) -> CheckResult {
     let Some(pod) = pod else {
-        return check.unknown(Finding::not_observed(NotObserved::NoReadyPod));
+        return check.unknown(NoReadyPod);
     };
     let to_inspect = match to_inspect(&pod) {
         Ok(to_inspect) => to_inspect,
-        Err(reason) => return check.unknown(Finding::not_observed(reason)),
+        Err(reason) => return check.unknown(reason),
     };
     let has_own_filter = ctx.view().snapshot().nodes.iter().any(|node| node.annotations().contains_key(OWN_FILTER));
     let (mut seen, mut unseen) = (Vec::new(), BTreeMap::new());
@@ -167,12 +186,12 @@ async fn look_at(ctx: &ScenarioContext, check: &Check, promised: Promised<'_>, p
 fn judge(check: &Check, compared: Comparison, unseen: BTreeMap<String, String>) -> CheckResult {
     let Comparison { properties, differences } = compared;
     if !differences.is_empty() {
-        return check.broken(Finding::Conformance { properties, differences });
+        return check.broken(Compared { properties, differences });
     }
     if !unseen.is_empty() || properties.is_empty() {
-        return check.unknown(Finding::not_observed(NotObserved::HiddenContainers { errors: unseen }));
+        return check.unknown(HiddenContainers { errors: unseen });
     }
-    check.held(Finding::Conformance { properties, differences })
+    check.held(Compared { properties, differences })
 }
 
 /// A container to inspect.
@@ -192,13 +211,13 @@ struct InspectedContainer {
 ///
 /// # Errors
 /// The containers share a process namespace, so their processes cannot be distinguished.
-fn to_inspect(pod: &Pod) -> Result<Vec<InspectedContainer>, NotObserved> {
+fn to_inspect(pod: &Pod) -> Result<Vec<InspectedContainer>, Finding> {
     let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
     let shares = |spec: &k8s_openapi::api::core::v1::PodSpec| {
         spec.host_pid == Some(true) || spec.share_process_namespace == Some(true)
     };
     if pod.spec.as_ref().is_some_and(shares) {
-        return Err(NotObserved::SharedProcesses { pod: name });
+        return Err(SharedProcesses { pod: name }.into());
     }
     let added = pod.spec.iter().flat_map(|spec| spec.ephemeral_containers.iter().flatten()).count();
     let statuses = pod
@@ -327,7 +346,7 @@ fn is_running(snapshot: &Snapshot, inspected: ContainerRef<'_>) -> Result<(), St
 mod tests {
     use super::*;
     use gauntlet_core::Outcome;
-    use gauntlet_core::finding::PropertyDifference;
+    use gauntlet_core::property::PropertyDifference;
     use serde_json::from_value;
 
     fn pod(spec: &Value) -> Pod {
@@ -409,7 +428,7 @@ mod tests {
 
     #[test]
     fn promise_holds_only_if_every_container_was_inspected() {
-        let check = Check::new("security.pods", names::CONFINEMENT, "p");
+        let check = Check::new("security.pods", CONFINEMENT, "p");
         let seen = Comparison { properties: vec!["user".to_owned()], differences: vec![] };
         let differs = Comparison { differences: vec![PropertyDifference::new("user", "999", "0")], ..seen.clone() };
         let all = BTreeMap::new();

@@ -12,6 +12,7 @@ mod dialled;
 mod judge;
 mod questions;
 
+use crate::certificate_names::NAMES_COVERED;
 use futures::future::join_all;
 use gauntlet_cluster::forward::Port;
 use gauntlet_cluster::mutual_tls::{Attempt, Clients, Protocol, Reply};
@@ -21,10 +22,9 @@ use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
+use gauntlet_core::finding::NoReadyPod;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -32,6 +32,24 @@ use questions::{Question, encrypted_ports, of_routes, questions};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
+
+check_kinds! {
+    CERTIFICATE_LIFETIME = "certificate-lifetime",
+        "certificates that {subject} serves are valid for as long as promised",
+        "{subject} is not deployed as promised: {finding}";
+    EXPIRED_CERTIFICATE_REFUSED = "expired-certificate-refused",
+        "{subject} refuses clients whose certificate has expired", "{subject} does not enforce mutual TLS: {finding}";
+    MUTUAL_TLS = "mutual-tls", "{subject} serves only clients with a certificate, over TLS",
+        "{subject} does not enforce mutual TLS: {finding}";
+}
+
+findings! {
+    ForeignAuthority { secret: String } = "foreign-authority" => format!(
+            "the certificate in Secret {secret} was not signed by this run, so an expired equivalent cannot be issued"
+        );
+    NoClientCertificatesPromised = "no-client-certificates-promised"
+        => "the contract promises no store whose clients have certificates";
+}
 
 /// The maximum number of concurrent forwarded connections to one store.
 const AT_ONCE: usize = 16;
@@ -75,9 +93,9 @@ impl Scenario for SecurityTls {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         match promised(deployment).is_empty() {
-            true => Err(Inapplicable::NotInContract { entry: ContractEntry::ClientCertificates }),
+            true => Err(NoClientCertificatesPromised.into()),
             false => Ok(()),
         }
     }
@@ -107,14 +125,14 @@ impl Scenario for SecurityTls {
 }
 
 async fn look_at(ctx: &ScenarioContext, promised: Promised<'_>, pods: Vec<Arc<Pod>>) -> Vec<CheckResult> {
-    let check = ctx.check(names::MUTUAL_TLS, promised.promise);
+    let check = ctx.check(MUTUAL_TLS, promised.promise);
     let check = check.about(Subject::store(&promised.store.name.value)).when(Situation::NoFault);
     if pods.is_empty() {
-        return vec![check.unknown(Finding::not_observed(NotObserved::NoReadyPod))];
+        return vec![check.unknown(NoReadyPod)];
     }
     let clients = match Clients::of_secret(ctx.access(), promised.workload.namespace.as_str(), promised.secret).await {
         Ok(clients) => clients,
-        Err(error) => return vec![check.unknown(Finding::message(error.to_string()))],
+        Err(error) => return vec![check.unknown(Finding::quote(error.to_string()))],
     };
     let free = Semaphore::new(AT_ONCE);
     let mut asking = Vec::new();
@@ -134,19 +152,19 @@ async fn look_at(ctx: &ScenarioContext, promised: Promised<'_>, pods: Vec<Arc<Po
             }
         }
         let served = join_all(reading).await;
-        results.push(judge::lifetimes(&check.named(names::CERTIFICATE_LIFETIME), days, &served));
+        results.push(judge::lifetimes(&check.named(CERTIFICATE_LIFETIME), days, &served));
     }
     results
 }
 
 fn results(check: &Check, promised: Promised<'_>, have_expired: bool, asked: &[Asked]) -> Vec<CheckResult> {
-    let expired = check.named(names::EXPIRED_CERTIFICATE_REFUSED);
+    let expired = check.named(EXPIRED_CERTIFICATE_REFUSED);
     let expired = if have_expired {
         judge::expired(&expired, asked)
     } else {
-        expired.not_judged(Finding::not_observed(NotObserved::ForeignAuthority { secret: promised.secret.to_owned() }))
+        expired.not_judged(ForeignAuthority { secret: promised.secret.to_owned() })
     };
-    vec![judge::clients(check, asked), expired, judge::names(&check.named(names::NAMES_COVERED), asked)]
+    vec![judge::clients(check, asked), expired, judge::names(&check.named(NAMES_COVERED), asked)]
 }
 
 /// The certificate on one port of a pod.

@@ -16,15 +16,29 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::tokens::TokenCheck;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::{NotObserved, PropertyDifference, PropertyValue, Unserved};
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
+use gauntlet_core::finding::NoReadyPod;
+use gauntlet_core::property::{Compared, PropertyDifference};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use kube::ResourceExt;
+use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::sync::Semaphore;
+
+check_kinds! {
+    TOKENS_REQUIRED = "tokens-required", "{subject} serves only requests with a valid token",
+        "{subject} does not check tokens as promised: {finding}";
+}
+
+findings! {
+    NotServed { requests: BTreeMap<String, Unserved> } = "not-served"
+        => requests.iter().map(|(request, what)| format!("{request}: {}", described(what))).collect::<Vec<_>>().join("; ");
+    pub TokensNotChecked = "tokens-not-checked"
+        => "the program that checks tokens does not run: a stand-in answers every request";
+    NoTokensPromised = "no-tokens-promised" => "the contract does not say which requests need a token";
+}
 
 /// Maximum number of concurrent port forwards.
 const AT_ONCE: usize = 16;
@@ -48,9 +62,9 @@ impl Scenario for SecurityTokens {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         match deployment.tokens().next() {
-            None => Err(Inapplicable::NotInContract { entry: ContractEntry::Tokens }),
+            None => Err(NoTokensPromised.into()),
             Some(_) => Ok(()),
         }
     }
@@ -63,7 +77,7 @@ impl Scenario for SecurityTokens {
         let promised: Vec<&TokenCheck> = tokens::checked(ctx.deployment()).collect();
         let gateways = gateway::promised(ctx.deployment());
         if promised.is_empty() && gateways.is_empty() {
-            ctx.inapplicable(Inapplicable::TokensNotChecked);
+            ctx.inapplicable(TokensNotChecked);
             return Ok(());
         }
         ctx.without_fault();
@@ -96,19 +110,19 @@ struct Exchange {
 }
 
 fn check_of(ctx: &ScenarioContext, promised: &TokenCheck) -> Check {
-    let check = ctx.check(names::TOKENS_REQUIRED, promised.promise.as_str());
+    let check = ctx.check(TOKENS_REQUIRED, promised.promise.as_str());
     check.about(Subject::workload(promised.workload.as_str())).when(Situation::NoFault)
 }
 
 async fn check_tokens(ctx: &ScenarioContext, keys: &Keys, promised: &TokenCheck) -> Result<Vec<CheckResult>, Error> {
     let check = check_of(ctx, promised);
     let Some(workload) = ctx.deployment().workload(promised.workload.as_str()) else {
-        return Ok(vec![check.unknown(Finding::not_observed(NotObserved::NoReadyPod))]);
+        return Ok(vec![check.unknown(NoReadyPod)]);
     };
     let mut pods = ready::pods_of(workload, &ctx.view().snapshot());
     pods.retain(|pod| ready::is_ready(pod));
     if pods.is_empty() {
-        return Ok(vec![check.unknown(Finding::not_observed(NotObserved::NoReadyPod))]);
+        return Ok(vec![check.unknown(NoReadyPod)]);
     }
     let pods: Vec<(String, String)> =
         pods.iter().map(|pod| (pod.namespace().unwrap_or_default(), pod.name_any())).collect();
@@ -130,7 +144,7 @@ async fn check_gateway(
     let proxy = match gateway.start(ctx, promised, &keys.published()).await? {
         Ok(proxy) => proxy,
         Err(why) => {
-            return Ok(promised.iter().map(|it| check_of(ctx, it).not_judged(Finding::message(&why))).collect());
+            return Ok(promised.iter().map(|it| check_of(ctx, it).not_judged(Finding::quote(&why))).collect());
         }
     };
     let mut results = Vec::new();
@@ -236,18 +250,18 @@ fn judge(check: &Check, asked: &[Exchange]) -> CheckResult {
     let differences = found.into_iter().map(|((property, status), pods)| difference(property, status, pods));
     let differences: Vec<PropertyDifference> = differences.collect();
     match (differences.is_empty(), requests.is_empty() && !properties.is_empty()) {
-        (false, _) => check.broken(Finding::Conformance { properties, differences }),
-        (true, true) => check.held(Finding::Conformance { properties, differences }),
-        (true, false) => check.unknown(Finding::not_observed(NotObserved::NotServed { requests })),
+        (false, _) => check.broken(Compared { properties, differences }),
+        (true, true) => check.held(Compared { properties, differences }),
+        (true, false) => check.unknown(NotServed { requests }),
     }
 }
 
 /// The difference for pods that responded with a status that is not as promised.
 fn difference(property: String, status: u16, pods: Vec<String>) -> PropertyDifference {
     if is_refusal(status) {
-        PropertyDifference::new(property, PropertyValue::SERVED, PropertyValue::Refused { status: Some(status), pods })
+        PropertyDifference::new(property, "served", format!("refused with status {status} by {}", pods.join(", ")))
     } else {
-        PropertyDifference::new(property, PropertyValue::REFUSED, PropertyValue::Served { status: Some(status), pods })
+        PropertyDifference::new(property, "refused", format!("served with status {status} by {}", pods.join(", ")))
     }
 }
 
@@ -289,6 +303,29 @@ fn seen(one: &Exchange, serves_valid_token: bool) -> Evaluation {
     }
 }
 
+/// The result of a request that does not show whether tokens are checked.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum Unserved {
+    /// A server error or a rate limit.
+    Status { status: u16 },
+    /// The request was refused, but no request with a valid token was served either.
+    WithoutControl { status: u16 },
+    /// The client's error.
+    #[serde(untagged)]
+    Error(String),
+}
+
+fn described(result: &Unserved) -> String {
+    match result {
+        Unserved::Status { status } => format!("status {status}"),
+        Unserved::WithoutControl { status } => {
+            format!("status {status}, which is inconclusive because no request with a valid token was served")
+        }
+        Unserved::Error(message) => message.clone(),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -299,7 +336,7 @@ mod tests {
     }
 
     fn check() -> Check {
-        Check::new("security.tokens", names::TOKENS_REQUIRED, "p")
+        Check::new("security.tokens", TOKENS_REQUIRED, "p")
     }
 
     #[test]
@@ -332,11 +369,8 @@ mod tests {
     #[test]
     fn pods_that_serve_without_a_token_are_named() {
         let all = ["a", "b", "c"].map(|pod| asked(pod, None, Ok(if pod == "a" { 401 } else { 200 })));
-        let Finding::Conformance { differences, .. } = judge(&check(), &all).finding else { panic!("no differences") };
-        let served = PropertyValue::Served { status: Some(200), pods: vec!["b".to_owned(), "c".to_owned()] };
-        assert_eq!(
-            differences,
-            [PropertyDifference::new("requests for / without a token", PropertyValue::REFUSED, served)]
-        );
+        let Some(Compared { differences, .. }) = judge(&check(), &all).finding.read() else { panic!("no differences") };
+        let served = "served with status 200 by b, c";
+        assert_eq!(differences, [PropertyDifference::new("requests for / without a token", "refused", served)]);
     }
 }

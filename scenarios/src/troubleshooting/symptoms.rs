@@ -4,6 +4,7 @@ use super::controller::Controller;
 use super::groups::groups;
 use super::look::{Look, restarted};
 use crate::node::hardest;
+use crate::procedures::follow::NodesStay;
 use futures::future::join_all;
 use gauntlet_chaos::Fault;
 use gauntlet_chaos::mistake::{Mistake, Restarted};
@@ -13,14 +14,32 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::troubleshooting::{CauseKind, Sign, Symptom};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
-use gauntlet_core::remark::Remark;
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Check, Control, Error, Finding, Info, Subject, names};
+use gauntlet_core::words::list;
+use gauntlet_core::{Capability, Check, CheckKind, Control, Error, Finding, Info, Subject, check_kinds, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::collections::BTreeSet;
 use std::time::Duration;
+
+check_kinds! {
+    SYMPTOM_GOES = "symptom-goes", "the symptom `{subject}` disappears once its cause is corrected",
+        "the symptom `{subject}` did not disappear when its cause was corrected: {finding}";
+    SYMPTOM_SHOWS = "symptom-shows", "the documented cause of `{subject}` produces it",
+        "the documented cause of `{subject}` did not produce it: {finding}";
+}
+
+findings! {
+    SymptomsAbsent { symptoms: Vec<String> } = "symptoms-absent" => {
+        let symptoms: Vec<String> = symptoms.iter().map(|symptom| format!("`{symptom}`")).collect();
+        format!("no sign of {} without the fault", list(&symptoms))
+    };
+    SymptomBefore { state: String } = "symptom-before" => format!("the symptom appears without its cause: {state}");
+    NoCpuUsage { message: String } = "no-cpu-usage" => format!("CPU usage is not known: {message}");
+    SymptomsNotTried { symptoms: Vec<String> } = "symptoms-not-tried"
+        => format!("the system did not recover, so these symptoms were not tried: {}", symptoms.join(", "));
+    NoTroubleshootingPromised = "no-troubleshooting-promised" => "the contract lists no symptoms with their causes";
+}
 
 /// How long a symptom may take to appear: programs retry their dependencies for a minute, and back-off only starts
 /// after the second exit.
@@ -45,9 +64,9 @@ impl Scenario for TroubleshootingSymptoms {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         let has_one = deployment.troubleshooting().next().is_some();
-        has_one.then_some(()).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Troubleshooting })
+        has_one.then_some(()).ok_or(Finding::from(NoTroubleshootingPromised))
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
@@ -76,14 +95,14 @@ async fn try_all(ctx: &ScenarioContext, controller: Option<&Controller<'_>>) -> 
         let others = groups[index + 1..].iter().flatten();
         let symptoms: Vec<String> = others.map(|other| other.symptom.value.clone()).collect();
         if !symptoms.is_empty() {
-            ctx.remark(Remark::SymptomsNotTried { symptoms });
+            ctx.remark(SymptomsNotTried { symptoms });
         }
         break;
     }
     Ok(())
 }
 
-fn check(ctx: &ScenarioContext, name: &str, symptom: &Symptom) -> Check {
+fn check(ctx: &ScenarioContext, name: CheckKind, symptom: &Symptom) -> Check {
     ctx.check(name, symptom.promise.as_str()).about(Subject::entry(symptom.symptom.as_str()))
 }
 
@@ -96,7 +115,7 @@ async fn try_group(
     ctx.phase(Phase::Control);
     let looks = absent(ctx, controller, group).await?;
     let symptoms = looks.iter().map(|look| look.symptom.symptom.value.clone()).collect();
-    let control = Control::Clean { finding: Finding::SymptomsAbsent { symptoms } };
+    let control = Control::Clean { finding: Finding::from(SymptomsAbsent { symptoms }) };
     let (mut mistakes, mut nodes) = (Vec::new(), Vec::new());
     for look in &looks {
         match &look.symptom.cause {
@@ -106,8 +125,8 @@ async fn try_group(
                 mistakes.push(Mistake::new(ctx.access(), &ctx.run, cause, restarts).await?);
             }
             None if ctx.cluster().node_lifecycle().is_err() => {
-                let why = Finding::not_observed(NotObserved::NodesStay);
-                ctx.record(check(ctx, names::SYMPTOM_SHOWS, look.symptom).not_judged(why));
+                let why = Finding::from(NodesStay);
+                ctx.record(check(ctx, SYMPTOM_SHOWS, look.symptom).not_judged(why));
             }
             None => nodes.push(outage(ctx)?),
         }
@@ -134,15 +153,15 @@ async fn absent<'a>(
         let before = match look.look().await {
             // A cluster need not have a metrics server.
             Err(error) if symptom.seen == Sign::HighCpu => {
-                let why = Finding::not_observed(NotObserved::NoCpuUsage { message: error.message });
-                ctx.record(check(ctx, names::SYMPTOM_SHOWS, symptom).not_judged(why));
+                let why = Finding::from(NoCpuUsage { message: error.message });
+                ctx.record(check(ctx, SYMPTOM_SHOWS, symptom).not_judged(why));
                 continue;
             }
             before => before?,
         };
         if before.shows {
-            let finding = Finding::not_observed(NotObserved::SymptomBefore { state: before.state });
-            ctx.record(check(ctx, names::SYMPTOM_SHOWS, symptom).unknown(finding));
+            let finding = Finding::from(SymptomBefore { state: before.state });
+            ctx.record(check(ctx, SYMPTOM_SHOWS, symptom).unknown(finding));
         } else {
             ctx.note(format!("no sign of `{}`: {}", symptom.symptom.value, before.state));
             looks.push(look);
@@ -169,11 +188,11 @@ async fn produce<F: Fault>(
     let observe = async {
         Ok(join_all(looks.iter().map(async |look| {
             let shown = wait(ctx, look, true, SHOWS_WITHIN).await;
-            let check = check(ctx, names::SYMPTOM_SHOWS, look.symptom);
+            let check = check(ctx, SYMPTOM_SHOWS, look.symptom);
             ctx.record(match &shown {
                 Ok(state) => {
                     ctx.note(format!("`{}` appeared: {state}", look.symptom.symptom.value));
-                    check.held(Finding::AsExpected)
+                    check.held(AsExpected)
                 }
                 Err(late) if may_be_ignored(look.symptom, &ctx.cluster().capabilities()) => {
                     check.unknown(late.finding(None))
@@ -186,22 +205,22 @@ async fn produce<F: Fault>(
     };
     let Some(observed) = ctx.with_faults(faults, control, observe).await? else { return Ok(true) };
     let recovered = match ctx.wait_for_steady_state(ctx.deployment().contract.steady_state.within.0).await {
-        Ok(steady) => steady.map_err(|error| Finding::message(error.message)),
+        Ok(steady) => steady.map_err(|error| Finding::quote(error.message)),
         Err(late) => Err(late.finding(None)),
     };
     if let Err(finding) = recovered {
         for look in looks {
-            let check = check(ctx, names::SYMPTOM_GOES, look.symptom);
+            let check = check(ctx, SYMPTOM_GOES, look.symptom);
             ctx.record(check.broken(finding.clone()));
         }
         return Ok(false);
     }
     let gone = join_all(looks.iter().zip(observed.seen).map(async |(look, has_shown)| {
         let gone = wait(ctx, look, false, CLEARS_WITHIN).await;
-        let check = check(ctx, names::SYMPTOM_GOES, look.symptom);
+        let check = check(ctx, SYMPTOM_GOES, look.symptom);
         match &gone {
             Err(late) => ctx.record(check.broken(late.finding(None))),
-            Ok(_) if has_shown => ctx.record(check.held(Finding::AsExpected)),
+            Ok(_) if has_shown => ctx.record(check.held(AsExpected)),
             // A symptom that never appeared cannot clear.
             Ok(_) => {}
         }

@@ -2,16 +2,21 @@
 //! its data again. So a workload with such a volume runs nowhere while its node is lost or drained.
 
 use super::own::OwnVolumes;
-use super::retained::reclaim;
-use super::{differing, one_of_each_class};
+use super::retained::{VolumeDataLost, reclaim};
+use super::{OneNode, differing, one_of_each_class};
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::finding::{NotObserved, PropertyDifference, VolumeState};
-use gauntlet_core::{Check, CheckResult, Error, Finding};
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::property::PropertyDifference;
+use gauntlet_core::{Check, CheckResult, Error, Finding, findings};
 use k8s_openapi::api::core::v1::{PersistentVolume, PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
 use serde_json::json;
 use std::time::Duration;
+
+findings! {
+    pub VolumeMoved { node: String } = "volume-moved" => format!("a pod took the volume to another node, {node}");
+}
 
 /// How many other nodes are tried.
 const OTHER_NODES: usize = 3;
@@ -35,7 +40,7 @@ pub async fn judge(
         return Ok(differing(check, differences));
     }
     if own.ctx.cluster().workers().len() < 2 {
-        return Ok(check.unknown(Finding::not_observed(NotObserved::OneNode)));
+        return Ok(check.unknown(OneNode));
     }
     for (place, like) in one_of_each_class(claims).into_iter().enumerate() {
         let claim = format!("bound-{number}-{place}");
@@ -49,7 +54,7 @@ pub async fn judge(
             return Ok(result);
         }
     }
-    Ok(check.held(Finding::AsExpected))
+    Ok(check.held(AsExpected))
 }
 
 /// A difference for each of the system's volumes that is not tied to a node.
@@ -79,7 +84,7 @@ fn names_a_node(volume: &PersistentVolume) -> bool {
 
 /// Recreates the claim's pod for other nodes, then for any node. Returns a result only if the check is broken or unknown.
 async fn stay(own: &OwnVolumes<'_>, check: &Check, claim: &str) -> Result<Option<CheckResult>, Error> {
-    let broken = |state| Ok(Some(check.broken(Finding::Volume { state })));
+    let broken = |state| Ok(Some(check.broken(state)));
     if let Err(late) = own.runs(claim).await {
         return Ok(Some(check.unknown(late.finding(None))));
     }
@@ -95,7 +100,7 @@ async fn stay(own: &OwnVolumes<'_>, check: &Check, claim: &str) -> Result<Option
         let what = format!("the scheduler to decide on {claim}");
         match own.ctx.view().wait_for(&what, DECIDED_WITHIN, own.ctx.progress(), look).await {
             Ok(false) => {}
-            Ok(true) => return broken(VolumeState::Moved { node: node.clone() }),
+            Ok(true) => return broken(Finding::from(VolumeMoved { node: node.clone() })),
             Err(late) => return Ok(Some(check.unknown(late.finding(None)))),
         }
     }
@@ -106,7 +111,7 @@ async fn stay(own: &OwnVolumes<'_>, check: &Check, claim: &str) -> Result<Option
     }
     match own.read(claim, NOTE).await? {
         Some(text) if text == claim => Ok(None),
-        read => broken(VolumeState::DataLost { written: claim.to_owned(), read }),
+        read => broken(Finding::from(VolumeDataLost { written: claim.to_owned(), read })),
     }
 }
 

@@ -11,13 +11,26 @@ use gauntlet_cluster::{apply, limit_range};
 use gauntlet_core::contract::model::Labels;
 use gauntlet_core::contract::volumes::{ClosedVolume, Policy};
 use gauntlet_core::error::WithContext;
-use gauntlet_core::finding::{NotObserved, VolumeState};
-use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome};
+use gauntlet_core::property::Compared;
+use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, findings};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
 use kube::api::{Api, DynamicObject, PostParams};
 use serde_json::{Value, json};
+
+findings! {
+    NoClaim = "no-claim" => "there is no PersistentVolumeClaim";
+    OwnerRefused { message: String } = "owner-refused"
+        => format!("a pod that may mount the volume is refused, too: {message}");
+    NoPolicyEngine { policy: String } = "no-policy-engine" => format!(
+            "this cluster has no policy engine that enforces {policy}: only its text is compared, by deployment.conformance; a Kyverno policy is evaluated if the Kyverno CLI is installed"
+        );
+    VolumeOpen { policy: String, policy_exists: bool } = "volume-open" => match policy_exists {
+        true => format!("{policy} admits it"),
+        false => format!("there is no {policy}, and nothing else refuses it"),
+    };
+}
 
 /// The state of the policy engine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -52,25 +65,25 @@ pub async fn judge(
         }
         last = Some(result);
     }
-    Ok(last.unwrap_or_else(|| check.unknown(Finding::not_observed(NotObserved::NoClaim))))
+    Ok(last.unwrap_or_else(|| check.unknown(NoClaim)))
 }
 
 /// `owner` and `stranger` are the API server's refusals, if any, of an authorized and an unauthorized pod.
 fn decide(check: &Check, policy: &str, engine: Engine, owner: Option<String>, stranger: Option<String>) -> CheckResult {
     let policy = policy.to_owned();
     match (owner, stranger, engine) {
-        (Some(message), ..) => check.unknown(Finding::not_observed(NotObserved::OwnerRefused { message })),
+        (Some(message), ..) => check.unknown(OwnerRefused { message }),
         // Reported as a setting, so that the promise is configured, not proven: the cluster itself admits the pod.
         (None, Some(why), _) if why.starts_with(kyverno::DENIED) => {
-            check.held(Finding::Conformance { properties: vec![why], differences: vec![] })
+            check.held(Compared { properties: vec![why], differences: vec![] })
         }
-        (None, Some(why), _) if is_denial(&why) => check.held(Finding::message(why)),
+        (None, Some(why), _) if is_denial(&why) => check.held(Finding::quote(why)),
         // The request was throttled or exceeded a quota, for example: the policy may not have been asked.
-        (None, Some(why), _) => check.unknown(Finding::message(why)),
-        (None, None, Engine::Absent) => check.not_judged(Finding::not_observed(NotObserved::NoPolicyEngine { policy })),
+        (None, Some(why), _) => check.unknown(Finding::quote(why)),
+        (None, None, Engine::Absent) => check.not_judged(NoPolicyEngine { policy }),
         (None, None, Engine::Works | Engine::WithoutPolicy) => {
             let policy_exists = engine == Engine::Works;
-            check.broken(Finding::Volume { state: VolumeState::Open { policy, policy_exists } })
+            check.broken(VolumeOpen { policy, policy_exists })
         }
     }
 }
@@ -162,6 +175,6 @@ mod tests {
     fn a_refusal_by_the_kyverno_cli_is_reported_as_a_setting() {
         let check = Check::new("volumes.promises", "volumes-closed", "p");
         let result = decide(&check, "Policy p", Engine::Works, None, Some(format!("{}: not yours", kyverno::DENIED)));
-        assert!(result.outcome == Outcome::Held && matches!(result.finding, Finding::Conformance { .. }), "{result:?}");
+        assert!(result.outcome == Outcome::Held && result.finding.is::<Compared>(), "{result:?}");
     }
 }

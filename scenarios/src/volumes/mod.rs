@@ -7,7 +7,7 @@
 //! - `shared`, `bound`, `retained`, `closed`: the promises
 //! - `kyverno`: evaluates a policy where Kyverno does not run
 
-mod bound;
+pub(crate) mod bound;
 mod closed;
 mod kyverno;
 pub(crate) mod own;
@@ -21,16 +21,33 @@ use gauntlet_core::contract::volumes::VolumePromise;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::PropertyDifference;
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
+use gauntlet_core::property::{Compared, PropertyDifference};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Check, CheckResult, Error, Finding, Info, Situation, Subject, names, pattern};
+use gauntlet_core::{
+    Capability, Check, CheckKind, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings, pattern,
+};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use own::OwnVolumes;
 use std::collections::BTreeMap;
+
+check_kinds! {
+    pub VOLUMES_BOUND_TO_NODE = "volumes-bound-to-node", "the volumes {subject} keep their pods on one node",
+        "it is not true that {title}: {finding}";
+    VOLUMES_CLOSED = "volumes-closed", "unrelated pods cannot mount the volumes {subject}",
+        "it is not true that {title}: {finding}";
+    VOLUMES_RETAINED = "volumes-retained", "the data of the volumes {subject} outlives their claims",
+        "it is not true that {title}: {finding}";
+    VOLUMES_SHARED = "volumes-shared", "pods on several nodes write to the volumes {subject}",
+        "it is not true that {title}: {finding}";
+}
+
+findings! {
+    pub OneNode = "one-node" => "two nodes are needed, but there is only one";
+    NoVolumesPromised = "no-volumes-promised" => "the contract has no promises about volumes";
+}
 
 pub struct VolumesPromises;
 
@@ -45,9 +62,9 @@ impl Scenario for VolumesPromises {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         match deployment.volumes().next() {
-            None => Err(Inapplicable::NotInContract { entry: ContractEntry::Volumes }),
+            None => Err(NoVolumesPromised.into()),
             Some(_) => Ok(()),
         }
     }
@@ -69,7 +86,7 @@ async fn look(ctx: &ScenarioContext, own: &OwnVolumes<'_>) -> Result<Vec<CheckRe
     for (number, promised) in ctx.deployment().volumes().enumerate() {
         let claims = claims(ctx, promised).await?;
         let patterns: Vec<&str> = promised.claims.iter().map(|claim| claim.as_str()).collect();
-        let check = |name: &str| {
+        let check = |name: CheckKind| {
             let check = ctx.check(name, promised.promise.as_str());
             check.about(Subject::object(patterns.join(", "))).when(Situation::NoFault)
         };
@@ -79,28 +96,28 @@ async fn look(ctx: &ScenarioContext, own: &OwnVolumes<'_>) -> Result<Vec<CheckRe
             continue;
         }
         if promised.shared {
-            results.push(shared::judge(own, &check(names::VOLUMES_SHARED), &claims, number).await?);
+            results.push(shared::judge(own, &check(VOLUMES_SHARED), &claims, number).await?);
         }
         if promised.bound_to_node {
-            results.push(bound::judge(own, &check(names::VOLUMES_BOUND_TO_NODE), &claims, number).await?);
+            results.push(bound::judge(own, &check(VOLUMES_BOUND_TO_NODE), &claims, number).await?);
         }
         if promised.retained {
-            results.push(retained::judge(own, &check(names::VOLUMES_RETAINED), &claims, number).await?);
+            results.push(retained::judge(own, &check(VOLUMES_RETAINED), &claims, number).await?);
         }
         if let Some(closed) = &promised.closed {
-            results.push(closed::judge(ctx, &check(names::VOLUMES_CLOSED), &claims, closed).await?);
+            results.push(closed::judge(ctx, &check(VOLUMES_CLOSED), &claims, closed).await?);
         }
     }
     Ok(results)
 }
 
-/// Names of the checks that a promise leads to.
-fn checks(promised: &VolumePromise) -> impl Iterator<Item = &'static str> {
+/// The checks that a promise leads to.
+fn checks(promised: &VolumePromise) -> impl Iterator<Item = CheckKind> {
     let checks = [
-        (promised.shared, names::VOLUMES_SHARED),
-        (promised.bound_to_node, names::VOLUMES_BOUND_TO_NODE),
-        (promised.retained, names::VOLUMES_RETAINED),
-        (promised.closed.is_some(), names::VOLUMES_CLOSED),
+        (promised.shared, VOLUMES_SHARED),
+        (promised.bound_to_node, VOLUMES_BOUND_TO_NODE),
+        (promised.retained, VOLUMES_RETAINED),
+        (promised.closed.is_some(), VOLUMES_CLOSED),
     ];
     checks.into_iter().filter_map(|(is_promised, name)| is_promised.then_some(name))
 }
@@ -131,7 +148,7 @@ fn difference(property: String, expected: &str, found: &str) -> PropertyDifferen
 /// The broken result for differences that were found by inspection alone.
 fn differing(check: &Check, differences: Vec<PropertyDifference>) -> CheckResult {
     let properties = differences.iter().map(|difference| difference.property.clone()).collect();
-    check.broken(Finding::Conformance { properties, differences })
+    check.broken(Compared { properties, differences })
 }
 
 /// One claim for each storage class: volumes of a class are all alike.

@@ -3,13 +3,23 @@
 use super::own::OwnVolumes;
 use super::{class, difference, differing, one_of_each_class};
 use gauntlet_cluster::access::RUN_LABEL;
-use gauntlet_core::finding::{PropertyDifference, VolumeState};
-use gauntlet_core::remark::Remark;
-use gauntlet_core::{Check, CheckResult, Error, Finding};
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::property::PropertyDifference;
+use gauntlet_core::{Check, CheckResult, Error, findings};
 use k8s_openapi::api::core::v1::{PersistentVolume, PersistentVolumeClaim};
 use kube::ResourceExt;
 use serde_json::json;
 use std::time::Duration;
+
+findings! {
+    VolumeLeft { volume: String } = "volume-left"
+        => format!("the volume {volume} of this run is left on the cluster: delete it, and its data");
+    VolumeDeleted = "volume-deleted" => "the volume was deleted with its claim";
+    pub VolumeDataLost { written: String, read: Option<String> } = "volume-data-lost" => match read {
+        Some(read) => format!("a file has {read:?} in place of {written:?}"),
+        None => "the volume exists, but its files are gone".to_owned(),
+    };
+}
 
 const RETAIN: &str = "Retain";
 
@@ -55,7 +65,7 @@ pub async fn judge(
             return Ok(result);
         }
     }
-    Ok(check.held(Finding::AsExpected))
+    Ok(check.held(AsExpected))
 }
 
 fn other_policy(of: &str, volume: &PersistentVolume) -> Option<PropertyDifference> {
@@ -84,7 +94,7 @@ async fn outlive(
     let released = own.ctx.poll_until("the volume to be released", RELEASED_WITHIN, || released(own, volume)).await;
     match released {
         Ok(true) => {}
-        Ok(false) => return Ok(Some(check.broken(Finding::Volume { state: VolumeState::Deleted }))),
+        Ok(false) => return Ok(Some(check.broken(VolumeDeleted))),
         Err(late) => return Ok(Some(check.unknown(late.finding(None)))),
     }
     let successor = successor(claim);
@@ -97,9 +107,7 @@ async fn outlive(
     }
     Ok(match own.read(&successor, NOTE).await? {
         Some(text) if text == claim => None,
-        read => {
-            Some(check.broken(Finding::Volume { state: VolumeState::DataLost { written: claim.to_owned(), read } }))
-        }
+        read => Some(check.broken(VolumeDataLost { written: claim.to_owned(), read })),
     })
 }
 
@@ -129,7 +137,7 @@ pub async fn reclaim(own: &OwnVolumes<'_>, claim: &str, volume: &str) -> Result<
         Err(error) => Err(error.message),
     };
     if own.ctx.poll_until("the volume to be deleted", DELETED_WITHIN, look).await.is_err() {
-        own.ctx.remark(Remark::VolumeLeft { volume: volume.to_owned() });
+        own.ctx.remark(VolumeLeft { volume: volume.to_owned() });
     }
     Ok(())
 }
@@ -137,14 +145,13 @@ pub async fn reclaim(own: &OwnVolumes<'_>, claim: &str, volume: &str) -> Result<
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::finding::PropertyValue;
 
     #[test]
     fn only_the_retain_policy_counts_as_retained() {
         for (policy, found) in [("Retain", None), ("Delete", Some("Delete")), ("Recycle", Some("Recycle"))] {
             let volume = json!({"spec": {"persistentVolumeReclaimPolicy": policy}});
             let difference = other_policy("volume of db", &serde_json::from_value(volume).unwrap());
-            assert_eq!(difference.map(|difference| difference.found), found.map(PropertyValue::from), "{policy}");
+            assert_eq!(difference.map(|difference| difference.found), found.map(String::from), "{policy}");
         }
     }
 }

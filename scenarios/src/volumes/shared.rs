@@ -1,13 +1,22 @@
 //! Pods on two nodes write to one volume, and each reads what the other one wrote.
 
 use super::own::OwnVolumes;
-use super::{difference, differing, one_of_each_class};
+use super::{OneNode, difference, differing, one_of_each_class};
 use gauntlet_core::duration::micros;
-use gauntlet_core::finding::{NotObserved, PropertyDifference, VolumeState};
-use gauntlet_core::{Check, CheckResult, Error, Finding};
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::property::PropertyDifference;
+use gauntlet_core::words::seconds;
+use gauntlet_core::{Check, CheckResult, Error, Finding, findings};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt;
 use std::time::Duration;
+
+findings! {
+    PodNotRunning { pod: String, after_us: u64, last_seen: String } = "pod-not-running"
+        => format!("waited {} for {pod} to run; last seen: {last_seen}", seconds(*after_us));
+    VolumeNotShared { reader: String, writer: String, after_us: u64, last_seen: String } = "volume-not-shared"
+        => format!("waited {} for {reader} to read what {writer} wrote; last seen: {last_seen}", seconds(*after_us));
+}
 
 const MODE: &str = "ReadWriteMany";
 
@@ -18,7 +27,7 @@ const SEEN_WITHIN: Duration = Duration::from_secs(60);
 enum Tried {
     Shared,
     /// The volume is not shared. An overloaded host is no excuse: pods without the volume ran, and writes had returned.
-    NotShared(VolumeState),
+    NotShared(Finding),
     /// The test could not run, with the reason.
     Untried(Finding),
 }
@@ -35,16 +44,16 @@ pub async fn judge(
         return Ok(differing(check, differences));
     }
     let [first, second, ..] = own.ctx.cluster().workers() else {
-        return Ok(check.unknown(Finding::not_observed(NotObserved::OneNode)));
+        return Ok(check.unknown(OneNode));
     };
     for (class, like) in one_of_each_class(claims).into_iter().enumerate() {
         match share(own, like, &format!("shared-{number}-{class}"), [first, second]).await? {
             Tried::Shared => {}
-            Tried::NotShared(state) => return Ok(check.broken(Finding::Volume { state })),
+            Tried::NotShared(state) => return Ok(check.broken(state)),
             Tried::Untried(why) => return Ok(check.unknown(why)),
         }
     }
-    Ok(check.held(Finding::AsExpected))
+    Ok(check.held(AsExpected))
 }
 
 /// A difference for each claim that does not request `ReadWriteMany`.
@@ -80,7 +89,7 @@ async fn share(
         own.pod(pod, Some(claim), Some(node)).await?;
         if let Err(late) = own.runs(pod).await {
             let (pod, after_us, last_seen) = (pod.clone(), micros(late.after), late.last_seen);
-            return Ok(Tried::NotShared(VolumeState::PodNotRunning { pod, after_us, last_seen }));
+            return Ok(Tried::NotShared(Finding::from(PodNotRunning { pod, after_us, last_seen })));
         }
     }
     let [one, other] = &pods;
@@ -100,7 +109,7 @@ async fn share(
             Err(late) => {
                 let (reader, writer) = (reader.clone(), writer.clone());
                 let (after_us, last_seen) = (micros(late.after), late.last_seen);
-                return Ok(Tried::NotShared(VolumeState::NotShared { reader, writer, after_us, last_seen }));
+                return Ok(Tried::NotShared(Finding::from(VolumeNotShared { reader, writer, after_us, last_seen })));
             }
         }
     }

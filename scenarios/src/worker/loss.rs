@@ -6,17 +6,31 @@ use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::checkers::job_runs::InterruptedJobs;
+use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Control, Error, Finding, Info, Situation, Subject, expectation, names};
+use gauntlet_core::{Control, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+
+check_kinds! {
+    INTERRUPTED_RUNS_REPEATED = "interrupted-runs-repeated", "a run that a kill interrupts is repeated";
+}
+
+findings! {
+    JobsInterrupted { jobs: gauntlet_core::checkers::job_runs::InterruptedJobs } = "jobs-interrupted"
+        => interrupted_jobs(jobs)
+        => "{finding}";
+    RunsNotReported = "runs-not-reported"
+        => "the status of jobs has no `runs`, which would show that a kill interrupted one";
+    OtherPipelineTested { pipeline: String } = "other-pipeline-tested"
+        => format!("the scenario kills only the workers of one pipeline, {pipeline}");
+    NoWorkersPromised = "no-workers-promised" => "the contract names no workers that process clients' jobs";
+}
 
 /// Number of kills in a series. Jobs are short, so a single kill may not interrupt one.
 const LOSSES: usize = 3;
@@ -45,8 +59,8 @@ impl Scenario for WorkerLoss {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
-        subject(deployment).map(drop).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Workers })
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
+        subject(deployment).map(drop).ok_or(Finding::from(NoWorkersPromised))
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
@@ -55,7 +69,7 @@ impl Scenario for WorkerLoss {
         let client = pipeline.name.value.as_str();
         record_other_pipelines(ctx, client);
         let promise = promise(deployment, pipeline);
-        let check = ctx.check(names::INTERRUPTED_RUNS_REPEATED, promise).about(Subject::client(client));
+        let check = ctx.check(INTERRUPTED_RUNS_REPEATED, promise).about(Subject::client(client));
         let load = Load::every_ms(20);
         let (control, mut fleet) = start_load(ctx, load).await?;
         let mut interrupted = InterruptedJobs::default();
@@ -66,7 +80,7 @@ impl Scenario for WorkerLoss {
             // Without these, the result is already inconclusive.
             let (Some(faults), Some(history)) = (faults, histories.of(client)) else { return Ok(()) };
             if !interrupted.add_history(history, &faults, &pipeline.done_state) {
-                ctx.record(check.not_judged(Finding::not_observed(NotObserved::RunsNotReported)));
+                ctx.record(check.not_judged(RunsNotReported));
                 return Ok(());
             }
             if !is_steady || !interrupted.needs_more() || series == SERIES {
@@ -76,7 +90,7 @@ impl Scenario for WorkerLoss {
             fleet = Fleet::start(ctx, &format!("fault-{}", series + 1), load).await?;
             fleet.await_service_of(|name| name == client, AT_WORK, deployment.contract.steady_state.within.0).await?;
         }
-        ctx.record(check.with_outcome(interrupted.outcome(), Finding::InterruptedJobs(interrupted)));
+        ctx.record(check.with_outcome(interrupted.outcome(), JobsInterrupted { jobs: interrupted }));
         Ok(())
     }
 }
@@ -89,9 +103,9 @@ fn promise<'a>(deployment: Deployment<'a>, pipeline: &'a Pipeline) -> &'a str {
 /// Reports the pipelines with workers other than the `tested` one as not judged.
 fn record_other_pipelines(ctx: &ScenarioContext, tested: &str) {
     for other in ctx.deployment().pipelines().filter(|it| !it.workers.is_empty() && it.name.value != tested) {
-        let check = ctx.check(names::INTERRUPTED_RUNS_REPEATED, promise(ctx.deployment(), other));
-        let reason = NotObserved::OtherPipelineTested { pipeline: tested.to_owned() };
-        ctx.record(check.about(Subject::client(&other.name.value)).not_judged(Finding::not_observed(reason)));
+        let check = ctx.check(INTERRUPTED_RUNS_REPEATED, promise(ctx.deployment(), other));
+        let reason = Finding::from(OtherPipelineTested { pipeline: tested.to_owned() });
+        ctx.record(check.about(Subject::client(&other.name.value)).not_judged(reason));
     }
 }
 
@@ -116,7 +130,7 @@ async fn kill_workers(
         let killed = ctx.with_faults(victims.collect(), control, async { Ok(()) }).await?;
         let Some(killed) = killed else { return Ok((None, false)) };
         faults.push(TimeWindow { from_us: killed.injected_us, to_us: killed.healed_us });
-        let check = ctx.check(names::STEADY_STATE, expectation::REPLACES.id).when(Situation::WorkersKilled);
+        let check = ctx.check(STEADY_STATE, expectation::REPLACES.id).when(Situation::WorkersKilled);
         if !ctx.check_steady_state(&check, within).await {
             return Ok((Some(faults), false));
         }
@@ -133,4 +147,18 @@ fn kill(workload: &Workload, pod: &Pod) -> Option<HoldContainer> {
     let first = || Some(pod.spec.as_ref()?.containers.first()?.name.clone());
     let container = workload.container.clone().or_else(first)?;
     Some(HoldContainer::new(workload.namespace.as_str(), pod.name_any(), container))
+}
+
+fn interrupted_jobs(interrupted: &gauntlet_core::checkers::job_runs::InterruptedJobs) -> String {
+    let groups = [
+        (interrupted.repeated, "ran again"),
+        (interrupted.failed, "failed without another run"),
+        (interrupted.skipped, "reported success without another run"),
+        (interrupted.unfinished, "did not finish"),
+    ];
+    let parts: Vec<String> = groups.iter().filter(|(n, _)| *n > 0).map(|(n, what)| format!("{n} {what}")).collect();
+    if parts.is_empty() {
+        return "no kill interrupted a run".to_owned();
+    }
+    format!("of the jobs that a kill interrupted, {}", parts.join(", "))
 }

@@ -6,30 +6,61 @@ use super::environment::CONSUMER;
 use super::fleet::Histories;
 use super::now_us;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::checkers::jobs::JobsNotDone;
 use gauntlet_core::checkers::{Shortfall, TimeWindow, availability, jobs::not_done, jobs::refusal, latency};
 use gauntlet_core::checks::CheckInput;
+use gauntlet_core::checks::findings::{FailedRequests, WithoutPods};
 use gauntlet_core::checks::input::{
     self, Consumer, Jobs, LoadClient, LoadControl, Messages, NeedsQuorum, Refusals, Revisions, Service, Transactions,
     Writes,
 };
+use gauntlet_core::checks::kinds::ALWAYS_A_POD;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::{Percent, RequestLimits};
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::duration::micros;
-use gauntlet_core::finding::NotObserved;
+use gauntlet_core::finding::{AsExpected, RequestFailed};
 use gauntlet_core::history::{Attempt, History, Operation, OperationGroup, Reply};
-use gauntlet_core::lint::{self, MistakeKind};
+use gauntlet_core::lint::NoIngressAllowed;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::proposal::services_of_stores;
+use gauntlet_core::words::milliseconds;
 use gauntlet_core::{
-    Check, CheckResult, Control, Finding, Metric, Observed, Proof, Situation, Subject, Unit, expectation, names,
+    Check, CheckKind, CheckResult, Control, Finding, Metric, Proof, Situation, Subject, Unit, expectation, names,
 };
+use gauntlet_core::{check_kinds, findings, lint};
 use gauntlet_engine::ScenarioContext;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 pub use gauntlet_core::checks::input::Allowance;
+
+check_kinds! {
+    ANSWERS_IN_TIME = "answers-in-time", "{subject} answers in time{during}";
+    CONSUMER_RESUMES = "consumer-resumes", "the consumer resumes where it left off";
+    pub FEW_REQUESTS_FAIL = "few-requests-fail", "hardly any request to {subject} fails{during}";
+    JOBS_DONE = "jobs-done", "jobs are accepted and completed in time", "{subject} does not complete jobs: {finding}";
+    pub MESSAGES_INTACT = "messages-intact", "messages acknowledged by {subject} are stored exactly once and in order";
+    REVISIONS_KEPT = "revisions-kept", "every member of {subject} has each write in its revision";
+    pub SERVED_AGAIN = "served-again", "{clients} served again in time{after}";
+    SERVICE_ANSWERS = "service-answers", "the Service {subject} answers{during}",
+        "the Service {subject} does not answer: {finding}";
+    pub UNAVAILABILITY = "unavailability", "{subject} is not unavailable for too long{during}";
+}
+
+findings! {
+    PodsNotWatched = "pods-not-watched" => "its pods were not watched";
+    NoSuchService = "no-such-service" => "the manifests have no such Service";
+    NoAddress { host: String } = "no-address" => format!("no controller has published an address for {host}");
+    BusyMachine { every_us: u64, intended_us: u64 } = "busy-machine" => {
+        let (every, intended) = (milliseconds(*every_us), milliseconds(*intended_us));
+        format!(
+            "the machine was too busy for a verdict: the client sent a request every {every} instead of every {intended}"
+        )
+    };
+    NoClients = "no-clients" => "the deployment has nothing that clients could use: only pods are watched";
+}
 
 /// Checks everything that clients wrote, under the promises of what they used.
 pub fn acknowledged_data(ctx: &ScenarioContext, histories: &Histories, allowance: Allowance, promise: &str) {
@@ -79,14 +110,14 @@ pub fn synced_data(
     excused: Vec<TimeWindow>,
 ) {
     let name = client.name().to_owned();
-    let check = |check: &str| ctx.check(check, promise).about(Subject::client(&name));
+    let check = |check: CheckKind| ctx.check(check, promise).about(Subject::client(&name));
     let input = match client {
         Client::Redis(store) => {
-            let (check, has_replicas) = (check("writes"), has_replicas(store));
+            let (check, has_replicas) = (check("writes".into()), has_replicas(store));
             CheckInput::Writes(Writes { check, client: name, has_replicas, allowance, excused })
         }
         Client::Nats(_) | Client::NatsAt(..) => {
-            let (check, stream) = (check(names::MESSAGES_INTACT), histories.stream.clone());
+            let (check, stream) = (check(MESSAGES_INTACT), histories.stream.clone());
             CheckInput::Messages(Messages { check, client: name, stream, excused })
         }
         // These acknowledge nothing before it is synced.
@@ -120,9 +151,8 @@ pub fn jobs_done_after(ctx: &ScenarioContext, histories: &Histories, check: &Che
         let client = pipeline.name.value.clone();
         let check = check.named("jobs").about(Subject::client(&client));
         let seen = histories.of(&client).and_then(|it| not_done(it, &pipeline.done_state, pipeline.done_within.0));
-        if let Some(finding) = seen.filter(|it| matches!(it, Finding::JobsNotDone { states, .. } if !states.is_empty()))
-        {
-            ctx.record(check.named(names::JOBS_DONE).broken(finding));
+        if let Some(finding) = seen.filter(|it| it.read::<JobsNotDone>().is_some_and(|it| !it.states.is_empty())) {
+            ctx.record(check.named(JOBS_DONE).broken(finding));
             are_done = false;
         }
         let checked = histories.check(ctx, CheckInput::Jobs(Jobs { check, client, faults: None }));
@@ -143,18 +173,17 @@ pub fn jobs_done(ctx: &ScenarioContext, histories: &Histories, situation: &Situa
     for pipeline in ctx.deployment().pipelines() {
         let Some(history) = histories.of(&pipeline.name.value) else { continue };
         let url = pipeline.submit_url.clone();
-        let refused = refusal(history).map(|answer| Finding::NoAnswer { url, message: answer.to_owned() });
+        let refused = refusal(history).map(|answer| Finding::from(RequestFailed { url, message: answer.to_owned() }));
         let found = refused.or_else(|| not_done(history, &pipeline.done_state, pipeline.done_within.0));
         let Some(finding) = found.filter(|finding| !is_tolerated(finding, tolerated_percent)) else { continue };
         let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
-        let check = ctx.check(names::JOBS_DONE, promise).when(situation.clone());
+        let check = ctx.check(JOBS_DONE, promise).when(situation.clone());
         ctx.record(check.about(Subject::client(&pipeline.name.value)).broken(finding).at(now_us() / 1000));
     }
 }
 
 fn is_tolerated(finding: &Finding, percent: u64) -> bool {
-    matches!(finding, Finding::JobsNotDone { of, states, late, .. }
-        if (late + states.values().sum::<u64>()) * 100 <= of * percent)
+    finding.read::<JobsNotDone>().is_some_and(|it| (it.late + it.states.values().sum::<u64>()) * 100 <= it.of * percent)
 }
 
 /// Checks that every row or key that a database acknowledged still exists, whatever the fault.
@@ -198,7 +227,7 @@ pub fn transactions_without_fault(ctx: &ScenarioContext, histories: &Histories) 
 /// Checks that every write that etcd acknowledged was read at its revision, from any member.
 pub fn revisions(ctx: &ScenarioContext, histories: &Histories, store: &Store, promise: &str) {
     let (name, promise) = (&store.name.value, store.durability().map_or(promise, |promise| promise.as_str()));
-    let check = ctx.check(names::REVISIONS_KEPT, promise).about(Subject::client(name));
+    let check = ctx.check(REVISIONS_KEPT, promise).about(Subject::client(name));
     histories.check(ctx, CheckInput::Revisions(Revisions { check, client: name.clone() }));
 }
 
@@ -220,7 +249,7 @@ fn has_replicas(store: &Store) -> bool {
 
 /// Checks that everything that a client of NATS published is there once and in order.
 pub fn messages(ctx: &ScenarioContext, histories: &Histories, client: &str, promise: &str) {
-    let check = ctx.check(names::MESSAGES_INTACT, promise).about(Subject::client(client));
+    let check = ctx.check(MESSAGES_INTACT, promise).about(Subject::client(client));
     let (client, stream) = (client.to_owned(), histories.stream.clone());
     histories.check(ctx, CheckInput::Messages(Messages { check, client, stream, excused: vec![] }));
 }
@@ -229,7 +258,7 @@ pub fn messages(ctx: &ScenarioContext, histories: &Histories, client: &str, prom
 /// been lost.
 pub fn consumer(ctx: &ScenarioContext, histories: &Histories, store: &str, excused: &[TimeWindow], promise: &str) {
     let input = Consumer {
-        check: ctx.check(names::CONSUMER_RESUMES, promise).about(Subject::client(store)),
+        check: ctx.check(CONSUMER_RESUMES, promise).about(Subject::client(store)),
         client: store.to_owned(),
         stream: histories.stream.clone(),
         consumer: CONSUMER.to_owned(),
@@ -279,7 +308,7 @@ pub const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
 pub fn control(ctx: &ScenarioContext, histories: &Histories) -> Control {
     let clients = Client::of_load(ctx.deployment(), &ctx.endpoints, histories.load);
     if clients.is_empty() {
-        return Proof::Shown(Observed::NoClients).into();
+        return Proof::Shown(NoClients.into()).into();
     }
     let input = LoadControl {
         clients: clients.into_iter().map(load_client).collect(),
@@ -339,13 +368,13 @@ pub fn services_answer(ctx: &ScenarioContext, histories: &Histories) -> Vec<Endp
     for objective in ctx.deployment().endpoints() {
         let Some(name) = objective.service().filter(|name| !is_there(name)) else { continue };
         let promise = objective.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
-        let check = ctx.check(names::SERVICE_ANSWERS, promise).when(Situation::NoFault).about(Subject::client(name));
-        ctx.record(check.unknown(Finding::not_observed(NotObserved::NoSuchService)));
+        let check = ctx.check(SERVICE_ANSWERS, promise).when(Situation::NoFault).about(Subject::client(name));
+        ctx.record(check.unknown(NoSuchService));
     }
     // Otherwise their promise would hold because its other endpoints answer.
     for endpoint in ctx.endpoints_without_address.iter() {
-        let check = ctx.check(names::SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
-        let why = Finding::not_observed(NotObserved::NoAddress { host: endpoint.host().to_owned() });
+        let check = ctx.check(SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
+        let why = Finding::from(NoAddress { host: endpoint.host().to_owned() });
         ctx.record(check.about(Subject::client(&endpoint.name)).not_judged(why));
     }
     let Some(history) = histories.of(SERVICES) else { return vec![] };
@@ -378,11 +407,11 @@ pub(super) fn promise_to_answer<'a>(ctx: &'a ScenarioContext, endpoint: &'a Endp
 
 /// On a `closed_port`, only a policy of the run admits its clients, so that their answers do not show that others get any.
 fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint, closed_port: Option<u64>) -> bool {
-    let check = ctx.check(names::SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
+    let check = ctx.check(SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
     let check = check.about(Subject::client(&endpoint.name));
     if let Some(why) = &endpoint.denied {
         // Proxies answer for hosts that they do not serve, too.
-        ctx.record(check.broken(Finding::NoAnswer { url: endpoint.url.clone(), message: why.clone() }));
+        ctx.record(check.broken(RequestFailed { url: endpoint.url.clone(), message: why.clone() }));
         return false;
     }
     let is_of_it = is_of(endpoint);
@@ -393,19 +422,19 @@ fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint, closed
     let answers = failed < all && failed * 100 <= all * FAILED_WITHOUT_FAULT_PERCENT;
     ctx.record(if let Some(port) = closed_port.filter(|_| answers) {
         // A port may be closed on purpose, or opened by a policy that is deployed elsewhere, unless it is promised.
-        let closed = Finding::in_manifest(MistakeKind::AdmitsNobody { ports: vec![port.to_string()] });
+        let closed = Finding::from(NoIngressAllowed { ports: vec![port.to_string()] });
         if endpoint.is_from_contract { check.broken(closed) } else { check.not_judged(closed) }
     } else if answers {
-        check.held(Finding::AsExpected)
+        check.held(AsExpected)
     } else if let Some(slowness) = why_late(attempts().collect(), endpoint) {
         check.unknown(slowness)
     } else if failed < all {
         let limit_percent = FAILED_WITHOUT_FAULT_PERCENT as f64;
-        check.broken(Finding::FailedRequests { failed, of: all, limit_percent, in_short_bursts: false })
+        check.broken(FailedRequests { failed, of: all, limit_percent, in_short_bursts: false })
     } else if let Some(error) = attempts().find_map(|attempt| attempt.error.clone()) {
-        check.broken(Finding::NoAnswer { url: endpoint.url.clone(), message: error })
+        check.broken(RequestFailed { url: endpoint.url.clone(), message: error })
     } else {
-        check.unknown(Finding::insufficient(Shortfall::NoHistory { client: endpoint.name.clone() }))
+        check.unknown(Shortfall::NoHistory { client: endpoint.name.clone() })
     });
     answers
 }
@@ -438,8 +467,8 @@ fn slowness(begun_us: impl Iterator<Item = u64>, endpoint: &Endpoint) -> Option<
     let configured = endpoint.requests_per_second.map_or(usual, |rate| (1000.0 / f64::from(rate)).max(usual));
     let ms = (last - first) as f64 / 1000.0 / (times.len().max(2) - 1) as f64;
     let us = |ms: f64| (ms * 1000.0) as u64;
-    let reason = NotObserved::BusyMachine { every_us: us(ms), intended_us: us(configured) };
-    (times.len() >= FEWEST && ms > configured * SLOWER_AT_MOST).then(|| Finding::not_observed(reason))
+    let reason = Finding::from(BusyMachine { every_us: us(ms), intended_us: us(configured) });
+    (times.len() >= FEWEST && ms > configured * SLOWER_AT_MOST).then(|| reason)
 }
 
 /// Default share of requests that may fail during a planned disruption of a Service with several pods. Pods should
@@ -475,7 +504,7 @@ pub fn services_served(
             check.about(Subject::client(&endpoint.name))
         };
         if let Some(slowness) = too_busy(histories, endpoint, window) {
-            ctx.record(check(names::UNAVAILABILITY).unknown(slowness));
+            ctx.record(check(UNAVAILABILITY).unknown(slowness));
             continue;
         }
         // An unavailability limit in the contract replaces this check.
@@ -483,7 +512,7 @@ pub fn services_served(
             && situation.is_planned()
             && objective.is_none_or(|it| it.unavailable_at_most.is_none())
         {
-            always_a_pod(ctx, endpoint, check(names::ALWAYS_A_POD), window);
+            always_a_pod(ctx, endpoint, check(ALWAYS_A_POD), window);
         }
         let limits = objective.map(|objective| objective.limits(situation.is_planned())).unwrap_or_default();
         let expected = (endpoint.replicas > 1 && situation.is_planned()).then(|| Percent(may_fail(&stores, endpoint)));
@@ -495,7 +524,7 @@ pub fn services_served(
         if is_judged {
             let limit = objective.and_then(|objective| objective.unavailable_at_most).map_or(limit, |limit| limit.0);
             let (client, groups, metric) = (SERVICES, Some(vec![group]), Some(names::LONGEST_UNAVAILABILITY));
-            served(ctx, histories, check(names::UNAVAILABILITY), Served { client, groups, window, limit, metric });
+            served(ctx, histories, check(UNAVAILABILITY), Served { client, groups, window, limit, metric });
         } else {
             measure_unavailability(ctx, histories, endpoint, window);
         }
@@ -508,19 +537,19 @@ fn requests_served(
     histories: &Histories,
     endpoint: &Endpoint,
     (limits, window): (RequestLimits, TimeWindow),
-    check: impl Fn(&'static str) -> Check,
+    check: impl Fn(CheckKind) -> Check,
 ) {
     let (client, group) = (SERVICES.to_owned(), OperationGroup::Service(endpoint.name.clone()));
     match limits.errors_at_most {
         Some(Percent(limit_percent)) => {
-            let (check, client, group) = (check(names::FEW_REQUESTS_FAIL), client.clone(), group.clone());
+            let (check, client, group) = (check(FEW_REQUESTS_FAIL), client.clone(), group.clone());
             histories.check(ctx, CheckInput::Failures(input::Failures { check, client, group, window, limit_percent }));
         }
         None => measure_failures(ctx, histories, endpoint, window),
     }
     measure_latency(ctx, histories, endpoint, window, limits.p99.is_none());
     if let Some(limit) = limits.p99 {
-        let (check, limit_us) = (check(names::ANSWERS_IN_TIME), micros(limit.0));
+        let (check, limit_us) = (check(ANSWERS_IN_TIME), micros(limit.0));
         histories.check(ctx, CheckInput::Latency(input::Latency { check, client, group, window, limit_us }));
     }
 }
@@ -538,9 +567,9 @@ fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> O
 /// than their stand-ins.
 fn always_a_pod(ctx: &ScenarioContext, endpoint: &Endpoint, check: Check, window: TimeWindow) {
     ctx.record(match ctx.longest_without_pods(endpoint, window) {
-        Some(gap) if gap.to_us == gap.from_us => check.held(Finding::AsExpected),
-        Some(gap) => check.broken(Finding::WithoutPods { us: gap.to_us - gap.from_us }).at(gap.from_us / 1000),
-        None => check.unknown(Finding::not_observed(NotObserved::PodsNotWatched)),
+        Some(gap) if gap.to_us == gap.from_us => check.held(AsExpected),
+        Some(gap) => check.broken(WithoutPods { us: gap.to_us - gap.from_us }).at(gap.from_us / 1000),
+        None => check.unknown(PodsNotWatched),
     });
 }
 
@@ -625,7 +654,7 @@ mod tests {
     fn late_and_failed_jobs_share_one_tolerance() {
         for (late, failed, percent, expected) in [(1, 0, 0, false), (3, 2, 5, true), (3, 3, 5, false)] {
             let finding =
-                Finding::JobsNotDone { of: 100, states: [("failed".into(), failed)].into(), late, limit_us: 1 };
+                Finding::from(JobsNotDone { of: 100, states: [("failed".into(), failed)].into(), late, limit_us: 1 });
             assert_eq!(is_tolerated(&finding, percent), expected, "{late} {failed} {percent}");
         }
     }

@@ -481,7 +481,7 @@ fn still_to_end(before: &Value, now: &Value, group: &OperationGroup, more: u64) 
 fn counts(client: &str, status: &Value) -> Vec<((String, Option<OperationGroup>), u64)> {
     let ok = |tally: &Value| tally["ok"].as_u64().unwrap_or(0);
     let groups = status["groups"].as_object().into_iter().flatten();
-    let of_groups = groups.map(|(name, group)| (Some(OperationGroup::from(name.clone())), ok(group)));
+    let of_groups = groups.filter_map(|(name, group)| Some((Some(name.clone().try_into().ok()?), ok(group))));
     let all = std::iter::once((None, ok(status))).chain(of_groups);
     all.map(|(group, successes)| ((client.to_owned(), group), successes)).collect()
 }

@@ -27,10 +27,18 @@ pub use writers::Writers;
 
 use gauntlet_core::event::Phase;
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::{Control, Error, Proof, Unproven};
+use gauntlet_core::words::count;
+use gauntlet_core::{Control, Error, Proof, findings};
 use gauntlet_engine::ScenarioContext;
 use std::sync::OnceLock;
 use std::time::Duration;
+
+findings! {
+    pub ClientsStalled { operations: u64, is_after_backup: bool } = "clients-stalled" => {
+        let when = if *is_after_backup { "after the backup" } else { "without the fault" };
+        format!("not every client succeeded {} times {when}", count(*operations))
+    };
+}
 
 /// Successful operations per client that a control needs, and that show that the client works.
 const AT_WORK: u64 = 50;
@@ -81,7 +89,7 @@ async fn run_control(ctx: &ScenarioContext, part: &str, load: Load) -> Result<Co
     let histories = fleet.finish().await?;
     let control = match worked {
         true => checks::control(ctx, &histories),
-        false => Proof::Missing(Unproven::ClientsStalled { operations: AT_WORK, is_after_backup: false }).into(),
+        false => Proof::Missing(ClientsStalled { operations: AT_WORK, is_after_backup: false }.into()).into(),
     };
     checks::jobs_done_without_fault(ctx, &histories);
     if !control.is_clean() {

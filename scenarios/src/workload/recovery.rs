@@ -7,11 +7,13 @@ use super::writers::allowed;
 use super::{Client, Fleet, Histories, Load};
 use futures::future::join_all;
 use gauntlet_core::checkers::jobs::last_not_done;
+use gauntlet_core::checkers::sentences::Insufficient;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::duration::micros;
+use gauntlet_core::finding::{AsExpected, TimedOut};
 use gauntlet_core::history::{History, OperationGroup};
-use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, expectation, names};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, check_kinds, expectation};
 use gauntlet_engine::ScenarioContext;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -19,6 +21,12 @@ use std::fmt;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
+
+check_kinds! {
+    CLIENT_RECOVERS = "client-recovers", "{clients} able to write once all pods are ready";
+    NEW_JOBS_SUCCEED = "new-jobs-succeed", "jobs that are accepted after the fault succeed";
+    SERVICE_RECOVERS = "service-recovers", "{clients} served again once all pods are ready";
+}
 
 /// Successes in each group of a client's operations that show its recovery.
 const SAMPLE: u64 = 20;
@@ -131,7 +139,7 @@ impl Samples {
     /// Takes the client's next `status`. Succeeds once all groups have recovered.
     fn update(&mut self, status: &Value) -> Result<(), Stalled> {
         for (name, tally) in status["groups"].as_object().into_iter().flatten() {
-            let group = OperationGroup::from(name.clone());
+            let group = OperationGroup::try_from(name.clone()).map_err(Stalled::NoStatus)?;
             let now = (tally["ok"].as_u64().unwrap_or(0), ended(status, &group));
             let start = self.starts.entry(group).or_insert(Some(now));
             let Some(before) = *start else { continue };
@@ -152,10 +160,10 @@ impl Samples {
 fn checks_of(ctx: &ScenarioContext, client: Client<'_>) -> Vec<(Check, Option<OperationGroup>)> {
     let Client::Services(endpoints) = client else {
         let promise = allowed(ctx.deployment(), client).map_or(expectation::REPLACES.id, |(_, promise)| promise);
-        return vec![(ctx.check(names::CLIENT_RECOVERS, promise).about(Subject::client(client.name())), None)];
+        return vec![(ctx.check(CLIENT_RECOVERS, promise).about(Subject::client(client.name())), None)];
     };
     let checks = endpoints.iter().map(|endpoint| {
-        let check = ctx.check(names::SERVICE_RECOVERS, promise_to_answer(ctx, endpoint));
+        let check = ctx.check(SERVICE_RECOVERS, promise_to_answer(ctx, endpoint));
         (check.about(Subject::client(&endpoint.name)), Some(OperationGroup::Service(endpoint.name.clone())))
     });
     checks.collect()
@@ -168,14 +176,14 @@ fn judge(
     timeout: Option<&(Duration, Stalled)>,
     history: Option<&History>,
 ) -> CheckResult {
-    let Some((after, stalled)) = timeout else { return check.held(Finding::AsExpected) };
-    let finding = |last_seen| Finding::TimedOut { after_us: micros(*after), limit_us: None, last_seen };
+    let Some((after, stalled)) = timeout else { return check.held(AsExpected) };
+    let finding = |last_seen| Finding::from(TimedOut { after_us: micros(*after), limit_us: None, last_seen });
     let behind = match stalled {
         Stalled::NoStatus(error) => return check.unknown(finding(Some(error.clone()))),
         Stalled::Behind(behind) => behind.iter().find(|it| group.is_none_or(|group| group == *it)),
     };
     if behind.is_none() {
-        return check.held(Finding::AsExpected);
+        return check.held(AsExpected);
     }
     let attempts = history.into_iter().flat_map(|history| history.attempts.iter().rev());
     check.broken(finding(attempts.filter(|it| it.group.as_ref() == behind).find_map(|it| it.error.clone())))
@@ -209,10 +217,10 @@ async fn check_new_jobs(
         }
     }
     let promise = pipeline.promise.as_ref().map_or(expectation::REPLACES.id, |promise| promise.as_str());
-    let check = ctx.check(names::NEW_JOBS_SUCCEED, promise).about(Subject::client(name));
+    let check = ctx.check(NEW_JOBS_SUCCEED, promise).about(Subject::client(name));
     ctx.record(match failure {
-        None => check.held(Finding::AsExpected),
-        Some(finding @ Finding::Insufficient { .. }) => check.unknown(finding),
+        None => check.held(AsExpected),
+        Some(finding) if finding.is::<Insufficient>() => check.unknown(finding),
         Some(finding) => check.broken(finding),
     });
     Ok(())
@@ -250,7 +258,7 @@ mod tests {
 
     #[test]
     fn only_operations_that_are_known_to_be_behind_break_their_check() {
-        let check = Check::new("pod.kill", names::CLIENT_RECOVERS, "p");
+        let check = Check::new("pod.kill", CLIENT_RECOVERS, "p");
         let group = |name: &str| OperationGroup::Service(name.to_owned());
         let behind = |name: &str| Some(Stalled::Behind(vec![group(name)]));
         for (covered, stalled, expected) in [

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../system.schema.json
 # What Cordum's deployment guide promises, as data. Written from the guide's tables and never from the manifests in
 # deploy/, which are what is under test.
 name: cordum

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../system.schema.json
 # What the Kubernetes tutorial about the PHP guestbook promises, as data. Written from its text and not from the manifests in deploy/.
 name: guestbook
 title: PHP guestbook with Redis

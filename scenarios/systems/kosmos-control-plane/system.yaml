@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../system.schema.json
 # What KOSMOS' document about its Kubernetes architecture promises of the etcd in its control plane, as data. K3s runs etcd in its own
 # process on each server. In the overlay `etcd`, three servers of etcd in pods stand in for them on any cluster. In the overlay
 # `cluster`, the control plane of a kind cluster does: `--cluster kind --kind-config three-control-planes`.

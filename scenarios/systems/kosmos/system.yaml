@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../system.schema.json
 # What KOSMOS' document about its Kubernetes architecture promises, as data. Written from its text, tables and listings, and
 # not from the manifests in deploy/.
 name: kosmos

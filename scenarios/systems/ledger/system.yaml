@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../system.schema.json
 # What README.md promises of a replicated PostgreSQL, and of a single one that archives its log, as data.
 name: ledger
 title: Ledger database

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../system.schema.json
 # What the deployment document of Nexus Runtime promises, as data. Written from the document's words and never from the manifests
 # in deploy/, which are what is under test. The document omits most numbers: such fields must be set, and may have any value.
 name: nexus

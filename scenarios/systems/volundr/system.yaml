@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../system.schema.json
 # What Volundr's production checklist promises, as data. Every item of it is a promise here. Settings are only checked for
 # presence: only the real images can show whether they take effect.
 name: volundr

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../system.schema.json
 # What the README of Docker's example voting app promises, as data. Names, replicas and inner ports are those of its manifests.
 name: voting
 title: Example voting app

@@ -1,17 +1,24 @@
 //! The test dataset for PostgreSQL: rows of many types in two schemas, with keys, references and sequences.
 
+use gauntlet_core::words::seconds;
+use gauntlet_core::{Finding, findings};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use gauntlet_core::dataset::postgres::{OWN, RecoveryMoment};
 use gauntlet_core::duration::micros;
-use gauntlet_core::finding::NotArchived;
 use tokio::time::{Instant, sleep};
 use tokio_postgres::{Client, SimpleQueryMessage, SimpleQueryRow};
 use tokio_util::sync::CancellationToken;
 
 use crate::postgres_link::{self, with_cause};
 use crate::{lifecycle, output};
+
+findings! {
+    ArchivingDisabled = "archiving-disabled" => "archive_mode is off";
+    NotArchivedInTime { file: String, after_us: u64, last: String } = "not-archived-in-time"
+        => format!("{file} was not archived within {}; the last archived file is {last:?}", seconds(*after_us));
+}
 
 const CONNECTS_WITHIN: Duration = Duration::from_secs(5);
 
@@ -111,9 +118,9 @@ pub async fn moment(within: Duration) -> Result<()> {
 }
 
 /// Switches the WAL segment and waits until it is archived. Returns the reason if it is not.
-async fn unarchived(client: &Client, within: Duration) -> Result<Option<NotArchived>> {
+async fn unarchived(client: &Client, within: Duration) -> Result<Option<Finding>> {
     if value(client, "SHOW archive_mode").await? == "off" {
-        return Ok(Some(NotArchived::Disabled));
+        return Ok(Some(Finding::from(ArchivingDisabled)));
     }
     let file = value(client, "SELECT pg_walfile_name(pg_switch_wal())").await.context("the log cannot be switched")?;
     let until = Instant::now() + within;
@@ -123,7 +130,7 @@ async fn unarchived(client: &Client, within: Duration) -> Result<Option<NotArchi
             return Ok(None);
         }
         if Instant::now() >= until {
-            return Ok(Some(NotArchived::TimedOut { file, after_us: micros(within), last }));
+            return Ok(Some(Finding::from(NotArchivedInTime { file, after_us: micros(within), last })));
         }
         sleep(PAUSE).await;
     }

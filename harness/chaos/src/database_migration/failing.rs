@@ -7,9 +7,14 @@ use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::database_migration::{FAILED_HALFWAY, FAILS};
-use gauntlet_core::{Error, Observed, Proof};
+use gauntlet_core::{Error, Proof, findings};
 use k8s_openapi::api::core::v1::{ContainerState, ContainerStatus};
 use serde_json::{Value, json};
+
+findings! {
+    MigrationFailed { attempts: u32 } = "migration-failed"
+        => format!("failed attempts in the middle of a step: {attempts}");
+}
 
 /// The second attempt is the first that finds a half-migrated database.
 const ATTEMPTS: u32 = 2;
@@ -42,7 +47,7 @@ impl Fault for FailingMigration {
         let has_failed = |snapshot: &Snapshot| failed_attempts(self.migration(), snapshot);
         let progress = fault_context.progress.as_ref();
         match fault_context.view.wait_for("the migration to fail", HALF_DONE_WITHIN, progress, has_failed).await {
-            Ok(attempts) => Proof::Shown(Observed::MigrationFailed { attempts }),
+            Ok(attempts) => Proof::Shown(MigrationFailed { attempts }.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }

@@ -10,13 +10,19 @@ use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::database_migration::{HALF_DONE, PAUSE_MS};
-use gauntlet_core::{Error, Observed, Proof, Unproven};
+use gauntlet_core::proof::NotChecked;
+use gauntlet_core::{Error, Finding, Proof, findings};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, Preconditions};
 use serde_json::{Value, json};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
+
+findings! {
+    pub MigrationKilled { pod: String } = "migration-killed" => format!("{pod} was killed in the middle of a step");
+    KilledTooLate { pod: String } = "killed-too-late" => format!("{pod} may have finished its step before it was killed");
+}
 
 /// The migration's pause at its midpoint: long enough to detect it and kill the pod.
 const PAUSE: Duration = Duration::from_secs(15);
@@ -28,7 +34,7 @@ const DIES_WITHIN: Duration = Duration::from_secs(5);
 pub struct InterruptedMigration {
     release: Release,
     /// The pod that was killed, or why none was.
-    killed: Result<PodId, Unproven>,
+    killed: Result<PodId, Finding>,
 }
 
 impl InterruptedMigration {
@@ -37,7 +43,7 @@ impl InterruptedMigration {
     pub fn all(objects: &[Value], run: &str, release: &str) -> Vec<Self> {
         let pause = json!({"name": PAUSE_MS, "value": PAUSE.as_millis().to_string()});
         let releases = Release::all(objects, run, release, &pause).into_iter();
-        releases.map(|release| Self { release, killed: Err(Unproven::NotChecked) }).collect()
+        releases.map(|release| Self { release, killed: Err(NotChecked.into()) }).collect()
     }
 
     /// The name of the migrating workload in the manifests, which is the same in every run.
@@ -103,7 +109,7 @@ impl Fault for InterruptedMigration {
         let half_done_for = start.elapsed().saturating_sub(Duration::from_millis(before_ms.into_inner()));
         self.killed = match half_done_for + DIES_WITHIN < PAUSE {
             true => Ok(pod),
-            false => Err(Unproven::KilledTooLate { pod: pod.name }),
+            false => Err(KilledTooLate { pod: pod.name }.into()),
         };
         Ok(())
     }
@@ -119,7 +125,7 @@ impl Fault for InterruptedMigration {
         };
         let progress = fault_context.progress.as_ref();
         match fault_context.view.wait_for("the killed pod to be gone", SHOWS_WITHIN, progress, gone).await {
-            Ok(()) => Proof::Shown(Observed::MigrationKilled { pod: pod.name.clone() }),
+            Ok(()) => Proof::Shown(MigrationKilled { pod: pod.name.clone() }.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }

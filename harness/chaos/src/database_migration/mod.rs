@@ -11,13 +11,14 @@ pub use failing::FailingMigration;
 pub use interrupted::InterruptedMigration;
 
 use crate::fault::FaultContext;
+use crate::release::ReleaseGone;
 use gauntlet_cluster::access::{Access, RUN_LABEL, error_message};
 use gauntlet_cluster::images::migrates;
 use gauntlet_cluster::jobs;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::database_migration::{FAILS, PAUSE_MS, RELEASE};
-use gauntlet_core::{Error, Observed, Proof};
+use gauntlet_core::{Error, Proof};
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{Container, Pod};
 use kube::ResourceExt;
@@ -128,7 +129,7 @@ impl DatabaseMigration {
         };
         let progress = fault_context.progress.as_ref();
         match fault_context.view.wait_for("the migration pods to be deleted", GONE_WITHIN, progress, gone).await {
-            Ok(()) => Proof::Shown(Observed::ReleaseGone),
+            Ok(()) => Proof::Shown(ReleaseGone.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }

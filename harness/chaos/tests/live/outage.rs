@@ -5,8 +5,9 @@ use gauntlet_chaos::api_outage::ApiOutage;
 use gauntlet_chaos::fault::{FaultContext, heal_all};
 use gauntlet_chaos::inject;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
+use gauntlet_chaos::paths::NoAnswerBefore;
 use gauntlet_cluster::traffic::Dialled;
-use gauntlet_core::{Proof, Unproven};
+use gauntlet_core::Proof;
 use libtest_mimic::Failed;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -71,7 +72,7 @@ async fn an_outage_of_an_unreachable_node_proves_nothing(fault_context: &FaultCo
     let first = inject(fault_context, NodeOutage::freeze("node-1")).await.map_err(text)?;
     shown(first.effect())?;
     let second = inject(fault_context, NodeOutage::freeze("node-1")).await.map_err(text)?;
-    let vacuous = matches!(second.effect(), Proof::Missing(Unproven::NoAnswerBefore { .. }));
+    let vacuous = matches!(second.effect(), Proof::Missing(why) if why.is::<NoAnswerBefore>());
     check(vacuous, format!("a vacuous outage has a proof: {:?}", second.effect()))?;
     second.heal().await.map_err(text)?;
     shown(&first.heal().await.map_err(text)?)

@@ -3,9 +3,10 @@
 use crate::support::{Outcome, check, reaches, run_pods, shown, text};
 use gauntlet_chaos::fault::{FaultContext, heal_all};
 use gauntlet_chaos::inject;
+use gauntlet_chaos::paths::NoAnswerBefore;
 use gauntlet_chaos::traffic::{CutTraffic, DisturbTraffic};
 use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
-use gauntlet_core::{Proof, Unproven};
+use gauntlet_core::Proof;
 
 pub async fn all(fault_context: &FaultContext) -> Outcome {
     run_pods(fault_context, &[("a", ""), ("b", ""), ("client", "")]).await?;
@@ -36,7 +37,7 @@ pub async fn a_cut_is_proven_and_healed(fault_context: &FaultContext) -> Outcome
 async fn a_cut_of_an_unreachable_path_proves_nothing(fault_context: &FaultContext) -> Outcome {
     let first = inject(fault_context, CutTraffic::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
     let second = inject(fault_context, CutTraffic::one_way(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
-    let vacuous = matches!(second.effect(), Proof::Missing(Unproven::NoAnswerBefore { .. }));
+    let vacuous = matches!(second.effect(), Proof::Missing(why) if why.is::<NoAnswerBefore>());
     check(vacuous, format!("a vacuous cut has a proof: {:?}", second.effect()))?;
     second.heal().await.map_err(text)?;
     shown(&first.heal().await.map_err(text)?)

@@ -21,10 +21,9 @@ use async_trait::async_trait;
 use beyond_api::{ApiLifecycle, Containers, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad, Traffic};
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::workload::Image;
-use gauntlet_core::finding::Delay;
-use gauntlet_core::remark::Remark;
+use gauntlet_core::startup::Delay;
 use gauntlet_core::supply::Supplies;
-use gauntlet_core::{Capability, Contract, Error, Seed};
+use gauntlet_core::{Capability, Contract, Error, Finding, Seed};
 use gauntlet_programs::Kubernetes;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -110,7 +109,7 @@ pub trait Provider: Send + Sync {
     }
 
     /// What these objects ask for and its nodes accept but cannot supply. Real nodes have nothing of the kind.
-    fn remarks(&self, _objects: &[Value]) -> Vec<Remark> {
+    fn remarks(&self, _objects: &[Value]) -> Vec<Finding> {
         Vec::new()
     }
 

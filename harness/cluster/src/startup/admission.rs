@@ -3,7 +3,7 @@
 use super::problems::{Problem, statuses};
 use crate::provider::Cluster;
 use crate::view::Snapshot;
-use gauntlet_core::finding::StartupCause;
+use gauntlet_core::startup::StartupCause;
 use k8s_openapi::api::core::v1::{ContainerState, Pod};
 use k8s_openapi::api::networking::v1::{NetworkPolicy, NetworkPolicyPeer};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;

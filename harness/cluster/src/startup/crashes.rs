@@ -3,7 +3,7 @@
 use super::problems::{Problem, Workload, has_succeeded, statuses};
 use crate::ready::is_finished;
 use crate::view::Snapshot;
-use gauntlet_core::finding::StartupCause;
+use gauntlet_core::startup::StartupCause;
 use kube::ResourceExt;
 
 impl Workload {

@@ -1,8 +1,8 @@
 //! Pods that may still create an object which others wait for: operators, and jobs that make certificates.
 
 use super::problems::Problem;
-use gauntlet_core::finding::StartupCause;
 use gauntlet_core::manifests::{Manifest, Manifests, rights};
+use gauntlet_core::startup::StartupCause;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::Value;

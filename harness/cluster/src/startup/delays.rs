@@ -6,7 +6,7 @@ use super::problems::{Problem, statuses};
 use crate::provider::Cluster;
 use crate::view::Snapshot;
 use gauntlet_core::duration::micros;
-use gauntlet_core::finding::{Delay, DelayKind, StartupCause};
+use gauntlet_core::startup::{Delay, DelayKind, StartupCause};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::ResourceExt;

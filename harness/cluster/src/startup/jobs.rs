@@ -129,7 +129,7 @@ mod tests {
     use super::super::{Existing, Startup, unready};
     use super::*;
     use crate::ready::now;
-    use gauntlet_core::finding::StartupCause;
+    use gauntlet_core::startup::StartupCause;
     use serde_json::{Value, json};
     use std::sync::Arc;
 

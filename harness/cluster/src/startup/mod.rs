@@ -42,7 +42,7 @@ pub use references::Existing;
 use crate::ready::is_finished;
 use crate::view::Snapshot;
 use creators::Creators;
-use gauntlet_core::finding::{Delay, DelayKind, StartupCause};
+use gauntlet_core::startup::{Delay, DelayKind, StartupCause};
 use k8s_openapi::api::core::v1::Pod;
 use standstill::{PodState, Standstill, pod_state};
 use std::collections::{HashMap, HashSet};

@@ -4,7 +4,7 @@ use super::references::Existing;
 use crate::ready::{counts, find, is_finished, is_ready, job_condition, pod_problem};
 use crate::view::Snapshot;
 use gauntlet_core::duration::micros;
-use gauntlet_core::finding::StartupCause;
+use gauntlet_core::startup::StartupCause;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, PodSpec};
 use kube::ResourceExt;
 use serde_json::Value;

@@ -4,7 +4,7 @@ use super::problems::{Workload, statuses};
 use super::references::Existing;
 use crate::ready::is_ready;
 use crate::view::Snapshot;
-use gauntlet_core::finding::StartupCause;
+use gauntlet_core::startup::StartupCause;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 

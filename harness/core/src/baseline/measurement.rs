@@ -4,7 +4,6 @@
 use crate::check::{Metric, MetricId, Subject, Unit};
 use crate::event::RunHeader;
 use crate::names;
-use crate::schema1;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -125,7 +124,7 @@ impl Kind {
     }
 }
 
-/// Reads the file's text, also lines that an older version has written.
+/// Reads the file's text.
 ///
 /// # Errors
 /// The number of an invalid line, and why it is invalid.
@@ -133,9 +132,8 @@ pub fn parse(text: &str) -> Result<Vec<Measurement>, String> {
     let lines = text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty());
     lines
         .map(|(n, line)| {
-            let read = schema1::measurement(line).map_or_else(|| serde_json::from_str(line), Ok);
             let measurement: Measurement =
-                read.map_err(|error| format!("line {}: invalid measurement: {error}", n + 1))?;
+                serde_json::from_str(line).map_err(|error| format!("line {}: invalid measurement: {error}", n + 1))?;
             if measurement.value.is_finite() && measurement.value >= 0.0 {
                 return Ok(measurement);
             }

@@ -187,7 +187,6 @@ pub enum Counted {
     Reads,
     Publishes,
     /// Publishes that were refused or got no answer.
-    #[serde(alias = "refused-publishes")]
     UnacknowledgedPublishes,
     /// Messages whose acknowledgement the server confirmed.
     Acknowledgements,

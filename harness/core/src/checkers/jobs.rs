@@ -1,6 +1,8 @@
 //! Checks that every accepted job completes exactly once.
 
 use crate::duration::micros;
+use crate::findings;
+use crate::words::{count, list, seconds};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,6 +13,15 @@ use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall, Tally};
 use crate::finding::Finding;
 use crate::history::{Dump, History, Observation, Operation, Outcome, Reply};
 use crate::item::Item;
+
+findings! {
+    #[derive(Deserialize)]
+    pub JobsNotDone { of: u64, states: BTreeMap<String, u64>, late: u64, limit_us: u64 } = "jobs-not-done" => {
+        let ended = states.iter().map(|(state, jobs)| format!("{} ended as {state}", count(*jobs)));
+        let late = (*late > 0).then(|| format!("{} took longer than {}", count(*late), seconds(*limit_us)));
+        format!("of {} accepted jobs, {}", count(*of), list(&ended.chain(late).collect::<Vec<String>>()))
+    };
+}
 
 /// The result of checking the submitted jobs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -106,12 +117,12 @@ pub fn not_done(history: &History, done: &str, within: Duration) -> Option<Findi
             late += 1;
         }
     }
-    (late > 0 || !states.is_empty()).then_some(Finding::JobsNotDone {
+    (late > 0 || !states.is_empty()).then_some(Finding::from(JobsNotDone {
         of: accepted.len() as u64,
         states,
         late,
         limit_us,
-    })
+    }))
 }
 
 /// The states of the `last` accepted jobs, if there are none or more than `may_fail_percent` of them are not `done`. A
@@ -131,10 +142,10 @@ pub fn last_not_done(history: &History, done: &str, last: u64, may_fail_percent:
     let unread: Vec<&str> = accepted.iter().map(|(job, _)| *job).filter(|job| !ends.contains_key(job)).collect();
     let not_done: u64 = states.values().sum();
     if is_too_many(not_done.saturating_sub(unread.len() as u64)) {
-        return Some(Finding::JobsNotDone { of, states, late: 0, limit_us: 0 });
+        return Some(Finding::from(JobsNotDone { of, states, late: 0, limit_us: 0 }));
     }
     let job = unread.first().filter(|_| is_too_many(not_done))?;
-    Some(Finding::insufficient(Shortfall::NotLookedUp { job: (*job).to_owned() }))
+    Some(Finding::from(Shortfall::NotLookedUp { job: (*job).to_owned() }))
 }
 
 fn ends(history: &History) -> BTreeMap<&str, End<'_>> {

@@ -1,7 +1,9 @@
 //! Tests of the job checker on small histories.
 
 use super::*;
+use crate::checkers::sentences::Insufficient;
 use crate::checkers::testing::{history, job, submit};
+use crate::finding::Finding;
 
 fn judge(attempts: Vec<crate::history::Attempt>, jobs: Vec<Observation>) -> Report {
     check(&history(attempts, jobs, Dump::Jobs), 0)
@@ -72,7 +74,7 @@ fn a_job_is_done_only_in_the_promised_state_and_time() {
     use crate::history::JobRun;
     let not_done_with = |states: &[(&str, u64)], late| {
         let states = states.iter().map(|(state, count)| ((*state).to_owned(), *count)).collect();
-        Some(Finding::JobsNotDone { of: 1, states, late, limit_us: 30_000_000 })
+        Some(Finding::from(JobsNotDone { of: 1, states, late, limit_us: 30_000_000 }))
     };
     for (state, terminal, took_s, expected) in [
         ("SUCCEEDED", true, None, None),
@@ -119,7 +121,7 @@ fn a_last_job_that_was_not_looked_up_has_not_failed() {
         let seen = vec![Observation::JobState { job, state, terminal: true, ends: 1, runs: vec![] }];
         let submitted = vec![submit("a", "a", 0, Outcome::Ok), submit("b", "b", 1, Outcome::Ok)];
         let finding = last_not_done(&history(submitted, seen, Dump::Jobs), "done", 4, 25).unwrap();
-        assert_eq!(matches!(finding, Finding::Insufficient { .. }), is_open, "{state_of_other}");
+        assert_eq!(finding.is::<Insufficient>(), is_open, "{state_of_other}");
     }
 }
 

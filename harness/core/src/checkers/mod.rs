@@ -25,6 +25,7 @@ pub mod nats;
 pub mod nats_consumer;
 pub mod registers;
 pub mod revisions;
+pub mod sentences;
 pub mod transfers;
 pub mod writes;
 

@@ -3,9 +3,44 @@
 
 use crate::check::{Check, CheckResult, Metric, Situation, Unit};
 use crate::checkers::{Counted, Shortfall};
-use crate::finding::Finding;
-use crate::names;
+use crate::finding::{AsExpected, Finding, TimedOut};
+use crate::words::{is, list, plural, seconds, was};
+use crate::{check_kinds, findings, names};
 use serde::{Deserialize, Serialize};
+
+check_kinds! {
+    EVICTED_PODS_RETURN = "evicted-pods-return", "evicted pods of {subject} become ready again",
+        "not all pods of {subject} were ready again after the evictions: {finding}";
+    EVICTION_GRANTED = "eviction-granted", "an eviction that the disruption budget of {subject} allows is granted";
+    EVICTION_REFUSED = "eviction-refused",
+        "an eviction that the disruption budget of {subject} does not allow is refused";
+}
+
+findings! {
+    NodeEmptied { evicted: usize, refusals: u64 } = "node-emptied"
+        => format!("{} evicted, {refusals} evictions refused meanwhile", plural(*evicted, "pod"));
+    NoEvictionAllowed { budget: String } = "no-eviction-allowed"
+        => format!("the disruption budget {budget} allows no eviction although all of its pods are ready");
+    /// Evictions that were requested at once. The budget also counts `other_pods`, which are of other workloads.
+    Granted { granted: u32, allowed: u32, replicas: u32, within_us: u64, other_pods: Vec<String> } = "evictions-granted"
+        => format!("{granted} granted at once, {allowed} allowed")
+        => match granted {
+            0 => format!("no pod of {{subject}} could be evicted while all {replicas} were ready; its budget allows {allowed}"),
+            _ if granted > allowed && !other_pods.is_empty() => format!(
+                "{granted} pods of {{subject}} were evicted at once, since its budget also counts other pods: {}",
+                list(other_pods)
+            ),
+            _ => format!(
+                "{granted} of {replicas} pods of {{subject}} were evicted within {}; its budget allows {allowed}",
+                seconds(*within_us)
+            ),
+        };
+    /// The lowest number of ready members at a moment when some began to leave.
+    FewestReady { ready: u32, of: u32, quorum: u32, leaving: Vec<String> } = "fewest-ready"
+        => format!("{ready} of {of} ready at the lowest, {quorum} {} a quorum", is(u64::from(*quorum)));
+}
+
+const ONE_TOO_MANY: &str = "one eviction more than the budget allows was granted";
 
 /// Checks that a disruption budget grants the evictions it allows and refuses one more.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,18 +73,10 @@ pub struct Eviction {
 
 /// A condition that was still unmet at its deadline.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(untagged)]
-pub enum Late {
-    TimedOut {
-        at_us: u64,
-        after_us: u64,
-        last_seen: String,
-    },
-    /// Free text recorded by an older version of Gauntlet.
-    Recorded {
-        at_us: u64,
-        message: String,
-    },
+pub struct Late {
+    pub at_us: u64,
+    pub after_us: u64,
+    pub last_seen: String,
 }
 
 impl Evictions {
@@ -61,42 +88,37 @@ impl Evictions {
         let (limit, number) = (self.limit as usize, granted.len());
         let one_too_many = granted.get(limit).map(|one| one.at_us / 1000);
         let within_us = granted.last().zip(granted.first()).map_or(0, |(last, first)| last.at_us - first.at_us);
-        let finding = || Finding::Evictions {
-            granted: u32::try_from(number).unwrap_or(u32::MAX),
-            allowed: self.limit,
-            replicas: self.replicas,
-            within_us,
-            refusal: refusal.clone(),
-            other_pods: self.other_pods.clone(),
-        };
+        let (granted, allowed, replicas) = (u32::try_from(number).unwrap_or(u32::MAX), self.limit, self.replicas);
+        let finding = || Granted { granted, allowed, replicas, within_us, other_pods: self.other_pods.clone() };
         let too_few = || {
             let (operations, seen, needed) =
                 (Counted::Evictions, self.requested.len() as u64, u64::from(self.limit) + 1);
-            Finding::insufficient(Shortfall::TooFew { operations, seen, needed })
+            Finding::from(Shortfall::TooFew { operations, seen, needed })
         };
 
-        let check = self.check.named(names::EVICTION_GRANTED);
+        let check = self.check.named(EVICTION_GRANTED);
         // A budget that allows no evictions correctly grants none.
         let grants = (limit > 0 || one_too_many.is_some()).then(|| match (self.requested.first(), one_too_many) {
             (None, _) => check.unknown(too_few()),
-            (_, Some(at_ms)) => check.broken(finding()).at(at_ms),
-            (Some(first), None) if number == 0 => check.broken(finding()).at(first.at_us / 1000),
+            (_, Some(at_ms)) => check.broken(finding()).at(at_ms).labelled(ONE_TOO_MANY),
+            (Some(first), None) if number == 0 => {
+                check.broken(finding()).at(first.at_us / 1000).labelled("the first eviction was refused")
+            }
             _ => check.held(finding()),
         });
-        let check = self.check.named(names::EVICTION_REFUSED);
+        let check = self.check.named(EVICTION_REFUSED);
         let refuses = (self.limit < self.replicas).then(|| match (&refusal, one_too_many) {
-            (Some(_), _) => check.held(finding()),
-            (None, Some(at_ms)) => check.broken(finding()).at(at_ms),
+            (Some(refusal), _) => check.held(Finding::quote(refusal)),
+            (None, Some(at_ms)) => check.broken(finding()).at(at_ms).labelled(ONE_TOO_MANY),
             (None, None) => check.unknown(too_few()),
         });
-        let check = self.check.named(names::EVICTED_PODS_RETURN);
+        let check = self.check.named(EVICTED_PODS_RETURN);
         let returns = match &self.not_back {
-            None => check.held(Finding::AsExpected),
-            Some(Late::TimedOut { at_us, after_us, last_seen }) => {
+            None => check.held(AsExpected),
+            Some(Late { at_us, after_us, last_seen }) => {
                 let last_seen = Some(last_seen.clone());
-                check.broken(Finding::TimedOut { after_us: *after_us, limit_us: None, last_seen }).at(at_us / 1000)
+                check.broken(TimedOut { after_us: *after_us, limit_us: None, last_seen }).at(at_us / 1000)
             }
-            Some(Late::Recorded { at_us, message }) => check.broken(Finding::message(message)).at(at_us / 1000),
         };
         [grants, refuses, Some(returns)].into_iter().flatten().collect()
     }
@@ -138,12 +160,13 @@ impl Quorum {
         let result = match leaving().min_by_key(|members| members.ready) {
             None => {
                 let shortfall = Shortfall::TooFew { operations: Counted::Evictions, seen: 0, needed: 1 };
-                self.check.unknown(Finding::insufficient(shortfall))
+                self.check.unknown(shortfall)
             }
             Some(lowest) if lowest.ready >= self.quorum => self.check.held(self.finding(lowest)),
             Some(lowest) => {
                 let first = leaving().find(|members| members.ready < self.quorum).unwrap_or(lowest);
-                self.check.broken(self.finding(lowest)).at(first.at_us / 1000)
+                let label = format!("{} left, {} ready", list(&lowest.leaving), lowest.ready);
+                self.check.broken(self.finding(lowest)).at(first.at_us / 1000).labelled(label)
             }
         };
         let fewest = self.seen.iter().map(|members| members.ready).min();
@@ -153,14 +176,15 @@ impl Quorum {
 
     fn finding(&self, moment: &Members) -> Finding {
         let began = self.disruptions.iter().rfind(|began| began.at_us <= moment.at_us);
-        Finding::Members {
-            ready: moment.ready,
-            of: self.members,
-            quorum: self.quorum,
-            during: began.map(|began| began.what.clone()),
-            after_us: began.map_or(0, |began| moment.at_us - began.at_us),
-            leaving: moment.leaving.clone(),
-        }
+        let into = match began.map(|began| (&began.what, seconds(moment.at_us - began.at_us))) {
+            Some((Situation::NodeDrained(node), time)) => format!("{time} into the drain of {node} "),
+            Some((Situation::PodsEvicted(pods), time)) => format!("{time} into the evictions of {pods} "),
+            _ => String::new(),
+        };
+        let (ready, of, quorum) = (moment.ready, self.members, self.quorum);
+        let (were, are) = (was(ready.into()), is(quorum.into()));
+        let summary = format!("{into}only {ready} of {of} {{subject}} {were} ready; {quorum} {are} a quorum");
+        Finding::from(FewestReady { ready, of, quorum, leaving: moment.leaving.clone() }).summarized(summary)
     }
 }
 
@@ -198,14 +222,14 @@ impl Drain {
         match &self.result {
             DrainResult::Empty { evicted, refusals } => {
                 let metric = Metric::seconds(names::DRAIN_TIME, us as f64 / 1e6).limit(self.limit_us as f64 / 1e6);
-                self.check.held(Finding::Drained { evicted: *evicted, refusals: *refusals }).with(metric)
+                self.check.held(NodeEmptied { evicted: *evicted, refusals: *refusals }).with(metric)
             }
             DrainResult::NotEmpty { left } => {
-                let finding = Finding::TimedOut { after_us: us, limit_us: None, last_seen: Some(left.clone()) };
+                let finding = Finding::from(TimedOut { after_us: us, limit_us: None, last_seen: Some(left.clone()) });
                 self.check.broken(finding).at(self.to_us / 1000)
             }
             DrainResult::Blocked { budget } => {
-                self.check.broken(Finding::NoEvictionAllowed { budget: budget.clone() }).at(self.to_us / 1000)
+                self.check.broken(NoEvictionAllowed { budget: budget.clone() }).at(self.to_us / 1000)
             }
         }
     }
@@ -232,10 +256,10 @@ impl SteadyState {
     pub fn check(&self) -> CheckResult {
         let last_seen = self.seen.last().map(|last| last.what.clone());
         if last_seen.as_deref() == Some("") {
-            return self.check.held(Finding::AsExpected);
+            return self.check.held(AsExpected);
         }
         let deadline_us = self.from_us.saturating_add(self.limit_us);
-        let finding = Finding::TimedOut { after_us: self.limit_us, limit_us: None, last_seen };
+        let finding = Finding::from(TimedOut { after_us: self.limit_us, limit_us: None, last_seen });
         self.check.broken(finding).at(deadline_us / 1000)
     }
 }

@@ -2,8 +2,9 @@
 
 use super::*;
 use crate::check::{Outcome, Subject};
+use crate::finding::{Finding, TimedOut};
 
-fn check(name: &str) -> Check {
+fn check(name: &'static str) -> Check {
     Check::new("drain.quorum", name, "p").about(Subject::workload("nats"))
 }
 
@@ -46,8 +47,8 @@ fn no_refusal_is_expected_if_all_pods_may_be_evicted() {
         results.map(|result| (result.check.id.name().to_owned(), result.outcome)).collect::<Vec<(String, Outcome)>>()
     };
     let held = |name: &str| (name.to_owned(), Outcome::Held);
-    assert_eq!(outcomes(&[1_000_000], 1), [held(names::EVICTION_GRANTED), held(names::EVICTED_PODS_RETURN)]);
-    assert_eq!(outcomes(&[1_000_000], 2)[1], (names::EVICTION_REFUSED.to_owned(), Outcome::Unknown));
+    assert_eq!(outcomes(&[1_000_000], 1), [held(EVICTION_GRANTED.name), held(EVICTED_PODS_RETURN.name)]);
+    assert_eq!(outcomes(&[1_000_000], 2)[1], (EVICTION_REFUSED.name.to_owned(), Outcome::Unknown));
 }
 
 #[test]
@@ -57,39 +58,29 @@ fn no_grant_is_expected_if_no_pod_may_be_evicted() {
         results.map(|result| (result.check.id.name().to_owned(), result.outcome)).collect::<Vec<(String, Outcome)>>()
     };
     let seen = |name: &str, outcome| (name.to_owned(), outcome);
-    let back = || seen(names::EVICTED_PODS_RETURN, Outcome::Held);
-    assert_eq!(outcomes(&[], true), [seen(names::EVICTION_REFUSED, Outcome::Held), back()]);
-    let too_many = [names::EVICTION_GRANTED, names::EVICTION_REFUSED].map(|name| seen(name, Outcome::Broken));
+    let back = || seen(EVICTED_PODS_RETURN.name, Outcome::Held);
+    assert_eq!(outcomes(&[], true), [seen(EVICTION_REFUSED.name, Outcome::Held), back()]);
+    let too_many = [EVICTION_GRANTED.name, EVICTION_REFUSED.name].map(|name| seen(name, Outcome::Broken));
     assert_eq!(outcomes(&[1_000_000], false), [&too_many[..], &[back()]].concat());
 }
 
 #[test]
 fn excess_eviction_records_its_time() {
     let results = evictions(&[1_000_000, 1_400_000], false, 1).check();
-    let expected = Finding::Evictions {
-        granted: 2,
-        allowed: 1,
-        replicas: 3,
-        within_us: 400_000,
-        refusal: None,
-        other_pods: vec![],
-    };
-    assert_eq!(results[0].finding, expected);
+    assert_eq!(
+        results[0].failure().unwrap(),
+        "2 of 3 pods of the system were evicted within 0.4 s; its budget allows 1"
+    );
     assert_eq!(moments(&results), [Some(1_400), Some(1_400), None]);
 }
 
 #[test]
 fn unrecovered_pods_are_reported_at_the_deadline() {
-    let timed_out = Finding::TimedOut { after_us: 5, limit_us: None, last_seen: Some("2/3 ready".into()) };
-    for (recorded, finding) in [
-        (r#"{"at_us": 7000000, "after_us": 5, "last_seen": "2/3 ready"}"#, timed_out),
-        (r#"{"at_us": 7000000, "message": "waited 2m"}"#, Finding::message("waited 2m")),
-    ] {
-        let late: Late = serde_json::from_str(recorded).unwrap();
-        let results = Evictions { not_back: Some(late), ..evictions(&[1_000_000], true, 1) }.check();
-        assert_eq!((results[2].outcome, &results[2].finding), (Outcome::Broken, &finding));
-        assert_eq!(moments(&results)[2], Some(7_000));
-    }
+    let timed_out = Finding::from(TimedOut { after_us: 5, limit_us: None, last_seen: Some("2/3 ready".into()) });
+    let late = Late { at_us: 7_000_000, after_us: 5, last_seen: "2/3 ready".into() };
+    let results = Evictions { not_back: Some(late), ..evictions(&[1_000_000], true, 1) }.check();
+    assert_eq!((results[2].outcome, &results[2].finding), (Outcome::Broken, &timed_out));
+    assert_eq!(moments(&results)[2], Some(7_000));
 }
 
 fn quorum(seen: &[(u64, u32, &str)]) -> Quorum {
@@ -125,15 +116,8 @@ fn quorum_is_judged_only_at_evictions() {
 #[test]
 fn lost_quorum_records_eviction_time_and_disruption() {
     let result = quorum(&[(0, 3, ""), (2_000_000, 2, "n-0"), (13_300_000, 1, "n-1"), (20_000_000, 0, "")]).check();
-    let expected = Finding::Members {
-        ready: 1,
-        of: 3,
-        quorum: 2,
-        during: Some(Situation::NodeDrained("n2".into())),
-        after_us: 12_300_000,
-        leaving: vec!["n-1".into()],
-    };
-    assert_eq!(result.finding, expected);
+    let expected = "12.3 s into the drain of n2 only 1 of 3 the system was ready; 2 are a quorum";
+    assert_eq!(result.failure().unwrap(), expected);
     assert_eq!(result.moment.unwrap().at_ms, 13_300);
     assert_eq!(result.metrics[0].value, 0.0);
 }
@@ -150,7 +134,7 @@ fn unfinished_drain_is_reported_at_the_deadline() {
     let result = drain(DrainResult::NotEmpty { left: "pod a".into() }).check();
     assert_eq!((result.outcome, result.moment.unwrap().at_ms), (Outcome::Broken, 121_000));
     let result = drain(DrainResult::Empty { evicted: 3, refusals: 1 }).check();
-    assert_eq!(result.finding, Finding::Drained { evicted: 3, refusals: 1 });
+    assert_eq!(result.finding, Finding::from(NodeEmptied { evicted: 3, refusals: 1 }));
     assert_eq!((result.metrics[0].value, result.metrics[0].limit), (120.0, Some(120.0)));
 }
 

@@ -5,7 +5,8 @@ use crate::check::{Check, CheckResult};
 use crate::checkers::TimeWindow;
 use crate::checkers::dns::PodAddress;
 use crate::dataset::Compared;
-use crate::finding::{DatasetComparison, Finding};
+use crate::dataset::comparison::{DatasetCompared, DatasetComparison};
+use crate::finding::Finding;
 use crate::history::OperationGroup;
 use crate::matrix::probes::MatrixProbes;
 use serde::{Deserialize, Serialize};
@@ -296,9 +297,9 @@ impl Dataset {
     pub fn check(&self) -> CheckResult {
         match self.read.compare() {
             // The store's other checks determine whether the store is at fault.
-            Err(message) => self.check.unknown(Finding::message(message)),
-            Ok(comparison) if comparison.is_same() => self.check.held(Finding::Dataset(comparison)),
-            Ok(comparison) => self.check.broken(Finding::Dataset(comparison)),
+            Err(message) => self.check.unknown(Finding::quote(message)),
+            Ok(comparison) if comparison.is_same() => self.check.held(DatasetCompared { comparison }),
+            Ok(comparison) => self.check.broken(DatasetCompared { comparison }),
         }
     }
 }

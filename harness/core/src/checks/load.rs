@@ -1,22 +1,41 @@
 //! Checks of stores and pipelines from their clients' histories, and the control: the same clients without a fault.
 
+use super::findings::{
+    Allowed, CleanControl, CutRequests, FailedRequests, HistoryChecked, Losses, MustFail, PublishOutcomes,
+    RequestLatency, StaleAddress, Unavailable,
+};
 use super::input::{
     Consumer, Cuts, Failures, Jobs, Latency, LoadClient, LoadControl, Messages, NeedsQuorum, Refusals, Revisions,
     Service, Transactions, Unavailability, Writes,
 };
-use crate::check::{CheckResult, Metric, Moment, Outcome, Unit};
+use crate::check::{CheckResult, Metric, Moment, Outcome, Situation, Unit};
 use crate::checkers::availability::Gap;
-use crate::checkers::dns;
+use crate::checkers::sentences::Insufficient;
 use crate::checkers::{Anomalies, Anomaly, Conclusion, Counted, Shortfall};
 use crate::checkers::{
     availability, job_runs, jobs, latency, nats, nats_consumer, registers, revisions, transfers, writes,
 };
-use crate::finding::{Allowed, Finding};
+use crate::checkers::{dns, sentences};
+use crate::finding::Finding;
 use crate::history::Reply;
 use crate::history::{Attempt, History, Operation, OperationGroup, Outcome as OperationOutcome};
-use crate::names;
 use crate::timeline::around;
 use crate::verdict::Control;
+use crate::words::{plural, seconds};
+use crate::{check_kinds, names};
+
+check_kinds! {
+    pub ACKNOWLEDGED_WRITES = "acknowledged-writes", "acknowledged writes to {subject} are not lost";
+    pub NOTHING_ACKNOWLEDGED = "nothing-acknowledged", "nothing is acknowledged{during}";
+    NO_JOB_DUPLICATED = "no-job-duplicated", "no job finishes twice or is rerun needlessly";
+    NO_JOB_LOST = "no-job-lost", "every accepted job finishes";
+    NO_UNKNOWN_VALUES = "no-unknown-values", "{subject} holds no value that no client wrote";
+    READS_CURRENT = "reads-current", "reads of {subject} see all previously acknowledged writes";
+    pub READS_NEED_QUORUM = "reads-need-quorum", "{subject} answers no linearizable read{during}";
+    REPLICATED_WRITES = "replicated-writes", "writes to {subject} that a replica acknowledged are not lost";
+    TRANSACTIONS_WHOLE = "transactions-whole", "transactions of {subject} are atomic";
+    pub WRITES_NEED_QUORUM = "writes-need-quorum", "{subject} acknowledges no write{during}";
+}
 
 /// Fewer operations than this are insufficient.
 const NEEDED: u64 = 20;
@@ -28,21 +47,22 @@ pub const REFUSALS_NEEDED: u64 = 5;
 const EACH_SIDE: usize = 8;
 
 fn no_history(client: &str) -> Finding {
-    Finding::insufficient(Shortfall::NoHistory { client: client.to_owned() })
+    Finding::from(Shortfall::NoHistory { client: client.to_owned() })
 }
 
 /// A moment with the surrounding operations, optionally limited to one group.
 fn moment(history: &History, client: &str, at_us: u64, group: Option<&OperationGroup>) -> Moment {
     let concerned = |attempt: &Attempt| group.is_none() || attempt.group.as_ref() == group;
     let operations = around(history, at_us, EACH_SIDE, concerned);
-    Moment { at_ms: at_us / 1000, client: Some(client.to_owned()), group: group.cloned(), operations }
+    Moment { at_ms: at_us / 1000, label: None, client: Some(client.to_owned()), group: group.cloned(), operations }
 }
 
 /// Adds the time of the earliest anomaly to a broken result.
 fn at_first(result: CheckResult, history: &History, client: &str, anomalies: &[Anomaly]) -> CheckResult {
     let first = anomalies.iter().filter_map(Anomaly::at_us).min().filter(|_| result.is_broken());
+    let label = sentences::moment(anomalies).unwrap_or("broken");
     match first {
-        Some(at_us) => result.at_moment(moment(history, client, at_us, None)),
+        Some(at_us) => result.at_moment(moment(history, client, at_us, None)).labelled(label),
         None => result,
     }
 }
@@ -58,8 +78,7 @@ impl Writes {
     fn results(&self, history: Option<&History>) -> [CheckResult; 3] {
         let client = self.client.as_str();
         let [replicated, acknowledged, unknown] =
-            [names::REPLICATED_WRITES, names::ACKNOWLEDGED_WRITES, names::NO_UNKNOWN_VALUES]
-                .map(|name| self.check.named(name));
+            [REPLICATED_WRITES, ACKNOWLEDGED_WRITES, NO_UNKNOWN_VALUES].map(|name| self.check.named(name));
         let Some(history) = history else {
             return [replicated, acknowledged, unknown].map(|check| check.unknown(no_history(client)));
         };
@@ -72,15 +91,20 @@ impl Writes {
             (false, false) => Outcome::Unknown,
         };
         let finding = |outcome: Outcome, finding: Finding| match outcome {
-            Outcome::Unknown => Finding::Insufficient { reasons: report.insufficient.clone() },
+            Outcome::Unknown => Finding::from(Insufficient { reasons: report.insufficient.clone() }),
             _ => finding,
         };
 
         let (lost, allowed) = (report.lost_waited.len() as u64, self.allowance.replicated);
         let with_outcome = outcome(lost > allowed);
         let examples = Anomalies::of(&report.lost_waited);
-        let losses =
-            Finding::Losses { lost, acknowledged: report.waited.acked, allowed: Allowed::Count(allowed), examples };
+        let losses = Finding::from(Losses {
+            lost,
+            acknowledged: report.waited.acked,
+            allowed: Allowed::Count(allowed),
+            examples,
+            by_replica: true,
+        });
         let metric = Metric::new(names::REPLICATED_WRITES_LOST, lost as f64, Unit::Writes).limit(allowed as f64);
         let replicated = replicated.with_outcome(with_outcome, finding(with_outcome, losses)).with(metric);
         let replicated = at_first(replicated, history, client, &report.lost_waited);
@@ -90,7 +114,13 @@ impl Writes {
         let with_outcome = outcome(percent > allowed);
         let examples = Anomalies::of(&report.lost_plain);
         let (lost, acked) = (report.plain.lost, report.plain.acked);
-        let losses = Finding::Losses { lost, acknowledged: acked, allowed: Allowed::Percent(allowed), examples };
+        let losses = Finding::from(Losses {
+            lost,
+            acknowledged: acked,
+            allowed: Allowed::Percent(allowed),
+            examples,
+            by_replica: false,
+        });
         let metric = Metric::new(names::ACKNOWLEDGED_WRITES_LOST, percent, Unit::Percent).limit(allowed);
         let acknowledged = acknowledged.with_outcome(with_outcome, finding(with_outcome, losses)).with(metric);
         let acknowledged = at_first(acknowledged, history, client, &report.lost_plain);
@@ -99,25 +129,31 @@ impl Writes {
         let is_broken = anomalies.total() > 0;
         let acked = report.plain.acked + report.waited.acked;
         let outcome = if is_broken { Outcome::Broken } else { Outcome::Held };
-        let unknown = unknown.with_outcome(outcome, Finding::History { acknowledged: acked, anomalies });
+        let summary = format!("{{subject}} holds {} that no client wrote", plural(anomalies.total() as usize, "value"));
+        let unknown = unknown.with_outcome(
+            outcome,
+            Finding::from(HistoryChecked { acknowledged: acked, anomalies }).summarized(summary),
+        );
         [replicated, acknowledged, unknown]
     }
 }
 
-/// Converts a checker's conclusion to a check result.
+/// Converts a checker's conclusion about so many operations, such as `accepted jobs`, to a check result.
 fn concluded(
     check: &crate::check::Check,
     (history, client): (&History, &str),
     conclusion: Conclusion,
-    acknowledged: u64,
+    (acknowledged, operations): (u64, &str),
 ) -> CheckResult {
     match conclusion {
-        Conclusion::Clean => check.held(Finding::History { acknowledged, anomalies: Anomalies::default() }),
+        Conclusion::Clean => check.held(HistoryChecked { acknowledged, anomalies: Anomalies::default() }),
         Conclusion::Found(found) => {
-            let result = check.broken(Finding::History { acknowledged, anomalies: Anomalies::of(&found) });
+            let anomalies = Anomalies::of(&found);
+            let summary = sentences::of_all(acknowledged, operations, &anomalies);
+            let result = check.broken(Finding::from(HistoryChecked { acknowledged, anomalies }).summarized(summary));
             at_first(result, history, client, &found)
         }
-        Conclusion::Insufficient(reasons) => check.unknown(Finding::Insufficient { reasons }),
+        Conclusion::Insufficient(reasons) => check.unknown(Insufficient { reasons }),
     }
 }
 
@@ -126,7 +162,12 @@ impl Messages {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
         let mut report = nats::check(history, &self.stream, NEEDED);
         report.excuse(&self.excused);
-        concluded(&self.check, (history, &self.client), report.conclude(), report.published.acked)
+        concluded(
+            &self.check,
+            (history, &self.client),
+            report.conclude(),
+            (report.published.acked, "messages that {subject} had acknowledged"),
+        )
     }
 }
 
@@ -135,29 +176,25 @@ impl Consumer {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
         let report = nats_consumer::check(history, &self.stream, &self.consumer, NEEDED, &self.excused);
         let forgotten = Metric::new(names::ACKNOWLEDGEMENTS_FORGOTTEN, report.forgotten as f64, Unit::Messages);
-        concluded(&self.check, (history, &self.client), report.conclude(), report.confirmed).with(forgotten)
+        let confirmed = (report.confirmed, "messages that a consumer of {subject} had acknowledged");
+        concluded(&self.check, (history, &self.client), report.conclude(), confirmed).with(forgotten)
     }
 }
 
 impl Jobs {
     pub(super) fn check(&self, history: Option<&History>) -> Vec<CheckResult> {
         let client = self.client.as_str();
-        // An older recorded run keeps its single result, which it may have accepted.
-        let is_combined = self.check.id.name() == names::JOBS_END_ONCE;
-        let [lost, duplicated] = [names::NO_JOB_LOST, names::NO_JOB_DUPLICATED].map(|name| self.check.named(name));
+        let [lost, duplicated] = [NO_JOB_LOST, NO_JOB_DUPLICATED].map(|name| self.check.named(name));
         let Some(history) = history else {
-            let checks = if is_combined { vec![&self.check] } else { vec![&lost, &duplicated] };
-            return checks.into_iter().map(|check| check.unknown(no_history(client))).collect();
+            return vec![lost.unknown(no_history(client)), duplicated.unknown(no_history(client))];
         };
         let mut report = jobs::check(history, NEEDED);
         report.findings.extend(job_runs::check(history, self.faults.as_deref()));
         let accepted = report.accepted.acked;
-        if is_combined {
-            return vec![concluded(&self.check, (history, client), report.conclude(), accepted)];
-        }
+        let left = accepted - report.accepted.lost;
         vec![
-            concluded(&lost, (history, client), report.conclude_losses(), accepted),
-            concluded(&duplicated, (history, client), report.conclude_duplicates(), accepted - report.accepted.lost),
+            concluded(&lost, (history, client), report.conclude_losses(), (accepted, "accepted jobs")),
+            concluded(&duplicated, (history, client), report.conclude_duplicates(), (left, "accepted jobs")),
         ]
     }
 }
@@ -179,11 +216,11 @@ impl Unavailability {
         let (group, worst) = report.worst();
         // A client that sent no requests observed no unavailability, however long it lasted.
         if !report.insufficient.is_empty() {
-            return self.check.unknown(Finding::Insufficient { reasons: report.insufficient.clone() });
+            return self.check.unknown(Insufficient { reasons: report.insufficient.clone() });
         }
         if worst.ok + worst.failed + worst.unknown == 0 {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: 0, needed: 1 };
-            return self.check.unknown(Finding::insufficient(shortfall));
+            return self.check.unknown(shortfall);
         }
         let of_stores = self.depends_on.iter().filter_map(|client| histories(client));
         let with_lookups: Vec<&History> = std::iter::once(history).chain(of_stores).collect();
@@ -220,13 +257,16 @@ impl Unavailability {
             _ => (self.client.clone(), group.cloned()),
         };
         let finding = match stale {
-            Some((name, stale_us)) => Finding::StaleAddress { client, name: name.to_owned(), us, stale_us, limit_us },
-            None => Finding::Unavailable { client, group: group_named, us, limit_us },
+            Some((name, stale_us)) => {
+                Finding::from(StaleAddress { client, name: name.to_owned(), us, stale_us, limit_us })
+            }
+            None => Finding::from(Unavailable { client, group: group_named, us, limit_us }),
         };
         if us <= limit_us {
             return self.check.held(finding);
         }
-        self.check.broken(finding).at_moment(moment(history, &self.client, gap.from_us.saturating_add(limit_us), group))
+        let moment = moment(history, &self.client, gap.from_us.saturating_add(limit_us), group);
+        self.check.broken(finding).at_moment(moment).labelled(format!("no success for {}", seconds(limit_us)))
     }
 }
 
@@ -246,7 +286,7 @@ impl Failures {
         let needed = NEEDED.max(significant_sample);
         if all < needed {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: all, needed };
-            return self.check.unknown(Finding::insufficient(shortfall));
+            return self.check.unknown(shortfall);
         }
         let percent = failed as f64 * 100.0 / all as f64;
         let metric = Metric::new(names::FAILED_REQUESTS, percent, Unit::Percent).limit(self.limit_percent);
@@ -256,7 +296,10 @@ impl Failures {
         let mut lost: Vec<u64> = lost.collect();
         lost.sort_unstable();
         let in_short_bursts = is_broken && are_short_bursts(&lost);
-        let finding = Finding::FailedRequests { failed, of: all, limit_percent: self.limit_percent, in_short_bursts };
+        let finding =
+            Finding::from(FailedRequests { failed, of: all, limit_percent: self.limit_percent, in_short_bursts });
+        let is_planned = self.check.situation.as_ref().is_some_and(Situation::is_planned);
+        let finding = if in_short_bursts && is_planned { finding.hint(LEFT_TOO_EARLY) } else { finding };
         match lost.get(lost.len() / 2).filter(|_| is_broken) {
             Some(amid_us) => self.check.broken(finding).at(amid_us / 1000).with(metric),
             None if is_broken => self.check.broken(finding).with(metric),
@@ -264,6 +307,11 @@ impl Failures {
         }
     }
 }
+
+/// The hint for requests that may have been routed to terminated pods.
+const LEFT_TOO_EARLY: &str = "requests failed only in short bursts, as when a Service still routes to a terminated pod: \
+                              kube-proxy updates its rules about a second late. Add a preStop hook that sleeps for a few seconds \
+                              (an embedded cluster simulates that delay, and --ideal shows whether it is the cause)";
 
 /// How long a node may keep routing connections to a terminating pod, in microseconds: kube-proxy syncs its rules at
 /// most once a second (`minSyncPeriod`), and learns of the termination after the kubelet.
@@ -283,10 +331,10 @@ impl Cuts {
         let of = requests().count() as u64;
         if of < NEEDED {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: of, needed: NEEDED };
-            return self.check.unknown(Finding::insufficient(shortfall));
+            return self.check.unknown(shortfall);
         }
         let cut = requests().filter(|attempt| attempt.reply == Some(Reply::Cut)).count() as u64;
-        let finding = Finding::CutRequests { cut, of, limit: self.limit };
+        let finding = Finding::from(CutRequests { cut, of, limit: self.limit });
         if cut > self.limit { self.check.broken(finding) } else { self.check.held(finding) }
     }
 }
@@ -298,9 +346,9 @@ impl Latency {
         let requests = seen.len() as u64;
         let Some(p99_us) = latency::quantile(&seen, 99).filter(|_| requests >= NEEDED) else {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: requests, needed: NEEDED };
-            return self.check.unknown(Finding::insufficient(shortfall));
+            return self.check.unknown(shortfall);
         };
-        let finding = Finding::Latency { p99_us, requests, limit_us: self.limit_us };
+        let finding = Finding::from(RequestLatency { p99_us, requests, limit_us: self.limit_us });
         let metric = Metric::seconds(names::LATENCY_P99, p99_us as f64 / 1e6).limit(self.limit_us as f64 / 1e6);
         let is_broken = p99_us > self.limit_us;
         if is_broken { self.check.broken(finding).with(metric) } else { self.check.held(finding).with(metric) }
@@ -310,7 +358,7 @@ impl Latency {
 impl Refusals {
     /// A publish without an answer is unacknowledged like a refused one: NATS need not answer without a quorum.
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
-        let check = self.check.named(names::NOTHING_ACKNOWLEDGED);
+        let check = self.check.named(NOTHING_ACKNOWLEDGED);
         let Some(history) = history else { return check.unknown(no_history(&self.client)) };
         let is_unacknowledged = |attempt: &&Attempt| {
             matches!(&attempt.op, Operation::NatsPublish { stream, .. } if *stream == self.stream)
@@ -321,14 +369,15 @@ impl Refusals {
         let seen = unacknowledged.len() as u64;
         let refused = unacknowledged.iter().filter(|attempt| attempt.outcome.is_without_effect()).count() as u64;
         let acked = nats::acked_without_quorum(history, &self.stream, &[self.window]);
-        let finding = Finding::Refusals { refused, unanswered: Some(seen - refused), acknowledged: acked.len() as u64 };
+        let finding =
+            Finding::from(PublishOutcomes { refused, unanswered: seen - refused, acknowledged: acked.len() as u64 });
         if !acked.is_empty() {
             return at_first(check.broken(finding), history, &self.client, &acked);
         }
         if seen < REFUSALS_NEEDED {
             let operations = Counted::UnacknowledgedPublishes;
             let shortfall = Shortfall::TooFew { operations, seen, needed: REFUSALS_NEEDED };
-            return check.unknown(Finding::insufficient(shortfall));
+            return check.unknown(shortfall);
         }
         check.held(finding)
     }
@@ -348,7 +397,9 @@ impl NeedsQuorum {
         let tried: Vec<&Attempt> = history.attempts.iter().filter(tried).filter(is_in_time).filter(arrived).collect();
         let mut succeeded = tried.iter().filter(|attempt| attempt.is_ok());
         let (count, first, of) = (succeeded.clone().count() as u64, succeeded.next(), tried.len() as u64);
-        let finding = Finding::MustFail { succeeded: count, of };
+        let requests = if self.check.is(READS_NEED_QUORUM) { "linearizable reads" } else { "writes" };
+        let summary = format!("{count} of {of} {requests} of {{subject}} succeeded{{during}}; none may");
+        let finding = Finding::from(MustFail { succeeded: count, of }).summarized(summary);
         match first {
             Some(first) => {
                 let moment = moment(history, &self.client, first.invoked.wall_us, Some(&self.group));
@@ -356,7 +407,7 @@ impl NeedsQuorum {
             }
             None if of < REFUSALS_NEEDED => {
                 let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: of, needed: REFUSALS_NEEDED };
-                self.check.unknown(Finding::insufficient(shortfall))
+                self.check.unknown(shortfall)
             }
             None => self.check.held(finding),
         }
@@ -367,30 +418,34 @@ impl Revisions {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
         let report = revisions::check(history, NEEDED);
-        concluded(&self.check, (history, &self.client), report.conclude(), report.acknowledged)
+        concluded(
+            &self.check,
+            (history, &self.client),
+            report.conclude(),
+            (report.acknowledged, "writes that {subject} had acknowledged"),
+        )
     }
 }
 
 impl Transactions {
     pub(super) fn check(&self, history: Option<&History>) -> Vec<CheckResult> {
-        let whole = self.check.named(names::TRANSACTIONS_WHOLE);
-        let current = (!self.may_lose).then(|| self.check.named(names::READS_CURRENT));
+        let whole = self.check.named(TRANSACTIONS_WHOLE);
+        let current = (!self.may_lose).then(|| self.check.named(READS_CURRENT));
         let Some(history) = history else {
             let checks = std::iter::once(whole).chain(current);
             return checks.map(|check| check.unknown(no_history(&self.client))).collect();
         };
         let (seen, totals) = ((history, self.client.as_str()), transfers::check(history, NEEDED));
-        let whole = concluded(&whole, seen, totals.conclude(), totals.reads);
+        let whole = concluded(&whole, seen, totals.conclude(), (totals.reads, "reads of {subject}"));
         let current = current.map(|check| {
             let report = registers::check(history, NEEDED);
-            concluded(&check, seen, report.conclude(), report.reads)
+            concluded(&check, seen, report.conclude(), (report.reads, "reads of {subject}"))
         });
         std::iter::once(whole).chain(current).collect()
     }
 }
 
-/// The control's checks of transfers and registers. Older runs, whose clients only inserted rows, have none and count
-/// as clean.
+/// The control's checks of transfers and registers. Clients that only insert rows have none.
 fn transactions(history: &History) -> Conclusion {
     if !history.attempts.iter().any(|attempt| matches!(attempt.op, Operation::PostgresTransfer { .. })) {
         return Conclusion::Clean;
@@ -411,9 +466,9 @@ fn unanswered(client: &str, history: &History, limit_us: u64) -> Option<Finding>
     let us = worst.longest_gap.length_us();
     if us > limit_us {
         let (client, group) = (client.to_owned(), group.cloned());
-        return Some(Finding::Unavailable { client, group, us, limit_us });
+        return Some(Finding::from(Unavailable { client, group, us, limit_us }));
     }
-    (!report.insufficient.is_empty()).then_some(Finding::Insufficient { reasons: report.insufficient })
+    (!report.insufficient.is_empty()).then_some(Finding::from(Insufficient { reasons: report.insufficient }))
 }
 
 impl LoadControl {
@@ -434,12 +489,12 @@ impl LoadControl {
                 Conclusion::Clean => acknowledged += history.attempts.len() as u64,
                 Conclusion::Found(found) => {
                     let acknowledged = history.attempts.len() as u64;
-                    return not_clean(Finding::History { acknowledged, anomalies: Anomalies::of(&found) });
+                    return not_clean(Finding::from(HistoryChecked { acknowledged, anomalies: Anomalies::of(&found) }));
                 }
-                Conclusion::Insufficient(reasons) => return not_clean(Finding::Insufficient { reasons }),
+                Conclusion::Insufficient(reasons) => return not_clean(Finding::from(Insufficient { reasons })),
             }
         }
-        Control::Clean { finding: Finding::History { acknowledged, anomalies: Anomalies::default() } }
+        Control::Clean { finding: CleanControl { operations: acknowledged }.into() }
     }
 
     fn conclusion(&self, client: &LoadClient, history: &History) -> Conclusion {

@@ -6,8 +6,10 @@
 //! - [`recheck`]: rechecks a scenario and compares with its recorded results
 
 pub mod disruption;
+pub mod findings;
 pub mod input;
-mod load;
+pub mod kinds;
+pub mod load;
 pub mod recheck;
 
 pub use input::{CheckInput, SavedInput};

@@ -1,8 +1,10 @@
 //! Rechecks a recorded scenario and compares with its recorded results.
 
 use super::Checked;
+use super::findings::HistoryChecked;
 use crate::check::{CheckResult, Outcome, pairs};
-use crate::finding::Finding;
+use crate::checkers::sentences::Insufficient;
+use crate::finding::{Excused, Finding};
 use crate::verdict::{Control, FaultRecord, Observations, Verdict};
 
 /// The recorded and the new result of one check.
@@ -69,10 +71,8 @@ pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Ch
 /// Carries the recorded qualifiers over to a new result: an unconfirmed promise stays unconfirmed, an accepted failure
 /// stays accepted, a check that was not judged cannot hold, and a finding blamed on an overloaded machine stays so.
 fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
-    let was_overloaded = |old: &&CheckResult| match &old.finding {
-        Finding::Overloaded { seen, .. } | Finding::LateServiceRules { seen, .. } => is_same(seen, &new.finding),
-        _ => false,
-    };
+    let was_overloaded =
+        |old: &&CheckResult| old.finding.read::<Excused>().is_some_and(|it| is_same(&it.seen, &new.finding));
     if let Some(old) = old.filter(was_overloaded) {
         return old.clone();
     }
@@ -86,22 +86,15 @@ fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
     }
 }
 
-/// Whether two findings say the same. Examples of losses do not count, because older runs recorded them as text.
+/// Whether two findings have the same code and values, whatever their wording.
 fn is_same(old: &Finding, new: &Finding) -> bool {
-    let without_examples = |finding: &Finding| {
-        let mut finding = finding.clone();
-        if let Finding::Losses { examples: anomalies, .. } = &mut finding {
-            anomalies.examples.clear();
-        }
-        finding
-    };
-    without_examples(old) == without_examples(new)
+    (&old.code, &old.values) == (&new.code, &new.values)
 }
 
 /// Whether the control's result was derived from client histories, so that a recheck may change it.
 fn follows_from_histories(control: &Control) -> bool {
     let (Control::Clean { finding } | Control::NotClean { finding, .. }) = control else { return false };
-    matches!(finding, Finding::History { .. } | Finding::Insufficient { .. })
+    finding.is::<HistoryChecked>() || finding.is::<Insufficient>()
 }
 
 /// Assigns the new controls to the faults, one for all or one each, and returns the changes. Controls that were not
@@ -136,18 +129,19 @@ mod tests {
     use crate::Proof;
     use crate::check::Check;
     use crate::checkers::{Anomalies, Shortfall};
+    use crate::finding::AsExpected;
     use crate::verdict::{FaultId, Reason};
 
-    fn result(name: &str, outcome: Outcome) -> CheckResult {
-        Check::new("s", name, "p").with_outcome(outcome, Finding::AsExpected)
+    fn result(name: &'static str, outcome: Outcome) -> CheckResult {
+        Check::new("s", name, "p").with_outcome(outcome, AsExpected)
     }
 
-    fn checked(name: &str, outcome: Outcome) -> Checked {
+    fn checked(name: &'static str, outcome: Outcome) -> Checked {
         Checked::one(result(name, outcome))
     }
 
     fn clean() -> Control {
-        Control::Clean { finding: Finding::History { acknowledged: 9, anomalies: Anomalies::default() } }
+        Control::Clean { finding: Finding::from(HistoryChecked { acknowledged: 9, anomalies: Anomalies::default() }) }
     }
 
     fn not_clean(finding: Finding) -> Control {
@@ -159,11 +153,11 @@ mod tests {
     }
 
     fn lacks_operations() -> Finding {
-        Finding::insufficient(Shortfall::NotReadBack { count: 1 })
+        Finding::from(Shortfall::NotReadBack { count: 1 })
     }
 
-    fn seen(checks: &[(&str, Outcome)]) -> Observations {
-        let shown = || Proof::Shown(crate::Observed::StoreEmpty);
+    fn seen(checks: &[(&'static str, Outcome)]) -> Observations {
+        let shown = || Proof::Shown(Finding::quote("seen"));
         let fault = FaultRecord::new(FaultId::new("kill", 1), "kill", clean());
         Observations {
             faults: vec![FaultRecord { effect: shown(), healed: shown(), ..fault }],
@@ -239,7 +233,7 @@ mod tests {
     fn a_control_that_had_other_reasons_stays_as_it_was() {
         let mut seen = seen(&[("lost", Outcome::Held)]);
         for (finding, word) in
-            [(Finding::message("not every client succeeded"), "inconclusive"), (lacks_operations(), "passed")]
+            [(Finding::quote("not every client succeeded"), "inconclusive"), (lacks_operations(), "passed")]
         {
             seen.faults[0].control = not_clean(finding.clone());
             assert_eq!(rechecked(&seen, &[control(clean())]).new.word(), word, "{finding:?}");
@@ -258,27 +252,10 @@ mod tests {
     #[test]
     fn limit_exceeded_on_overloaded_machine_stays_unknown() {
         let new = result("limit", Outcome::Broken);
-        let seen = || Box::new(new.finding.clone());
-        let overloaded = Finding::Overloaded { seen: seen(), runnable: 20, processors: 2 };
-        for finding in [overloaded, Finding::LateServiceRules { seen: seen(), us: 4_000_000 }] {
-            let old = CheckResult { outcome: Outcome::Unknown, finding, ..new.clone() };
-            assert_eq!(counted_as(Some(&old), &new), old);
-            let other = CheckResult { finding: Finding::NoBackup, ..new.clone() };
-            assert_eq!(counted_as(Some(&old), &other), other);
-        }
-    }
-
-    #[test]
-    fn losses_that_were_recorded_as_text_are_the_same_losses() {
-        use crate::checkers::{Anomalies, Anomaly};
-        use crate::finding::Allowed;
-        use crate::item::Item;
-        let losses = |lost, what| {
-            let examples = Anomalies::of(&[Anomaly::Lost { what, acked_us: 1, found: None }]);
-            Finding::Losses { lost, acknowledged: 100, allowed: Allowed::Percent(1.0), examples }
-        };
-        let old = losses(2, Item::Recorded("key k".into()));
-        assert!(is_same(&old, &losses(2, Item::Key { key: "k".into() })));
-        assert!(!is_same(&old, &losses(3, Item::Key { key: "k".into() })));
+        let finding = Finding::from(Excused { cause: Finding::quote("busy"), seen: new.finding.clone() });
+        let old = CheckResult { outcome: Outcome::Unknown, finding, ..new.clone() };
+        assert_eq!(counted_as(Some(&old), &new), old);
+        let other = CheckResult { finding: Finding::quote("other"), ..new.clone() };
+        assert_eq!(counted_as(Some(&old), &other), other);
     }
 }

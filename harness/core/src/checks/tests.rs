@@ -9,6 +9,7 @@ use crate::check::{Check, Outcome, Situation, Subject};
 use crate::checkers::TimeWindow;
 use crate::checkers::dns::PodAddress;
 use crate::checkers::testing::{attempt, history, job, message, publish, set, set_wait, stream, submit, value};
+use crate::checks::findings::{FailedRequests, HistoryChecked, Losses, PublishOutcomes, StaleAddress, Unavailable};
 use crate::contract::network::{Expected, Protocol};
 use crate::dataset::Compared;
 use crate::dataset::nats::{Consumer as KeptConsumer, Message, NatsDump, Stream};
@@ -20,7 +21,7 @@ use crate::matrix::judge::{ControlProbes, Enforcement, Probed};
 use crate::matrix::probes::{MatrixProbes, ProbedCell};
 use std::collections::BTreeMap;
 
-fn check(name: &str) -> Check {
+fn check(name: &'static str) -> Check {
     Check::new("redis.failover", name, "p").about(Subject::client("redis")).when(Situation::PodDown("r-1".into()))
 }
 
@@ -54,7 +55,7 @@ fn a_lost_write_is_broken_with_its_moment() {
         (lost.outcome, lost.check.id.to_string().as_str()),
         (Outcome::Broken, "redis.failover/replicated-writes")
     );
-    assert!(matches!(lost.finding, Finding::Losses { lost: 1, acknowledged: 30, .. }), "{lost:?}");
+    assert!(matches!(lost.finding.read(), Some(Losses { lost: 1, acknowledged: 30, .. })), "{lost:?}");
     assert_eq!(lost.metrics[0].value, 1.0);
     assert_eq!(lost.moment.unwrap().client.as_deref(), Some("redis"));
 }
@@ -144,8 +145,12 @@ fn unavailability_breaks_when_it_exceeds_the_limit() {
     let history = interrupted();
     let result = unavailability(Some(vec![shard("a")])).check(|_| Some(&history)).results.remove(0);
     assert_eq!(result.outcome, Outcome::Broken);
-    let expected =
-        Finding::Unavailable { client: "redis".into(), group: Some(shard("a")), us: 2_600_000, limit_us: 1_000_000 };
+    let expected = Finding::from(Unavailable {
+        client: "redis".into(),
+        group: Some(shard("a")),
+        us: 2_600_000,
+        limit_us: 1_000_000,
+    });
     assert_eq!(result.finding, expected);
     assert_eq!((result.metrics[0].id.as_str(), result.metrics[0].value), ("failover-time", 2.6));
     assert_eq!(result.moment.unwrap().at_ms, 1900);
@@ -178,7 +183,7 @@ fn stale_dns_is_blamed_only_if_it_explains_the_excess() {
         (1_500_000, "store", &[], false),
     ] {
         let finding = finding_with_stale_dns(interrupted(), back_us, looked_up, depends_on);
-        assert_eq!(matches!(finding, Finding::StaleAddress { .. }), is_cause, "{finding:?}");
+        assert_eq!(finding.is::<StaleAddress>(), is_cause, "{finding:?}");
     }
 }
 
@@ -186,8 +191,12 @@ fn stale_dns_is_blamed_only_if_it_explains_the_excess() {
 fn stale_dns_does_not_hide_a_shorter_gap_with_another_cause() {
     let mut history = interrupted();
     history.attempts[38..50].iter_mut().for_each(|attempt| attempt.outcome = OperationOutcome::Failed);
-    let expected =
-        Finding::Unavailable { client: "redis".into(), group: Some(shard("a")), us: 1_300_000, limit_us: 1_000_000 };
+    let expected = Finding::from(Unavailable {
+        client: "redis".into(),
+        group: Some(shard("a")),
+        us: 1_300_000,
+        limit_us: 1_000_000,
+    });
     assert_eq!(finding_with_stale_dns(history, 1_500_000, "redis", &[]), expected);
 }
 
@@ -237,7 +246,7 @@ fn requests_may_fail_up_to_the_promised_share() {
     let broken = share(49.0);
     assert_eq!(
         broken.finding,
-        Finding::FailedRequests { failed: 25, of: 50, limit_percent: 49.0, in_short_bursts: false }
+        Finding::from(FailedRequests { failed: 25, of: 50, limit_percent: 49.0, in_short_bursts: false })
     );
     assert_eq!((broken.outcome, broken.metrics[0].value), (Outcome::Broken, 50.0));
     // A request that was cut off counts as failed, even if it was served.
@@ -311,7 +320,10 @@ fn publishes_without_an_answer_are_unacknowledged_but_not_refused() {
     let history = history(attempts, vec![], stream());
     let checked = refusals().check(|_| Some(&history));
     assert_eq!(outcomes(&checked), [Outcome::Held]);
-    assert_eq!(checked.results[0].finding, Finding::Refusals { refused: 2, unanswered: Some(4), acknowledged: 0 });
+    assert_eq!(
+        checked.results[0].finding,
+        Finding::from(PublishOutcomes { refused: 2, unanswered: 4, acknowledged: 0 })
+    );
 }
 
 fn needs_quorum() -> CheckInput {
@@ -358,7 +370,9 @@ fn messages_that_are_gone_are_found() {
     assert_eq!(outcomes(&messages().check(|_| Some(&whole))), [Outcome::Held]);
     let result = messages().check(|_| Some(&lossy)).results.remove(0);
     assert_eq!(result.outcome, Outcome::Broken);
-    let Finding::History { acknowledged: 30, anomalies } = result.finding else { panic!("{:?}", result.finding) };
+    let Some(HistoryChecked { acknowledged: 30, anomalies }) = result.finding.read() else {
+        panic!("{:?}", result.finding)
+    };
     assert_eq!(anomalies.total(), 1);
 }
 
@@ -466,7 +480,7 @@ fn one_of_each_kind() -> Vec<CheckInput> {
         replicas: 3,
         limit: 1,
         requested: vec![Eviction { at_us: 1, pod: "a".into(), refused: Some("budget".into()) }],
-        not_back: Some(Late::TimedOut { at_us: 2, after_us: 1, last_seen: "late".into() }),
+        not_back: Some(Late { at_us: 2, after_us: 1, last_seen: "late".into() }),
     };
     let quorum = Quorum {
         check: check("quorum"),

@@ -2,18 +2,24 @@
 
 use super::{Comparison, Context};
 use crate::check::{CheckResult, Subject};
+use crate::check_kinds;
 use crate::contract::policy::{Alert, Discovery, Ingress, Route, Target};
 use crate::duration::HumanDuration;
-use crate::finding::PropertyValue;
 use crate::manifests::{Manifest, list};
-use crate::names;
 use crate::pattern;
+use crate::property::or_absent;
 use serde_json::Value;
+
+check_kinds! {
+    ALERT = "alert", "alert of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+    INGRESS = "ingress", "ingress of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+    SCRAPED = "scraped", "scraped of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+}
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let ingresses = context.deployment.ingresses().filter_map(|ingress| {
         context.result(
-            names::INGRESS,
+            INGRESS,
             Subject::object(&ingress.name.value),
             ingress.promise.as_ref(),
             of_ingress(context, ingress),
@@ -23,11 +29,11 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
         let promise = monitoring.promise.as_ref();
         let targets = monitoring.targets.iter();
         let targets = targets.filter_map(move |it| {
-            context.result(names::SCRAPED, Subject::entry(it.name.as_str()), promise, of_target(context, it)?)
+            context.result(SCRAPED, Subject::entry(it.name.as_str()), promise, of_target(context, it)?)
         });
         let alerts = monitoring.alerts.iter();
         targets.chain(alerts.filter_map(move |it| {
-            context.result(names::ALERT, Subject::entry(it.name.as_str()), promise, of_alert(context, it))
+            context.result(ALERT, Subject::entry(it.name.as_str()), promise, of_alert(context, it))
         }))
     });
     ingresses.chain(monitoring).collect()
@@ -42,7 +48,7 @@ fn of_ingress(context: &Context<'_>, promised: &Ingress) -> Comparison {
     let (spec, mut comparison) = (&found.object["spec"], Comparison::default());
     if let Some(host) = &promised.host {
         let hosts: Vec<&str> = list(spec, "rules").filter_map(|rule| rule["host"].as_str()).collect();
-        let listed = PropertyValue::or_absent((!hosts.is_empty()).then(|| hosts.join(", ")));
+        let listed = or_absent((!hosts.is_empty()).then(|| hosts.join(", ")));
         comparison.expect("host", hosts.contains(&host.as_str()), host.as_str(), listed);
     }
     if let Some(secret) = &promised.tls {
@@ -54,13 +60,13 @@ fn of_ingress(context: &Context<'_>, promised: &Ingress) -> Comparison {
         let backend = paths.find(|path| path["path"] == route.path.as_str()).map(|path| &path["backend"]["service"]);
         let leads_there = backend.is_some_and(|backend| leads_to(context, found, backend, route));
         let expected = format!("{}:{}", route.workload.value, route.port.value);
-        let found = PropertyValue::or_absent(backend.map(|it| format!("{}:{}", it["name"], it["port"])));
+        let found = or_absent(backend.map(|it| format!("{}:{}", it["name"], it["port"])));
         comparison.expect(format!("route {}", route.path), leads_there, expected, found);
     }
     for (annotation, value) in &promised.annotations {
         let found = found.object["metadata"]["annotations"][annotation].as_str();
         let is_there = found.is_some_and(|found| pattern::matches(value, found));
-        comparison.expect(annotation, is_there, value.as_str(), PropertyValue::or_absent(found));
+        comparison.expect(annotation, is_there, value.as_str(), or_absent(found));
     }
     comparison
 }
@@ -133,8 +139,8 @@ fn of_monitor(context: &Context<'_>, promised: &Target) -> Comparison {
             target.and_then(|target| workload.port(target)) == Some(promised.port.value)
         })
     });
-    let expected = PropertyValue::ServiceOf { workload: promised.workload.value.clone(), port: promised.port.value };
-    comparison.expect("selector", selected, expected, PropertyValue::NotSelected);
+    let expected = format!("to select a Service of {} with port {}", promised.workload.value, promised.port.value);
+    comparison.expect("selector", selected, expected, "no match");
     comparison
 }
 

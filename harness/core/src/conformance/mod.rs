@@ -26,12 +26,13 @@ mod workload;
 pub use rules::admitted_resources;
 pub use stores::{Setting, settings};
 
-use crate::check::{Check, CheckResult, Situation, Subject};
+use crate::check::{Check, CheckKind, CheckResult, Situation, Subject};
 use crate::contract::Deployment;
 use crate::contract::model::Ref;
 use crate::contract::objective::Serving;
-use crate::finding::{Finding, PropertyDifference, PropertyValue};
+use crate::finding::Finding;
 use crate::manifests::{Manifest, Manifests};
+use crate::property::{ABSENT, Compared, PropertyDifference, or_absent};
 use serde_json::Value;
 use std::fmt::Display;
 
@@ -86,13 +87,19 @@ impl<'a> Context<'a> {
     }
 
     /// A check of the manifests. `None` if the contract names no promise of this overlay.
-    fn check(&self, name: &str, subject: Subject, promise: Option<&Ref>) -> Option<Check> {
+    fn check(&self, name: CheckKind, subject: Subject, promise: Option<&Ref>) -> Option<Check> {
         let promise = promise.filter(|promise| self.deployment.is_promised(promise))?;
         Some(Check::new(self.scenario, name, promise.as_str()).about(subject).when(Situation::NoFault))
     }
 
     /// Converts an object's comparison to the result of [`Self::check`].
-    fn result(&self, name: &str, subject: Subject, promise: Option<&Ref>, compared: Comparison) -> Option<CheckResult> {
+    fn result(
+        &self,
+        name: CheckKind,
+        subject: Subject,
+        promise: Option<&Ref>,
+        compared: Comparison,
+    ) -> Option<CheckResult> {
         Some(compared.result(&self.check(name, subject, promise)?))
     }
 }
@@ -108,19 +115,19 @@ impl Comparison {
     fn result(self, check: &Check) -> CheckResult {
         let Self { properties, differences } = self;
         let is_same = differences.is_empty();
-        let finding = Finding::Conformance { properties, differences };
+        let finding = Finding::from(Compared { properties, differences });
         if is_same { check.held(finding) } else { check.broken(finding) }
     }
 
     /// A comparison that reports a missing object.
     fn missing(what: impl Display) -> Self {
         let mut comparison = Self::default();
-        comparison.expect(what, false, PropertyValue::Present, PropertyValue::Absent);
+        comparison.expect(what, false, "to exist", ABSENT);
         comparison
     }
 
     fn equal(&mut self, property: impl Display, expected: &str, found: Option<&str>) {
-        self.expect(property, found == Some(expected), expected, PropertyValue::or_absent(found));
+        self.expect(property, found == Some(expected), expected, or_absent(found));
     }
 
     fn number(&mut self, property: impl Display, expected: u64, found: Option<u64>) {
@@ -131,16 +138,10 @@ impl Comparison {
     fn quantity(&mut self, property: impl Display, expected: &str, found: &Value) {
         let found = found.as_str().map(str::to_owned).or_else(|| found.as_f64().map(|number| number.to_string()));
         let is_same = found.as_deref().is_some_and(|found| quantity::is_same(expected, found));
-        self.expect(property, is_same, expected, PropertyValue::or_absent(found));
+        self.expect(property, is_same, expected, or_absent(found));
     }
 
-    fn expect(
-        &mut self,
-        property: impl Display,
-        holds: bool,
-        expected: impl Into<PropertyValue>,
-        found: impl Into<PropertyValue>,
-    ) {
+    fn expect(&mut self, property: impl Display, holds: bool, expected: impl Into<String>, found: impl Into<String>) {
         let property = property.to_string();
         if !holds {
             self.differences.push(PropertyDifference::new(property.clone(), expected, found));

@@ -3,19 +3,23 @@
 
 use super::{Comparison, Context, quantity};
 use crate::check::{CheckResult, Subject};
+use crate::check_kinds;
 use crate::contract::policy::Nodes;
-use crate::finding::PropertyValue;
 use crate::manifests::list;
 use crate::manifests::workload::Workload;
-use crate::names;
 use serde_json::Value;
+
+check_kinds! {
+    NODES = "nodes", "nodes of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+    VOLUMES = "volumes", "volumes of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+}
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let Some(promised) = context.deployment.nodes() else { return vec![] };
     let result =
         |name, compared| context.result(name, Subject::workload("all workloads"), Some(&promised.promise), compared);
-    let pods = result(names::NODES, pods_fit(context, promised));
-    pods.into_iter().chain(result(names::VOLUMES, claims_fit(context, promised))).collect()
+    let pods = result(NODES, pods_fit(context, promised));
+    pods.into_iter().chain(result(VOLUMES, claims_fit(context, promised))).collect()
 }
 
 fn amount(text: &str) -> f64 {
@@ -50,9 +54,8 @@ fn pods_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
     }
     let unschedulable = unschedulable(&pods, &vec![each; nodes as usize]);
     let (cpu, memory) = (promised.cpu.value.clone(), promised.memory.value.clone());
-    let expected = PropertyValue::FitsOnNodes { count, cpu, memory };
-    let found =
-        PropertyValue::Unschedulable { workloads: unschedulable.iter().map(|name| (*name).to_owned()).collect() };
+    let expected = format!("to fit on {count} nodes with {cpu} CPUs and {memory}");
+    let found = format!("insufficient capacity for {}", unschedulable.join(", "));
     let mut comparison = Comparison::default();
     comparison.expect("requests of all pods", unschedulable.is_empty(), expected, found);
     comparison
@@ -61,7 +64,7 @@ fn pods_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
 /// Checks that each claim fits on a node's local disk.
 fn claims_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
     let mut comparison = Comparison::default();
-    let expected = PropertyValue::FitsOnDisk { size: promised.storage.value.clone() };
+    let expected = format!("at most {}, the disk of a node", promised.storage.value);
     for (name, storage) in claims(context) {
         let fits = amount(storage) <= amount(&promised.storage);
         comparison.expect(format!("claim {name}"), fits, expected.clone(), storage);

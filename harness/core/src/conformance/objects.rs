@@ -2,19 +2,23 @@
 
 use super::{Comparison, Context, quantity};
 use crate::check::{CheckResult, Subject};
+use crate::check_kinds;
 use crate::contract::object::ObjectFields;
-use crate::finding::PropertyValue;
 use crate::manifests::{Manifest, Manifests};
-use crate::names;
 use crate::pattern;
+use crate::property::or_absent;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+
+check_kinds! {
+    FIELDS = "fields", "fields of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+}
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let results = context.deployment.objects().filter_map(|promised| {
         let name = promised.name.as_ref().map_or(String::new(), |name| format!(" {name}"));
         let subject = Subject::object(format!("{}{name}", promised.kind.value));
-        context.result(names::FIELDS, subject, Some(&promised.promise), of_objects(context, promised))
+        context.result(FIELDS, subject, Some(&promised.promise), of_objects(context, promised))
     });
     results.collect()
 }
@@ -32,7 +36,7 @@ fn of_objects(context: &Context<'_>, promised: &ObjectFields) -> Comparison {
         let there = found.iter().filter(is_it);
         let there: Vec<&str> = there.map(|manifest| manifest.name()).collect();
         let mut comparison = Comparison::default();
-        comparison.expect(&promised.kind.value, there.is_empty(), PropertyValue::Empty, there.join(", "));
+        comparison.expect(&promised.kind.value, there.is_empty(), "none", there.join(", "));
         return comparison;
     }
     if found.is_empty() {
@@ -52,7 +56,7 @@ fn of_objects(context: &Context<'_>, promised: &ObjectFields) -> Comparison {
         if !promised.lacks.is_null() {
             let expected = promised.lacks.to_string();
             let is_there = matches_expected(&promised.lacks, &manifest.object, Lists::default());
-            comparison.expect(format!("{place}forbidden fields"), !is_there, PropertyValue::Empty, expected);
+            comparison.expect(format!("{place}forbidden fields"), !is_there, "none", expected);
         }
     }
     comparison
@@ -132,7 +136,7 @@ impl Fields<'_> {
             }
         } else if !expected.is_null() {
             let holds = matches_expected(expected, found, lists);
-            let found = PropertyValue::or_absent((!found.is_null()).then(|| format_value(&part(expected, found))));
+            let found = or_absent((!found.is_null()).then(|| format_value(&part(expected, found))));
             self.comparison.expect(format!("{}{path}", self.place), holds, format_value(expected), found);
         }
     }

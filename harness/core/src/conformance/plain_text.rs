@@ -3,15 +3,19 @@
 
 use super::{Comparison, Context};
 use crate::check::{CheckResult, Subject};
+use crate::check_kinds;
 use crate::contract::Deployment;
 use crate::contract::prerequisites::SecretValue;
-use crate::finding::PropertyValue;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, list};
-use crate::names;
 use crate::redact::plain;
 use serde_json::Value;
 use std::collections::BTreeSet;
+
+check_kinds! {
+    SECRET_VALUES = "secret-values", "secret values of {subject} as promised",
+        "{subject} is not deployed as promised: {finding}";
+}
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let promise = context.deployment.contract.prerequisites.promise.as_ref();
@@ -24,9 +28,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let maps = context.manifests.of_kind("ConfigMap");
     let maps = maps.map(|map| (Subject::object(format!("ConfigMap {}", map.name())), of_entries(map, &is_key)));
     let compared = pods.chain(maps).filter(|(_, comparison)| !comparison.properties.is_empty());
-    compared
-        .filter_map(|(subject, comparison)| context.result(names::SECRET_VALUES, subject, promise, comparison))
-        .collect()
+    compared.filter_map(|(subject, comparison)| context.result(SECRET_VALUES, subject, promise, comparison)).collect()
 }
 
 /// Keys of the contract's Secrets, except those with literal, non-secret values.
@@ -65,5 +67,5 @@ fn of_entries(map: &Manifest, is_key: plain::IsKey<'_>) -> Comparison {
 }
 
 fn expect_no_secret(comparison: &mut Comparison, place: String, is_exposed: bool) {
-    comparison.expect(place, !is_exposed, PropertyValue::SecretReference, PropertyValue::PlainText);
+    comparison.expect(place, !is_exposed, "a reference to a Secret", "in plain text");
 }

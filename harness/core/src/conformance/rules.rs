@@ -4,30 +4,48 @@ use super::{Comparison, Context};
 use crate::check::{Check, CheckResult, Subject};
 use crate::contract::policy::{Autoscaler, Budget, Disruption, Limits, Quota};
 use crate::contract::workload::Resources;
-use crate::finding::{Finding, NotObserved, PropertyValue};
 use crate::lint::{RoomAtMaximum, default_of, room_at_maximum};
 use crate::manifests::list;
-use crate::names;
+use crate::property::or_absent;
 use crate::proposal::pods;
+use crate::{check_kinds, findings};
 use serde_json::Value;
+
+check_kinds! {
+    AUTOSCALER = "autoscaler", "autoscaler of {subject} as promised",
+        "{subject} is not deployed as promised: {finding}";
+    DEFAULT_LIMITS = "default-limits", "default limits of {subject} as promised",
+        "{subject} is not deployed as promised: {finding}";
+    DISRUPTION_BUDGET = "disruption-budget", "disruption budget of {subject} as promised",
+        "{subject} is not deployed as promised: {finding}";
+    QUOTA = "quota", "quota of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+    QUOTA_AT_MAXIMUM = "quota-at-maximum", "quota at maximum of {subject} as promised",
+        "{subject} is not deployed as promised: {finding}";
+}
+
+findings! {
+    QuotaUseUnknown = "quota-use-unknown"
+        => "the manifests do not determine the use: the quota has scopes, the namespace has a DaemonSet, or a container \
+         has neither an amount nor a default";
+}
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let deployment = context.deployment;
     let budgets = deployment.budgets().filter_map(|budget| {
         let subject = Subject::object(&budget.name.value);
-        context.result(names::DISRUPTION_BUDGET, subject, Some(&budget.promise), of_budget(context, budget))
+        context.result(DISRUPTION_BUDGET, subject, Some(&budget.promise), of_budget(context, budget))
     });
     let autoscalers = deployment.autoscalers().filter_map(|scaler| {
         let subject = Subject::workload(&scaler.workload.value);
-        context.result(names::AUTOSCALER, subject, scaler.promise.as_ref(), of_autoscaler(context, scaler))
+        context.result(AUTOSCALER, subject, scaler.promise.as_ref(), of_autoscaler(context, scaler))
     });
     let quotas = deployment.quotas().filter_map(|quota| {
         let subject = Subject::object(&quota.name.value);
-        context.result(names::QUOTA, subject, quota.promise.as_ref(), of_quota(context, quota))
+        context.result(QUOTA, subject, quota.promise.as_ref(), of_quota(context, quota))
     });
     let limits = deployment.limits().filter_map(|limits| {
         let subject = Subject::object(&limits.namespace.value);
-        context.result(names::DEFAULT_LIMITS, subject, limits.promise.as_ref(), of_limits(context, limits))
+        context.result(DEFAULT_LIMITS, subject, limits.promise.as_ref(), of_limits(context, limits))
     });
     let room = deployment.quotas().flat_map(|quota| at_maximum(context, quota));
     budgets.chain(autoscalers).chain(quotas).chain(room).chain(limits).collect()
@@ -57,8 +75,8 @@ fn of_budget(context: &Context<'_>, promised: &Budget) -> Comparison {
     }
     let mut selected = context.manifests.selected(namespace, &found["spec"]["selector"]);
     let is_selected = selected.any(|it| it.name == promised.workload.value);
-    let selects = PropertyValue::PodsOf { workload: promised.workload.value.clone() };
-    comparison.expect("selector", is_selected, selects, PropertyValue::NotSelected);
+    let selects = format!("to select pods of {}", promised.workload.value);
+    comparison.expect("selector", is_selected, selects, "no match");
     comparison
 }
 
@@ -78,7 +96,7 @@ fn of_autoscaler(context: &Context<'_>, promised: &Autoscaler) -> Comparison {
     if let Some(expected) = promised.max {
         comparison.number("maxReplicas", u64::from(expected), max);
     } else {
-        let stated = PropertyValue::or_absent(max.map(|max| max.to_string()));
+        let stated = or_absent(max.map(|max| max.to_string()));
         comparison.expect("maxReplicas", max.is_some_and(|max| max > min), format!("> {min}"), stated);
     }
     for (resource, percent) in [("cpu", promised.cpu_percent), ("memory", promised.memory_percent)] {
@@ -113,9 +131,9 @@ fn at_maximum(context: &Context<'_>, promised: &Quota) -> Vec<CheckResult> {
     let quota = context.manifests.of_kind("ResourceQuota").find(|it| (it.namespace(), it.name()) == (namespace, name));
     let rooms = quota.into_iter().flat_map(|quota| room_at_maximum(context.manifests, quota));
     let results = rooms.filter_map(|(counted, room)| {
-        let check = context.check(names::QUOTA_AT_MAXIMUM, Subject::entry(format!("{counted} of {name}")), promise)?;
+        let check = context.check(QUOTA_AT_MAXIMUM, Subject::entry(format!("{counted} of {name}")), promise)?;
         let RoomAtMaximum::Known { fits, wanted, allowed } = room else {
-            return Some(check.not_judged(Finding::not_observed(NotObserved::QuotaUseUnknown)));
+            return Some(check.not_judged(QuotaUseUnknown));
         };
         let mut comparison = Comparison::default();
         comparison.expect("use at the autoscalers' maximum", fits, format!("<= {allowed}"), wanted);

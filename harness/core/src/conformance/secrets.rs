@@ -3,9 +3,12 @@
 
 use super::{Comparison, Context};
 use crate::check::{CheckResult, Subject};
-use crate::finding::PropertyValue;
-use crate::names;
+use crate::check_kinds;
 use std::collections::{BTreeMap, BTreeSet};
+
+check_kinds! {
+    SECRET = "secret", "secret of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+}
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let (deployment, prerequisites) = (context.deployment, &context.deployment.contract.prerequisites);
@@ -22,7 +25,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     }
     let promise = prerequisites.promise.as_ref();
     let results = listed.iter().filter_map(|((namespace, name), listing)| {
-        context.result(names::SECRET, Subject::object(*name), promise, used(context, (namespace, name), listing))
+        context.result(SECRET, Subject::object(*name), promise, used(context, (namespace, name), listing))
     });
     results.collect()
 }
@@ -43,20 +46,25 @@ fn used(context: &Context<'_>, (namespace, name): (&str, &str), listing: &Listed
         .any(|ingress| crate::manifests::list(&ingress.object["spec"], "tls").any(|tls| tls["secretName"] == name));
     let mut comparison = Comparison::default();
     let kinds = ["pod", "Ingress"].map(str::to_owned).to_vec();
-    comparison.expect("use", by_ingress || !asked.is_empty(), PropertyValue::UsedBy { kinds }, PropertyValue::Unused);
+    comparison.expect(
+        "use",
+        by_ingress || !asked.is_empty(),
+        format!("to be used by some {}", kinds.join(" or ")),
+        "nothing uses it",
+    );
     for key in asked.into_iter().flatten() {
         comparison.expect(
             format!("key {key}"),
             listing.keys.contains(key),
-            PropertyValue::Listed,
-            PropertyValue::NotListed,
+            "to be listed",
+            "referenced by a pod but not listed",
         );
     }
     if listing.is_required {
         let pods = context.manifests.workloads.iter().filter(|workload| workload.namespace == namespace);
         let without = pods.filter(|workload| workload.optional_secrets().any(|used| used.name == name));
         let without: Vec<&str> = without.map(|workload| workload.name).collect();
-        comparison.expect("pods that start without it", without.is_empty(), PropertyValue::Empty, without.join(", "));
+        comparison.expect("pods that start without it", without.is_empty(), "none", without.join(", "));
     }
     comparison
 }

@@ -2,20 +2,29 @@
 //! in the manifests; a running server reports its own.
 
 use super::{Comparison, Context};
-use crate::check::{CheckResult, Subject};
+use crate::check::{CheckKind, CheckResult, Subject};
+use crate::check_kinds;
 use crate::contract::Deployment;
 use crate::contract::model::Ref;
 use crate::contract::store::{Store, StoreKind};
 use crate::duration::HumanDuration;
 use crate::manifests::workload::Workload;
-use crate::names;
-use crate::proposal::{self, NODE_TIMEOUT_MS, SYNC_INTERVAL, Settings};
+use crate::proposal::{self, NODE_TIMEOUT_MS, Settings};
+
+check_kinds! {
+    APPEND_ONLY_FILE = "append-only-file", "append only file of {subject} as promised",
+        "{subject} is not deployed as promised: {finding}";
+    NODE_TIMEOUT = "node-timeout", "node timeout of {subject} as promised",
+        "{subject} is not deployed as promised: {finding}";
+    SYNC_INTERVAL = "sync-interval", "sync interval of {subject} as promised",
+        "{subject} is not deployed as promised: {finding}";
+}
 
 /// A server setting that the contract specifies for a store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Setting<'a> {
     /// The name of its check.
-    pub check: &'static str,
+    pub check: CheckKind,
     /// The server's name for the setting.
     pub name: &'static str,
     pub expected: String,
@@ -52,9 +61,9 @@ pub fn settings<'a>(deployment: Deployment<'a>, store: &'a Store) -> Vec<Setting
     };
     let append_only = || {
         // `StoreKind::synced_within` relies on this interval.
-        let sync = setting(names::SYNC_INTERVAL, "appendfsync", "everysec", "everysec");
+        let sync = setting(SYNC_INTERVAL, "appendfsync", "everysec", "everysec");
         [
-            setting(names::APPEND_ONLY_FILE, "appendonly", "yes", "no"),
+            setting(APPEND_ONLY_FILE, "appendonly", "yes", "no"),
             Setting { stricter: Some("always"), enabled_by: Some("appendonly"), ..sync },
         ]
     };
@@ -64,14 +73,14 @@ pub fn settings<'a>(deployment: Deployment<'a>, store: &'a Store) -> Vec<Setting
             let (expected, default) = (node_timeout_ms.to_string(), NODE_TIMEOUT_MS.to_string());
             let timeout = Setting {
                 promise: failover.or(store.promise.as_ref()),
-                ..setting(names::NODE_TIMEOUT, "cluster-node-timeout", &expected, &default)
+                ..setting(NODE_TIMEOUT, "cluster-node-timeout", &expected, &default)
             };
             writes_log.then(append_only).into_iter().flatten().chain([timeout]).collect()
         }
         StoreKind::Redis { append_only: writes_log } => writes_log.then(append_only).into_iter().flatten().collect(),
         StoreKind::NatsJetstream { sync_interval, .. } => sync_interval
             .iter()
-            .map(|expected| setting(names::SYNC_INTERVAL, "sync_interval", expected, SYNC_INTERVAL))
+            .map(|expected| setting(SYNC_INTERVAL, "sync_interval", expected, proposal::SYNC_INTERVAL))
             .collect(),
         StoreKind::Postgres { .. } | StoreKind::Etcd => vec![],
     }

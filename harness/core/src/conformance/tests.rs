@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::contract::accepted::counted;
+use crate::property::Compared;
 use crate::{Contract, Outcome, yaml};
 use serde_json::json;
 
@@ -23,7 +24,7 @@ fn with_outcome(objects: &[Value], is_wanted: impl Fn(Outcome) -> bool) -> Vec<S
     let (accepted, _) = deployment.accepted("2026-01-01");
     let results = check("deployment.conformance", deployment, objects).into_iter().map(|it| counted(&accepted, it));
     let broken = results.filter(|result| is_wanted(result.outcome)).map(|result| {
-        let Finding::Conformance { differences, .. } = &result.finding else { panic!("{result:?}") };
+        let Some(Compared { differences, .. }) = result.finding.read() else { panic!("{result:?}") };
         let PropertyDifference { property, expected, found } = &differences[0];
         let Some(subject) = result.check.subject.as_ref().and_then(Subject::name) else { panic!("{result:?}") };
         let check = result.check.id.name();
@@ -278,8 +279,8 @@ fn workload_of_other_overlays_must_be_absent() {
         objects.push(added);
         broken(&objects)
     };
-    let found = PropertyValue::InOverlay { overlay: "production".to_owned() };
-    let promised = PropertyValue::OnlyInOverlays { overlays: vec!["base".to_owned(), "local".to_owned()] };
+    let found = "in production";
+    let promised = "only in base and local";
     let expected = format!("inventory workload nats: Deployment is {found}, promised {promised}");
     assert_eq!(with("Deployment", "cordum"), [expected]);
     // Another workload with the same name is not the contract's.

@@ -4,11 +4,16 @@ use super::{Comparison, Context, rights};
 use crate::check::{Check, CheckResult, Situation, Subject};
 use crate::contract::Deployment;
 use crate::contract::workload::{Probe, Security, Workload};
-use crate::expectation;
-use crate::finding::{Finding, PropertyDifference, PropertyValue};
 use crate::manifests::{list, workload::Workload as Found};
-use crate::names;
+use crate::property::{ABSENT, Compared, PropertyDifference, or_absent};
+use crate::{check_kinds, expectation};
 use serde_json::{Value, json};
+
+check_kinds! {
+    REPLICAS = "replicas", "replicas of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+    SECURITY = "security", "security of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+    WORKLOAD = "workload", "workload of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+}
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let listed = context.deployment.workloads().flat_map(|workload| of_workload(context, workload));
@@ -31,16 +36,11 @@ fn of_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
         };
         let mut elsewhere = deployment.contract.workloads.iter().filter(is_it);
         let Some(listed) = elsewhere.find(|it| it.kind.as_str() == found.kind && is_promised(it)) else { continue };
-        let overlays = listed.overlays.iter().map(|overlay| overlay.value.clone()).collect();
-        let deployed = PropertyValue::InOverlay { overlay: deployment.overlay_name.to_owned() };
+        let overlays: Vec<String> = listed.overlays.iter().map(|overlay| overlay.value.clone()).collect();
+        let deployed = format!("in {}", deployment.overlay_name);
         let mut comparison = Comparison::default();
-        comparison.expect(found.kind, false, PropertyValue::OnlyInOverlays { overlays }, deployed);
-        results.extend(context.result(
-            names::WORKLOAD,
-            Subject::workload(found.name),
-            listed.promise.as_ref(),
-            comparison,
-        ));
+        comparison.expect(found.kind, false, format!("only in {}", crate::words::list(&overlays)), deployed);
+        results.extend(context.result(WORKLOAD, Subject::workload(found.name), listed.promise.as_ref(), comparison));
     }
     results
 }
@@ -58,7 +58,7 @@ fn of_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
     for promised in context.deployment.security_of_unlisted() {
         results.extend(unlisted.iter().filter_map(|found| {
             context.result(
-                names::SECURITY,
+                SECURITY,
                 Subject::workload(found.name),
                 promised.promise.as_ref(),
                 compare_security(context, promised, found),
@@ -86,9 +86,9 @@ pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
         let promise = own.or(promised.promise.as_ref()).map_or(expectation::STARTS.id, |promise| promise.as_str());
         let is_excused =
             contract.is_unconfirmed(promise) || contract.accepted.iter().any(|it| it.promise.value == promise);
-        let check = Check::new(context.scenario, names::REPLICAS, promise).when(Situation::NoFault);
+        let check = Check::new(context.scenario, REPLICAS, promise).when(Situation::NoFault);
         let check = check.about(Subject::workload(promised.name.as_str()));
-        (!differences.is_empty() && !is_excused).then(|| check.broken(Finding::Conformance { properties, differences }))
+        (!differences.is_empty() && !is_excused).then(|| check.broken(Compared { properties, differences }))
     });
     broken.collect()
 }
@@ -118,7 +118,7 @@ fn of_workload(context: &Context<'_>, promised: &Workload) -> Vec<CheckResult> {
     let Some(found) = same_name.next().filter(|found| found.kind == promised.kind.as_str()) else {
         let comparison = absent(context, promised);
         return context
-            .result(names::WORKLOAD, Subject::workload(name), promised.promise.as_ref(), comparison)
+            .result(WORKLOAD, Subject::workload(name), promised.promise.as_ref(), comparison)
             .into_iter()
             .collect();
     };
@@ -132,18 +132,18 @@ fn of_workload(context: &Context<'_>, promised: &Workload) -> Vec<CheckResult> {
             Some(promise) => {
                 let mut replicas = Comparison::default();
                 replicas.number("replicas", expected, Some(found.initial_replicas()));
-                results.extend(context.result(names::REPLICAS, Subject::workload(name), Some(promise), replicas));
+                results.extend(context.result(REPLICAS, Subject::workload(name), Some(promise), replicas));
             }
             None => inventory.number("replicas", expected, Some(found.initial_replicas())),
         }
     }
-    results.extend(context.result(names::WORKLOAD, Subject::workload(name), promised.promise.as_ref(), inventory));
+    results.extend(context.result(WORKLOAD, Subject::workload(name), promised.promise.as_ref(), inventory));
     let security = promised.security.as_ref();
     let security =
         security.and_then(|of| context.deployment.contract.security.iter().find(|it| it.name.value == of.value));
     results.extend(security.and_then(|promised| {
         context.result(
-            names::SECURITY,
+            SECURITY,
             Subject::workload(name),
             promised.promise.as_ref(),
             compare_security(context, promised, found),
@@ -174,7 +174,12 @@ fn inventory(context: &Context<'_>, promised: &Workload, found: &Found<'_>) -> C
         let number = port.port.value;
         let is_there = ports.iter().any(|(_, known)| *known == number);
         let kinds = ["container", "probe", "Service"].map(str::to_owned).to_vec();
-        comparison.expect(format!("port {number}"), is_there, PropertyValue::UsedBy { kinds }, PropertyValue::Unused);
+        comparison.expect(
+            format!("port {number}"),
+            is_there,
+            format!("to be used by some {}", kinds.join(" or ")),
+            "nothing uses it",
+        );
     }
     let main = main_container(promised, found);
     if let Some(probe) = &promised.probe {
@@ -199,15 +204,15 @@ fn inventory(context: &Context<'_>, promised: &Workload, found: &Found<'_>) -> C
     }
     if let Some(service) = &promised.service {
         let leads_here = context.manifests.services(found).any(|manifest| manifest.name() == service);
-        let expected = PropertyValue::PodsOf { workload: found.name.to_owned() };
-        comparison.expect(format!("Service {service}"), leads_here, expected, PropertyValue::NotSelected);
+        let expected = format!("to select pods of {}", found.name);
+        comparison.expect(format!("Service {service}"), leads_here, expected, "no match");
     }
     if let Some(storage) = &promised.storage {
         let claims = &found.manifest.object["spec"]["volumeClaimTemplates"];
         comparison.quantity("storage", storage, &claims[0]["spec"]["resources"]["requests"]["storage"]);
     }
     if context.deployment.is_spread(promised) {
-        comparison.expect("spread over nodes", is_spread(found), PropertyValue::AntiAffinity, PropertyValue::Absent);
+        comparison.expect("spread over nodes", is_spread(found), "anti-affinity by node", ABSENT);
     }
     comparison
 }
@@ -250,7 +255,7 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Found<'_
                 format!("{key} of {name}"),
                 found == Some(expected),
                 expected.to_string(),
-                PropertyValue::or_absent(found),
+                or_absent(found),
             );
         };
         if promised.run_as_non_root {
@@ -265,12 +270,7 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Found<'_
         for (key, id) in [("runAsUser", promised.run_as_user), ("runAsGroup", promised.run_as_group)] {
             let Some(id) = id else { continue };
             let found = setting(key).as_i64();
-            comparison.expect(
-                format!("{key} of {name}"),
-                found == Some(id),
-                id.to_string(),
-                PropertyValue::or_absent(found),
-            );
+            comparison.expect(format!("{key} of {name}"), found == Some(id), id.to_string(), or_absent(found));
         }
         if let Some(profile) = &promised.seccomp {
             comparison.equal(format!("seccomp profile of {name}"), profile, setting("seccompProfile")["type"].as_str());
@@ -279,7 +279,7 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Found<'_
     }
     if let Some(group) = promised.fs_group {
         let found = of_pod["fsGroup"].as_i64();
-        comparison.expect("fsGroup", found == Some(group), group.to_string(), PropertyValue::or_absent(found));
+        comparison.expect("fsGroup", found == Some(group), group.to_string(), or_absent(found));
     }
     if let Some(account) = &promised.service_account {
         comparison.equal("ServiceAccount", account, pod["serviceAccountName"].as_str());
@@ -295,7 +295,7 @@ fn of_capabilities(comparison: &mut Comparison, promised: &Security, container: 
     let has = |key, capability: &str| listed(key).any(|name| name == capability || name == "ALL");
     let mut forbid = |capability: &str, is_absent: bool| {
         let property = format!("capability {capability} of {container}");
-        comparison.expect(property, is_absent, PropertyValue::NotAllowed, PropertyValue::Allowed);
+        comparison.expect(property, is_absent, "not allowed", "allowed");
     };
     for capability in promised.drop_capabilities.iter().map(String::as_str) {
         forbid(capability, has("drop", capability));
@@ -318,12 +318,12 @@ fn of_account(comparison: &mut Comparison, context: &Context<'_>, promised: &Sec
     comparison.expect("API token", mounts == promised.api_token, mounted(promised.api_token), mounted(mounts));
     if !promised.api_token {
         let roles = rights::of(context.manifests, found.namespace, account);
-        comparison.expect("roles of its ServiceAccount", roles.is_empty(), PropertyValue::Empty, roles.join(", "));
+        comparison.expect("roles of its ServiceAccount", roles.is_empty(), "none", roles.join(", "));
     }
 }
 
-fn mounted(is_mounted: bool) -> PropertyValue {
-    if is_mounted { PropertyValue::Mounted { path: None } } else { PropertyValue::NotMounted }
+fn mounted(is_mounted: bool) -> &'static str {
+    if is_mounted { "mounted" } else { "not mounted" }
 }
 
 #[cfg(test)]

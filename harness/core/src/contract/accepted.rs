@@ -3,17 +3,24 @@
 use super::deployment::Deployment;
 use super::model::{Only, Ref};
 use crate::check::{Check, CheckResult, Subject};
+use crate::checks::findings::StaleAddress;
 use crate::finding::Finding;
-use crate::pattern;
-use crate::remark::Remark;
+use crate::startup::NotStarted;
 use crate::yaml::Located;
+use crate::{findings, pattern};
 use serde::{Deserialize, Serialize};
 
-/// An entry under `accepted`.
+findings! {
+    AcceptanceEnded { promise: String, until: String } = "acceptance-ended"
+        => format!("failures of {promise} were accepted until {until} and count again");
+}
+
+/// A known failure. It is reported with its reason, and does not affect the verdict.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct AcceptedFailure {
-    /// Id of a promise, or of an [expectation](crate::expectation) that no promise covers.
+    /// The id of a promise, or of a built-in expectation that no promise covers.
     pub promise: Ref,
     /// Only this check, such as `redis.failover/replica-takeover`. A `*` matches any text.
     #[serde(default)]
@@ -24,8 +31,10 @@ pub struct AcceptedFailure {
     /// Only failures with this cause.
     #[serde(default)]
     pub cause: Option<FailureCause>,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
+    /// Why the failure is accepted, for reports.
     pub reason: Located<String>,
     /// A link to details, such as an issue.
     #[serde(default)]
@@ -48,11 +57,8 @@ pub enum FailureCause {
 
 impl FailureCause {
     fn of(finding: &Finding) -> Option<Self> {
-        match finding {
-            Finding::StaleAddress { .. } => Some(Self::StaleDns),
-            Finding::NotStarted { cause, .. } if cause.is_quota() => Some(Self::Quota),
-            _ => None,
-        }
+        let is_quota = finding.read::<NotStarted>().is_some_and(|it| it.cause.is_quota());
+        finding.is::<StaleAddress>().then_some(Self::StaleDns).or(is_quota.then_some(Self::Quota))
     }
 }
 
@@ -120,12 +126,15 @@ pub fn day(unix_seconds: i64) -> String {
 
 impl Deployment<'_> {
     /// The failures accepted on `today`, and a remark for each entry that has expired.
-    pub fn accepted(self, today: &str) -> (Vec<Accepted>, Vec<Remark>) {
+    pub fn accepted(self, today: &str) -> (Vec<Accepted>, Vec<Finding>) {
         let (mut accepted, mut ended) = (Vec::new(), Vec::new());
         for entry in self.accepted_failures() {
             let until = entry.until.as_ref().map(|until| until.value.clone());
             if let Some(until) = until.as_deref().filter(|until| *until < today) {
-                ended.push(Remark::AcceptanceEnded { promise: entry.promise.value.clone(), until: until.to_owned() });
+                ended.push(Finding::from(AcceptanceEnded {
+                    promise: entry.promise.value.clone(),
+                    until: until.to_owned(),
+                }));
                 continue;
             }
             accepted.push(Accepted {
@@ -146,8 +155,9 @@ impl Deployment<'_> {
 mod tests {
     use super::*;
     use crate::check::Outcome;
+    use crate::checks::findings::Unavailable;
     use crate::contract::Contract;
-    use crate::finding::StartupCause;
+    use crate::startup::StartupCause;
 
     const SHOP: &str = "
 name: shop
@@ -163,7 +173,7 @@ objectives: {}
 accepted:
 ";
 
-    fn accepted(entries: &str, overlay: &str, today: &str) -> (Vec<Accepted>, Vec<Remark>) {
+    fn accepted(entries: &str, overlay: &str, today: &str) -> (Vec<Accepted>, Vec<Finding>) {
         let contract = Contract::parse("system.yaml", &format!("{SHOP}{entries}")).unwrap();
         contract.deployment(Some(overlay)).unwrap().accepted(today)
     }
@@ -193,9 +203,9 @@ accepted:
     #[test]
     fn an_entry_with_a_cause_accepts_no_other_failure_of_its_check() {
         let (client, us, limit_us) = (|| "db".to_owned(), 30, 20);
-        let stale = Finding::StaleAddress { client: client(), name: "db-0".into(), us, stale_us: 25, limit_us };
-        let unavailable = Finding::Unavailable { client: client(), group: None, us, limit_us };
-        let refused = |message: &str| Finding::not_started(StartupCause::PodsRefused { message: message.into() });
+        let stale = Finding::from(StaleAddress { client: client(), name: "db-0".into(), us, stale_us: 25, limit_us });
+        let unavailable = Finding::from(Unavailable { client: client(), group: None, us, limit_us });
+        let refused = |message: &str| Finding::from(StartupCause::PodsRefused { message: message.into() });
         for (cause, finding, expected) in [
             ("stale-dns", stale.clone(), Outcome::Accepted),
             ("stale-dns", unavailable, Outcome::Broken),

@@ -6,20 +6,26 @@ use serde::Deserialize;
 
 /// A ServiceAccount with all its permissions. Anything not listed must be denied, in every namespace.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct AccountAccess {
+    /// The name of the ServiceAccount.
     pub account: Located<String>,
+    /// The namespace of the ServiceAccount.
     pub namespace: Ref,
-    /// If empty, the account has no permissions.
+    /// Everything that the account may do. If empty, it has no permissions.
     #[serde(default)]
     pub may: Vec<Permission>,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// Each of the verbs on each of the resources, in the namespace of the account.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Permission {
     /// RBAC verbs, such as `get`. `*` stands for all.

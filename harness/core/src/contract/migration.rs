@@ -7,6 +7,7 @@ use serde::Deserialize;
 
 /// The steps from one overlay to another. Afterwards, each store's data must be in the store of the same name.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Migration {
     /// The overlay that runs.
@@ -15,10 +16,11 @@ pub struct Migration {
     pub to: Ref,
     /// The namespace of the objects that the steps name.
     pub namespace: Ref,
-    /// In this order.
+    /// The steps, in order.
     pub steps: Vec<RestoreStep>,
     /// How long each step may take.
     #[serde(default = "five_minutes")]
     pub within: HumanDuration,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
 }

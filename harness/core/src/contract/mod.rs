@@ -14,15 +14,19 @@
 //! - [`troubleshooting`]: symptoms and their causes; [`procedure`]: commands as they are printed
 //! - [`objective`]: steady state, pipeline, budgets of time and loss
 //! - [`check`]: validation: dangling references and contradictions
+//! - `defaults`: what a contract may leave out because it follows from the rest
 //! - [`deployment`]: the contract as one overlay deploys it
 //! - [`accepted`]: known failures that do not affect the verdict
 //! - [`judged_by`]: which scenarios judge a promise
+//! - `schema`, `reference`: tests that generate the JSON schema and the reference page from the doc comments of the
+//!   types, which are therefore written for users
 
 pub mod accepted;
 pub mod access;
 pub mod canary;
 pub mod check;
 pub mod command;
+mod defaults;
 pub mod deployment;
 pub mod judged_by;
 pub mod migration;
@@ -33,6 +37,10 @@ pub mod objective;
 pub mod policy;
 pub mod prerequisites;
 pub mod procedure;
+#[cfg(test)]
+mod reference;
+#[cfg(test)]
+mod schema;
 pub mod series;
 pub mod store;
 pub mod tokens;
@@ -54,29 +62,24 @@ impl Contract {
     ///
     /// let text = "
     /// name: shop
-    /// title: A shop
-    /// document: none
-    /// overlays: {production: {path: deploy, default: true}}
-    /// promises: [{id: inventory, says: the front runs, reference: README}]
-    /// prerequisites: {namespaces: [shop]}
+    /// overlays: {production: {path: deploy}}
+    /// promises: [{id: inventory, says: the front runs}]
     /// workloads:
     ///   - {name: front, kind: Deployment, namespace: shop, labels: {app: front}, replicas: 2, promise: inventory}
-    /// steadyState: {within: 5m}
-    /// objectives: {}
     /// ";
     /// let contract = Contract::parse("system.yaml", text).unwrap();
     /// assert_eq!(contract.workloads[0].replicas.value, 2);
     ///
     /// let dangling = text.replace("promise: inventory", "promise: stock");
     /// let problems = Contract::parse("system.yaml", &dangling).unwrap_err();
-    /// assert!(problems.to_string().contains("system.yaml:9:"));
+    /// assert!(problems.to_string().contains("system.yaml:6:"));
     /// ```
     ///
     /// # Errors
     /// The first syntax or schema error, or else every dangling reference and contradiction.
     pub fn parse(file: &str, text: &str) -> Result<Self, Problems> {
         let mut contract: Self = yaml::parse(file, text).map_err(|problem| Problems(vec![*problem]))?;
-        contract.fill_references();
+        contract.fill_defaults();
         let problems = check::problems(file, &contract);
         if problems.is_empty() { Ok(contract) } else { Err(Problems(problems)) }
     }

@@ -25,27 +25,37 @@ pub type Ref = Located<String>;
 /// Names of the overlays in which something exists; empty means in all of them.
 pub type Only = Vec<Ref>;
 
-/// One `system.yaml`.
+/// A contract, the file `system.yaml`: what a system promises. Only `name`, `overlays` and `promises` are required.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Contract {
-    /// The name that `--system` takes.
+    /// The system's name in reports. For a bundled system it is also the name that `gauntlet run` takes.
     pub name: Located<String>,
+    /// A longer name, for readers of the file. Defaults to `name`.
+    #[serde(default)]
     pub title: String,
-    /// The document that the promises are taken from.
+    /// The document that the promises are taken from. Defaults to the contract itself.
+    #[serde(default)]
     pub document: String,
     /// The document's URL, for links in reports.
     #[serde(default)]
     pub document_url: Option<Located<String>>,
+    /// The ways of deploying the system, by the names that `--overlay` takes.
     pub overlays: BTreeMap<String, Overlay>,
+    /// The guarantees that the system is tested against. Other entries refer to them by id.
     pub promises: Vec<Promise>,
+    /// What a run creates before it applies the overlay.
+    #[serde(default)]
     pub prerequisites: Prerequisites,
+    /// What runs in place of images that are not available.
     #[serde(default)]
     pub images: Vec<Image>,
     /// Embedded clusters run packaged programs for images such as `redis`, and ask no registry and no local engine, so that the
     /// result is the same on every machine. `--pull` and `--image` override it.
     #[serde(default)]
     pub packaged_programs: bool,
+    /// Security contexts that pods must have.
     #[serde(default)]
     pub security: Vec<Security>,
     /// The complete Kubernetes API permissions of service accounts.
@@ -54,55 +64,76 @@ pub struct Contract {
     /// Paths that require a valid token.
     #[serde(default)]
     pub tokens: Vec<TokenCheck>,
+    /// The workloads that something is promised of, or that other entries refer to.
+    #[serde(default)]
     pub workloads: Vec<Workload>,
+    /// Data stores that clients write to during faults.
     #[serde(default)]
     pub stores: Vec<Store>,
+    /// Connection pools that a PostgreSQL must have room for.
     #[serde(default)]
     pub connections: Vec<Connections>,
+    /// How many pods of a workload must stay ready.
     #[serde(default)]
     pub quorums: Vec<Quorum>,
+    /// PodDisruptionBudgets that the manifests must have.
     #[serde(default)]
     pub budgets: Vec<Budget>,
+    /// The connections that are allowed, and those that must be denied.
     #[serde(default)]
     pub network: Option<Network>,
+    /// Scheduled backups, and the steps that restore them.
     #[serde(default)]
     pub backups: Vec<Backup>,
     /// Migrations between overlays that preserve the data.
     #[serde(default)]
     pub migrations: Vec<Migration>,
+    /// What the volumes of claims must do.
     #[serde(default)]
     pub volumes: Vec<VolumePromise>,
+    /// ResourceQuotas that the manifests must have.
     #[serde(default)]
     pub quotas: Vec<Quota>,
+    /// Default requests and limits that a LimitRange must set.
     #[serde(default)]
     pub limits: Vec<Limits>,
+    /// The nodes that everything has to fit on.
     #[serde(default)]
     pub nodes: Option<Nodes>,
+    /// HorizontalPodAutoscalers that the manifests must have.
     #[serde(default)]
     pub autoscalers: Vec<Autoscaler>,
+    /// Ingresses that the manifests must have, with their routes.
     #[serde(default)]
     pub ingresses: Vec<Ingress>,
+    /// What Prometheus scrapes, and the alerts and metrics that must exist.
     #[serde(default)]
     pub monitoring: Option<Monitoring>,
+    /// Fields that single objects of the manifests must have or lack.
     #[serde(default)]
     pub objects: Vec<ObjectFields>,
+    /// Documented symptoms, each with a mistake that must produce it.
     #[serde(default)]
     pub troubleshooting: Vec<Symptom>,
-    /// In the order in which they are followed.
+    /// Documented `kubectl` commands and their effects, in the order in which they are run.
     #[serde(default)]
     pub procedures: Vec<Procedure>,
+    /// Canary releases of Argo Rollouts.
     #[serde(default)]
     pub canaries: Vec<Canary>,
+    /// APIs that accept jobs, each of which must be done exactly once.
     #[serde(default)]
     pub pipelines: Vec<Pipeline>,
     /// The requests that clients send to Services, and their limits.
     #[serde(default)]
     pub endpoints: Vec<Serving>,
+    /// When the system counts as up, and how long it may take to get there.
     #[serde(default)]
     pub steady_state: SteadyState,
+    /// Limits on recovery time, unavailability and lost data.
     #[serde(default)]
     pub objectives: Objectives,
-    /// Ids of [expectations](crate::expectation) that do not apply to this system.
+    /// Ids of built-in expectations that do not apply to this system. `gauntlet list --expectations` lists them.
     #[serde(default)]
     pub disabled: Vec<Ref>,
     /// Known failures that do not affect the verdict.
@@ -110,25 +141,12 @@ pub struct Contract {
     pub accepted: Vec<AcceptedFailure>,
 }
 
-impl Contract {
-    /// Fills in default references: reports show one for each promise and network rule.
-    pub(super) fn fill_references(&mut self) {
-        for promise in self.promises.iter_mut().filter(|promise| promise.reference.is_empty()) {
-            promise.reference.clone_from(&self.document);
-        }
-        let Some(network) = &mut self.network else { return };
-        let rows = network.ingress.iter_mut().chain(&mut network.egress).chain(&mut network.open);
-        for row in rows.filter(|row| row.reference.is_empty()) {
-            row.reference = row.ends();
-        }
-    }
-}
-
 /// One way of deploying the system.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Overlay {
-    /// A kustomization folder, a Helm chart or one manifest, relative to the contract.
+    /// A kustomization folder, a Helm chart or a file of manifests, relative to the contract.
     pub path: Located<String>,
     /// For a chart: values files, relative to the contract. Later ones take precedence.
     #[serde(default)]
@@ -149,13 +167,15 @@ pub struct Overlay {
     /// given.
     #[serde(default)]
     pub nodes: Option<std::num::NonZeroU8>,
-    /// Used when `--overlay` is not given. Exactly one overlay must set it.
+    /// This overlay is used when `--overlay` is not given. Exactly one of several overlays must set it; a single one
+    /// need not.
     #[serde(default)]
     pub default: bool,
 }
 
-/// Which files a kustomization may read, with the values of kustomize's `--load-restrictor`. The greater allows more.
+/// Which files a kustomization may read, with the values of kustomize's `--load-restrictor`. The later allows more.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[cfg_attr(test, derive(serde::Serialize, schemars::JsonSchema))]
 pub enum LoadRestrictor {
     /// Files in or below its own folder, as with `kubectl apply -k`.
     #[default]
@@ -176,22 +196,25 @@ impl LoadRestrictor {
     }
 }
 
-/// One sentence that the document holds the deployment to.
+/// One guarantee that the system is tested against.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Promise {
+    /// The name by which other entries and reports refer to the promise.
     pub id: Located<String>,
+    /// The promise as one sentence, for reports.
     pub says: String,
-    /// Where the document says so; without it, the document as a whole.
+    /// Where the document makes the promise, such as a heading. Defaults to `document`.
     #[serde(default)]
     pub reference: String,
-    /// The URL fragment that links to this passage of the document.
+    /// The URL fragment that links to this passage of the document. It needs `documentUrl`.
     #[serde(default)]
     pub at: Option<Located<String>>,
     /// The passage, word for word.
     #[serde(default)]
     pub quote: Option<String>,
-    /// Ids of equivalent [expectations](crate::expectation): their checks count for this promise.
+    /// Ids of built-in expectations that mean the same: their checks count for this promise.
     #[serde(default)]
     pub expectations: Vec<Located<String>>,
     /// The program that enforces the promise: the name of an image under `images`, or a `from` under `crds`. If a
@@ -201,11 +224,11 @@ pub struct Promise {
     /// The bundled system whose contract judges it, since it is not about what is deployed here.
     #[serde(default)]
     pub judged_in: Option<String>,
-    /// The overlays to which the promise applies.
+    /// The overlays to which the promise applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
     /// Generated and not yet confirmed by a person: it is checked and reported, but does not affect the verdict.
-    #[serde(default, alias = "guessed")]
+    #[serde(default)]
     pub unconfirmed: bool,
 }
 

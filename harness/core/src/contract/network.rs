@@ -10,14 +10,15 @@ use crate::yaml::Located;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// The allowed connections between workloads and peers.
+/// The allowed connections between workloads and peers. A connection must be allowed at both of its ends.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Network {
     /// Workloads that only listed sources may reach. A peer without labels stands for every pod of its namespace.
     #[serde(default)]
     pub restricted_ingress: Vec<Ref>,
-    /// Workloads that may only reach listed destinations; peers as above.
+    /// Workloads that may only reach listed destinations. A peer without labels stands for every pod of its namespace.
     #[serde(default)]
     pub restricted_egress: Vec<Ref>,
     /// Hosts with private addresses (RFC 1918) are probed too. `outside` does not cover them, so that only a row with
@@ -36,43 +37,54 @@ pub struct Network {
     /// Connections on which the document is ambiguous: probed and reported, never judged.
     #[serde(default)]
     pub open: Vec<Rule>,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
     /// The restrictions were generated and not yet confirmed by a person: none of them is judged.
-    #[serde(default, alias = "guessed")]
+    #[serde(default)]
     pub unconfirmed: bool,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// Pods outside the system, identified by namespace and labels.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Peer {
+    /// The name by which rows refer to it.
     pub name: Located<String>,
+    /// The namespace of its pods.
     pub namespace: String,
+    /// The labels of its pods.
     #[serde(default)]
     pub labels: Labels,
     /// Generated and not yet confirmed by a person: its connections are reported, never judged.
-    #[serde(default, alias = "guessed")]
+    #[serde(default)]
     pub unconfirmed: bool,
 }
 
-/// A row of a table. `from` and `to` are workloads, peers, or one of [`BUILTIN_PEERS`].
+/// A row of connections. Its ends are workloads, peers, or one of `dns`, `api-server`, `nodes`, `outside` (external
+/// hosts), `metadata` (the cloud's metadata service) and `anywhere`.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Rule {
+    /// The sources of the connections.
     pub from: Vec<Ref>,
+    /// The destinations of the connections.
     pub to: Vec<Ref>,
-    /// Empty means every port.
+    /// The destination ports; empty means every port.
     #[serde(default)]
     pub ports: Vec<Located<u16>>,
+    /// The protocols of the connections.
     #[serde(default = "tcp")]
     pub protocols: Vec<Protocol>,
     /// The row of the document, or why it leaves this open. Defaults to the sources and destinations.
     #[serde(default)]
     pub reference: String,
     /// Generated and not yet confirmed by a person: the connections it covers are reported, never judged.
-    #[serde(default, alias = "guessed")]
+    #[serde(default)]
     pub unconfirmed: bool,
 }
 

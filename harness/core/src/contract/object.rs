@@ -10,12 +10,15 @@ use std::collections::BTreeMap;
 /// Expected fields of an object in the manifests, written as a partial object. In strings `*` is a wildcard, unless the
 /// string is just `*`. Quantities are compared by value.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ObjectFields {
+    /// The kind of the object.
     pub kind: Located<String>,
-    /// Without a name, every object of the kind is meant.
+    /// The name of the object. Without it, every object of the kind is meant.
     #[serde(default)]
     pub name: Option<String>,
+    /// The namespace of the object. Without it, objects of all namespaces are meant.
     #[serde(default)]
     pub namespace: Option<Ref>,
     /// Required fields. Lists may have further elements.
@@ -40,7 +43,9 @@ pub struct ObjectFields {
     /// Fields that must not all match.
     #[serde(default)]
     pub lacks: Value,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }

@@ -10,11 +10,12 @@ use serde::{Deserialize, Deserializer};
 
 /// The steady state. It always includes that all serving workloads of the overlay are ready.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default, rename_all = "camelCase")]
 pub struct SteadyState {
     /// How long to wait for it after applying the overlay.
     pub within: HumanDuration,
-    /// Jobs that must have completed.
+    /// The workloads, all of them Jobs, that must have completed.
     pub completed_jobs: Vec<Ref>,
 }
 
@@ -26,8 +27,10 @@ impl Default for SteadyState {
 
 /// Jobs that clients submit and expect to be done exactly once.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Pipeline {
+    /// The name by which other entries and reports refer to it.
     pub name: Located<String>,
     /// The workload that accepts the work.
     pub workload: Ref,
@@ -38,60 +41,76 @@ pub struct Pipeline {
     pub submit_url: String,
     /// A `GET` of this URL, with `{id}` replaced, returns the state of a job.
     pub status_url: String,
-    /// The header that carries the key, and the secret it comes from.
+    /// The request header that carries `key`.
     #[serde(default)]
     pub key_header: Option<String>,
+    /// The Secret key that holds the clients' API key.
     #[serde(default)]
     pub key: Option<SecretKey>,
     /// The entry of `tokens` for which clients send a valid token, in place of a key.
     #[serde(default)]
     pub token: Option<Ref>,
-    /// Terminal job states, as `status_url` reports them. Case-insensitive.
+    /// The states in which a job has ended, as `statusUrl` reports them. Case-insensitive.
     pub final_states: Vec<String>,
     /// The final state of a successful job.
     pub done_state: String,
-    /// The time from acceptance to completion of a job, without faults.
+    /// The longest time from acceptance to completion of a job, without faults.
     pub done_within: HumanDuration,
+    /// A stream of server-sent events that announces accepted jobs.
     #[serde(default)]
     pub events: Option<EventStream>,
+    /// The id of the promise that checks of the pipeline count for.
     #[serde(default)]
     pub promise: Option<Ref>,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// A stream of server-sent events on each pod that accepts jobs. An event contains the id of its job.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct EventStream {
-    /// The port of the pods that serves the stream, and the path of the pipeline's `submit_url`.
+    /// The port of the pods that serves the stream, and also the path of the pipeline's `submitUrl`.
     pub port: u16,
+    /// The path of the stream.
     pub path: String,
+    /// The streams that must get the event of a job.
     pub reach: Reach,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
 }
 
 /// The streams that must get the event of a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Reach {
     /// Those of the pod that accepted it.
     OwnPod,
+    /// Those of all pods.
     AllPods,
 }
 
 /// The limits that promises set to faults and to drains.
 #[derive(Debug, Clone, Default, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Objectives {
+    /// Limits for stores that lose a primary.
     #[serde(default)]
     pub failover: Vec<Failover>,
+    /// Limits for JetStream and etcd stores that lose members.
     #[serde(default)]
     pub consensus: Vec<Consensus>,
+    /// Limits while nodes are drained.
     #[serde(default)]
     pub drain: Option<Drain>,
+    /// Limits for the jobs of pipelines.
     #[serde(default)]
     pub jobs: Option<Jobs>,
+    /// Limits for the cluster's own control plane, which are tested on kind.
     #[serde(default)]
     pub control_plane: Option<ControlPlane>,
 }
@@ -99,16 +118,17 @@ pub struct Objectives {
 /// The requests that clients send to a Service, and the limits during disruptions. Without an entry, a Service with
 /// several replicas is held to each scenario's limits.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Serving {
-    /// The name in reports. The Service's name if clients send only the request that its pods are probed with.
+    /// The name in reports. Without `service` and `url`, it is also the name of the Service.
     #[serde(default)]
     pub name: Option<Located<String>>,
     /// The Service, if `url` does not identify it.
     #[serde(default)]
     pub service: Option<Located<String>>,
-    /// The URL that clients request instead of the pods' probe, such as `http://shop.shop.svc/cart`. Its scheme is one
-    /// of [`SCHEMES`].
+    /// The URL that clients request instead of the pods' probe. Its scheme is `http`, `https`, `h2c`, `h2`, `ws`,
+    /// `wss`, `sse`, `sses`, `grpc`, `grpcs`, `redis`, `sentinel`, `nats` or `tcp`.
     #[serde(default)]
     pub url: Option<Located<String>>,
     /// The HTTP status of a successful response. By default any status below 500 counts, and for the pods' probe any
@@ -118,17 +138,18 @@ pub struct Serving {
     /// The entry of `tokens` whose token clients send. For HTTP URLs only.
     #[serde(default)]
     pub token: Option<Ref>,
-    /// The request rate, over new and reused connections together. Defaults to 20, or to the rate needed to detect more
-    /// failures than `errors_at_most`.
+    /// The request rate, from 1 to 1000, over new and reused connections together. Defaults to 20, or to the rate
+    /// needed to detect more failures than `errorsAtMost`.
     #[serde(default)]
     pub requests_per_second: Option<u32>,
-    /// Longest time without an answer.
+    /// The longest time without an answer.
     #[serde(default)]
     pub unavailable_at_most: Option<HumanDuration>,
-    /// Share of requests that may fail in any scenario. Unanswered requests count as failed.
+    /// The share of requests that may fail in any scenario. Unanswered requests count as failed.
     #[serde(default)]
     pub errors_at_most: Option<Percent>,
-    /// Limit on the 99th percentile of latency in any scenario. Less than [`CLIENTS_WAIT`].
+    /// The limit on the 99th percentile of latency in any scenario. It must be less than the clients' timeout of 3
+    /// seconds.
     #[serde(default)]
     pub p99: Option<HumanDuration>,
     /// Separate limits for planned disruptions: restarts, releases and drains.
@@ -140,28 +161,33 @@ pub struct Serving {
     /// A separate limit for rolling restarts and upgrades.
     #[serde(default)]
     pub rollouts: Option<RolloutLimit>,
-    /// Without it, the entry counts for the default [expectation](crate::expectation::SERVES).
+    /// The id of the promise that its checks count for. Without it, they count for a built-in expectation.
     #[serde(default)]
     pub promise: Option<Ref>,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
-/// Limits on error rate and latency. An absent field sets no limit.
+/// Limits on error rate and latency for one kind of disruption. Each replaces the endpoint's general limit.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default, rename_all = "camelCase")]
 pub struct RequestLimits {
+    /// The share of requests that may fail.
     pub errors_at_most: Option<Percent>,
-    /// Less than [`CLIENTS_WAIT`].
+    /// The limit on the 99th percentile of latency. It must be less than the clients' timeout of 3 seconds.
     pub p99: Option<HumanDuration>,
 }
 
 /// What is promised of a Service while its pods are replaced by a rolling update.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct RolloutLimit {
+    /// The share of requests that may fail.
     pub errors_at_most: Percent,
-    /// All checks of the Service during a rollout count for it.
+    /// The id of the promise that all checks of the Service during a rollout count for.
     pub promise: Ref,
 }
 
@@ -258,31 +284,39 @@ pub const REQUESTS_PER_SECOND_AT_MOST: u32 = 1000;
 
 /// How a store survives the loss of a primary.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Failover {
+    /// The entry of `stores` that the limits are for.
     pub store: Ref,
+    /// The time in which clients must be served again.
     pub budget: FailoverBudget,
-    /// Share of plainly acknowledged writes that may be lost, in percent.
+    /// The share of writes acknowledged by the primary alone that may be lost, in percent.
     pub plain_loss_percent: f64,
     /// How many writes that a replica also acknowledged may be lost.
     pub replicated_loss: u64,
     /// The time for the lost member to rejoin and sync, from when it may restart.
     pub rejoin_within: HumanDuration,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
     /// The limits were generated and not yet confirmed by a person: their promise does not affect the verdict.
-    #[serde(default, alias = "guessed")]
+    #[serde(default)]
     pub unconfirmed: bool,
 }
 
-/// `node_timeout_factor` times the live node timeout, plus `plus`, at most `at_most`. Only a Redis Cluster has such a
-/// timeout: other stores use only `at_most`.
+/// The time for a failover. For a Redis Cluster it is `nodeTimeoutFactor` times the live node timeout, plus `plus`, and
+/// at most `atMost`. For other stores it is `atMost`.
 #[derive(Debug, Clone, Copy, PartialEq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct FailoverBudget {
+    /// The multiple of a Redis Cluster's node timeout.
     #[serde(default)]
     pub node_timeout_factor: f64,
+    /// The time that is added to that multiple.
     #[serde(default)]
     pub plus: HumanDuration,
+    /// The upper bound of the time.
     pub at_most: HumanDuration,
 }
 
@@ -297,8 +331,10 @@ impl FailoverBudget {
 
 /// How a consensus-based store survives the loss of members.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Consensus {
+    /// The entry of `stores` that the limits are for.
     pub store: Ref,
     /// The time in which clients are served again after a member was lost.
     pub resume: ElectionBudget,
@@ -312,18 +348,23 @@ pub struct Consensus {
     /// The longest unavailability of the store's dependents while one member is down.
     #[serde(default)]
     pub unavailable_at_most: Vec<Unavailability>,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
     /// The limits were generated and not yet confirmed by a person: their promise does not affect the verdict.
-    #[serde(default, alias = "guessed")]
+    #[serde(default)]
     pub unconfirmed: bool,
 }
 
-/// `elections` times the longest election time, plus `plus`, at most `at_most`.
+/// A time: `elections` times the longest election time, plus `plus`, and at most `atMost`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ElectionBudget {
+    /// The number of elections that may be needed; at least 1.
     pub elections: u32,
+    /// The time that is added to that of the elections.
     pub plus: HumanDuration,
+    /// The upper bound of the time.
     pub at_most: HumanDuration,
 }
 
@@ -336,26 +377,30 @@ impl ElectionBudget {
 
 /// What clients may notice while nodes are drained one after the other.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Drain {
     /// The time limit for draining one node.
     pub within: HumanDuration,
-    /// Longest time in which no operation of a kind succeeds.
+    /// The longest unavailability of stores and pipelines.
     pub unavailable_at_most: Vec<Unavailability>,
-    /// Share of plainly acknowledged writes that may be lost, in percent.
+    /// The share of writes acknowledged by a primary alone that may be lost, in percent.
     pub plain_loss_percent: f64,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
     /// The limits were generated and not yet confirmed by a person: their promise does not affect the verdict.
-    #[serde(default, alias = "guessed")]
+    #[serde(default)]
     pub unconfirmed: bool,
 }
 
 /// How long clients may go without a successful operation.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Unavailability {
-    /// A store or a pipeline.
+    /// The name of a store or a pipeline.
     pub of: Ref,
+    /// The longest time in which no operation succeeds.
     pub window: HumanDuration,
     /// For a pipeline: how many requests its pods may cut off by terminating before they respond. Their outcome is
     /// unknown. Other unknown outcomes, from timeouts and server errors, are limited by `window`.
@@ -365,26 +410,32 @@ pub struct Unavailability {
 
 /// How the cluster's own control plane survives the loss of its nodes, each of which has a member of its etcd.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ControlPlane {
     /// The longest time in which the API accepts no write after the etcd leader was lost.
     pub resumes_within: HumanDuration,
     /// The time for the control plane to be complete and current again, from when its lost nodes may start.
     pub whole_within: HumanDuration,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
-    /// The promise that the cluster can be restored from a snapshot of its etcd, within `whole_within`.
+    /// The id of the promise that the cluster can be restored from a snapshot of its etcd, within `wholeWithin`.
     #[serde(default)]
     pub restore_promise: Option<Ref>,
 }
 
 /// The limits for jobs under any single disruption.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Jobs {
+    /// How many accepted jobs may be lost.
     pub lost: u64,
+    /// How many jobs may be done more than once.
     pub duplicated: u64,
     /// The time after the disruption by which every accepted job must have ended.
     pub settled_within: HumanDuration,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
 }
 

@@ -10,8 +10,10 @@ use std::collections::BTreeMap;
 
 /// How many members a replicated workload needs to do its work.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Quorum {
+    /// The workload whose pods are counted.
     pub workload: Ref,
     /// The minimum number of ready pods during voluntary disruptions.
     pub min_ready: Located<u32>,
@@ -21,119 +23,163 @@ pub struct Quorum {
     /// Whether the loss of any one zone leaves that many pods too. Their placement decides that.
     #[serde(default)]
     pub after_zone_loss: bool,
+    /// Why it needs that many pods.
     pub because: String,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// A PodDisruptionBudget.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Budget {
+    /// The name of the PodDisruptionBudget.
     pub name: Located<String>,
+    /// The workload whose pods it must select.
     pub workload: Ref,
+    /// The limit that it must set.
     pub allows: Disruption,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// The limit that a PodDisruptionBudget sets, as a number of pods.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Disruption {
+    /// This many pods must stay available.
     MinAvailable(u32),
+    /// At most this many pods may be unavailable.
     MaxUnavailable(u32),
 }
 
 /// A ResourceQuota.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Quota {
+    /// The name of the ResourceQuota.
     pub name: Located<String>,
+    /// The namespace of the ResourceQuota.
     pub namespace: Ref,
+    /// The limits that it must have under `spec.hard`, as Kubernetes quantities.
     pub hard: BTreeMap<String, String>,
+    /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
     #[serde(default)]
     pub promise: Option<Ref>,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// The defaults that a LimitRange sets for containers without requests or limits.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Limits {
+    /// The namespace of the LimitRange.
     pub namespace: Ref,
+    /// The requests and limits that such containers must get.
     pub default: Resources,
+    /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
     #[serde(default)]
     pub promise: Option<Ref>,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// The nodes that everything has to fit on. Sizes are Kubernetes quantities.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Nodes {
-    /// For overlays without a number of their own.
+    /// The number of nodes, for overlays without `nodes` of their own.
     pub count: Located<u32>,
+    /// Each node's CPUs.
     pub cpu: Located<String>,
+    /// Each node's memory.
     pub memory: Located<String>,
     /// Each node's disk size, for volumes.
     pub storage: Located<String>,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// A HorizontalPodAutoscaler.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Autoscaler {
+    /// The workload that it scales.
     pub workload: Ref,
-    /// Without it, any minimum.
+    /// The `minReplicas` that it must have. Without it, any minimum is right.
     #[serde(default)]
     pub min: Option<Located<u32>>,
-    /// Without it, any maximum above the minimum.
+    /// The `maxReplicas` that it must have. Without it, any maximum above the minimum is right.
     #[serde(default)]
     pub max: Option<u32>,
-    /// Percent of the request.
+    /// The target of average CPU use, in percent of the request.
     #[serde(default)]
     pub cpu_percent: Option<u32>,
+    /// The target of average memory use, in percent of the request.
     #[serde(default)]
     pub memory_percent: Option<u32>,
+    /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
     #[serde(default)]
     pub promise: Option<Ref>,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// An Ingress and the routes that it has to have.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Ingress {
+    /// The name of the Ingress.
     pub name: Located<String>,
+    /// The host that it must have a rule for.
     #[serde(default)]
     pub host: Option<String>,
+    /// The entry of `certificates` whose Secret it must use for TLS.
     #[serde(default)]
     pub tls: Option<Ref>,
+    /// The paths that it must have.
     pub routes: Vec<Route>,
-    /// `*` in a value stands for anything.
+    /// The annotations that it must have. `*` in a value stands for anything.
     #[serde(default)]
     pub annotations: BTreeMap<String, String>,
+    /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
     #[serde(default)]
     pub promise: Option<Ref>,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// A path of an Ingress, and the workload whose Service it leads to.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Route {
+    /// The path, as the Ingress has it.
     pub path: String,
+    /// The workload that gets the requests.
     pub workload: Ref,
+    /// The port of the workload's pods that gets the requests.
     pub port: Located<u16>,
     /// Clients keep WebSockets open on this route, idle for more than a minute.
     #[serde(default)]
@@ -145,41 +191,54 @@ pub struct Route {
 
 /// What Prometheus scrapes, and the alerts and metrics that people rely on.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Monitoring {
     /// The workload or `network` peer that is Prometheus. Defaults to any pod in the namespace `monitoring`.
     #[serde(default)]
     pub from: Option<Ref>,
+    /// The ports that Prometheus must be able to scrape.
     pub targets: Vec<Target>,
+    /// The alerts that PrometheusRules must define.
     #[serde(default)]
     pub alerts: Vec<Alert>,
     /// Metrics that clients of the monitoring rely on.
     #[serde(default)]
     pub metrics: Vec<Metric>,
+    /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
     #[serde(default)]
     pub promise: Option<Ref>,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// A port of a workload that serves metrics.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Target {
-    /// The name of its ServiceMonitor, if it has one.
+    /// The name by which alerts and reports refer to it. It is that of its ServiceMonitor, if it has one.
     pub name: String,
+    /// How Prometheus finds the pods.
     #[serde(default)]
     pub found_by: Discovery,
+    /// The workload whose pods are scraped.
     pub workload: Ref,
+    /// The name of the port in the Service and the ServiceMonitor.
     pub port_name: String,
+    /// The port number in the pods.
     pub port: Located<u16>,
+    /// The path of the metrics.
     pub path: String,
+    /// The scrape interval that the ServiceMonitor must have.
     #[serde(default)]
     pub interval: Option<HumanDuration>,
 }
 
 /// How Prometheus finds the pods of a target.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(serde::Serialize, schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Discovery {
     /// By a ServiceMonitor.
@@ -193,11 +252,16 @@ pub enum Discovery {
 
 /// A promised alert.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Alert {
+    /// The name of the alert.
     pub name: String,
+    /// Its PromQL expression. Differences in white space are ignored.
     pub expression: String,
+    /// Its label `severity`.
     pub severity: String,
+    /// How long the expression must hold before the alert fires.
     #[serde(rename = "for")]
     pub lasting: HumanDuration,
     /// The scrape target whose loss it reports. It must stay silent while only other targets are down.
@@ -225,8 +289,11 @@ pub fn words(expression: &str) -> impl Iterator<Item = &str> {
 
 /// A metric that a workload has to export.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Metric {
+    /// The name of the metric.
     pub name: String,
+    /// The workload that exports it.
     pub workload: Ref,
 }

@@ -7,30 +7,40 @@ use std::collections::BTreeMap;
 
 /// Everything that Gauntlet creates before the overlay.
 #[derive(Debug, Clone, Default, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Prerequisites {
+    /// Namespaces to create, besides those of the contract's entries and of the manifests. A run refuses an existing
+    /// cluster that has one of them already.
+    #[serde(default)]
     pub namespaces: Vec<Located<String>>,
-    /// The promise that lists the Secrets.
+    /// The id of the promise that pods use the Secrets and certificates listed here, by these names and keys. Without
+    /// it, that is not checked.
     #[serde(default)]
     pub promise: Option<Ref>,
-    /// Files of CustomResourceDefinitions, relative to the contract.
+    /// Files of CustomResourceDefinitions that the manifests need.
     #[serde(default)]
     pub crds: Vec<CrdFile>,
     /// Certificate authorities, generated for every run.
     #[serde(default)]
     pub authorities: Vec<Authority>,
+    /// TLS Secrets, generated for every run.
     #[serde(default)]
     pub certificates: Vec<Certificate>,
+    /// Secrets that the manifests use and do not contain.
     #[serde(default)]
     pub secrets: Vec<Secret>,
+    /// PersistentVolumeClaims that the manifests use and do not contain.
     #[serde(default)]
     pub claims: Vec<Claim>,
 }
 
 /// A file of CustomResourceDefinitions.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct CrdFile {
+    /// The file, relative to the contract.
     pub path: Located<String>,
     /// The program that installs these definitions in a real cluster.
     pub from: String,
@@ -38,26 +48,37 @@ pub struct CrdFile {
 
 /// A certificate authority.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Authority {
+    /// The name by which certificates refer to it.
     pub name: Located<String>,
+    /// The common name (CN) in its certificate.
     pub common_name: String,
 }
 
 /// A TLS secret with a certificate signed by an authority.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Certificate {
+    /// The name of the Secret.
     pub secret: Located<String>,
+    /// The namespace of the Secret.
     pub namespace: Ref,
+    /// The entry of `authorities` that signs the certificate.
     pub authority: Ref,
+    /// The common name (CN) in the certificate.
     pub common_name: String,
+    /// The host names that the certificate is valid for.
     #[serde(default)]
     pub dns_names: Vec<String>,
+    /// The ends of a TLS connection that may present the certificate.
     pub usage: Vec<KeyUsage>,
-    /// Keys of the secret; an ingress certificate has no `ca.crt`.
+    /// The keys that the Secret gets. One for an Ingress usually has no `ca.crt`.
     #[serde(default = "all_tls_keys")]
     pub keys: Vec<TlsKey>,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
@@ -68,6 +89,7 @@ fn all_tls_keys() -> Vec<TlsKey> {
 
 /// What a certificate may be used for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum KeyUsage {
     Server,
@@ -76,6 +98,7 @@ pub enum KeyUsage {
 
 /// A key of a TLS secret.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(serde::Serialize, schemars::JsonSchema))]
 pub enum TlsKey {
     #[serde(rename = "tls.crt")]
     Certificate,
@@ -97,19 +120,26 @@ impl TlsKey {
 
 /// A Secret, with the values that it gets.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Secret {
+    /// The name of the Secret.
     pub name: Located<String>,
+    /// The namespace of the Secret.
     pub namespace: Ref,
+    /// Its keys, each with the source of its value.
     pub values: BTreeMap<String, SecretValue>,
+    /// Pods may refer to it as optional, and so start without it.
     #[serde(default)]
     pub optional: bool,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// Where the value of a key comes from.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum SecretValue {
     /// This many random bytes in hexadecimal, as `openssl rand -hex N` gives them.
@@ -120,11 +150,16 @@ pub enum SecretValue {
 
 /// A PersistentVolumeClaim.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Claim {
+    /// The name of the claim.
     pub name: Located<String>,
+    /// The namespace of the claim.
     pub namespace: Ref,
+    /// The size that it requests, as a Kubernetes quantity.
     pub storage: String,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }

@@ -10,11 +10,12 @@ use std::collections::BTreeMap;
 
 /// Commands that the document instructs operators to run, in order.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Procedure {
     /// The heading in the document.
     pub says: Located<String>,
-    /// As printed, in this order. Each begins with `kubectl` and needs no shell.
+    /// The commands as printed, in order. Each begins with `kubectl` and needs no shell.
     pub commands: Vec<Located<String>>,
     /// Placeholders in the commands, such as `<node>`, and the values that a run substitutes.
     #[serde(default)]
@@ -23,20 +24,24 @@ pub struct Procedure {
     /// stopped and started in its place.
     #[serde(default)]
     pub restarts_node: Option<Located<String>>,
+    /// What must have happened after the last command.
     pub expect: Effect,
-    /// For [`Effect::Reloaded`]: a command that prints the configuration in use. Its output must change.
+    /// For `reloaded`: a command that prints the configuration in use. Its output must change.
     #[serde(default)]
     pub shown_by: Option<Located<String>>,
     /// The time limit for each command, and for the effect after the last one.
     #[serde(default = "five_minutes")]
     pub within: HumanDuration,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// A value that a run substitutes for a placeholder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum RunValue {
     /// A node that runs pods of the system.
@@ -49,6 +54,7 @@ pub enum RunValue {
 
 /// The expected state after the last command.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Effect {
     /// All pods of these Deployments were replaced.
@@ -59,7 +65,7 @@ pub enum Effect {
     JobSucceeded(Ref),
     /// The node was drained and is schedulable again.
     Drained,
-    /// The workload has read its configuration again. Without [`Procedure::shown_by`], only the commands are judged.
+    /// The workload has read its configuration again. Without `shownBy`, only the commands are judged.
     Reloaded(Ref),
 }
 

@@ -8,11 +8,14 @@ use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// A replicated store that clients of the system rely on.
+/// A data store. Clients write to it during a fault, and then verify that the acknowledged writes are there.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Store {
+    /// The name by which other entries and reports refer to it.
     pub name: Located<String>,
+    /// Which program it is, with its settings.
     pub kind: StoreKind,
     /// The workload whose pods are its members.
     pub workload: Ref,
@@ -20,7 +23,7 @@ pub struct Store {
     pub port: Located<u16>,
     /// `host:port` of members that clients start from, as clients in the cluster resolve them.
     pub endpoints: Vec<Located<String>>,
-    /// Secret with `tls.crt`, `tls.key` and `ca.crt` of a client.
+    /// The entry of `certificates` whose Secret clients use for TLS. It needs `tls.crt`, `tls.key` and `ca.crt`.
     #[serde(default)]
     pub client_tls: Option<Ref>,
     /// The number of days for which the certificates that members serve are valid, counted from their start. Needs
@@ -34,14 +37,16 @@ pub struct Store {
     /// it defaults to `psql` as the user `postgres`.
     #[serde(default)]
     pub cli: Vec<String>,
-    /// The Job that joins the members into a cluster.
+    /// The workload, a Job, that joins the members into a cluster.
     #[serde(default)]
     pub init_job: Option<Ref>,
+    /// The id of the promise that checks of the store count for.
     #[serde(default)]
     pub promise: Option<Ref>,
-    /// The promise of durability, if it is not `promise`.
+    /// The id of the promise that acknowledged data is durable, if it is not `promise`.
     #[serde(default)]
     pub durability_promise: Option<Ref>,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
@@ -55,30 +60,45 @@ impl Store {
 
 /// The kind of a store, with what its clients and checks have to know of it.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum StoreKind {
+    /// A Redis Cluster.
     RedisCluster {
+        /// The number of primaries; at least 3.
         primaries: u32,
+        /// The number of replicas of each primary.
         replicas_per_primary: u32,
-        /// The configured value; the failover budget is computed from the live value.
+        /// The configured `cluster-node-timeout`, in milliseconds. The failover budget is computed from the live value.
         node_timeout_ms: u64,
+        /// Whether it writes an append-only file and syncs it at least every second. Otherwise it is a cache, which may
+        /// lose all data.
         append_only: bool,
     },
+    /// A single Redis. Replicas of it are a workload of their own.
     Redis {
+        /// Whether it writes an append-only file and syncs it at least every second. Otherwise it is a cache, which may
+        /// lose all data.
         append_only: bool,
     },
-    /// One server, or several of which one is the primary. `endpoints` then lead to that one, whichever it is. Clients connect
-    /// without TLS.
+    /// PostgreSQL: one server, or several of which one is the primary. `endpoints` then lead to that one, whichever it
+    /// is. Clients connect without TLS.
     Postgres {
+        /// The database that clients write to.
         database: String,
+        /// The user that clients log in as.
         user: String,
     },
+    /// NATS servers with JetStream.
     NatsJetstream {
+        /// The number of servers.
         servers: u32,
-        /// Replicas of every stream.
+        /// The number of replicas of every stream.
         stream_replicas: u32,
+        /// The names of the system's streams.
         streams: Vec<String>,
-        /// Absent if the document promises none: the server may then sync as seldom as it does by default.
+        /// How often the servers sync to disk: a duration, or `always`. Without it, JetStream's default of two minutes
+        /// is assumed.
         #[serde(default)]
         sync_interval: Option<String>,
     },
@@ -106,9 +126,12 @@ impl StoreKind {
 
 /// One value of a Secret.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct SecretKey {
+    /// The name of the Secret.
     pub secret: Ref,
+    /// The key in the Secret.
     pub key: Located<String>,
     /// The manifests contain this Secret, so it is not a prerequisite.
     #[serde(default)]
@@ -117,29 +140,37 @@ pub struct SecretKey {
 
 /// Connection pools that pods keep to a database, which must accept all their connections.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Connections {
-    /// A PostgreSQL store.
+    /// The entry of `stores` that the pools connect to; a PostgreSQL.
     pub store: Ref,
+    /// All pools that connect to it.
     pub pools: Vec<Pool>,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// A pool of connections in each pod of a workload.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Pool {
-    /// Each of its pods has one.
+    /// The workload whose pods have one pool each.
     pub workload: Ref,
+    /// The most connections that one pool opens.
     pub size: PoolSize,
 }
 
 /// How many connections a pool has at most.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum PoolSize {
+    /// This number of connections.
     Fixed(u32),
     /// The value of the containers' environment variable of this name.
     Variable(String),
@@ -147,20 +178,26 @@ pub enum PoolSize {
 
 /// A scheduled backup and its restore procedure.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Backup {
+    /// The name in reports.
     pub name: Located<String>,
+    /// The entry of `stores` that is backed up.
     pub store: Ref,
-    /// The CronJob.
+    /// The workload, a CronJob, that takes the backup.
     pub workload: Ref,
-    /// In the notation of cron.
+    /// The schedule that the CronJob must have, in the notation of cron.
     pub schedule: String,
+    /// The PersistentVolumeClaim that the backup is written to.
     pub claim: String,
     /// Paths of the files that one backup run writes, relative to the claim: `{time}` stands for the time in UTC as
     /// `YYYYMMDDTHHMMSSZ`, `{stream}` for each of the store's streams in turn.
     pub files: String,
+    /// The `successfulJobsHistoryLimit` that the CronJob must have.
     #[serde(default)]
     pub keep_successful: Option<u32>,
+    /// The `failedJobsHistoryLimit` that the CronJob must have.
     #[serde(default)]
     pub keep_failed: Option<u32>,
     /// A backup can still be restored after a newer one was taken. Only for point-in-time recovery.
@@ -171,8 +208,10 @@ pub struct Backup {
     /// The time limit for the backup and for each restore step.
     #[serde(default = "five_minutes")]
     pub within: HumanDuration,
+    /// The id of the promise that checks of the backup count for.
     #[serde(default)]
     pub promise: Option<Ref>,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
@@ -213,36 +252,49 @@ impl Backup {
     }
 }
 
-/// One step of a restore, or of a [migration](super::migration). In texts of a restore `{time}` stands for the time of the backup, as
-/// in its files' names, and `{until}` for a later moment that a PostgreSQL is recovered to, from its archived log.
+/// One step of a restore or of a migration. In a restore, `{time}` stands for the time of the backup, as in its files'
+/// names, and `{until}` for a later moment that a PostgreSQL is recovered to, from its archived log.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum RestoreStep {
+    /// Deletes a pod.
     DeletePod {
+        /// The name of the pod.
         pod: String,
     },
+    /// Runs a command in a pod.
     Exec {
+        /// The name of the pod.
         pod: String,
+        /// The program and its arguments.
         command: Vec<String>,
     },
     /// Waits until all pods of the workload are ready or, where it is a Job, until it has succeeded.
     AwaitReady {
+        /// The name of the workload.
         workload: String,
     },
     /// Reruns a Job by deleting and recreating it.
     RerunJob {
+        /// The name of the workload, a Job.
         job: String,
     },
     /// Runs a Job from the template of a CronJob, which may be suspended, with extra environment variables.
     RunJob {
+        /// The name of the CronJob.
         from: String,
+        /// Further environment variables of the Job.
         #[serde(default)]
         env: BTreeMap<String, String>,
     },
     /// Deletes an object, and waits until the pods that it ran are gone.
     DeleteObject {
+        /// The API version of the object.
         api_version: String,
+        /// The kind of the object.
         kind: String,
+        /// The name of the object.
         name: String,
     },
     /// Applies a kustomization folder or a manifest. Only migrations do that.

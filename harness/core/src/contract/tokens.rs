@@ -17,11 +17,14 @@ pub const ECHOED_HEADER: &str = "x-gauntlet-echoed";
 
 /// A port of a workload that answers certain requests only with a valid token.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct TokenCheck {
-    /// The name by which `endpoints` refer to this token.
+    /// The name by which `endpoints` and `pipelines` refer to this token.
     pub name: Located<String>,
+    /// The workload that answers the requests.
     pub workload: Ref,
+    /// The port of its pods.
     pub port: u16,
     /// The Gateway, in the workload's namespace, that checks tokens in front of it. Without it, the pods check them.
     #[serde(default)]
@@ -46,16 +49,21 @@ pub struct TokenCheck {
     /// How the program learns whose token it was.
     #[serde(default)]
     pub identity: Option<Identity>,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// A request header that the program trusts. The proxy must set it to the token's subject, whatever the client sent.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Identity {
+    /// The name of the header.
     pub header: String,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
 }
 

@@ -7,25 +7,33 @@ use serde_json::{Map, Value};
 
 /// A symptom, and a mistake that produces it.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Symptom {
-    /// In the document's words.
+    /// The symptom in the document's words.
     pub symptom: Located<String>,
-    /// Absent only for `node-not-ready`, which stops a node.
+    /// The mistake that produces it. Absent only for `node-not-ready`, which stops a node.
     #[serde(default)]
     pub cause: Option<Cause>,
+    /// How the symptom shows.
     pub seen: Sign,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// A mistake in one object: strategic merge patches without directives, as `kubectl patch` takes them.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Cause {
+    /// The kind of the object that gets the mistake.
     pub kind: CauseKind,
+    /// The name of the object.
     pub name: Ref,
+    /// The namespace of the object.
     pub namespace: Ref,
     /// What is wrong in its `spec`.
     #[serde(default)]
@@ -56,6 +64,7 @@ impl Cause {
 
 /// The kinds of objects that can have the mistake.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum CauseKind {
     Deployment,
     StatefulSet,
@@ -93,6 +102,7 @@ impl CauseKind {
 /// How a symptom shows. Where no workload is named, it shows on the one that the cause restarts, or else on the object that has the
 /// mistake.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Sign {
     /// One of its pods has this status, as `kubectl get pods` prints it. `Pending` means unschedulable.
@@ -119,7 +129,7 @@ pub enum Sign {
     Log(LogLine),
     /// A backend of this Ingress does not respond to requests from the ingress controller's position in the network.
     RouteSilent(Ref),
-    /// As `RouteSilent`, in a way for which ingress-nginx responds with this status.
+    /// As `route-silent`, in a way for which ingress-nginx responds with this status.
     RouteStatus(RouteStatus),
     /// A job submitted to this pipeline is accepted but not done in time.
     JobsWait(Ref),
@@ -129,8 +139,10 @@ pub enum Sign {
 
 /// An error response of the ingress controller.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct RouteStatus {
+    /// The entry of `ingresses` whose route fails.
     pub ingress: Ref,
     /// 502 if the backend refuses connections, 503 if it has no ready endpoint, 504 if connections time out.
     pub status: u16,
@@ -138,6 +150,7 @@ pub struct RouteStatus {
 
 /// A line in a log.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct LogLine {
     /// The workload that logs the line.

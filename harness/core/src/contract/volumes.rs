@@ -6,10 +6,12 @@ use serde::Deserialize;
 
 /// Claims, and the promises about their volumes. At least one of `shared`, `boundToNode`, `retained` and `closed` is set.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct VolumePromise {
     /// Names of claims; `*` stands for anything.
     pub claims: Vec<Located<String>>,
+    /// The namespace of the claims.
     pub namespace: Ref,
     /// Pods on several nodes write to a volume at the same time.
     #[serde(default)]
@@ -23,26 +25,33 @@ pub struct VolumePromise {
     /// A policy keeps other pods of the namespace from mounting them.
     #[serde(default)]
     pub closed: Option<ClosedVolume>,
+    /// The id of the promise that this entry is checked for.
     pub promise: Ref,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
 
 /// The pods that a policy prevents from mounting a volume.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ClosedVolume {
     /// Labels of a pod that must not mount it.
     pub to: Labels,
     /// Labels of a pod that may mount it. This is the control: without it, a refusal would prove nothing.
     pub but_not_to: Labels,
+    /// The policy that refuses the pod.
     pub by: Policy,
 }
 
 /// The object that a policy engine acts on.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Policy {
+    /// The kind of the object.
     pub kind: String,
+    /// The name of the object.
     pub name: String,
 }

@@ -7,46 +7,58 @@ use std::collections::BTreeMap;
 
 /// A workload as the contract promises it.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Workload {
+    /// The name of the object. Other entries refer to the workload by it.
     pub name: Located<String>,
+    /// The kind of the object.
     pub kind: WorkloadKind,
+    /// The namespace of the object.
+    #[serde(default = "default_namespace")]
     pub namespace: Ref,
     /// Labels of its pods, as the manifests set them.
     pub labels: Labels,
     /// The container that does the work. By default it is the one with the name of the workload, or else the first.
     #[serde(default)]
     pub container: Option<String>,
+    /// The number of pods of a Deployment or StatefulSet.
     #[serde(default = "one")]
     pub replicas: Located<u32>,
-    /// Overlays that override `replicas`.
+    /// Other numbers of pods, by the name of the overlay.
     #[serde(default)]
     pub replicas_in: BTreeMap<String, u32>,
-    /// The promise for the replica counts in `replicas_in`, if it is not `promise`.
+    /// The id of the promise for the numbers in `replicasIn`, if it is not `promise`.
     #[serde(default)]
     pub replicas_promise: Option<Ref>,
+    /// The ports of its pods. With a `promise`, each must accept connections from another pod.
     #[serde(default)]
     pub ports: Vec<Port>,
+    /// The readiness probe that its main container must have, on one of `ports`.
     #[serde(default)]
     pub probe: Option<Probe>,
+    /// The requests and limits that its main container must have.
     #[serde(default)]
     pub resources: Option<Resources>,
     /// The entry of `security` that its pods must meet.
     #[serde(default)]
     pub security: Option<Ref>,
-    /// The Service in front of it.
+    /// The name of a Service that must select its pods.
     #[serde(default)]
     pub service: Option<String>,
+    /// The size that the first volume claim template of a StatefulSet must request, as a Kubernetes quantity.
     #[serde(default)]
     pub storage: Option<String>,
-    /// Pods prefer different nodes.
+    /// Its pods must prefer different nodes, by anti-affinity or a topology spread constraint.
     #[serde(default)]
     pub spread: bool,
     /// Overlays in which `spread` applies; empty means all.
     #[serde(default)]
     pub spread_in: Only,
+    /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
     #[serde(default)]
     pub promise: Option<Ref>,
+    /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
 }
@@ -59,11 +71,16 @@ impl Workload {
 }
 
 fn one() -> Located<u32> {
-    Located { value: 1, line: 0, column: 0 }
+    Located::nowhere(1)
+}
+
+fn default_namespace() -> Ref {
+    Located::nowhere("default".to_owned())
 }
 
 /// The kinds of Kubernetes objects that a contract knows as workloads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum WorkloadKind {
     Deployment,
     StatefulSet,
@@ -91,19 +108,37 @@ impl WorkloadKind {
 
 /// A port of a container, by the name that Services use.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Port {
+    /// The name of the port.
     pub name: String,
+    /// The port number in the pod.
     pub port: Located<u16>,
 }
 
 /// How a container is probed.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum Probe {
-    Tcp { port: u16 },
-    Http { port: u16, path: String },
-    Grpc { port: u16 },
+    /// The probe opens a TCP connection.
+    Tcp {
+        /// The port number in the pod.
+        port: u16,
+    },
+    /// The probe sends an HTTP request.
+    Http {
+        /// The port number in the pod.
+        port: u16,
+        /// The path of the request.
+        path: String,
+    },
+    /// The probe uses the gRPC health protocol.
+    Grpc {
+        /// The port number in the pod.
+        port: u16,
+    },
 }
 
 impl Probe {
@@ -116,52 +151,72 @@ impl Probe {
 
 /// Kubernetes resource quantities, compared by value, not as text.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Resources {
+    /// The CPU that a container requests.
     pub cpu_request: String,
+    /// The most CPU that it may use.
     pub cpu_limit: String,
+    /// The memory that a container requests.
     pub memory_request: String,
+    /// The most memory that it may use.
     pub memory_limit: String,
 }
 
-/// A security context that pods of the named workloads must meet.
+/// A security context that all containers of a workload must have. Workloads refer to it by `security`.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Security {
+    /// The name by which workloads refer to it.
     pub name: Located<String>,
+    /// Whether containers must have `runAsNonRoot: true`.
     pub run_as_non_root: bool,
+    /// The user id that containers must run as.
     #[serde(default)]
     pub run_as_user: Option<i64>,
+    /// The group id that containers must run as.
     #[serde(default)]
     pub run_as_group: Option<i64>,
+    /// The `fsGroup` that pods must have.
     #[serde(default)]
     pub fs_group: Option<i64>,
+    /// The type of seccomp profile that containers must have.
     #[serde(default)]
     pub seccomp: Option<String>,
+    /// Containers must have a read-only root file system.
     #[serde(default)]
     pub read_only_root: bool,
+    /// Containers may gain privileges. Otherwise they must have `allowPrivilegeEscalation: false`.
     #[serde(default)]
     pub allow_privilege_escalation: bool,
+    /// Linux capabilities that containers must drop and must not add.
     #[serde(default)]
     pub drop_capabilities: Vec<String>,
+    /// The ServiceAccount that pods must use.
     #[serde(default)]
     pub service_account: Option<String>,
-    /// Whether the token of the service account is mounted.
+    /// The token of the ServiceAccount must be mounted. Otherwise it must not be, and no role may be bound to the
+    /// account.
     #[serde(default)]
     pub api_token: bool,
     /// Also applies to workloads in the manifests that the contract does not list.
     #[serde(default)]
     pub unlisted: bool,
+    /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
     #[serde(default)]
     pub promise: Option<Ref>,
 }
 
-/// Where the image of a container comes from on clusters that run recipes in place of images.
+/// What runs in place of an image that is not available.
 #[derive(Debug, Clone, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Image {
-    /// The image's name without its tag; `*` stands for anything.
+    /// The image's name as in the manifests, with its registry and without its tag; `*` stands for anything.
     pub name: Located<String>,
+    /// The stand-in or the other image that runs in its place.
     pub runs: ImageSource,
     /// The image's own program, which runs in place of a stand-in on an embedded cluster whose machine has it.
     #[serde(default)]
@@ -170,14 +225,16 @@ pub struct Image {
     /// Clusters that pull images have the image itself.
     #[serde(default)]
     pub nearest: Option<NearestProgram>,
-    /// The roles that a listener has besides answering requests, each at most once. Another stand-in may have
-    /// [`JobPart::Migrate`]: a listener then runs in its place in Jobs and init containers.
+    /// The roles of a listener in processing jobs. Another stand-in may only have `migrate`: a listener then runs in
+    /// its place in Jobs and init containers.
     #[serde(default, deserialize_with = "parts")]
+    #[cfg_attr(test, schemars(with = "Parts"))]
     pub jobs: Vec<JobPart>,
 }
 
 /// Real programs of images. They are optional: deployments also run on machines that lack them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum OwnProgram {
     /// The program of the image `envoyproxy/envoy`.
@@ -188,6 +245,7 @@ pub enum OwnProgram {
 
 /// Programs that run in place of others whose protocol they speak.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum NearestProgram {
     /// Redis, with the options of Dragonfly.
@@ -234,16 +292,24 @@ impl JobPart {
     }
 }
 
+/// The roles of a listener in processing jobs, which it stores in the system's PostgreSQL. Each value is the name of an
+/// environment variable with a URL, or a URL with `{NAME}` for each variable that is a part of it.
+#[derive(Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+struct Parts {
+    /// It accepts jobs from clients, and stores them in the PostgreSQL at this URL.
+    accept: Option<String>,
+    /// It passes accepted jobs to the event streams of all pods, through the Redis at this URL. It needs `accept`.
+    announce: Option<String>,
+    /// It executes the jobs in the PostgreSQL at this URL.
+    r#do: Option<String>,
+    /// Its Jobs and init containers migrate the PostgreSQL at this URL.
+    migrate: Option<String>,
+}
+
 /// The parts of one image, by name: `{accept: DATABASE_URL, migrate: DATABASE_URL}`.
 fn parts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<JobPart>, D::Error> {
-    #[derive(Deserialize)]
-    #[serde(deny_unknown_fields)]
-    struct Parts {
-        accept: Option<String>,
-        announce: Option<String>,
-        r#do: Option<String>,
-        migrate: Option<String>,
-    }
     let Parts { accept, announce, r#do, migrate } = Parts::deserialize(deserializer)?;
     let parts = [
         accept.map(JobPart::Accept),
@@ -256,9 +322,10 @@ fn parts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<JobPart>, D::
 
 /// What runs in place of an image.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum ImageSource {
-    /// A stand-in of the agent binary.
+    /// The name of a stand-in that is built into Gauntlet for a bundled system.
     Standin(String),
     /// A stand-in that only answers on these ports.
     Listener(Vec<u16>),
@@ -275,7 +342,7 @@ pub enum ImageSource {
 impl Image {
     /// An entry that is in no file.
     pub fn new(name: String, runs: ImageSource) -> Self {
-        Self { name: Located { value: name, line: 0, column: 0 }, runs, program: None, nearest: None, jobs: vec![] }
+        Self { name: Located::nowhere(name), runs, program: None, nearest: None, jobs: vec![] }
     }
 
     /// Describes what runs in place of the image; `None` if the real program runs.

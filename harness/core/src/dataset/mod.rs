@@ -7,14 +7,15 @@
 //! - [`etcd`]: keys with their revisions
 //! - [`damage`]: kinds of damage to a backup file
 
+pub mod comparison;
 pub mod damage;
 pub mod etcd;
 pub mod nats;
 pub mod postgres;
 pub mod redis;
 
-use crate::finding::{DatasetComparison, DatasetItems};
 use crate::item::Item;
+use comparison::{DatasetComparison, DatasetItems};
 use etcd::EtcdDump;
 use nats::NatsDump;
 use postgres::PostgresDump;

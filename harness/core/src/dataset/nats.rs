@@ -26,7 +26,6 @@ pub struct Message {
     pub subject: String,
     pub digest: String,
     /// Whether the message belongs to the test dataset, which only Gauntlet writes.
-    #[serde(alias = "ours")]
     pub in_dataset: bool,
 }
 

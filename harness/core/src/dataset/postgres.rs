@@ -1,7 +1,7 @@
 //! Tables and sequences of a PostgreSQL database, with digests of their rows.
 
 use super::{Change, Difference, Property};
-use crate::finding::NotArchived;
+use crate::finding::Finding;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -19,7 +19,6 @@ pub struct PostgresDump {
 pub struct Relation {
     pub schema: String,
     /// Whether the relation belongs to the test dataset, which only Gauntlet writes.
-    #[serde(alias = "ours")]
     pub in_dataset: bool,
     /// Digest of its owner, columns, constraints and indexes.
     pub definition: String,
@@ -41,7 +40,7 @@ pub struct RecoveryMoment {
     /// By the server's clock, as `recovery_target_time` takes it.
     pub time: String,
     /// Why the write-ahead log up to that time is not archived; `None` if it is.
-    pub unarchived: Option<NotArchived>,
+    pub unarchived: Option<Finding>,
 }
 
 impl PostgresDump {

@@ -1,13 +1,12 @@
 //! Groups of operations in a history that fail together.
 
-use crate::schema1;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// Operations that succeed or fail together. Serialized as one string, such as `shard:redis-0.redis:6379`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(from = "String", into = "String")]
+#[serde(try_from = "String", into = "String")]
 #[cfg_attr(test, schemars(with = "String"))]
 pub enum OperationGroup {
     /// A shard of a store, by the address of its first primary.
@@ -48,6 +47,17 @@ impl OperationGroup {
         Self::Service("etcd (reads)".to_owned())
     }
 
+    /// What sentences call it.
+    pub fn title(&self) -> String {
+        match self {
+            Self::Shard(owner) => format!("shard of {owner}"),
+            Self::Stream(stream) => format!("stream {stream}"),
+            Self::Consumer(stream) => format!("consumer of {stream}"),
+            Self::ConsumerFloor(stream) => format!("state of the consumer of {stream}"),
+            Self::Service(name) => name.clone(),
+        }
+    }
+
     fn prefix_and_name(&self) -> (&'static str, &str) {
         match self {
             Self::Shard(name) => ("shard", name),
@@ -72,17 +82,17 @@ impl From<OperationGroup> for String {
     }
 }
 
-impl From<String> for OperationGroup {
-    fn from(text: String) -> Self {
-        let (word, name) = text.split_once(':').unwrap_or(("", &text));
-        let name = name.to_owned();
-        match word {
-            "shard" => Self::Shard(name),
-            "stream" => Self::Stream(name),
-            "consumer" => Self::Consumer(name),
-            "consumer-floor" => Self::ConsumerFloor(name),
-            "service" => Self::Service(name),
-            _ => schema1::operation_group(&text),
+impl TryFrom<String> for OperationGroup {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        match text.split_once(':').map(|(word, name)| (word, name.to_owned())) {
+            Some(("shard", name)) => Ok(Self::Shard(name)),
+            Some(("stream", name)) => Ok(Self::Stream(name)),
+            Some(("consumer", name)) => Ok(Self::Consumer(name)),
+            Some(("consumer-floor", name)) => Ok(Self::ConsumerFloor(name)),
+            Some(("service", name)) => Ok(Self::Service(name)),
+            _ => Err(format!("`{text}` is no group of operations")),
         }
     }
 }

@@ -2,14 +2,23 @@
 
 use super::hook::sleep;
 use super::shell;
-use super::{Lint, MistakeKind, Problem, Reference, missing_port};
-use crate::dns;
+use super::{Lint, Problem, Reference, missing_port};
 use crate::expectation::{Expectation, SERVES, STARTS};
+use crate::finding::Finding;
 use crate::manifests::workload::Workload;
 use crate::manifests::{is_tcp, list};
+use crate::{dns, findings};
 use regex::{Captures, Regex};
 use serde_json::Value;
 use std::sync::LazyLock;
+
+findings! {
+    NoGracePeriod = "no-grace-period"
+        => "terminationGracePeriodSeconds is 0: its pods are killed while their Service still sends them requests";
+    LongHook { container: String, seconds: u64, killed_after_seconds: u64 } = "long-hook" => format!(
+            "the preStop hook of container {container} sleeps for {seconds} s, but its pods are killed after {killed_after_seconds} s"
+        );
+}
 
 /// A variable as Kubernetes and shells write it.
 static VARIABLE: LazyLock<Regex> =
@@ -65,14 +74,14 @@ impl<'a> Lint<'a, '_> {
             return vec![];
         }
         if time == 0 {
-            return vec![(SERVES, Problem::new("", MistakeKind::NoGracePeriod))];
+            return vec![(SERVES, Problem::new("", NoGracePeriod))];
         }
         let too_long = workload.containers().filter_map(|container| {
             // If the hook uses the `sleep` action, the API validates it.
             let seconds = sleep(&container["lifecycle"]["preStop"])?.seconds;
             let container = container["name"].as_str()?.to_owned();
             let about = container.clone();
-            let kind = MistakeKind::LongHook { container, seconds, killed_after_seconds: time };
+            let kind = Finding::from(LongHook { container, seconds, killed_after_seconds: time });
             (seconds >= time).then(|| (SERVES, Problem::new(about, kind)))
         });
         too_long.collect()

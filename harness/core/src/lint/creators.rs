@@ -4,12 +4,11 @@
 use super::{Lint, has_any, rules_for};
 use crate::manifests::autoscaler::KEDA;
 use crate::manifests::{Manifest, custom, list};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use serde_json::Value;
 
 /// Why a reference to something that the manifests lack may be right.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Creator {
     /// The cluster has objects of its own in this namespace.
@@ -159,6 +158,16 @@ impl<'a> Lint<'a, '_> {
             of_kind.find(|role| bound["name"] == role.name() && is_visible(role))
         };
         bindings.filter(|binding| list(&binding.object, "subjects").any(is_program)).filter_map(role).collect()
+    }
+}
+
+/// What may supply the missing object, as a clause.
+pub(super) fn supplies(creator: &Creator) -> String {
+    match creator {
+        Creator::Cluster { namespace } => format!("the cluster supplies that in {namespace}"),
+        Creator::Role { role } => format!("a program with {role} supplies that"),
+        Creator::Operator { resource } => format!("the operator of {resource} supplies that"),
+        Creator::Labels => "an operator or the pods themselves set these labels".to_owned(),
     }
 }
 

@@ -1,9 +1,23 @@
 //! Ingresses that the ingress-nginx admission webhook rejects. Ingresses for other controllers are not checked.
 
-use super::{MistakeKind, Problem};
+use super::Problem;
+use crate::finding::Finding;
+use crate::findings;
 use crate::manifests::{Manifest, list};
 use serde_json::Value;
 use std::collections::BTreeSet;
+
+findings! {
+    RefusedPath { path: String, path_type: String } = "refused-path" => format!(
+            "ingress-nginx refuses the pattern {path} with pathType {path_type}: it needs ImplementationSpecific"
+        );
+    TakenPath { address: String, ingress: String } = "taken-path"
+        => format!("ingress-nginx refuses {address}, which Ingress {ingress} already defines");
+    UnknownAuthType { auth_type: String } = "unknown-auth-type"
+        => format!("{DENIED}: auth-type is {auth_type}, which is neither basic nor digest");
+    NoAuthSecret { auth_type: String } = "no-auth-secret"
+        => format!("{DENIED}: auth-type is {auth_type}, and auth-secret names no Secret");
+}
 
 const ANNOTATIONS: &str = "nginx.ingress.kubernetes.io/";
 
@@ -19,11 +33,11 @@ fn is_for_nginx(ingress: &Manifest) -> bool {
 /// Why a path is refused: patterns need the type `ImplementationSpecific`.
 ///
 /// Rule: kubernetes.github.io/ingress-nginx/faq, "Validation Of path"; the default since its release 1.12.
-pub fn refused_path(ingress: &Manifest, path: &Value) -> Option<MistakeKind> {
+pub fn refused_path(ingress: &Manifest, path: &Value) -> Option<Finding> {
     const REGEX_CHARACTERS: [char; 12] = ['(', ')', '*', '[', ']', '{', '}', '+', '?', '|', '^', '$'];
     let (text, kind) = (path["path"].as_str()?, path["pathType"].as_str()?);
     let is_refused = ["Exact", "Prefix"].contains(&kind) && text.contains(REGEX_CHARACTERS) && is_for_nginx(ingress);
-    is_refused.then(|| MistakeKind::RefusedPath { path: text.to_owned(), path_type: kind.to_owned() })
+    is_refused.then(|| Finding::from(RefusedPath { path: text.to_owned(), path_type: kind.to_owned() }))
 }
 
 /// The credentials Secret that an Ingress requires from its own namespace. `None` if it requires none.
@@ -32,16 +46,16 @@ pub fn refused_path(ingress: &Manifest, path: &Value) -> Option<MistakeKind> {
 ///
 /// # Errors
 /// Why ingress-nginx denies the Ingress's routes, regardless of which Secrets exist.
-pub fn credentials(ingress: &Manifest) -> Result<Option<&str>, MistakeKind> {
+pub fn credentials(ingress: &Manifest) -> Result<Option<&str>, Finding> {
     let annotations = &ingress.object["metadata"]["annotations"];
     let (kind, secret) = (format!("{ANNOTATIONS}auth-type"), format!("{ANNOTATIONS}auth-secret"));
     let Some(kind) = annotations[kind].as_str() else { return Ok(None) };
     let auth_type = kind.to_owned();
     if !["basic", "digest"].contains(&kind) {
-        return Err(MistakeKind::UnknownAuthType { auth_type });
+        return Err(UnknownAuthType { auth_type }.into());
     }
     let Some(secret) = annotations[secret].as_str().filter(|name| !name.is_empty()) else {
-        return Err(MistakeKind::NoAuthSecret { auth_type });
+        return Err(NoAuthSecret { auth_type }.into());
     };
     match secret.split_once('/') {
         None => Ok(Some(secret)),
@@ -65,7 +79,7 @@ pub fn taken(ingress: &Manifest, earlier: &Manifest) -> Vec<Problem> {
     let name = format!("{}/{}", earlier.namespace(), earlier.name());
     let problem = |(host, path): &(&str, &str)| {
         let (address, ingress) = (format!("{host}{path}"), name.clone());
-        Problem::new(address.clone(), MistakeKind::TakenPath { address, ingress })
+        Problem::new(address.clone(), TakenPath { address, ingress })
     };
     shared.map(problem).collect()
 }
@@ -80,6 +94,9 @@ fn routes(ingress: &Manifest) -> BTreeSet<(&str, &str)> {
     routes.collect()
 }
 
+/// The effect on routes whose credentials ingress-nginx cannot load.
+pub const DENIED: &str = "ingress-nginx answers with 503";
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -91,9 +108,9 @@ mod tests {
             (json!(null), json!("users"), Ok(None)),
             (json!("basic"), json!("users"), Ok(Some("users"))),
             (json!("digest"), json!("shop/users"), Ok(Some("users"))),
-            (json!("basic"), json!(null), Err(MistakeKind::NoAuthSecret { auth_type: "basic".to_owned() })),
+            (json!("basic"), json!(null), Err(NoAuthSecret { auth_type: "basic".to_owned() }.into())),
             (json!("basic"), json!("market/users"), Ok(None)),
-            (json!("Basic"), json!("users"), Err(MistakeKind::UnknownAuthType { auth_type: "Basic".to_owned() })),
+            (json!("Basic"), json!("users"), Err(UnknownAuthType { auth_type: "Basic".to_owned() }.into())),
         ] {
             let annotations = json!({
                 "nginx.ingress.kubernetes.io/auth-type": kind,

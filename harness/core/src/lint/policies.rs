@@ -1,12 +1,24 @@
 //! NetworkPolicies for pods or ports that do not exist, and Services that policies block completely.
 
 use super::creators::Wanted;
-use super::{Creator, Lint, MistakeKind, Pods, Problem};
+use super::{Creator, Lint, NoIngressAllowed, Pods, Problem};
 use crate::expectation::{ANSWERS, Expectation, REFERS};
+use crate::finding::Finding;
+use crate::findings;
 use crate::manifests::workload::selects;
 use crate::manifests::{Manifest, list, target_port};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+
+findings! {
+    pub SelectsNone = "selects-none" => "it selects no pods";
+    MissingAdmittedPort { port: String } = "missing-admitted-port"
+        => format!("it allows ingress to port {port}, which no container of its pods exposes");
+    MissingPeerPort { port: String } = "missing-peer-port"
+        => format!("it allows egress to port {port}, which no target container exposes");
+    PortOfService { service: String, port: u64, reached_on: u64 } = "port-of-service"
+        => format!("it allows port {port} of Service {service}, but the pods' target port is {reached_on}");
+}
 
 /// Port name prefixes of containers that a cluster injects into pods.
 const INJECTED_PORT_PREFIXES: [&str; 4] = ["dapr-", "http-envoy-", "istio-", "linkerd-"];
@@ -54,7 +66,7 @@ impl<'a> Lint<'a, '_> {
                 (is_mistake && listed(inside) && !admitted.contains(&inside)).then(|| {
                     let service = service.name().to_owned();
                     let about = format!("{service} {outside}");
-                    Problem::new(about, MistakeKind::PortOfService { service, port: outside, reached_on: inside })
+                    Problem::new(about, PortOfService { service, port: outside, reached_on: inside })
                 })
             })
         });
@@ -67,18 +79,18 @@ impl<'a> Lint<'a, '_> {
         let mut problems = Vec::new();
         if is_specific(&spec["podSelector"]) {
             let unknown = list(spec, "ingress").flat_map(|rule| unknown_names(rule, pods));
-            let mistake = |name: &str| MistakeKind::MissingAdmittedPort { port: name.to_owned() };
+            let mistake = |name: &str| Finding::from(MissingAdmittedPort { port: name.to_owned() });
             let creator = || self.creator_of_pods(policy, &spec["podSelector"]);
             problems.extend(unknown.map(|name| Problem::new(name, mistake(name)).unless(creator())));
         }
         for rule in list(spec, "egress") {
             let Some((peers, creator)) = self.peers(policy.namespace(), rule) else { continue };
-            let mistake = |name: &str| MistakeKind::MissingPeerPort { port: name.to_owned() };
+            let mistake = |name: &str| Finding::from(MissingPeerPort { port: name.to_owned() });
             let unknown = unknown_names(rule, &peers).into_iter();
             let problem = |name: &str| Problem::new(format!("egress {name}"), mistake(name)).unless(creator.clone());
             problems.extend(unknown.map(problem));
         }
-        problems.sort_unstable();
+        problems.sort_unstable_by(Problem::order);
         problems.dedup();
         problems
     }
@@ -122,7 +134,7 @@ impl<'a> Lint<'a, '_> {
         let is_closed = |port: &&Value| pods.iter().all(|pods| self.blocks_port(pods, port));
         (!pods.is_empty() && !ports.is_empty() && ports.iter().all(is_closed)).then(|| {
             let ports = ports.iter().map(|port| port["port"].to_string());
-            let problem = Problem::new("", MistakeKind::AdmitsNobody { ports: ports.collect() });
+            let problem = Problem::new("", NoIngressAllowed { ports: ports.collect() });
             problem.unless(self.creator(Wanted::named("NetworkPolicy", namespace, service.name())))
         })
     }
@@ -188,7 +200,7 @@ impl<'a> Lint<'a, '_> {
         }
         let is_set_later = self.is_of_operators(selector) || self.is_set_by_pods(namespace, selector);
         let creator = is_set_later.then_some(Creator::Labels).or_else(|| self.creator_of_pods(from, selector));
-        Some((REFERS, Problem::new("", MistakeKind::SelectsNone).unless(creator)))
+        Some((REFERS, Problem::new("", SelectsNone).unless(creator)))
     }
 
     /// Whether a selector uses labels that no pod starts with, for pods that may relabel themselves, as Vault's do.

@@ -1,13 +1,28 @@
 //! Pods that ResourceQuotas and LimitRanges reject: containers that omit a counted resource, and pods that exceed a
 //! limit.
 
-use super::{Lint, MistakeKind, Problem};
+use super::{Lint, Problem};
 use crate::conformance::quantity;
 use crate::expectation::{Expectation, RESTARTS, STARTS};
+use crate::finding::Finding;
+use crate::findings;
 use crate::manifests::autoscaler::scaling;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, list};
 use serde_json::Value;
+
+findings! {
+    UncountedContainer { counted: String, container: String } = "uncounted-container"
+        => format!("it restricts {counted}, which container {container} does not set: its pods are rejected");
+    ExceededQuota { counted: String, allowed: String, wanted: String, job: Option<String> } = "exceeded-quota" => {
+        let during = job.as_ref().map(|job| format!(" while the job {job} runs")).unwrap_or_default();
+        format!("it limits {counted} to {allowed}, but its pods need {wanted}{during}")
+    };
+    NoRoomForSurge { counted: String, allowed: String, wanted: String, deployment: String } = "no-room-for-surge"
+        => format!("it limits {counted} to {allowed}, but a rolling update of {deployment} needs {wanted}");
+    ExceededLimit { resource: String, allowed: String, container: String, limit: String } = "exceeded-limit"
+        => format!("it limits {resource} to {allowed}, but container {container} has a limit of {limit}");
+}
 
 /// Sums of fractions are not exact.
 const ROUNDING: f64 = 1.000_001;
@@ -36,18 +51,20 @@ impl<'a> Lint<'a, '_> {
                 containers().find(|container| is_counted && !is_from_contract(container))?["name"].as_str()?;
             let about = format!("{container} {counted}");
             let (counted, container) = (counted.clone(), container.to_owned());
-            Some((STARTS, Problem::new(about, MistakeKind::UncountedContainer { counted, container })))
+            Some((STARTS, Problem::new(about, UncountedContainer { counted, container })))
         };
         let hard = || spec["hard"].as_object().into_iter().flatten();
         let exceeded = hard().filter_map(|(counted, most)| {
             let (wanted, most) = (self.wanted(namespace, counted)?, amount(most)?);
             let job = self.largest_job(namespace, counted).filter(|_| wanted <= most * ROUNDING);
             let wanted = wanted + job.map_or(0.0, |(_, more)| more);
-            let mistake = || MistakeKind::ExceededQuota {
-                counted: counted.clone(),
-                allowed: plain(&spec["hard"][counted]),
-                wanted: rounded(wanted),
-                job: job.map(|(name, _)| name.to_owned()),
+            let mistake = || {
+                Finding::from(ExceededQuota {
+                    counted: counted.clone(),
+                    allowed: plain(&spec["hard"][counted]),
+                    wanted: rounded(wanted),
+                    job: job.map(|(name, _)| name.to_owned()),
+                })
             };
             let exceeded = (wanted > most * ROUNDING).then(|| (STARTS, Problem::new(counted, mistake())));
             exceeded.or_else(|| self.blocked_rollout(namespace, counted, &spec["hard"][counted]))
@@ -62,12 +79,12 @@ impl<'a> Lint<'a, '_> {
         let amounts = surging.filter_map(|it| Some((it.name, self.wanted_by_pod(it, counted)?)));
         let (deployment, surge) = amounts.max_by(|one, other| one.1.total_cmp(&other.1))?;
         let wanted = self.wanted(namespace, counted)? + surge;
-        let mistake = MistakeKind::NoRoomForSurge {
+        let mistake = Finding::from(NoRoomForSurge {
             counted: counted.to_owned(),
             allowed: plain(most),
             wanted: rounded(wanted),
             deployment: deployment.to_owned(),
-        };
+        });
         (wanted > amount(most)? * ROUNDING).then(|| (RESTARTS, Problem::new(counted, mistake)))
     }
 
@@ -123,12 +140,12 @@ impl<'a> Lint<'a, '_> {
                 let most = most(resource)?;
                 let wanted = stated(container, "limits", resource)?;
                 let (name, limit) = (container["name"].as_str()?, &container["resources"]["limits"][resource]);
-                let mistake = MistakeKind::ExceededLimit {
+                let mistake = Finding::from(ExceededLimit {
                     resource: resource.to_owned(),
                     allowed: plain(most),
                     container: name.to_owned(),
                     limit: plain(limit),
-                };
+                });
                 let problem = Problem::new(format!("{name} {resource}"), mistake);
                 (wanted > amount(most)? * ROUNDING).then_some((STARTS, problem))
             })
@@ -240,9 +257,10 @@ mod tests {
         ]);
         let manifests = Manifests::of(&all);
         let problems = Lint::of(&manifests).quota(&all[0]);
-        let found = problems.into_iter().map(|(_, problem)| match problem.kind {
-            MistakeKind::ExceededQuota { wanted, job, .. } => (wanted, job),
-            other => panic!("{other:?}"),
+        let found = problems.into_iter().map(|(_, problem)| {
+            assert!(problem.kind.is::<ExceededQuota>(), "{problem:?}");
+            let value = |name: &str| Some(problem.kind.values.get(name)?.as_str()?.to_owned());
+            (value("wanted").unwrap(), value("job"))
         });
         found.collect()
     }

@@ -1,10 +1,20 @@
 //! Volumes that pods cannot mount as requested.
 
-use super::{Lint, MistakeKind, Problem};
+use super::{Lint, Problem};
 use crate::expectation::{Expectation, STARTS};
+use crate::finding::Finding;
+use crate::findings;
 use crate::manifests::list;
 use crate::manifests::workload::Workload;
 use serde_json::Value;
+
+findings! {
+    MissingFile { config_map: String, path: String } = "missing-file"
+        => format!("its pods mount {path} of ConfigMap {config_map}, which has no such file");
+    SharedClaim { claim: String } = "shared-claim" => format!(
+            "its pods have to run on different nodes and share the volume {claim}, which is ReadWriteOnce: only one of them starts"
+        );
+}
 
 const HOST: &str = "kubernetes.io/hostname";
 
@@ -23,7 +33,7 @@ impl<'a> Lint<'a, '_> {
         let volumes = list(workload.spec(), "volumes");
         let mut named = volumes.filter_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str());
         let name = named.find(is_disk)?;
-        Some((STARTS, Problem::new(name, MistakeKind::SharedClaim { claim: name.to_owned() })))
+        Some((STARTS, Problem::new(name, SharedClaim { claim: name.to_owned() })))
     }
 
     /// `subPath` mounts of files that the ConfigMap lacks: pods get empty directories instead.
@@ -38,13 +48,13 @@ impl<'a> Lint<'a, '_> {
             if ["data", "binaryData"].iter().all(|part| map.object[*part].is_null()) {
                 return None;
             }
-            let mistake = || MistakeKind::MissingFile { config_map: name.to_owned(), path: path.to_owned() };
+            let mistake = || Finding::from(MissingFile { config_map: name.to_owned(), path: path.to_owned() });
             (!files(source, &map.object).any(|file| is_within(file, path)))
                 .then(|| Problem::new(format!("ConfigMap {name} {path}"), mistake()))
         };
         let mounts = workload.all_containers().flat_map(|container| list(container, "volumeMounts"));
         let mut problems: Vec<Problem> = mounts.filter_map(missing).collect();
-        problems.sort_unstable();
+        problems.sort_unstable_by(Problem::order);
         problems.dedup();
         problems.into_iter().map(|problem| (STARTS, problem)).collect()
     }

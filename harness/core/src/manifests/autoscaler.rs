@@ -1,9 +1,15 @@
 //! Autoscalers of workloads: a HorizontalPodAutoscaler, or a ScaledObject, from which KEDA creates one.
 
 use super::{Manifest, is_of_kubernetes, list};
-use crate::lint::MistakeKind;
+use crate::finding::Finding;
+use crate::findings;
 use serde_json::{Value, json};
 use std::borrow::Cow;
+
+findings! {
+    MissingKind { api_version: String, name: String } = "missing-kind"
+        => format!("it scales nothing: {api_version} has no kind {name}, which is in apps/v1");
+}
 
 /// The API group of KEDA.
 pub const KEDA: &str = "keda.sh";
@@ -20,14 +26,14 @@ pub fn scaling(manifest: &Manifest) -> Option<Cow<'_, Value>> {
 
 /// Detects a scale target whose `apiVersion` names the wrong Kubernetes group, usually one that used to have the kind.
 /// A missing group is rejected by the API, and third-party groups may define a kind of the same name.
-pub fn unknown_target(scaling: &Value) -> Option<MistakeKind> {
+pub fn unknown_target(scaling: &Value) -> Option<Finding> {
     const GROUP: &str = "apps";
     let target = &scaling["scaleTargetRef"];
     let (version, kind) = (target["apiVersion"].as_str()?, target["kind"].as_str()?);
     let (group, _) = version.split_once('/')?;
     let is_unknown =
         ["Deployment", "StatefulSet", "ReplicaSet"].contains(&kind) && group != GROUP && is_of_kubernetes(group);
-    is_unknown.then(|| MistakeKind::MissingKind { api_version: version.to_owned(), name: kind.to_owned() })
+    is_unknown.then(|| Finding::from(MissingKind { api_version: version.to_owned(), name: kind.to_owned() }))
 }
 
 /// Translates a ScaledObject as KEDA does, except that `minReplicas` is the count while no trigger is active, which may

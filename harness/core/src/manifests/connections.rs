@@ -5,26 +5,35 @@ use super::workload::Workload;
 use super::{Manifest, Manifests};
 use crate::contract::Deployment;
 use crate::contract::store::{Connections, Pool, PoolSize};
-use crate::lint::MistakeKind;
+use crate::finding::Finding;
+use crate::findings;
 use serde_json::Value;
+
+findings! {
+    MissingWorkload { workload: String } = "missing-workload" => format!("the manifests have no {workload}");
+    MissingVariable { workload: String, variable: String } = "missing-variable"
+        => format!("no container of {workload} has a variable {variable}");
+    VariableNotNumber { workload: String, variable: String, value: String } = "variable-not-number"
+        => format!("{variable} of {workload} is {value:?}, which is not a number");
+}
 
 /// The sum of all pools.
 ///
 /// # Errors
 /// The manifests lack a workload, or the variable that sets a pool's size.
-pub fn needed(objects: &[Value], deployment: Deployment<'_>, connections: &Connections) -> Result<u32, MistakeKind> {
+pub fn needed(objects: &[Value], deployment: Deployment<'_>, connections: &Connections) -> Result<u32, Finding> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
     connections.pools.iter().try_fold(0, |sum, pool| Ok(of_pool(&manifests, deployment, pool)?.saturating_add(sum)))
 }
 
-fn of_pool(manifests: &Manifests<'_>, deployment: Deployment<'_>, pool: &Pool) -> Result<u32, MistakeKind> {
+fn of_pool(manifests: &Manifests<'_>, deployment: Deployment<'_>, pool: &Pool) -> Result<u32, Finding> {
     let name = pool.workload.as_str();
     let promised = deployment.workload(name);
     let is_it = |workload: &&Workload<'_>| {
         workload.name == name && promised.is_none_or(|it| it.namespace.value == workload.namespace)
     };
-    let missing = || MistakeKind::MissingWorkload { workload: name.to_owned() };
+    let missing = || Finding::from(MissingWorkload { workload: name.to_owned() });
     let workload = manifests.workloads.iter().find(is_it).ok_or_else(missing)?;
     let size = match &pool.size {
         PoolSize::Fixed(size) => *size,
@@ -33,8 +42,8 @@ fn of_pool(manifests: &Manifests<'_>, deployment: Deployment<'_>, pool: &Pool) -
             let (workload, variable) = (name.to_owned(), variable.clone());
             match value.map(|value| (value.parse::<u32>(), value)) {
                 Some((Ok(size), _)) => size,
-                Some((Err(_), value)) => return Err(MistakeKind::VariableNotNumber { workload, variable, value }),
-                None => return Err(MistakeKind::MissingVariable { workload, variable }),
+                Some((Err(_), value)) => return Err(VariableNotNumber { workload, variable, value }.into()),
+                None => return Err(MissingVariable { workload, variable }.into()),
             }
         }
     };

@@ -4,9 +4,15 @@
 use super::endpoint::Endpoint;
 use super::workload::{PROBES, Workload, container_ports};
 use super::{Manifest, Manifests, is_tcp, list, target_port};
+use crate::findings;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
+
+findings! {
+    pub UndeclaredPorts { ports: Vec<UndeclaredPort> } = "undeclared-ports" => sentence_for(ports);
+}
 
 const ACTIONS: [&str; 3] = ["httpGet", "tcpSocket", "grpc"];
 
@@ -95,6 +101,28 @@ impl UndeclaredPort {
         let NamedBy::Service { name, port } = &self.named_by else { return false };
         address == format!("{name}.{}.svc:{port}", self.namespace)
     }
+}
+
+/// Describes a single undeclared port with the Service or probe that uses it, or summarizes several.
+fn sentence_for(ports: &[UndeclaredPort]) -> String {
+    if let [UndeclaredPort { workload, port, named_by, .. }] = ports {
+        let leads = match named_by {
+            NamedBy::Service { name, .. } => format!("Service {name} sends to port {port}"),
+            NamedBy::Probe => format!("a probe of {workload} uses port {port}"),
+        };
+        return format!(
+            "{leads}, which no container of {workload} declares: a stand-in answers there, and the program may not"
+        );
+    }
+    let workloads: BTreeSet<(&str, &str)> =
+        ports.iter().map(|port| (port.workload.as_str(), port.namespace.as_str())).collect();
+    let mut names: Vec<String> = workloads.into_iter().map(|(workload, _)| workload.to_owned()).collect();
+    if names.len() > 3 {
+        let others = names.len() - 2;
+        names.truncate(2);
+        names.push(format!("{others} others"));
+    }
+    format!("probes of {} use ports that no container declares; stand-ins answer there", crate::words::list(&names))
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@
 
 pub mod judge;
 pub mod probes;
+pub mod sentences;
 
 use crate::check::Outcome;
 use crate::contract::network::{Expected, Protocol};
@@ -87,10 +88,6 @@ pub enum CellFinding {
     },
     /// The result matches an unconfirmed table.
     AsUnconfirmed,
-    /// Free text recorded by an older version of Gauntlet.
-    Recorded {
-        text: String,
-    },
 }
 
 /// Why a probe is inconclusive.

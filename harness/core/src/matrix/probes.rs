@@ -5,7 +5,21 @@ use super::{Cell, CellFinding, Matrix, NotProbed, PolicyEffect};
 use crate::check::{Check, CheckResult, Outcome, Subject};
 use crate::contract::network::{Expected, Protocol};
 use crate::finding::Finding;
+use crate::findings;
 use serde::{Deserialize, Serialize};
+
+findings! {
+    #[derive(Deserialize)]
+    pub Reached { allowed: u32, denied: u32, not_judged: u32, unexpected: Vec<Cell>, more: u32 } = "reached"
+        => {
+            let lines = unexpected.iter().map(super::sentences::unexpected).chain((*more > 0).then(|| format!("and {more} more")));
+            match unexpected.is_empty() {
+                true => format!("{allowed} allowed and answered, {denied} denied and silent, {not_judged} not judged"),
+                false => lines.collect::<Vec<String>>().join("\n"),
+            }
+        }
+        => unexpected.first().map_or(String::new(), |first| super::sentences::reached(first, unexpected.len() - 1 + *more as usize));
+}
 
 /// Maximum number of cells listed in a result; the matrix has all of them.
 const EXAMPLES: usize = 5;
@@ -82,13 +96,13 @@ impl MatrixProbes {
         let unexpected: Vec<Cell> = worst.into_iter().flat_map(|worst| of(Some(worst))).cloned().collect();
         let allowed = of(Some(Outcome::Held)).filter(|cell| matches!(cell.expected, Expected::Allowed(_))).count();
         let small = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
-        let finding = Finding::Reachability {
+        let finding = Finding::from(Reached {
             allowed: small(allowed),
             denied: small(held - allowed),
             not_judged: small(of(None).count()),
             more: small(unexpected.len().saturating_sub(EXAMPLES)),
             unexpected: unexpected.into_iter().take(EXAMPLES).collect(),
-        };
+        });
         let check = self.check.clone().about(Subject::Source(cells[0].from.clone()));
         Some(check.with_outcome(outcome, finding))
     }
@@ -141,8 +155,7 @@ mod tests {
 
     #[test]
     fn a_result_counts_what_held_and_names_what_did_not() {
-        let Finding::Reachability { allowed, denied, unexpected, .. } = probes(Seen::Open).results()[1].finding.clone()
-        else {
+        let Some(Reached { allowed, denied, unexpected, .. }) = probes(Seen::Open).results()[1].finding.read() else {
             panic!("another finding")
         };
         assert_eq!((allowed, denied, unexpected.len()), (0, 1, 1));

@@ -5,12 +5,24 @@ use super::row::Row;
 use super::unasked::unasked;
 use super::{Source, invented, inventory, needs, startup_timeout, stores};
 use crate::contract::Contract;
+use crate::finding::Finding;
+use crate::findings;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, list as list_of};
 use crate::problem::Problems;
-use crate::remark::{ClassKind, Remark};
+use crate::words::by_kind;
+use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+
+findings! {
+    pub IncompleteManifests { secrets: Vec<String>, undefined: BTreeMap<String, usize> } = "incomplete-manifests"
+        => what_is_missing(secrets, undefined);
+    pub ClassesCreated { of: ClassKind, names: Vec<String> } = "classes-created"
+        => format!("{} classes that are not in the manifests were created: {}", class(*of), names.join(", "));
+    pub NoReplicas { workloads: Vec<String> } = "no-replicas"
+        => format!("not judged, since the manifests give them no replicas: {}", workloads.join(", "));
+}
 
 /// Signs the certificates of a run.
 const AUTHORITY: &str = "gauntlet";
@@ -24,7 +36,7 @@ pub struct DefaultContract {
     /// The omitted custom resources.
     pub left_out: Vec<Value>,
     /// Notes on what was generated or omitted.
-    pub remarks: Vec<Remark>,
+    pub remarks: Vec<Finding>,
 }
 
 /// The default contract for these manifests. A cluster that `is_simulated` also gets the classes that they name.
@@ -47,7 +59,7 @@ pub fn default_contract(
         known.workloads.iter().partition(|workload| workload.initial_replicas() > 0);
     let workloads = started.into_iter().map(|workload| inventory::row(workload, &known)).collect();
     let without_pods: BTreeSet<&str> = without_pods.into_iter().map(|workload| workload.name).collect();
-    let not_started = (!without_pods.is_empty()).then(|| Remark::NoReplicas { workloads: list(&without_pods) });
+    let not_started = (!without_pods.is_empty()).then(|| Finding::from(NoReplicas { workloads: list(&without_pods) }));
     let mut namespaces = known.namespaces();
     namespaces.extend(known.foreign_namespaces().into_keys());
     let autoscalers = known.of_kind("HorizontalPodAutoscaler").filter_map(|scaler| autoscaler(scaler, &known));
@@ -87,14 +99,14 @@ pub fn default_contract(
         Default::default()
     };
     let made = |of: ClassKind, names: &BTreeSet<&str>| {
-        (!names.is_empty()).then(|| Remark::ClassesCreated { of, names: list(names) })
+        (!names.is_empty()).then(|| Finding::from(ClassesCreated { of, names: list(names) }))
     };
     let stood_in = [
         made(ClassKind::Storage, &classes),
         made(ClassKind::Priority, &priorities),
         made(ClassKind::Runtime, &runtimes),
     ];
-    let stood_in: Vec<Remark> = stood_in.into_iter().flatten().collect();
+    let stood_in: Vec<Finding> = stood_in.into_iter().flatten().collect();
     objects.extend(classes.into_iter().map(storage_class));
     objects.extend(priorities.into_iter().map(priority_class));
     objects.extend(runtimes.into_iter().map(runtime_class));
@@ -191,10 +203,36 @@ fn secret_names(secrets: &[Value]) -> Vec<String> {
 }
 
 /// A remark on generated Secrets and omitted custom resources, if there are any.
-fn incomplete(secrets: Vec<String>, left_out: &[&Manifest]) -> Option<Remark> {
+fn incomplete(secrets: Vec<String>, left_out: &[&Manifest]) -> Option<Finding> {
     let mut undefined: BTreeMap<String, usize> = BTreeMap::new();
     for manifest in left_out {
         *undefined.entry(manifest.kind().to_owned()).or_default() += 1;
     }
-    (!secrets.is_empty() || !undefined.is_empty()).then_some(Remark::IncompleteManifests { secrets, undefined })
+    (!secrets.is_empty() || !undefined.is_empty()).then_some(Finding::from(IncompleteManifests { secrets, undefined }))
+}
+
+/// StorageClass, PriorityClass or RuntimeClass.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ClassKind {
+    Storage,
+    Priority,
+    Runtime,
+}
+
+fn what_is_missing(secrets: &[String], undefined: &BTreeMap<String, usize>) -> String {
+    let parts = [
+        ("Secrets that are not in the manifests have random values or certificates", secrets.join(", ")),
+        ("custom resources without a definition were left out", by_kind(undefined)),
+    ];
+    let parts = parts.into_iter().filter(|(_, names)| !names.is_empty());
+    parts.map(|(what, names)| format!("{what}: {names}")).collect::<Vec<String>>().join("; ")
+}
+
+fn class(kind: ClassKind) -> &'static str {
+    match kind {
+        ClassKind::Storage => "storage",
+        ClassKind::Priority => "priority",
+        ClassKind::Runtime => "runtime",
+    }
 }

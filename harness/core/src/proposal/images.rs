@@ -5,9 +5,9 @@ use super::stores;
 use super::undecided::undecided;
 use crate::Contract;
 use crate::contract::workload::{Image, ImageSource};
+use crate::finding::Finding;
 use crate::manifests::workload::{Workload, container_ports};
 use crate::manifests::{Manifest, Manifests, image_name};
-use crate::remark::Remark;
 use crate::suggest;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -94,7 +94,7 @@ pub fn official_image_meant(image: &str) -> Option<&'static str> {
 
 /// Adds a listener for each of the images with these `names`, on every port that its workloads serve. A misspelt official
 /// image gets none: it would run here and nowhere else. Returns a remark on what the listeners hide.
-pub fn add_stand_ins(contract: &mut Contract, objects: &[Value], names: &BTreeSet<&str>) -> Option<Remark> {
+pub fn add_stand_ins(contract: &mut Contract, objects: &[Value], names: &BTreeSet<&str>) -> Option<Finding> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
     let name_of = |container: &'_ Value| image_name(container["image"].as_str().unwrap_or_default()).to_owned();

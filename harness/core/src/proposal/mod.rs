@@ -32,13 +32,14 @@ pub use images::{
     ContainerId, add_stand_ins, answering_ports, is_at_hand, is_official, is_packaged, official_image_meant, short_name,
 };
 pub use row::LeftOut;
+pub(crate) use row::flow;
 pub use stores::services_of_stores;
 pub(crate) use stores::{NODE_TIMEOUT_MS, SYNC_INTERVAL, Settings, without_quorum};
 
 use crate::contract::model::LoadRestrictor;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests};
-use row::{Draft, Row, flow, section};
+use row::{Draft, Row, section};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -68,6 +69,9 @@ pub struct Proposal {
     /// Parts of the manifests that the contract omits, in contract order.
     pub left_out: Vec<LeftOut>,
 }
+
+/// The JSON schema of contracts, which a proposal expects in its folder.
+pub const SCHEMA_FILE: &str = "system.schema.json";
 
 /// The promise that quorums and their budgets refer to.
 const DRAIN: &str = "drain";
@@ -152,7 +156,8 @@ fn head(source: Source<'_>) -> String {
         overlay[source.overlay]["loadRestrictor"] = source.restrictor.as_str().into();
     }
     let (name, path) = (flow(&source.name.into()), flow(&source.path.into()));
-    format!("{HEAD}name: {name}\ntitle: {name}\ndocument: {path}\noverlays: {}\n", flow(&overlay))
+    let schema = format!("# yaml-language-server: $schema={SCHEMA_FILE}");
+    format!("{schema}\n{HEAD}name: {name}\ntitle: {name}\ndocument: {path}\noverlays: {}\n", flow(&overlay))
 }
 
 fn promise(id: &str, says: &str) -> Row {

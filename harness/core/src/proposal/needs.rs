@@ -28,7 +28,7 @@ pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&s
         let whose = match EVERYWHERE.contains(&namespace) {
             true => "which every cluster has: no action is needed",
             false => {
-                "which appears to be externally owned: add it if the cluster under test lacks it, or the apply fails"
+                "which appears to be externally owned: a run creates it, and refuses an existing cluster that has it"
             }
         };
         let _ = writeln!(text, "  # {origin} is for the namespace {namespace}, {whose}.");

@@ -10,14 +10,19 @@ pub use settings::Settings;
 
 use super::DRAIN;
 use super::row::Row;
-use crate::Contract;
-use crate::lint::MistakeKind;
+use crate::finding::Finding;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, list, target_port};
+use crate::{Contract, findings};
 use known::{Found, program};
 use postgres::Login;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
+
+findings! {
+    NoQuorum { workload: String, leaving: u64, replicas: u64, because: String } = "no-quorum"
+        => format!("it allows evicting {leaving} of {replicas} pods of {workload}, but {because}");
+}
 
 /// No store has more members, and a manifest may state any number.
 const MOST_MEMBERS: u64 = 1_000;
@@ -73,13 +78,13 @@ pub fn replicated(manifests: &Manifests<'_>) -> (Vec<Value>, Vec<Value>) {
 }
 
 /// Why a known store loses its quorum once its budgets are exhausted; `None` if it does not, or has no budget.
-pub fn without_quorum(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<MistakeKind> {
+pub fn without_quorum(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<Finding> {
     let found = known(manifests, workload).filter(|found| !matches!(found.known, Known::Unclear(_)))?;
     let replicas = workload.replicas();
     let (enough, least, because) = quorum(&found.known, replicas, program(found.container));
     let floor = super::budgets::floor(manifests, workload).filter(|floor| *floor < least && replicas >= enough)?;
     let workload = workload.name.to_owned();
-    Some(MistakeKind::NoQuorum { workload, leaving: replicas - floor, replicas, because })
+    Some(Finding::from(NoQuorum { workload, leaving: replicas - floor, replicas, because }))
 }
 
 /// Contract endpoints for the Services of stores whose protocol clients support.

@@ -7,7 +7,10 @@ use super::{Manifest, Source, add_stand_ins, default_contract, propose};
 use crate::Contract;
 use crate::contract::model::LoadRestrictor;
 use crate::contract::workload::ImageSource;
-use crate::remark::{ClassKind, JobSidecar, Remark};
+use crate::finding::Finding;
+use crate::proposal::default_contract::{ClassKind, ClassesCreated, IncompleteManifests, NoReplicas};
+use crate::proposal::unasked::NeedsContract;
+use crate::proposal::undecided::{HiddenByStandIns, JobSidecar};
 use serde_json::Value;
 
 const SHOP: &str = r#"
@@ -116,6 +119,14 @@ fn proposal_is_a_valid_contract_with_only_unconfirmed_promises() {
     let quorums: Vec<(&str, u32)> =
         contract.quorums.iter().map(|q| (q.workload.value.as_str(), q.min_ready.value)).collect();
     assert_eq!(quorums, [("bus", 2)]);
+}
+
+#[test]
+fn a_proposal_names_its_schema_in_a_first_line_that_is_no_advice() {
+    let (text, _) = proposed(SHOP);
+    let first = text.lines().next().unwrap();
+    assert_eq!(first, "# yaml-language-server: $schema=system.schema.json");
+    assert!(!super::is_advice(first));
 }
 
 #[test]
@@ -310,17 +321,17 @@ fn a_deployment_without_a_contract_promises_nothing_and_can_be_run() {
     assert_eq!(
         run.remarks,
         [
-            Remark::IncompleteManifests {
+            Finding::from(IncompleteManifests {
                 secrets: vec!["shop/web-token".into()],
                 undefined: [("ServiceMonitor".to_owned(), 1)].into()
-            },
-            Remark::NeedsContract { headless: vec!["bus".into()], without_volume: vec![] },
+            }),
+            Finding::from(NeedsContract { headless: vec!["bus".into()], without_volume: vec![] }),
         ]
     );
 }
 
 /// The default contract with stand-ins for all images, and what they hide.
-fn with_stand_ins(text: &str) -> (Contract, Option<Remark>) {
+fn with_stand_ins(text: &str) -> (Contract, Option<Finding>) {
     let manifests = manifests(text);
     let known = crate::manifests::Manifests::of(&manifests);
     let names =
@@ -395,7 +406,7 @@ fn missing_storage_class_is_created_on_a_simulated_cluster() {
     let text = "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {storageClassName: gp3}}";
     let run = default_contract(SOURCE, &manifests(text), true).unwrap();
     assert_eq!(run.objects[1]["metadata"]["name"], "gp3");
-    assert_eq!(run.remarks, [Remark::ClassesCreated { of: ClassKind::Storage, names: vec!["gp3".into()] }]);
+    assert_eq!(run.remarks, [Finding::from(ClassesCreated { of: ClassKind::Storage, names: vec!["gp3".into()] })]);
     assert_eq!(default_contract(SOURCE, &manifests(text), false).unwrap().objects.len(), 1);
     let pods = |class: &str| {
         format!(
@@ -429,7 +440,7 @@ fn missing_runtime_class_is_created_unless_the_manifests_define_others() {
     };
     let made = |text: &str, is_simulated| {
         let run = default_contract(SOURCE, &manifests(text), is_simulated).unwrap();
-        run.remarks.contains(&Remark::ClassesCreated { of: ClassKind::Runtime, names: vec!["gvisor".into()] })
+        run.remarks.contains(&Finding::from(ClassesCreated { of: ClassKind::Runtime, names: vec!["gvisor".into()] }))
     };
     assert_eq!([made(pod, true), made(pod, false)], [true, false]);
     assert_eq!([made(&class("gvisor"), true), made(&class("kata"), true)], [false, false]);
@@ -455,7 +466,7 @@ fn zero_replica_workloads_are_reported_and_not_expected_to_run() {
                 template: {metadata: {labels: {a: w}}, spec: {containers: [{name: x, image: redis}]}}}}\n";
     let proposed = default_contract(SOURCE, &manifests(text), true).unwrap();
     assert!(proposed.contract.workloads.is_empty());
-    assert_eq!(proposed.remarks, [Remark::NoReplicas { workloads: vec!["web".into()] }]);
+    assert_eq!(proposed.remarks, [Finding::from(NoReplicas { workloads: vec!["web".into()] })]);
 }
 
 #[test]
@@ -475,13 +486,13 @@ spec:
           livenessProbe: {exec: {command: [check]}}
           lifecycle: {preStop: {exec: {command: [sh, -c, sleep 5]}}, postStart: {exec: {command: [warm-up]}}}
 "#;
-    let hidden = Remark::HiddenByStandIns {
+    let hidden = Finding::from(HiddenByStandIns {
         jobs: vec![],
         with_exec_probes: vec!["web".into()],
         with_hooks: vec!["web".into()],
         without_pre_stop: vec![],
         sidecars: vec![],
-    };
+    });
     assert_eq!(with_stand_ins(text).1, Some(hidden));
 }
 
@@ -500,7 +511,8 @@ fn hooks_dropped_by_stand_ins_are_reported() {
              {{metadata: {{labels: {{a: w}}}}, spec: {{containers: [{{name: x, image: shop/web, lifecycle: {hooks}}}]}}}}}}}}\n"
         );
         let remarks = with_stand_ins(&text).1;
-        let is_it = |it: &Remark| matches!(it, Remark::HiddenByStandIns { with_hooks, .. } if *with_hooks == ["web"]);
+        let is_it =
+            |it: &Finding| matches!(it.read(), Some(HiddenByStandIns { with_hooks, .. }) if *with_hooks == ["web"]);
         assert_eq!(remarks.iter().any(is_it), is_reported, "{hooks}: {remarks:?}");
     }
 }
@@ -522,7 +534,8 @@ fn server_sidecar_in_a_job_is_reported() {
     ] {
         let output = remarks(beside);
         let proxy = JobSidecar { job: "report".into(), container: "proxy".into() };
-        let is_it = |it: &Remark| matches!(it, Remark::HiddenByStandIns { sidecars, .. } if sidecars.contains(&proxy));
+        let is_it =
+            |it: &Finding| matches!(it.read(), Some(HiddenByStandIns { sidecars, .. }) if sidecars.contains(&proxy));
         assert_eq!(output.iter().any(is_it), is_reported, "{beside}: {output:?}");
     }
 }

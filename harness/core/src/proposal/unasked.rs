@@ -1,12 +1,18 @@
 //! Properties that no client tests in a run without a contract, although a reader may assume that they were judged.
 
 use super::stores;
+use crate::finding::Finding;
+use crate::findings;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifests, list};
-use crate::remark::Remark;
+
+findings! {
+    pub NeedsContract { headless: Vec<String>, without_volume: Vec<String> } = "needs-contract"
+        => needs_contract(headless, without_volume);
+}
 
 /// A remark that lists the untested properties, if there are any.
-pub fn unasked(known: &Manifests<'_>) -> Option<Remark> {
+pub fn unasked(known: &Manifests<'_>) -> Option<Finding> {
     let of = |is_it: &dyn Fn(&Workload<'_>) -> bool| {
         let workloads = known
             .workloads
@@ -21,7 +27,8 @@ pub fn unasked(known: &Manifests<'_>) -> Option<Remark> {
     };
     let is_volatile = |workload: &Workload<'_>| stores::is_store(known, workload) && !has_persistent_volume(workload);
     let (headless, without_volume) = (of(&is_headless), of(&is_volatile));
-    (!headless.is_empty() || !without_volume.is_empty()).then_some(Remark::NeedsContract { headless, without_volume })
+    (!headless.is_empty() || !without_volume.is_empty())
+        .then_some(Finding::from(NeedsContract { headless, without_volume }))
 }
 
 fn has_persistent_volume(workload: &Workload<'_>) -> bool {
@@ -31,13 +38,21 @@ fn has_persistent_volume(workload: &Workload<'_>) -> bool {
         || sources.any(|source| !OF_POD.contains(&source.as_str()))
 }
 
+fn needs_contract(headless: &[String], without_volume: &[String]) -> String {
+    let parts = super::undecided::with_workloads(&[
+        ("that replicas with only a headless Service answer during faults", headless),
+        ("data durability, since stores without a persistent volume lose data with their pods", without_volume),
+    ]);
+    format!("not judged without a contract: {}", parts.join("; "))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::manifests::Manifest;
     use serde_json::{Value, json};
 
-    fn remark(image: &str, volume: &Value, address: &str) -> Option<Remark> {
+    fn remark(image: &str, volume: &Value, address: &str) -> Option<Finding> {
         let spec = json!({"containers": [{"name": "db", "image": image}], "volumes": [volume]});
         let template = json!({"metadata": {"labels": {"app": "db"}}, "spec": spec});
         let objects = [
@@ -52,9 +67,9 @@ mod tests {
         let (empty, claim) = (json!({"name": "a", "emptyDir": {}}), json!({"name": "a", "persistentVolumeClaim": {}}));
         assert_eq!(remark("postgres:17", &claim, ""), None);
         assert_eq!(remark("example.com/web:1", &empty, ""), None);
-        let volatile = Remark::NeedsContract { headless: vec![], without_volume: vec!["db".into()] };
+        let volatile = Finding::from(NeedsContract { headless: vec![], without_volume: vec!["db".into()] });
         assert_eq!(remark("postgres:17", &empty, ""), Some(volatile));
-        let headless = Remark::NeedsContract { headless: vec!["db".into()], without_volume: vec![] };
+        let headless = Finding::from(NeedsContract { headless: vec!["db".into()], without_volume: vec![] });
         assert_eq!(remark("postgres:17", &claim, "None"), Some(headless));
     }
 }

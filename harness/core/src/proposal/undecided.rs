@@ -2,12 +2,19 @@
 //! declares are [reported with the results](crate::manifests::undeclared).
 
 use crate::contract::workload::Image;
-use crate::lint;
+use crate::finding::Finding;
 use crate::manifests::workload::{PROBES, Workload};
 use crate::manifests::{Manifests, image_name, list};
 use crate::pattern;
-use crate::remark::{JobSidecar, Remark};
+use crate::{findings, lint};
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
+
+findings! {
+    #[derive(Deserialize)]
+    pub HiddenByStandIns { jobs: Vec<String>, with_exec_probes: Vec<String>, with_hooks: Vec<String>, without_pre_stop: Vec<String>, sidecars: Vec<JobSidecar> } = "hidden-by-stand-ins"
+        => hidden([jobs, with_exec_probes, with_hooks, without_pre_stop], sidecars);
+}
 
 /// Images of servers that run until they are terminated. Other servers are recognized by their declared container
 /// ports.
@@ -27,7 +34,7 @@ const SERVERS: [&str; 12] = [
 ];
 
 /// A remark that lists the behaviour that is not judged, if there is any.
-pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Remark> {
+pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
     let is_replaced = |container: &Value| {
         let name = image_name(container["image"].as_str().unwrap_or_default());
         images.iter().find(|image| pattern::matches(&image.name.value, name)).is_some_and(|it| it.stand_in().is_some())
@@ -55,7 +62,7 @@ pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Remark> {
     let sidecars: Vec<JobSidecar> = all_jobs.flat_map(|job| awaited_servers(job, &is_replaced)).collect();
     let is_any = lists.iter().any(|workloads| !workloads.is_empty()) || !sidecars.is_empty();
     let [jobs, with_exec_probes, with_hooks, without_pre_stop] = lists;
-    is_any.then_some(Remark::HiddenByStandIns { jobs, with_exec_probes, with_hooks, without_pre_stop, sidecars })
+    is_any.then_some(Finding::from(HiddenByStandIns { jobs, with_exec_probes, with_hooks, without_pre_stop, sidecars }))
 }
 
 /// Sidecars of a Job that appear to run forever. Their stand-ins exit, which would hide that the Job never completes.
@@ -69,4 +76,28 @@ fn awaited_servers(job: &Workload<'_>, is_replaced: &dyn Fn(&Value) -> bool) -> 
     let servers = job.containers().filter(|container| has_others && is_replaced(container)).filter(is_server);
     let names = servers.filter_map(|container| container["name"].as_str());
     names.map(|name| JobSidecar { job: job.name.to_owned(), container: name.to_owned() }).collect()
+}
+
+/// A container of a Job that appears to run forever.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct JobSidecar {
+    pub job: String,
+    pub container: String,
+}
+
+/// `exec probes (web, api)` for each behaviour that has workloads.
+pub(super) fn with_workloads(behaviours: &[(&str, &[String])]) -> Vec<String> {
+    let behaviours = behaviours.iter().filter(|(_, workloads)| !workloads.is_empty());
+    behaviours.map(|(what, workloads)| format!("{what} ({})", workloads.join(", "))).collect()
+}
+
+fn hidden([jobs, with_exec_probes, with_hooks, without_pre_stop]: [&[String]; 4], sidecars: &[JobSidecar]) -> String {
+    let mut parts = with_workloads(&[
+        ("that jobs do their work", jobs),
+        ("exec probes", with_exec_probes),
+        ("lifecycle hooks", with_hooks),
+        ("that programs without a preStop hook keep serving after SIGTERM until traffic stops", without_pre_stop),
+    ]);
+    parts.extend(sidecars.iter().map(|it| format!("Job {} ends only if its container {} does", it.job, it.container)));
+    format!("not judged, since stand-ins run: {}", parts.join("; "))
 }

@@ -12,9 +12,11 @@
 //! - [`known`]: finds known values in any text
 //! - [`tokens`]: candidate secrets within a document stored in a Secret
 //! - [`forms`], [`view`]: encodings of values, and decoded views of text
+//! - [`findings`]: the messages of findings, which repeat their values
 //! - [`spans`]: text ranges and their replacement
 
 mod blocks;
+mod findings;
 mod forms;
 mod harmless;
 mod keys;
@@ -133,7 +135,7 @@ impl Redactor {
         let changed_words = RefCell::new(BTreeSet::new());
         let sparing = |spared: &BTreeSet<String>| {
             let mut value = original.clone();
-            object::each_string(&mut value, &|text| {
+            findings::each_string(&mut value, &|text| self.current().without(text).into_owned(), &|text| {
                 let redacted = if spared.contains(text) { text.to_owned() } else { self.text(text) };
                 if redacted != text && is_word(text) {
                     changed_words.borrow_mut().insert(text.to_owned());

@@ -33,7 +33,6 @@ pub struct OperationSeen {
     pub outcome: Outcome,
     /// The reply or the error message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[serde(alias = "said")]
     pub reply: Option<String>,
 }
 

@@ -3,7 +3,7 @@
 //! - [`mod@series`]: throughput, errors and latency of clients, second by second
 //! - [`mod@around`]: the operations around a point in time, formatted for reports
 //!
-//! These types are parts of events. Older recordings lack them, so their reports show less.
+//! These types are parts of events.
 
 mod around;
 mod series;

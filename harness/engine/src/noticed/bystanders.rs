@@ -4,10 +4,17 @@
 use super::{OUT_OF_MEMORY, first_end};
 use crate::context::ScenarioContext;
 use gauntlet_chaos::disturbance::Disturbance;
-use gauntlet_core::remark::Remark;
+use gauntlet_core::findings;
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};
 use kube::ResourceExt;
 use std::sync::PoisonError;
+
+findings! {
+    BystanderExited { pod: String, exit_code: i32, scenario: String } = "bystander-exited" => format!(
+            "not judged: a container of {pod} exited with code {exit_code} during {scenario}, though no fault was \
+             injected there; it may depend on the fault's target"
+        );
+}
 
 impl ScenarioContext {
     /// Reports the first such container of each workload since the scenario began. OOM kills have their own check.
@@ -25,11 +32,7 @@ impl ScenarioContext {
                     && !disturbances.iter().any(|disturbance| may_end(disturbance, pod))
             };
             let Some(ended) = first_end(workload, &snapshot, self.begun, is_bystander) else { continue };
-            self.remark(Remark::BystanderExited {
-                pod: ended.pod,
-                exit_code: ended.exit_code,
-                scenario: self.name.clone(),
-            });
+            self.remark(BystanderExited { pod: ended.pod, exit_code: ended.exit_code, scenario: self.name.clone() });
         }
     }
 }

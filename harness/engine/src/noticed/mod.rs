@@ -9,6 +9,10 @@ mod serving;
 mod warnings;
 
 pub(crate) use addresses::PodAddresses;
+use gauntlet_core::checks::findings::NoLongerReady;
+use gauntlet_core::checks::kinds::STAYS_READY;
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::words::list;
 pub(crate) use pods::{ReadyPods, restarts};
 pub(crate) use serving::ServingPods;
 use warnings::Repeated;
@@ -18,14 +22,31 @@ use crate::context::ScenarioContext;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::{Check, CheckResult, Finding, Situation, Subject, expectation, names};
+use gauntlet_core::{Check, CheckKind, CheckResult, Finding, Situation, Subject, check_kinds, expectation, findings};
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
+
+check_kinds! {
+    ENOUGH_MEMORY = "enough-memory", "no container of {subject} is OOM-killed{during}";
+    NO_REPEATED_WARNINGS = "no-repeated-warnings", "{subject} has no repeated Warning events";
+    PODS_STAY = "pods-stay", "pods of {subject} are not replaced";
+}
+
+findings! {
+    RepeatedWarnings { messages: BTreeMap<String, String> } = "repeated-warnings"
+        => gauntlet_core::words::lines(messages)
+        => "{finding}";
+    ContainerEnded { pod: String, exit_code: i32, reason: Option<String> } = "container-ended" => match reason {
+        Some(reason) => format!("a container of {pod} was killed: {reason}"),
+        None => format!("a container of {pod} exited with code {exit_code}"),
+    };
+    PodsReplaced { pods: Vec<String> } = "pods-replaced" => format!("new pods replaced {}", list(pods));
+    LimitsNotEnforced = "limits-not-enforced" => "memory limits are not enforced: the cluster has no writable cgroup";
+}
 
 /// The termination reason of a container killed by its memory limit or by its node running out of memory.
 const OUT_OF_MEMORY: &str = "OOMKilled";
@@ -43,7 +64,7 @@ impl ScenarioContext {
         let snapshot = self.view().snapshot();
         for workload in self.workloads.iter() {
             let Some(ended) = first_end(workload, &snapshot, self.begun, is_oom_killed) else { continue };
-            let check = self.check(names::ENOUGH_MEMORY, expectation::HAS_MEMORY.id);
+            let check = self.check(ENOUGH_MEMORY, expectation::HAS_MEMORY.id);
             let result = check.about(Subject::workload(&workload.name)).broken(ended.finding(Some(OUT_OF_MEMORY)));
             self.record(ended.dated(result));
         }
@@ -55,14 +76,14 @@ impl ScenarioContext {
         let snapshot = self.view().snapshot();
         let lacks_memory = |workload| first_end(workload, &snapshot, self.begun, is_oom_killed).is_some();
         for (name, expected, holds) in [
-            (names::ENOUGH_MEMORY, expectation::HAS_MEMORY, !self.workloads.iter().any(lacks_memory)),
-            (names::NO_REPEATED_WARNINGS, expectation::NO_WARNING_EVENTS, self.repeated_warnings(&snapshot).is_empty()),
+            (ENOUGH_MEMORY, expectation::HAS_MEMORY, !self.workloads.iter().any(lacks_memory)),
+            (NO_REPEATED_WARNINGS, expectation::NO_WARNING_EVENTS, self.repeated_warnings(&snapshot).is_empty()),
         ] {
             let check = self.check(name, expected.id).when(Situation::NoFault);
-            if name == names::ENOUGH_MEMORY && !self.cluster().enforces_limits() {
-                self.record(check.not_judged(Finding::not_observed(NotObserved::LimitsNotEnforced)));
+            if name == ENOUGH_MEMORY && !self.cluster().enforces_limits() {
+                self.record(check.not_judged(LimitsNotEnforced));
             } else if holds {
-                self.record(check.held(Finding::AsExpected));
+                self.record(check.held(AsExpected));
             }
         }
     }
@@ -73,8 +94,7 @@ impl ScenarioContext {
         if self.is_disturbed.load(Ordering::Relaxed) {
             return;
         }
-        let is_looked_at =
-            self.observe(|seen| seen.checks.iter().any(|result| result.check.id.name() == names::STAYS_READY));
+        let is_looked_at = self.observe(|seen| seen.checks.iter().any(|result| result.check.is(STAYS_READY)));
         let snapshot = self.view().snapshot();
         let mut changes = self.repeated_warnings(&snapshot);
         for (workload, ready) in self.workloads.iter().zip(self.ready_pods.iter()).filter(|(it, _)| it.is_serving()) {
@@ -90,15 +110,14 @@ impl ScenarioContext {
 
     fn moved(&self, workload: &Workload, ready: &ReadyPods, snapshot: &Snapshot) -> Option<Change> {
         let pods = ready.moved(workload, snapshot);
-        let check = self.undisturbed(names::PODS_STAY, expectation::STAYS_READY.id, Subject::workload(&workload.name));
-        let result = (!pods.is_empty()).then(|| check.broken(Finding::Replaced { pods }))?;
+        let check = self.undisturbed(PODS_STAY, expectation::STAYS_READY.id, Subject::workload(&workload.name));
+        let result = (!pods.is_empty()).then(|| check.broken(PodsReplaced { pods }))?;
         // Failed probes never cause a pod to be replaced.
         Some(Change { result, namespace: workload.namespace.clone(), pods: BTreeSet::new() })
     }
 
     fn not_kept_ready(&self, workload: &Workload, ready: &ReadyPods, snapshot: &Snapshot) -> Option<Change> {
-        let check =
-            self.undisturbed(names::STAYS_READY, expectation::STAYS_READY.id, Subject::workload(&workload.name));
+        let check = self.undisturbed(STAYS_READY, expectation::STAYS_READY.id, Subject::workload(&workload.name));
         let unready = ready.unready(workload, snapshot);
         let ended = first_end(workload, snapshot, self.begun, |pod, _| ready.has_restarted(pod));
         let result = match &ended {
@@ -106,7 +125,7 @@ impl ScenarioContext {
             None if unready.is_empty() => return None,
             None => {
                 let pods = unready.iter().map(|pod| ready::named_with_end(pod)).collect();
-                check.broken(Finding::NoLongerReady { pods })
+                check.broken(NoLongerReady { pods })
             }
         };
         let pods = unready.iter().map(|pod| pod.name_any()).chain(ended.map(|ended| ended.pod)).collect();
@@ -119,14 +138,14 @@ impl ScenarioContext {
         let change = |(about, repeated): (String, Repeated)| {
             let Repeated { namespace, messages, pods, is_of_others, is_of_workload } = repeated;
             let about = if is_of_workload { Subject::workload(about) } else { Subject::object(about) };
-            let check = self.undisturbed(names::NO_REPEATED_WARNINGS, expectation::NO_WARNING_EVENTS.id, about);
+            let check = self.undisturbed(NO_REPEATED_WARNINGS, expectation::NO_WARNING_EVENTS.id, about);
             let pods = if is_of_others { BTreeSet::new() } else { pods };
-            Change { result: check.broken(Finding::Mistakes { messages }), namespace, pods }
+            Change { result: check.broken(RepeatedWarnings { messages }), namespace, pods }
         };
         repeated.map(change).collect()
     }
 
-    fn undisturbed(&self, name: &str, promise: &str, about: Subject) -> Check {
+    fn undisturbed(&self, name: CheckKind, promise: &str, about: Subject) -> Check {
         self.check(name, promise).when(Situation::NoFault).about(about)
     }
 }
@@ -149,7 +168,11 @@ struct Ended {
 
 impl Ended {
     fn finding(&self, reason: Option<&str>) -> Finding {
-        Finding::ContainerEnded { pod: self.pod.clone(), exit_code: self.exit_code, reason: reason.map(str::to_owned) }
+        Finding::from(ContainerEnded {
+            pod: self.pod.clone(),
+            exit_code: self.exit_code,
+            reason: reason.map(str::to_owned),
+        })
     }
 
     fn dated(&self, result: CheckResult) -> CheckResult {

@@ -3,11 +3,18 @@
 use super::EVERY;
 use gauntlet_cluster::Cluster;
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::findings::{FailedRequests, Unavailable};
 use gauntlet_core::history::OperationGroup;
-use gauntlet_core::{CheckResult, Finding};
+use gauntlet_core::words::seconds;
+use gauntlet_core::{CheckResult, findings};
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
+
+findings! {
+    pub LateServiceRules { us: u64 } = "late-service-rules"
+        => format!("the machine was too slow for a verdict, and updated Service rules {} late", seconds(*us));
+}
 
 /// Asks the cluster for its late updates until dropped.
 pub(crate) struct LateRules {
@@ -36,42 +43,46 @@ impl LateRules {
         let Some(update) = self.updates.borrow().iter().copied().find(|update| explains(*update, &result)) else {
             return result;
         };
-        result.excused(|seen| Finding::LateServiceRules { seen, us: update.to_us - update.from_us })
+        result.excused(LateServiceRules { us: update.to_us - update.from_us })
     }
 }
 
 fn explains(update: TimeWindow, result: &CheckResult) -> bool {
     let Some(moment) = result.moment.as_ref().filter(|_| result.is_broken()) else { return false };
     let at_us = moment.at_ms * 1000;
-    match result.finding {
+    if result.finding.is::<FailedRequests>() {
         // The moment is that of the median failed request.
-        Finding::FailedRequests { .. } => update.contains(at_us),
+        return update.contains(at_us);
+    }
+    match result.finding.read() {
         // Clients reach shards by the addresses of pods, without a Service.
-        Finding::Unavailable { group: Some(OperationGroup::Shard(_)), .. } => false,
+        None | Some(Unavailable { group: Some(OperationGroup::Shard(_)), .. }) => false,
         // The moment is when the limit was reached.
-        Finding::Unavailable { us, limit_us, .. } => {
+        Some(Unavailable { us, limit_us, .. }) => {
             let from_us = at_us.saturating_sub(limit_us);
             let overlap_us = update.to_us.min(from_us + us).saturating_sub(update.from_us.max(from_us));
             us - overlap_us <= limit_us
         }
-        _ => false,
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Check;
+    use gauntlet_core::{Check, Finding};
 
     #[test]
     fn a_late_update_explains_only_failures_that_coincide_with_it() {
         let update = TimeWindow { from_us: 20_000_000, to_us: 24_000_000 };
-        let failed = || Finding::FailedRequests { failed: 12, of: 100, limit_percent: 10.0, in_short_bursts: false };
-        let away = |seconds: u64| Finding::Unavailable {
-            client: "web".into(),
-            group: None,
-            us: seconds * 1_000_000,
-            limit_us: 5_000_000,
+        let failed =
+            || Finding::from(FailedRequests { failed: 12, of: 100, limit_percent: 10.0, in_short_bursts: false });
+        let away = |seconds: u64| {
+            Finding::from(Unavailable {
+                client: "web".into(),
+                group: None,
+                us: seconds * 1_000_000,
+                limit_us: 5_000_000,
+            })
         };
         for (why, finding, second, expected) in [
             ("amid the failures", failed(), 22, true),
@@ -80,7 +91,7 @@ mod tests {
             ("too long also without it", away(10), 23, false),
             ("overlaps by too little", away(7), 28, false),
             ("at another time", away(6), 40, false),
-            ("not about requests", Finding::NoBackup, 22, false),
+            ("not about requests", Finding::quote("other"), 22, false),
         ] {
             let result = Check::new("s", "c", "p").broken(finding).at(second * 1000);
             assert_eq!(explains(update, &result), expected, "{why}");

@@ -2,8 +2,17 @@
 //! Pure.
 
 use super::pressure::{Pressure, Readings};
-use gauntlet_core::finding::{Allowed, StartupCause};
-use gauntlet_core::{CheckResult, Finding, names};
+use gauntlet_core::checkers::jobs::JobsNotDone;
+use gauntlet_core::checks::findings::{Allowed, FailedRequests, Losses, Unavailable, WithoutPods};
+use gauntlet_core::checks::kinds::SLOTS_SERVED;
+use gauntlet_core::finding::TimedOut;
+use gauntlet_core::startup::{NotStarted, StartupCause};
+use gauntlet_core::{CheckResult, findings};
+
+findings! {
+    pub Overloaded { runnable: u32, processors: u32 } = "overloaded"
+        => format!("the machine was too busy for a verdict, with {runnable} runnable tasks on {processors} processors");
+}
 
 /// A limit exceeded by more than this factor counts as broken, unless the pressure was extreme and sustained.
 const EXCEEDED_AT_MOST: f64 = 4.0;
@@ -26,8 +35,8 @@ pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) 
 /// Changes the outcome to unknown if a workload stayed unready or kept restarting during a long start under extreme CPU
 /// pressure. Its clustered dependencies may never have formed, which its own probes do not show as timeouts.
 pub fn unless_start_overloaded(result: CheckResult, readings: &Readings, from_us: u64, to_us: u64) -> CheckResult {
-    let may_be_late = matches!(&result.finding, Finding::NotStarted { cause, .. }
-        if matches!(**cause, StartupCause::NotReady { .. } | StartupCause::CrashLoop { .. }));
+    let cause = result.finding.read::<NotStarted>().map(|it| it.cause);
+    let may_be_late = matches!(cause, Some(StartupCause::NotReady { .. } | StartupCause::CrashLoop { .. }));
     let is_slow = result.is_broken() && may_be_late && to_us.saturating_sub(from_us) >= SLOW_START_US;
     excused(result, readings.during(from_us, to_us).filter(|pressure| is_slow && pressure.explains_any_delay()))
 }
@@ -45,8 +54,7 @@ fn moment_us(result: &CheckResult, now_us: u64) -> u64 {
 
 fn excused(result: CheckResult, pressure: Option<Pressure>) -> CheckResult {
     let Some(pressure) = pressure else { return result };
-    result.excused(|seen| Finding::Overloaded {
-        seen,
+    result.excused(Overloaded {
         // The value is small and not negative.
         runnable: pressure.runnable.round() as u32,
         processors: u32::try_from(pressure.processors).unwrap_or(u32::MAX),
@@ -55,36 +63,33 @@ fn excused(result: CheckResult, pressure: Option<Pressure>) -> CheckResult {
 
 fn excuse(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pressure> {
     let at_us = moment_us(result, now_us);
-    match result.finding {
-        // The moment is when the timeout expired. How much longer it would have taken is unknown.
-        Finding::TimedOut { after_us, limit_us, .. } if result.is_broken() => {
-            let from_us = at_us.saturating_sub(limit_us.unwrap_or(after_us));
-            readings.during(from_us, at_us).filter(Pressure::explains_any_delay)
-        }
-        // The moment lies within the failed requests, or is when the last pod became unready.
-        Finding::FailedRequests { .. } | Finding::WithoutPods { .. } if result.is_broken() => {
-            let is_narrow = time_of_excess(result).is_some();
-            readings.during(at_us, at_us).filter(|it| it.explains_any_delay() || is_narrow && it.is_overload())
-        }
-        _ => {
-            let (from_us, to_us) = time_of_excess(result)?;
-            readings.during(from_us, to_us).filter(Pressure::is_overload)
-        }
+    let finding = Some(&result.finding).filter(|_| result.is_broken())?;
+    // The moment is when the timeout expired. How much longer it would have taken is unknown.
+    if let Some(TimedOut { after_us, limit_us, .. }) = finding.read() {
+        let from_us = at_us.saturating_sub(limit_us.unwrap_or(after_us));
+        return readings.during(from_us, at_us).filter(Pressure::explains_any_delay);
     }
+    // The moment lies within the failed requests, or is when the last pod became unready.
+    if finding.is::<FailedRequests>() || finding.is::<WithoutPods>() {
+        let is_narrow = time_of_excess(result).is_some();
+        return readings.during(at_us, at_us).filter(|it| it.explains_any_delay() || is_narrow && it.is_overload());
+    }
+    let (from_us, to_us) = time_of_excess(result)?;
+    readings.during(from_us, to_us).filter(Pressure::is_overload)
 }
 
 /// The sustained extreme pressure under which a store or Service was unavailable. It never explains lost or wrong data.
 fn starvation(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pressure> {
     let at_us = moment_us(result, now_us);
-    match result.finding {
+    match result.finding.read() {
         _ if !result.is_broken() => None,
-        Finding::Unavailable { us, limit_us, .. } => {
+        Some(Unavailable { us, limit_us, .. }) => {
             let from_us = at_us.saturating_sub(limit_us);
             // Pressure that begins after the limit was exceeded explains nothing.
             readings.during(from_us, at_us).filter(Pressure::is_overload)?;
             sustained(readings, from_us, from_us + us)
         }
-        _ if result.check.id.name() == names::SLOTS_SERVED => sustained(readings, at_us, at_us),
+        _ if result.check.is(SLOTS_SERVED) => sustained(readings, at_us, at_us),
         _ => None,
     }
 }
@@ -98,24 +103,20 @@ fn sustained(readings: &Readings, from_us: u64, to_us: u64) -> Option<Pressure> 
 /// When a limit was exceeded that depends on the speed of the machine, in microseconds since 1970.
 fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
     let at_us = result.moment.as_ref().filter(|_| result.is_broken())?.at_ms * 1000;
-    let (times, from_us, to_us) = match result.finding {
+    let finding = &result.finding;
+    let (times, from_us, to_us) = if let Some(Unavailable { us, limit_us, .. }) = finding.read() {
         // The moment is when the limit was reached.
-        Finding::Unavailable { us, limit_us, .. } => {
-            let from_us = at_us.saturating_sub(limit_us);
-            (us as f64 / limit_us as f64, from_us, from_us + us)
-        }
-        Finding::Losses { lost, acknowledged, allowed: Allowed::Percent(percent), .. } => {
-            (lost as f64 * 100.0 / acknowledged as f64 / percent, at_us, at_us)
-        }
+        let from_us = at_us.saturating_sub(limit_us);
+        (us as f64 / limit_us as f64, from_us, from_us + us)
+    } else if let Some(Losses { lost, acknowledged, allowed: Allowed::Percent(percent), .. }) = finding.read() {
+        (lost as f64 * 100.0 / acknowledged as f64 / percent, at_us, at_us)
+    } else if let Some(FailedRequests { failed, of, limit_percent, in_short_bursts: true }) = finding.read() {
         // A stall of the machine fails the requests that are in flight, and no later ones.
-        Finding::FailedRequests { failed, of, limit_percent, in_short_bursts: true } => {
-            (failed as f64 * 100.0 / of as f64 / limit_percent, at_us, at_us)
-        }
+        (failed as f64 * 100.0 / of as f64 / limit_percent, at_us, at_us)
+    } else {
         // The moment is that of the check, soon after the last job finished. How late the jobs were is unknown.
-        Finding::JobsNotDone { ref states, limit_us, .. } if states.is_empty() => {
-            (1.0, at_us.saturating_sub(limit_us), at_us)
-        }
-        _ => return None,
+        let late = finding.read::<JobsNotDone>().filter(|jobs| jobs.states.is_empty())?;
+        (1.0, at_us.saturating_sub(late.limit_us), at_us)
     };
     // A limit of zero is exceeded by an infinite factor.
     (times <= EXCEEDED_AT_MOST).then_some((from_us, to_us))
@@ -125,7 +126,8 @@ fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
 mod tests {
     use super::super::tests::{readings, readings_from};
     use super::*;
-    use gauntlet_core::{Check, Outcome};
+    use gauntlet_core::checks::findings::NoLongerReady;
+    use gauntlet_core::{Check, Finding, Outcome};
 
     #[test]
     fn only_a_long_start_under_extreme_pressure_is_unknown() {
@@ -137,8 +139,8 @@ mod tests {
             (crashes(), 30, 100, Outcome::Broken),
             (StartupCause::MissingObject { object: "Secret key".into() }, 60, 100, Outcome::Broken),
         ] {
-            let (pod, container, cause) = (None, None, Box::new(cause));
-            let finding = Finding::NotStarted {
+            let (pod, container, cause) = (None, None, cause);
+            let finding = Finding::from(NotStarted {
                 pod,
                 container,
                 cause,
@@ -146,7 +148,7 @@ mod tests {
                 may_be_too_early: false,
                 delays: [].into(),
                 invented: [].into(),
-            };
+            });
             let result = Check::new("a.b", "workload-starts", "p").broken(finding);
             let result = unless_start_overloaded(result, &readings(runnable), 0, seconds * 1_000_000);
             assert_eq!(result.outcome, expected, "{seconds} {runnable} {:?}", result.finding);
@@ -155,9 +157,15 @@ mod tests {
 
     #[test]
     fn a_minute_of_extreme_pressure_explains_unavailability_but_no_loss() {
-        let away = || Finding::Unavailable { client: "db".into(), group: None, us: 55_000_000, limit_us: 5_000_000 };
-        let lost =
-            Finding::Losses { lost: 1, acknowledged: 9, allowed: Allowed::Count(0), examples: Default::default() };
+        let away =
+            || Finding::from(Unavailable { client: "db".into(), group: None, us: 55_000_000, limit_us: 5_000_000 });
+        let lost = Finding::from(Losses {
+            by_replica: false,
+            lost: 1,
+            acknowledged: 9,
+            allowed: Allowed::Count(0),
+            examples: Default::default(),
+        });
         for (finding, busy_from, runnable, expected) in [
             (away(), 0, 80, Outcome::Unknown),
             (away(), 0, 20, Outcome::Broken),
@@ -175,7 +183,7 @@ mod tests {
         for (second, runnable, expected) in
             [(60, 80, Outcome::Unknown), (60, 20, Outcome::Broken), (30, 80, Outcome::Broken)]
         {
-            let result = Check::new("a.b", "c", "p").broken(Finding::NoLongerReady { pods: vec!["db-0".into()] });
+            let result = Check::new("a.b", "c", "p").broken(NoLongerReady { pods: vec!["db-0".into()] });
             let result = unless_pods_starved(result, &readings(runnable), second * 1_000_000);
             assert_eq!(result.outcome, expected, "{second} {runnable}");
         }
@@ -183,21 +191,27 @@ mod tests {
 
     #[test]
     fn only_a_limit_that_was_exceeded_by_little_on_an_overloaded_machine_is_unknown() {
-        let away = |seconds: u64| Finding::Unavailable {
-            client: "db".into(),
-            group: None,
-            us: seconds * 1_000_000,
-            limit_us: 12_000_000,
+        let away = |seconds: u64| {
+            Finding::from(Unavailable {
+                client: "db".into(),
+                group: None,
+                us: seconds * 1_000_000,
+                limit_us: 12_000_000,
+            })
         };
-        let lost = |lost, allowed| Finding::Losses { lost, acknowledged: 1000, allowed, examples: Default::default() };
+        let lost = |lost, allowed| {
+            Finding::from(Losses { lost, acknowledged: 1000, allowed, examples: Default::default(), by_replica: false })
+        };
         let jobs = |states: &[&str]| {
             let states = states.iter().map(|state| ((*state).to_owned(), 1)).collect();
-            Finding::JobsNotDone { of: 50, states, late: 5, limit_us: 10_000_000 }
+            Finding::from(JobsNotDone { of: 50, states, late: 5, limit_us: 10_000_000 })
         };
-        let failed = || Finding::FailedRequests { failed: 8, of: 31, limit_percent: 10.0, in_short_bursts: false };
-        let burst =
-            |failed, limit_percent| Finding::FailedRequests { failed, of: 167, limit_percent, in_short_bursts: true };
-        let timed_out = || Finding::TimedOut { after_us: 15_000_000, limit_us: None, last_seen: None };
+        let failed =
+            || Finding::from(FailedRequests { failed: 8, of: 31, limit_percent: 10.0, in_short_bursts: false });
+        let burst = |failed, limit_percent| {
+            Finding::from(FailedRequests { failed, of: 167, limit_percent, in_short_bursts: true })
+        };
+        let timed_out = || Finding::from(TimedOut { after_us: 15_000_000, limit_us: None, last_seen: None });
         for (finding, runnable, expected) in [
             (failed(), 20, Outcome::Broken),
             (failed(), 40, Outcome::Unknown),
@@ -205,8 +219,8 @@ mod tests {
             (burst(2, 1.0), 6, Outcome::Broken),
             (burst(8, 1.0), 20, Outcome::Broken),
             (burst(1, 0.0), 20, Outcome::Broken),
-            (Finding::WithoutPods { us: 1 }, 20, Outcome::Broken),
-            (Finding::WithoutPods { us: 1 }, 40, Outcome::Unknown),
+            (Finding::from(WithoutPods { us: 1 }), 20, Outcome::Broken),
+            (Finding::from(WithoutPods { us: 1 }), 40, Outcome::Unknown),
             (timed_out(), 20, Outcome::Broken),
             (timed_out(), 40, Outcome::Unknown),
             (away(14), 20, Outcome::Unknown),
@@ -219,7 +233,7 @@ mod tests {
             (jobs(&[]), 20, Outcome::Unknown),
             (jobs(&[]), 6, Outcome::Broken),
             (jobs(&["DENIED"]), 20, Outcome::Broken),
-            (Finding::NoBackup, 20, Outcome::Broken),
+            (Finding::quote("other"), 20, Outcome::Broken),
         ] {
             let result = Check::new("s", "c", "p").broken(finding.clone()).at(20_000);
             assert_eq!(

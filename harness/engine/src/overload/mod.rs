@@ -16,8 +16,9 @@ pub(crate) use late_rules::LateRules;
 use crate::bus::now_us;
 use crate::context::ScenarioContext;
 use gauntlet_cluster::{Access, Cluster, ready};
-use gauntlet_core::finding::NotObserved;
-use gauntlet_core::{Capability, CheckResult, Finding, Outcome};
+use gauntlet_core::finding::RELIEF;
+use gauntlet_core::words::list;
+use gauntlet_core::{Capability, CheckResult, Finding, Outcome, findings};
 use k8s_openapi::api::core::v1::{Event, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
@@ -28,6 +29,15 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::MissedTickBehavior;
 use tokio_util::task::AbortOnDropHandle;
+
+findings! {
+    BusyProcessors { pods: Vec<String>, waited_percent: u32, stolen_percent: u32, runnable: u32, processors: u32 } = "busy-processors"
+        => format!(
+            "the machine was too busy for {} to answer probes in time: tasks waited for a processor {waited_percent} % of the \
+             time, {runnable} were runnable on {processors}, and CPU steal was {stolen_percent} %; {RELIEF}",
+            list(pods)
+        );
+}
 
 const EVERY: Duration = Duration::from_secs(1);
 
@@ -108,7 +118,7 @@ fn why_late(
     let pressure = readings.during(late.from_us, late.to_us).filter(|it| it.explains_timeout(late.timeout))?;
     // The values are small and not negative.
     let whole = |number: f64| number.round() as u32;
-    Some(Finding::not_observed(NotObserved::BusyProcessors {
+    Some(Finding::from(BusyProcessors {
         pods: pods.iter().map(|pod| pod.name_any()).collect(),
         waited_percent: whole(pressure.waited_percent),
         stolen_percent: whole(pressure.stolen_percent),

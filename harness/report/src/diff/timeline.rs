@@ -2,9 +2,6 @@
 //! is setup.
 
 use super::names::lasting_name;
-use crate::text::check::title;
-use crate::text::fault::fault;
-use crate::text::words::{self, group};
 use crate::timeline::{FaultWindow, ScenarioTimeline, moments, offset};
 use gauntlet_core::CheckResult;
 use gauntlet_core::check::pairs as pair_results;
@@ -56,7 +53,7 @@ fn broken(text: &mut String, before: Side<'_>, after: Side<'_>) {
         };
         let pair = (at(before, old), at(after, new));
         if let (Some(result), (Some(_), _) | (_, Some(_))) = (new.or(old), pair) {
-            let pair = Pair { name: title(result), before: pair.0, after: pair.1 };
+            let pair = Pair { name: result.check.title(), before: pair.0, after: pair.1 };
             let _ = writeln!(text, "  broken: {}", pair.describe());
         }
     }
@@ -72,7 +69,7 @@ fn faults(text: &mut String, before: &ScenarioTimeline, after: &ScenarioTimeline
     };
     for n in 0..before.faults.len().max(after.faults.len()) {
         let (old, new) = (before.faults.get(n), after.faults.get(n));
-        let mut names: Vec<String> = [old, new].into_iter().flatten().map(|it| fault(&it.description)).collect();
+        let mut names: Vec<String> = [old, new].into_iter().flatten().map(|it| it.description.clone()).collect();
         names.dedup();
         let _ = writeln!(
             text,
@@ -94,7 +91,7 @@ enum Happening {
 impl Happening {
     fn describe(&self) -> String {
         match self {
-            Self::Action(action) => words::action(action),
+            Self::Action(action) => crate::text::action::action(action),
             Self::Pod(pod, state) => format!("pod {pod} {}", state.title()),
         }
     }
@@ -185,7 +182,7 @@ struct Unserved {
 
 impl Unserved {
     fn describe(&self) -> String {
-        let group = self.group.as_ref().map_or(String::new(), |name| format!(" ({})", group(name)));
+        let group = self.group.as_ref().map_or(String::new(), |name| format!(" ({})", name.title()));
         format!("{} s from {}{group}", self.ms / 1000, offset_of(self.from))
     }
 }
@@ -236,10 +233,11 @@ fn offset_of(ms: i64) -> String {
 mod tests {
     use super::*;
     use crate::model::RunModel;
+    use gauntlet_core::Check;
     use gauntlet_core::event::{Event, Phase, Record};
+    use gauntlet_core::finding::AsExpected;
     use gauntlet_core::timeline::{PodSeen, Series};
     use gauntlet_core::verdict::FaultId;
-    use gauntlet_core::{Check, Finding};
 
     const A: &str = "a";
 
@@ -285,7 +283,7 @@ mod tests {
             ),
         ];
         records.extend(more.into_iter().map(|(at, event)| Record::new(zero + at, event)));
-        let proof = gauntlet_core::Proof::Shown(gauntlet_core::Observed::StoreEmpty);
+        let proof = gauntlet_core::Proof::Shown(gauntlet_core::Finding::quote("seen"));
         records.push(Record::new(zero + healed, Event::FaultHealed { scenario: A.into(), fault: fault(), proof }));
         RunModel::of(&records)
     }
@@ -294,10 +292,7 @@ mod tests {
     fn compared((before, old_ms): (&RunModel, Option<u64>), (after, new_ms): (&RunModel, Option<u64>)) -> String {
         let broken = |run: &RunModel, at_ms: Option<u64>| -> Vec<CheckResult> {
             let zero_ms = run.timeline(A).unwrap().zero_ms();
-            at_ms
-                .map(|ms| Check::new(A, "served", "p").broken(Finding::AsExpected).at(zero_ms + ms))
-                .into_iter()
-                .collect()
+            at_ms.map(|ms| Check::new(A, "served", "p").broken(AsExpected).at(zero_ms + ms)).into_iter().collect()
         };
         let (old, new) = (broken(before, old_ms), broken(after, new_ms));
         let mut text = String::new();

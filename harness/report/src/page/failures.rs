@@ -4,10 +4,10 @@ use super::document::Citation;
 use super::view::anchor;
 use crate::broken::{self, Broken};
 use crate::model::{RunModel, ScenarioOutcome};
-use crate::text::summary::summary;
+use crate::text::check::summary;
 use crate::text::verdict::reasons;
-use crate::text::words::{sentence, shortened};
 use crate::timeline::offset;
+use gauntlet_core::words::{sentence, shortened};
 use gauntlet_core::{CheckResult, Verdict};
 
 /// One entry in the list of failures.

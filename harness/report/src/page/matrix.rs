@@ -1,9 +1,9 @@
 //! The view of a network matrix: unexpected cells with explanations, then the full grid of sources by destinations and
 //! ports.
 
-use crate::text::matrix::{finding, policies, port, seen, tally};
 use gauntlet_core::Outcome;
 use gauntlet_core::contract::network::Expected;
+use gauntlet_core::matrix::sentences::{finding, policies, port, seen, tally};
 use gauntlet_core::matrix::{Cell, Matrix};
 use serde::Serialize;
 use std::collections::BTreeMap;

@@ -5,7 +5,7 @@ use super::view::anchor;
 use crate::model::RunModel;
 use crate::promises::{self, PromiseResult, by_section};
 use crate::text;
-use crate::text::words::plural;
+use gauntlet_core::words::plural;
 use gauntlet_core::{CheckResult, Outcome};
 
 pub struct PromiseRow {
@@ -130,11 +130,12 @@ fn count(checks: &[&CheckResult]) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::{Check, Finding};
+    use gauntlet_core::Check;
+    use gauntlet_core::finding::AsExpected;
 
     #[test]
     fn checks_are_counted_and_unconfirmed_ones_only_where_there_are_no_others() {
-        let held = Check::new("a.b", "c", "p").held(Finding::AsExpected);
+        let held = Check::new("a.b", "c", "p").held(AsExpected);
         let unconfirmed = held.clone().unconfirmed();
         for (checks, expected) in [
             (vec![], None),
@@ -148,7 +149,7 @@ mod tests {
 
     #[test]
     fn repetitions_of_a_scenario_are_one_link_to_the_first_that_did_not_hold() {
-        let check = |outcome| Check::new("a.b", "c", "p").with_outcome(outcome, Finding::AsExpected);
+        let check = |outcome| Check::new("a.b", "c", "p").with_outcome(outcome, AsExpected);
         let mut link = Link::new(&check(Outcome::Held), "a.b");
         link.add(Link::new(&check(Outcome::Held), "a.b"));
         assert_eq!((link.text(), &link.anchor), ("a.b".to_owned(), &anchor("a.b")));

@@ -7,14 +7,14 @@ use super::timeline::{self, Timeline};
 use super::view::{anchor, duration};
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text;
-use crate::text::proof::proof;
 use crate::text::verdict::{claimed, control, reasons};
-use crate::text::words::{group, number, sentence};
 use crate::timeline::{ScenarioTimeline, moments, offset};
 use chrono::DateTime;
 use gauntlet_core::check::Moment;
+use gauntlet_core::history::OperationGroup;
 use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::verdict::{Claim, FaultRecord};
+use gauntlet_core::words::{number, sentence};
 use gauntlet_core::{CheckResult, Metric, Observations, Outcome, Verdict};
 
 pub struct Scenario {
@@ -216,9 +216,9 @@ fn checks(run: &RunModel, results: &[CheckResult]) -> Vec<CheckView> {
         CheckView {
             word,
             mark: run.word(result),
-            name: text::check::title(result),
-            summary: text::summary::summary(result),
-            detail: std::iter::once(text::check::detail(result))
+            name: result.check.title(),
+            summary: text::check::summary(result),
+            detail: std::iter::once(result.finding.to_string())
                 .chain(run.why_accepted(result))
                 .collect::<Vec<String>>()
                 .join("; "),
@@ -231,12 +231,12 @@ fn checks(run: &RunModel, results: &[CheckResult]) -> Vec<CheckView> {
 
 fn fault(fault: &FaultRecord) -> FaultView {
     let pieces = [
-        (Claim::Effect, fault.effect.is_shown(), proof(&fault.effect)),
-        (Claim::Healed, fault.healed.is_shown(), proof(&fault.healed)),
+        (Claim::Effect, fault.effect.is_shown(), fault.effect.to_string()),
+        (Claim::Healed, fault.healed.is_shown(), fault.healed.to_string()),
         (Claim::Control, fault.control.is_clean(), control(&fault.control)),
     ];
     FaultView {
-        fault: text::fault::fault(&fault.description),
+        fault: fault.description.clone(),
         pieces: pieces.into_iter().map(|(claim, shown, text)| (claimed(claim), shown, text)).collect(),
     }
 }
@@ -262,12 +262,12 @@ fn moment(timeline: &ScenarioTimeline, result: &CheckResult, moment: &Moment) ->
         }
     });
     MomentView {
-        check: text::check::title(result),
+        check: result.check.title(),
         at: offset(moment.at_ms, zero_ms),
         clock: clock(moment.at_ms),
         what: text::check::moment(result),
         client: moment.client.clone().unwrap_or_default(),
-        group: moment.group.as_ref().map_or(String::new(), group),
+        group: moment.group.as_ref().map_or(String::new(), OperationGroup::title),
         rows: rows.collect(),
         left_out: moment.operations.left_out,
     }

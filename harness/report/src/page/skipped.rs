@@ -2,8 +2,8 @@
 
 use super::view::anchor;
 use crate::model::{RunModel, ScenarioOutcome};
-use crate::text::words::{plural, was};
 use gauntlet_core::Verdict;
+use gauntlet_core::words::{plural, was};
 
 /// Scenarios that were skipped for the same reason.
 pub struct SkippedGroup {

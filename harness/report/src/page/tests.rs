@@ -4,11 +4,12 @@ use super::*;
 use crate::model::tests::{finished, header, observations, skipped, unconfirmed_events};
 use gauntlet_core::contract::network::{Expected, Protocol};
 use gauntlet_core::event::{Event, Phase, Record, Stage};
+use gauntlet_core::finding::{AsExpected, TimedOut};
 use gauntlet_core::matrix::{Cell, ConnectionEnd, Matrix, PolicyEffect, Seen};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::timeline::{DiagnosticsFile, KubernetesEvent, PodSeen, PodState};
 use gauntlet_core::verdict::{FaultId, SkipReason};
-use gauntlet_core::{CheckResult, ExitCode, Finding, Observations, Outcome, Seed, Verdict};
+use gauntlet_core::{ExitCode, Finding, Observations, Outcome, Seed, Verdict};
 
 const HOSTILE: &str = "</script><script>alert(1)</script><img src=x onerror=alert(2)> & \"quoted\"";
 
@@ -230,9 +231,8 @@ fn matrix_differences_precede_the_grid() {
 fn a_promise_that_no_client_saw_broken_is_drawn_when_it_was_broken() {
     let mut broken = observations(Outcome::Broken);
     let first = broken.checks.remove(0);
-    let late = Finding::TimedOut { after_us: 1, limit_us: None, last_seen: None };
-    broken.checks =
-        vec![first.check.broken(late).at(3_250), first.check.named("found-later").broken(Finding::AsExpected)];
+    let late = Finding::from(TimedOut { after_us: 1, limit_us: None, last_seen: None });
+    broken.checks = vec![first.check.broken(late).at(3_250), first.check.named("found-later").broken(AsExpected)];
     let fault = FaultId::new("kill", 1);
     let fault = Event::FaultInjecting { scenario: "a".into(), fault, description: "kill".into() };
     let phase = Event::PhaseStarted { scenario: "a".into(), phase: Phase::Inject };
@@ -251,13 +251,12 @@ fn a_promise_that_no_client_saw_broken_is_drawn_when_it_was_broken() {
 #[test]
 fn system_output_is_escaped() {
     let mut broken = observations(Outcome::Broken);
-    let recorded = Finding::Recorded {
-        title: HOSTILE.into(),
-        detail: HOSTILE.into(),
-        summary: Some(HOSTILE.into()),
-        moment: Some(HOSTILE.into()),
-    };
-    broken.checks[0] = CheckResult { finding: recorded, ..broken.checks[0].clone().at(1) };
+    broken.checks[0] = broken.checks[0]
+        .check
+        .named(HOSTILE)
+        .broken(Finding::quote(HOSTILE).summarized(HOSTILE))
+        .at(1)
+        .labelled(HOSTILE);
     broken.faults[0].description = HOSTILE.into();
     let seen = PodSeen {
         namespace: "n".into(),

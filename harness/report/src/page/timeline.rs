@@ -1,7 +1,6 @@
 //! Chart data of one scenario: times in milliseconds from its zero point, and series with one value per second.
 
-use crate::text::check::title;
-use crate::text::{self, words};
+use crate::text;
 use crate::timeline::{At, FaultWindow, ScenarioTimeline, moments};
 use gauntlet_core::CheckResult;
 use gauntlet_core::history::OperationGroup;
@@ -147,7 +146,7 @@ impl Axis {
         let span = |fault: &FaultWindow| Span {
             from: self.at(fault.from_ms),
             to: self.at(fault.healed_ms.unwrap_or(self.end_ms)),
-            text: text::fault::fault(&fault.description),
+            text: fault.description.clone(),
         };
         timeline.faults.iter().map(span).collect()
     }
@@ -183,22 +182,22 @@ impl Axis {
     fn moments(&self, timeline: &ScenarioTimeline, results: &[CheckResult]) -> Vec<Moment> {
         let exact = moments(results).map(|(result, moment)| Moment {
             at: self.at(moment.at_ms),
-            text: format!("{} ({})", text::check::moment(result), title(result)),
+            text: format!("{} ({})", text::check::moment(result), result.check.title()),
             exact: true,
         });
         let broken = results.iter().filter(|result| result.is_broken() && result.moment.is_none());
         let found = broken.filter_map(|result| {
             let at_ms = timeline.recorded_ms(&result.check)?;
-            Some(Moment { at: self.at(at_ms), text: title(result), exact: false })
+            Some(Moment { at: self.at(at_ms), text: result.check.title(), exact: false })
         });
         exact.chain(found).collect()
     }
 
     fn actions(&self, timeline: &ScenarioTimeline) -> Vec<Tick> {
-        let name = |fault: &FaultWindow| text::fault::fault(&fault.description);
+        let name = |fault: &FaultWindow| fault.description.clone();
         let injected = timeline.faults.iter().map(|fault| (fault.from_ms, format!("inject: {}", name(fault))));
         let healed = timeline.faults.iter().filter_map(|f| Some((f.healed_ms?, format!("healed: {}", name(f)))));
-        let actions = timeline.actions.iter().map(|(at_ms, action)| (*at_ms, words::action(action)));
+        let actions = timeline.actions.iter().map(|(at_ms, action)| (*at_ms, crate::text::action::action(action)));
         let mut all: Vec<At<String>> = injected.chain(healed).chain(actions).collect();
         all.sort();
         all.into_iter().map(|(at, text)| Tick { at: self.at(at), text, warning: false }).collect()
@@ -226,7 +225,7 @@ fn clients(series: &[Series], first_ms: u64, count: usize) -> Vec<Client> {
 impl Group {
     fn new(series: &Series, count: usize) -> Self {
         Self {
-            name: series.group.as_ref().map(words::group),
+            name: series.group.as_ref().map(OperationGroup::title),
             ok: vec![None; count],
             failed: vec![None; count],
             unknown: vec![None; count],

@@ -1,16 +1,13 @@
 //! Pure functions that map events to output lines.
 
 use crate::matrix;
-use crate::text::check::{detail, title, word};
-use crate::text::fault::fault;
+use crate::text::check::word;
 use crate::text::metric;
 use crate::text::promise::word_of_check;
-use crate::text::proof::proof;
-use crate::text::remark::remark;
-use crate::text::words::{self, plural};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::{Event, RunHeader, Stage};
 use gauntlet_core::verdict::Reason;
+use gauntlet_core::words::plural;
 use gauntlet_core::{Outcome, Proof, Verdict};
 use std::time::Duration;
 
@@ -21,16 +18,20 @@ pub fn essential(event: &Event) -> Option<String> {
             Some(format!("note: {}", differs.join("\nnote: ")))
         }
         Event::Note { scenario: None, text } => Some(text.clone()),
-        Event::Remark { remark: it } => Some(remark(it)),
+        Event::Remark { remark: it } => Some(it.to_string()),
         Event::FaultProven { scenario, proof: missing @ Proof::Missing(_), .. } => {
-            Some(format!("[{scenario}] not proven that the fault took effect: {}", proof(missing)))
+            Some(format!("[{scenario}] not proven that the fault took effect: {missing}"))
         }
         Event::FaultHealed { scenario, proof: missing @ Proof::Missing(_), .. } => {
-            Some(format!("[{scenario}] not proven that the fault was healed: {}", proof(missing)))
+            Some(format!("[{scenario}] not proven that the fault was healed: {missing}"))
         }
         Event::Checked { scenario, result } if matches!(result.outcome, Outcome::Broken | Outcome::Unknown) => {
             let mark = if result.is_broken() { "BROKEN" } else { word(result) };
-            Some(format!("[{scenario}] {mark}: {}: {}", title(result), detail(result).replace('\n', "\n  ")))
+            Some(format!(
+                "[{scenario}] {mark}: {}: {}",
+                result.check.title(),
+                result.finding.to_string().replace('\n', "\n  ")
+            ))
         }
         // The table names them together.
         Event::ScenarioFinished { verdict: Verdict::Skipped { .. }, .. } => None,
@@ -85,26 +86,27 @@ pub fn verbose(event: &Event, header: Option<&RunHeader>) -> Option<String> {
         Event::StageFinished { stage, took_ms } => Some(format!("{} took {}", stage.title(), span(*took_ms))),
         Event::Waiting { .. } => waiting(event),
         Event::Note { scenario, text } => Some(format!("{}{text}", tag(scenario.as_ref()))),
-        Event::Remark { remark: it } => Some(remark(it)),
-        Event::Action { scenario, action } => Some(format!("{}{}", tag(scenario.as_ref()), words::action(action))),
+        Event::Remark { remark: it } => Some(it.to_string()),
+        Event::Action { scenario, action } => {
+            Some(format!("{}{}", tag(scenario.as_ref()), crate::text::action::action(action)))
+        }
         Event::ClusterReady { cluster, kubernetes, nodes, found, .. } => {
             let found: String = found.iter().map(|(what, found)| format!("\n  {what}: {found}")).collect();
             Some(format!("cluster {cluster} is ready: Kubernetes {kubernetes}, nodes {}{found}", nodes.join(", ")))
         }
         Event::PhaseStarted { scenario, phase } => Some(format!("[{scenario}] {}", phase.title())),
-        Event::FaultInjecting { scenario, description, .. } => {
-            Some(format!("[{scenario}] fault: {}", fault(description)))
-        }
-        Event::FaultProven { scenario, proof: shown, .. } => {
-            Some(format!("[{scenario}] took effect: {}", proof(shown)))
-        }
-        Event::FaultHealed { scenario, proof: shown, .. } => Some(format!("[{scenario}] healed: {}", proof(shown))),
+        Event::FaultInjecting { scenario, description, .. } => Some(format!("[{scenario}] fault: {description}")),
+        Event::FaultProven { scenario, proof: shown, .. } => Some(format!("[{scenario}] took effect: {shown}")),
+        Event::FaultHealed { scenario, proof: shown, .. } => Some(format!("[{scenario}] healed: {shown}")),
         Event::Measured { scenario, metric } => {
             Some(format!("[{scenario}] {}: {}", metric::title(metric), metric::value(metric)))
         }
-        Event::Checked { scenario, result } => {
-            Some(format!("[{scenario}] {}: {}: {}", word_of_check(header, result), title(result), detail(result)))
-        }
+        Event::Checked { scenario, result } => Some(format!(
+            "[{scenario}] {}: {}: {}",
+            word_of_check(header, result),
+            result.check.title(),
+            result.finding
+        )),
         Event::NetworkMatrix { scenario, matrix } => Some(format!("[{scenario}] {}", matrix::render(matrix))),
         // Shown in the final table or on the page.
         _ => None,
@@ -128,9 +130,7 @@ pub fn live(event: &Event) -> Option<(Option<&str>, String)> {
         }
         Event::ScenarioStarted { scenario, summary, .. } => Some((Some(scenario), summary.clone())),
         Event::PhaseStarted { scenario, phase } => Some((Some(scenario), phase.title().to_owned())),
-        Event::FaultInjecting { scenario, description, .. } => {
-            Some((Some(scenario), format!("fault: {}", fault(description))))
-        }
+        Event::FaultInjecting { scenario, description, .. } => Some((Some(scenario), format!("fault: {description}"))),
         _ => None,
     }
 }

@@ -6,10 +6,9 @@ mod lines;
 use crate::model::RunModel;
 use crate::reporter::Reporter;
 use crate::table;
-use crate::text::remark::remark;
-use crate::text::words::shortened;
 use gauntlet_core::event::{Event, Record, RunHeader};
 use gauntlet_core::terminal::printable;
+use gauntlet_core::words::shortened;
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Write as _};
@@ -84,7 +83,7 @@ impl Terminal {
     /// The text to print for the next event. Each remark is printed once, and waiting lines only after a period without
     /// output.
     pub fn output(&mut self, record: &Record) -> Option<String> {
-        if matches!(&record.event, Event::Remark { remark: it } if !self.remarks.insert(remark(it))) {
+        if matches!(&record.event, Event::Remark { remark: it } if !self.remarks.insert(it.to_string())) {
             return None;
         }
         if let Event::RunStarted(header) = &record.event {

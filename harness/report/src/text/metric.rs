@@ -1,7 +1,7 @@
 //! Names of metrics, and their values with units.
 
-use super::words::number;
 use gauntlet_core::check::MetricId;
+use gauntlet_core::words::number;
 use gauntlet_core::{Metric, Subject, Unit, names};
 
 /// `failover time`, `acknowledged writes lost (redis)`

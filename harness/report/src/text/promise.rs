@@ -1,11 +1,10 @@
 //! Text for the results of promises in a run.
 
-use super::check::detail;
 use super::verdict::skipped;
-use super::words::list;
 use crate::promises::{JudgedPromise, NotJudged, PromiseResult};
 use gauntlet_core::contract::accepted::Accepted;
 use gauntlet_core::event::RunHeader;
+use gauntlet_core::words::list;
 use gauntlet_core::{CheckResult, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,14 +42,14 @@ pub fn word_of_check(header: Option<&RunHeader>, result: &CheckResult) -> &'stat
 pub fn why(result: &PromiseResult<'_>) -> Option<String> {
     match result {
         PromiseResult::Held => None,
-        PromiseResult::HeldInPart { open } => Some(format!("what was judged held; open: {}", detail(open))),
+        PromiseResult::HeldInPart { open } => Some(format!("what was judged held; open: {}", open.finding)),
         PromiseResult::HeldWithout { scenarios } => {
             Some(format!("what was judged held; no result from {}", names(scenarios)))
         }
         PromiseResult::Configured { program } => Some(format!("{program} enforces it, but did not run")),
         PromiseResult::Broken { scenarios } => Some(format!("in {}", names(scenarios))),
         PromiseResult::Accepted { failure, entry } => {
-            Some(format!("{}; seen: {}", entry.map(acceptance).unwrap_or_default(), detail(failure)))
+            Some(format!("{}; seen: {}", entry.map(acceptance).unwrap_or_default(), failure.finding))
         }
         PromiseResult::NotJudged(reason) => Some(reason_of(reason)),
     }
@@ -74,7 +73,7 @@ fn reason_of(reason: &NotJudged<'_>) -> String {
         }
         NotJudged::Skipped { scenario, reason } => format!("{scenario} was skipped: {}", skipped(reason)),
         NotJudged::Inconclusive { scenarios } => format!("inconclusive in {}", names(scenarios)),
-        NotJudged::Open { check } => detail(check),
+        NotJudged::Open { check } => check.finding.to_string(),
         NotJudged::Unconfirmed => "no person has confirmed it".to_owned(),
         NotJudged::Ended { scenarios } => format!("the run ended before {}", names(scenarios)),
         NotJudged::NothingFound { scenarios } => format!("{} found nothing to check for it", names(scenarios)),

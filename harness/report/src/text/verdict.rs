@@ -1,18 +1,12 @@
 //! Why a scenario has its verdict.
 
-use super::anomaly;
-use super::check::{detail, title};
-use super::inapplicable::inapplicable;
-use super::not_observed::not_observed;
-use super::proof::proof;
-use super::words::list;
 use gauntlet_core::verdict::{Claim, Control, FaultRecord, Reason, SkipReason};
-use gauntlet_core::{Finding, Observations, Outcome, Verdict};
+use gauntlet_core::{Observations, Outcome, Verdict};
 
 /// Reasons why a scenario did not pass, one sentence each: errors and missing proofs, then checks that look broken.
 pub fn reasons(verdict: &Verdict, seen: &Observations) -> Vec<String> {
     let of = |outcome: Outcome| seen.checks.iter().filter(move |result| result.outcome == outcome);
-    let broken = || of(Outcome::Broken).map(|result| format!("{}: {}", title(result), detail(result)));
+    let broken = || of(Outcome::Broken).map(|result| format!("{}: {}", result.check.title(), result.finding));
     match verdict {
         Verdict::Passed(_) => vec![],
         Verdict::Failed => broken().collect(),
@@ -35,7 +29,7 @@ fn reason(reason: &Reason, seen: &Observations) -> String {
         Reason::NothingConfirmed => "no person has confirmed any of the promises that were checked".to_owned(),
         Reason::Undecided { check } => {
             let result = seen.checks.iter().find(|result| result.check == *check && result.outcome == Outcome::Unknown);
-            let text = result.map_or_else(|| check.id.to_string(), |r| format!("{}: {}", title(r), detail(r)));
+            let text = result.map_or_else(|| check.id.to_string(), |r| format!("{}: {}", r.check.title(), r.finding));
             format!("unknown: {text}")
         }
         Reason::Error { message } => message.clone(),
@@ -44,11 +38,11 @@ fn reason(reason: &Reason, seen: &Observations) -> String {
 
 fn unproven(fault: &FaultRecord, claim: Claim) -> String {
     let why = match claim {
-        Claim::Effect => proof(&fault.effect),
-        Claim::Healed => proof(&fault.healed),
+        Claim::Effect => fault.effect.to_string(),
+        Claim::Healed => fault.healed.to_string(),
         Claim::Control => control(&fault.control),
     };
-    format!("not proven that the fault `{}` {}: {why}", super::fault::fault(&fault.description), claimed(claim))
+    format!("not proven that the fault `{}` {}: {why}", fault.description, claimed(claim))
 }
 
 /// Describes a claim that must be proven about a fault.
@@ -64,36 +58,20 @@ pub fn claimed(claim: Claim) -> &'static str {
 pub fn control(control: &Control) -> String {
     match control {
         Control::NotRun => "the control did not run".to_owned(),
-        Control::Clean { finding } => finding_of_control(finding),
+        Control::Clean { finding } => finding.to_string(),
         Control::NotClean { client: Some(client), finding } => {
-            format!("without the fault, {client}: {}", finding_of_control(finding))
+            format!("without the fault, {client}: {finding}")
         }
-        Control::NotClean { client: None, finding } => finding_of_control(finding),
-    }
-}
-
-fn finding_of_control(finding: &Finding) -> String {
-    match finding {
-        Finding::History { acknowledged, anomalies } if anomalies.total() == 0 => {
-            format!("{acknowledged} operations without the fault, and nothing lost")
-        }
-        Finding::History { anomalies, .. } => anomaly::examples(anomalies),
-        other => super::check::finding(other),
+        Control::NotClean { client: None, finding } => finding.to_string(),
     }
 }
 
 /// Why a scenario did not run.
 pub fn skipped(reason: &SkipReason) -> String {
     match reason {
-        SkipReason::NotApplicable { cause } => inapplicable(cause),
-        SkipReason::NotJudged { stand_ins, jobs, reasons, others } => {
-            let programs = stand_ins.then(|| "stand-ins ran, and only the real programs could tell".to_owned());
-            let jobs: Vec<String> = jobs.iter().cloned().collect();
-            let (number, names) = (if jobs.len() == 1 { "job" } else { "jobs" }, list(&jobs));
-            let time =
-                (!jobs.is_empty()).then(|| format!("{number} {names} had not ended, and only more time could tell"));
-            let others = reasons.iter().map(not_observed).chain(others.iter().cloned());
-            programs.into_iter().chain(time).chain(others).collect::<Vec<String>>().join("; ")
+        SkipReason::NotApplicable { cause } => cause.to_string(),
+        SkipReason::NotJudged { reasons } => {
+            reasons.iter().map(ToString::to_string).collect::<Vec<String>>().join("; ")
         }
         SkipReason::MissingCapabilities { provider, capabilities } => {
             let missing = capabilities.iter().map(|missing| match &missing.message {
@@ -119,40 +97,27 @@ pub fn skipped(reason: &SkipReason) -> String {
 mod tests {
     use super::*;
     use gauntlet_core::verdict::{FaultId, MissingCapability};
-    use gauntlet_core::{Capability, Check};
+    use gauntlet_core::{Capability, Check, Finding};
 
     #[test]
     fn a_missing_proof_names_the_fault_and_the_reason() {
         let fault = FaultRecord::new(FaultId::new("hold-container", 1), "kill a", Control::NotRun);
-        let check = Check::new("s", "a-new-check", "p").unknown(Finding::message("no answer"));
+        let check = Check::new("s", "a-new-check", "p").unknown(Finding::quote("no answer"));
         let seen = Observations { faults: vec![fault], checks: vec![check], ..Observations::default() };
         let expected = [
             "not proven that the fault `kill a` took effect: never checked",
             "not proven that the fault `kill a` was healed: never checked",
             "not proven that the fault `kill a` has a clean control: the control did not run",
-            "unknown: a new check: no answer",
+            "unknown: a-new-check: no answer",
         ];
         assert_eq!(reasons(&seen.judge(), &seen), expected);
     }
 
     #[test]
     fn errors_are_listed_before_checks_that_look_broken() {
-        let check = Check::new("s", "c", "p").broken(Finding::message("seen"));
+        let check = Check::new("s", "c", "p").broken(Finding::quote("seen"));
         let seen = Observations { checks: vec![check], ..Observations::default() };
         assert_eq!(reasons(&Verdict::error("lost the cluster"), &seen), ["lost the cluster", "looks broken: c: seen"]);
-    }
-
-    #[test]
-    fn an_unjudged_scenario_states_what_a_verdict_would_need() {
-        for (stand_ins, jobs, others, expected) in [
-            (true, &[][..], &[][..], "stand-ins ran, and only the real programs could tell"),
-            (false, &["loop"], &[], "job loop had not ended, and only more time could tell"),
-            (false, &["a", "b"], &[], "jobs a and b had not ended, and only more time could tell"),
-            (false, &[], &["no policy engine"], "no policy engine"),
-        ] {
-            let [jobs, others] = [jobs, others].map(|all| all.iter().map(|it: &&str| (*it).to_owned()).collect());
-            assert_eq!(skipped(&SkipReason::NotJudged { stand_ins, jobs, reasons: vec![], others }), expected);
-        }
     }
 
     #[test]

@@ -122,8 +122,9 @@ mod tests {
     use super::super::tries::tests::mutant;
     use super::*;
     use gauntlet_core::event::Stage;
+    use gauntlet_core::finding::AsExpected;
     use gauntlet_core::verdict::{FaultId, FaultRecord};
-    use gauntlet_core::{Check, Control, Finding, Proof, Verdict};
+    use gauntlet_core::{Check, Control, Proof, Verdict};
 
     fn one(target: Target) -> Try {
         Try { effort: Effort::Faults, overlay: "production".to_owned(), scenarios: vec!["a.b".to_owned()], target }
@@ -148,7 +149,7 @@ mod tests {
     #[test]
     fn a_mutant_must_fail_for_its_promise_and_a_healthy_deployment_must_pass() {
         let run = |outcome: Option<Outcome>| {
-            let check = outcome.map(|it| Check::new("a.b", "takeover", "p").with_outcome(it, Finding::AsExpected));
+            let check = outcome.map(|it| Check::new("a.b", "takeover", "p").with_outcome(it, AsExpected));
             let checks = check.into_iter().collect();
             let observations = Observations { checks, without_fault: true, ..Observations::default() };
             let verdict = if outcome.is_some() { observations.judge() } else { Verdict::error("lost the cluster") };
@@ -173,8 +174,8 @@ mod tests {
     #[test]
     fn a_mutant_is_unclear_if_its_check_is_unknown_although_another_broke() {
         let checks = vec![
-            Check::new("a.b", "takeover", "p").unknown(Finding::AsExpected),
-            Check::new("a.b", "rejoin", "q").broken(Finding::AsExpected),
+            Check::new("a.b", "takeover", "p").unknown(AsExpected),
+            Check::new("a.b", "rejoin", "q").broken(AsExpected),
         ];
         let run = finished(Verdict::Failed, Observations { checks, ..Observations::default() });
         let expected = (Grade::Unclear, "`p` is unknown; failed by rejoin".to_owned());
@@ -183,8 +184,8 @@ mod tests {
 
     #[test]
     fn a_run_that_was_ended_early_counts_where_the_fault_and_its_control_are_proven() {
-        let shown = || Proof::Shown(gauntlet_core::Observed::StoreEmpty);
-        let missing = || Proof::Missing(gauntlet_core::Unproven::NotRecorded);
+        let shown = || Proof::Shown(gauntlet_core::Finding::quote("seen"));
+        let missing = || Proof::not_looked_at();
         for (effect, control, grade) in [
             (shown(), shown(), Grade::Killed),
             (missing(), shown(), Grade::Unclear),
@@ -192,7 +193,7 @@ mod tests {
         ] {
             let fault = FaultRecord::new(FaultId::new("hold-container", 1), "kill it", Control::from(control));
             let faults = vec![FaultRecord { effect, ..fault }];
-            let checks = vec![Check::new("a.b", "takeover", "p").broken(Finding::AsExpected)];
+            let checks = vec![Check::new("a.b", "takeover", "p").broken(AsExpected)];
             let run =
                 finished(Verdict::error("interrupted"), Observations { faults, checks, ..Observations::default() });
             assert_eq!(result_of(&one(of_promise(Some("p"))), &run, true).0, grade);
@@ -206,8 +207,8 @@ mod tests {
         let fault = || FaultId::new("hold-container", 1);
         let injecting = Event::FaultInjecting { scenario: scenario(), fault: fault(), description: "".into() };
         let proven = |proof| Event::FaultProven { scenario: scenario(), fault: fault(), proof };
-        let (shown, missing) = (Proof::Shown(gauntlet_core::Observed::StoreEmpty), Proof::not_looked_at());
-        let checked = |check: Check| Event::Checked { scenario: scenario(), result: check.broken(Finding::AsExpected) };
+        let (shown, missing) = (Proof::Shown(gauntlet_core::Finding::quote("seen")), Proof::not_looked_at());
+        let checked = |check: Check| Event::Checked { scenario: scenario(), result: check.broken(AsExpected) };
         let check = Check::new("a.b", "takeover", "p");
         let other = Check::new("a.b", "takeover", "q");
         for (events, expected) in [
@@ -228,7 +229,7 @@ mod tests {
     #[test]
     fn a_healthy_deployment_that_does_not_start_is_a_false_alarm() {
         let mut run = finished(Verdict::Skipped { reason: SkipReason::NotStarted }, Observations::default());
-        let checks = vec![Check::new(startup::SCENARIO, "workload-starts", "p").broken(Finding::AsExpected)];
+        let checks = vec![Check::new(startup::SCENARIO, "workload-starts", "p").broken(AsExpected)];
         let mut failed = finished(Verdict::Failed, Observations { checks, ..Observations::default() }).outcomes;
         failed[0].scenario = startup::SCENARIO.to_owned();
         run.outcomes.extend(failed);

@@ -4,11 +4,17 @@ use crate::backup::names;
 use crate::backup::take::Entry;
 use gauntlet_cluster::jobs::Ended;
 use gauntlet_core::duration::micros;
-use gauntlet_core::finding::{JobEnd, LeftFiles};
-use gauntlet_core::{Check, CheckResult, Finding, Outcome};
+use gauntlet_core::words::{list, seconds};
+use gauntlet_core::{Check, CheckResult, Outcome, findings};
+use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
+
+findings! {
+    BackupJobEnded { end: JobEnd, files: LeftFiles } = "backup-job-ended"
+        => format!("{}{}", job_end(end), left_files(files));
+}
 
 /// The allocation unit of in-memory volumes, in bytes.
 const PAGE: u64 = 4096;
@@ -43,7 +49,7 @@ pub fn incomplete(
         (_, LeftFiles::Listed { names }) if names.is_empty() => Outcome::Held,
         (_, LeftFiles::Listed { .. }) => Outcome::Broken,
     };
-    check.with_outcome(outcome, Finding::BackupJob { end, files })
+    check.with_outcome(outcome, BackupJobEnded { end, files })
 }
 
 /// Bytes that files take in a volume in memory.
@@ -64,6 +70,49 @@ pub fn at_most_one_retry(mut job: Value) -> Value {
     let retries = job["spec"]["backoffLimit"].as_i64().unwrap_or(RETRIES_BY_DEFAULT);
     job["spec"]["backoffLimit"] = json!(retries.min(1));
     job
+}
+
+/// How a Job ended.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum JobEnd {
+    Succeeded,
+    Failed {
+        message: String,
+    },
+    /// The Job was still running after this time.
+    Running {
+        after_us: u64,
+    },
+}
+
+/// Files that were left behind.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum LeftFiles {
+    Listed {
+        names: Vec<String>,
+    },
+    /// The files could not be listed.
+    Unknown {
+        message: String,
+    },
+}
+
+fn job_end(end: &JobEnd) -> String {
+    match end {
+        JobEnd::Succeeded => "the job reported success".to_owned(),
+        JobEnd::Failed { message } => format!("the job failed ({message})"),
+        JobEnd::Running { after_us } => format!("the job had not finished after {}", seconds(*after_us)),
+    }
+}
+
+fn left_files(files: &LeftFiles) -> String {
+    match files {
+        LeftFiles::Listed { names } if names.is_empty() => " and left no backup files".to_owned(),
+        LeftFiles::Listed { names } => format!(" and left the backup files {}", list(names)),
+        LeftFiles::Unknown { message } => format!("; its files could not be listed: {message}"),
+    }
 }
 
 #[cfg(test)]

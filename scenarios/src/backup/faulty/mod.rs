@@ -23,11 +23,15 @@ use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Error, Info};
+use gauntlet_core::{Capability, Error, Finding, Info, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use trial::{BackupTrial, Trial};
+
+findings! {
+    NoQueryableBackup = "no-queryable-backup"
+        => "this overlay has no backup of a Redis Cluster or of JetStream that can be queried";
+}
 
 pub struct BackupFaulty;
 
@@ -43,9 +47,9 @@ impl Scenario for BackupFaulty {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         match targets(deployment).next() {
-            None => Err(Inapplicable::NotDeployed { component: Component::QueryableBackup }),
+            None => Err(NoQueryableBackup.into()),
             Some(_) => Ok(()),
         }
     }

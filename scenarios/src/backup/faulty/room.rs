@@ -16,7 +16,9 @@ use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{jobs, limit_range};
 use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, Observed, Proof, Unproven};
+use gauntlet_core::finding::Quoted;
+use gauntlet_core::words::count;
+use gauntlet_core::{Error, Finding, Proof, findings};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -24,6 +26,17 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
+
+findings! {
+    VolumeFull { fits: u64, needed: u64, message: String } = "volume-full" => format!(
+            "writes to the volume fail after {} bytes ({message}); the backup took {}",
+            count(*fits),
+            count(*needed)
+        );
+    SmallVolumesGone = "small-volumes-gone" => "the pods with the small volumes are gone";
+    VolumeNotFull { fits: u64, needed: u64 } = "volume-not-full"
+        => format!("the volume took {} bytes, the backup {}", count(*fits), count(*needed));
+}
 
 const MEASURE: &str = "gauntlet-measure";
 const WATCH: &str = "gauntlet-watch";
@@ -152,7 +165,7 @@ impl Fault for SmallVolume {
         let place = ContainerRef { namespace: &self.namespace, pod: &pod, container: MEASURE };
         match last_line(fault_context.cluster.access(), place).await {
             Ok(line) => self.is_too_small(&line).map_or_else(Proof::Missing, Proof::Shown),
-            Err(text) => Proof::Missing(Unproven::Message { text }),
+            Err(text) => Proof::Missing(Quoted { text }.into()),
         }
     }
 
@@ -163,19 +176,19 @@ impl Fault for SmallVolume {
             count => Err(format!("{count} left")),
         };
         match fault_context.view.wait_for(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), gone).await {
-            Ok(()) => Proof::Shown(Observed::SmallVolumesGone),
+            Ok(()) => Proof::Shown(SmallVolumesGone.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }
 }
 
 impl SmallVolume {
-    fn is_too_small(&self, line: &str) -> Result<Observed, Unproven> {
+    fn is_too_small(&self, line: &str) -> Result<Finding, Finding> {
         let Measured { fits, refusal } =
             serde_json::from_str::<Measured>(line).with_context(|| "the volume was not measured")?;
         match refusal {
-            Some(message) if fits < self.need => Ok(Observed::VolumeFull { fits, needed: self.need, message }),
-            _ => Err(Unproven::VolumeNotFull { fits, needed: self.need }),
+            Some(message) if fits < self.need => Ok(VolumeFull { fits, needed: self.need, message }.into()),
+            _ => Err(VolumeNotFull { fits, needed: self.need }.into()),
         }
     }
 }

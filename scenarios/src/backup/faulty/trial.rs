@@ -5,11 +5,14 @@ use super::checks;
 use super::outage::Outage;
 use super::room::{self, SmallVolume, VolumeSize};
 use crate::backup::cycle::is_restored;
+use crate::backup::damaged::{
+    INCOMPLETE_BACKUP_REPORTED, INTACT_BACKUP_RESTORES, RestoredDamaged, TRUNCATED_BACKUP_REFUSED,
+};
 use crate::backup::dataset::TestDataset;
 use crate::backup::names as files;
 use crate::backup::restore;
 use crate::backup::settling::settled;
-use crate::backup::take::{self, Entry, Target};
+use crate::backup::take::{self, BACKUP_JOB, BackupFiles, Entry, Target};
 use crate::backup::wipe::Wipe;
 use async_trait::async_trait;
 use futures::FutureExt;
@@ -17,10 +20,27 @@ use futures::future::BoxFuture;
 use gauntlet_chaos::cut::CutFile;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::jobs::{self, Ended};
+use gauntlet_core::dataset::comparison::DatasetCompared;
 use gauntlet_core::dataset::damage::Damage;
-use gauntlet_core::{Check, Control, Error, Finding, Observed, Proof, Situation, names};
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::words::count;
+use gauntlet_core::{Check, CheckKind, Control, Error, Finding, Proof, Situation, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use std::time::Duration;
+
+check_kinds! {
+    pub BACKUP_WITH_ROOM = "backup-with-room", "the backup job succeeds on a volume with enough free space";
+    COMPLETE_BACKUP_RESTORES = "complete-backup-restores",
+        "everything is restored from a backup that succeeded{during}",
+        "a backup of {subject} that was taken{during} reported success and was not restored: {finding}";
+    pub DATA_UNREADABLE = "data-unreadable", "not all data can be read{during}";
+}
+
+findings! {
+    DataReadable = "data-readable" => "all data could be read";
+    BackupTaken { size: u64 } = "backup-taken"
+        => format!("the job succeeded without any fault and took {} bytes", count(*size));
+}
 
 /// A volume size that holds any backup of the test dataset.
 const PLENTY: VolumeSize = VolumeSize { bytes: 64 << 20, tried: 1 << 20 };
@@ -87,7 +107,7 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         Self { ctx, target, dataset, outages, healthy: None }
     }
 
-    fn check(&self, name: &str) -> Check {
+    fn check(&self, name: CheckKind) -> Check {
         self.target.check(self.ctx, name)
     }
 
@@ -117,7 +137,7 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         let ended = take::run(self.ctx, self.target, &name, job).await?;
         let left = room::left(self.ctx, self.target.namespace(), &name).await;
         jobs::delete(self.ctx.access(), self.target.namespace(), &name).await?;
-        Ok(left.map_err(Finding::message).and_then(|volumes| {
+        Ok(left.map_err(Finding::quote).and_then(|volumes| {
             let entries = volumes.last().map_or(&[][..], Vec::as_slice);
             self.time(ended.as_ref(), entries).map(|_| checks::taken(entries))
         }))
@@ -133,7 +153,7 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
             let ended = take::await_end(ctx, namespace, &name, within).await.ok();
             let left = room::left(ctx, namespace, &name).await;
             let left = left.map(|all| checks::named_like_backups(&self.target.patterns(), &all.concat()));
-            let check = self.check(names::INCOMPLETE_BACKUP_REPORTED).when(Situation::VolumeFull);
+            let check = self.check(INCOMPLETE_BACKUP_REPORTED).when(Situation::VolumeFull);
             ctx.record(checks::incomplete(&check, ended.as_ref(), left, within));
             Ok(())
         };
@@ -191,9 +211,9 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
     /// Takes a backup during an outage. Returns its time if its job succeeded and it may be complete.
     async fn take_during(&self, outage: &Outage) -> Result<Option<String>, Error> {
         let (ended, entries) = self.take(outage.word).await?;
-        let check = self.check(names::INCOMPLETE_BACKUP_REPORTED).when(outage.situation.clone());
+        let check = self.check(INCOMPLETE_BACKUP_REPORTED).when(outage.situation.clone());
         if !outage.readable && self.dataset.dump().await.is_ok() {
-            self.ctx.record(check.unknown(Finding::DataReadable));
+            self.ctx.record(check.unknown(DataReadable));
         } else if outage.copied && ended.as_ref().is_some_and(|ended| ended.succeeded) {
             match self.time(ended.as_ref(), &entries) {
                 Ok(time) => return Ok(Some(time)),
@@ -215,10 +235,9 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
             Ok(dump) => Err(self.dataset.summary(&dump)),
         };
         let unreadable = self.ctx.poll_until(&what, UNREADABLE_WITHIN, look).await;
-        let (check, is_unreadable) =
-            (self.check(names::DATA_UNREADABLE).when(outage.situation.clone()), unreadable.is_ok());
+        let (check, is_unreadable) = (self.check(DATA_UNREADABLE).when(outage.situation.clone()), unreadable.is_ok());
         self.ctx.record(match unreadable {
-            Ok(why) => check.held(Finding::message(why)),
+            Ok(why) => check.held(Finding::quote(why)),
             Err(late) => check.unknown(late.finding(None)),
         });
         is_unreadable
@@ -237,14 +256,14 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         if self.ctx.with_fault(fault, &healthy.control, async { Ok(()) }).await?.is_none() {
             return Ok(None);
         }
-        let check = self.check(names::COMPLETE_BACKUP_RESTORES).when(situation);
+        let check = self.check(COMPLETE_BACKUP_RESTORES).when(situation);
         let part = self.word(&format!("whole-{word}"));
         if let Err(finding) = restore::restore(self.ctx, self.target, time, &part).await? {
             self.ctx.record(check.broken(finding));
             return Ok(None);
         }
         let read = settled(self.ctx, &self.dataset, &healthy.before).await;
-        let finding = read.compare().map_or_else(Finding::message, Finding::Dataset);
+        let finding = read.compare().map_or_else(Finding::quote, |comparison| DatasetCompared { comparison }.into());
         Ok(is_restored(self.ctx, check, read).then_some(Control::Clean { finding }))
     }
 
@@ -255,19 +274,19 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
             let claim = self.target.claim(self.ctx).await?;
             let fault = CutFile::new(claim, &file);
             let observe = async {
-                let check = self.check(names::TRUNCATED_BACKUP_REFUSED);
+                let check = self.check(TRUNCATED_BACKUP_REFUSED);
                 let part = self.word(&format!("cut-{number}"));
                 self.ctx.record(match restore::restore(self.ctx, self.target, time, &part).await? {
-                    Ok(()) => check.broken(Finding::RestoredDamaged { file, damage: Damage::Half }),
+                    Ok(()) => check.broken(RestoredDamaged { file, damage: Damage::Half }),
                     Err(finding) => check.held(finding),
                 });
                 Ok(())
             };
             self.ctx.with_fault(fault, control, observe).await?;
         }
-        let check = self.check(names::INTACT_BACKUP_RESTORES);
+        let check = self.check(INTACT_BACKUP_RESTORES);
         self.ctx.record(match restore::restore(self.ctx, self.target, time, &self.word("again")).await? {
-            Ok(()) => check.held(Finding::AsExpected),
+            Ok(()) => check.held(AsExpected),
             // Then the failures before may have had another cause.
             Err(finding) => check.unknown(finding),
         });
@@ -284,7 +303,7 @@ impl<K: TestDataset> Trial for BackupTrial<'_, K> {
         self.ctx.note(format!("test dataset: {filled}"));
         let (taken, measured) = tokio::join!(self.take("control"), self.measure());
         let ((ended, entries), measured) = (taken?, measured?);
-        let check = self.check(names::BACKUP_JOB).when(Situation::NoFault);
+        let check = self.check(BACKUP_JOB).when(Situation::NoFault);
         let time = match self.time(ended.as_ref(), &entries) {
             Ok(time) => time,
             Err(finding) => {
@@ -293,12 +312,12 @@ impl<K: TestDataset> Trial for BackupTrial<'_, K> {
             }
         };
         let expected = self.target.patterns();
-        let finding = Finding::BackupFiles { time: Some(time.clone()), expected, found: vec![] };
+        let finding = Finding::from(BackupFiles { time: Some(time.clone()), expected, found: vec![] });
         self.ctx.record(check.held(finding));
         match measured {
-            Err(finding) => self.ctx.record(self.check(names::BACKUP_WITH_ROOM).unknown(finding)),
+            Err(finding) => self.ctx.record(self.check(BACKUP_WITH_ROOM).unknown(finding)),
             Ok(need) => {
-                let control = Proof::Shown(Observed::BackupTaken { size: need });
+                let control = Proof::Shown(BackupTaken { size: need }.into());
                 self.healthy = Some(Healthy { before, time, need, control: control.into() });
             }
         }

@@ -16,6 +16,7 @@ use super::damaged::{detectable, restore_damaged};
 use super::dataset::TestDataset;
 use super::take::Target;
 use super::trip::backup_and_restore;
+use crate::members::{NoStore, NoWorkload};
 use crate::workload::Client;
 use crate::workload::tool::Tool;
 use dataset::PostgresDataset;
@@ -23,9 +24,8 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Backup, Store, StoreKind};
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::inapplicable::{Inapplicable, StoreType};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Error, Info};
+use gauntlet_core::{Capability, Error, Finding, Info};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use programs::ServerPrograms;
 use trial::DatabaseTrial;
@@ -49,14 +49,14 @@ impl<'a> Procedure<'a> {
     ///
     /// # Errors
     /// Why there is nothing to back up.
-    pub fn of(deployment: Deployment<'a>) -> Result<Self, Inapplicable> {
+    pub fn of(deployment: Deployment<'a>) -> Result<Self, Finding> {
         if let Some(target) = Target::find(deployment, is_postgres) {
             return Ok(Self::Documented(target));
         }
         let store = deployment.stores().find(|store| is_postgres(&store.kind));
-        let store = store.ok_or(Inapplicable::NoStore { store_type: StoreType::Postgres })?;
+        let store = store.ok_or(Finding::from(NoStore { store_type: "PostgreSQL" }))?;
         let workload = deployment.workload(&store.workload.value);
-        let workload = workload.ok_or_else(|| Inapplicable::NoWorkload { store: store.name.value.clone() })?;
+        let workload = workload.ok_or_else(|| Finding::from(NoWorkload { store: store.name.value.clone() }))?;
         Ok(Self::OwnPrograms(store, workload))
     }
 }
@@ -77,7 +77,7 @@ impl Scenario for BackupPostgres {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
         Procedure::of(deployment).map(drop)
     }
 

@@ -1,12 +1,14 @@
 //! Runs the documented backup while every server of the database is down. It must not report success or leave a file
 //! that looks like a backup, as `pg_dump | gzip` without `pipefail` does.
 
+use crate::backup::damaged::{BackupsRestored, INCOMPLETE_BACKUP_REPORTED};
 use crate::backup::faulty::checks;
 use crate::backup::faulty::trial::attempt;
 use crate::backup::take::{self, Target};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::ready::pods_of;
-use gauntlet_core::{Control, Error, Observed, Proof, Situation, names};
+use gauntlet_core::checks::kinds::STEADY_STATE;
+use gauntlet_core::{Control, Error, Proof, Situation};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -33,7 +35,7 @@ pub async fn back_up_without_servers(ctx: &ScenarioContext, target: Target<'_>) 
     let hold =
         |pod: &Arc<Pod>| HoldContainer::new(&workload.namespace.value, pod.name_any(), workload.main_container());
     let situation = Situation::PodDown(workload.name.value.clone());
-    let check = target.check(ctx, names::INCOMPLETE_BACKUP_REPORTED).when(situation.clone());
+    let check = target.check(ctx, INCOMPLETE_BACKUP_REPORTED).when(situation.clone());
     let observe = async {
         let (ended, entries) = attempt(ctx, target, &job).await?;
         let left = checks::named_like_backups(&target.patterns(), &entries);
@@ -42,9 +44,9 @@ pub async fn back_up_without_servers(ctx: &ScenarioContext, target: Target<'_>) 
         ctx.record(result);
         Ok(is_refused)
     };
-    let control = Control::from(Proof::Shown(Observed::BackupsRestored));
+    let control = Control::from(Proof::Shown(BackupsRestored.into()));
     let observed = ctx.with_faults(servers.iter().map(hold).collect(), &control, observe).await?;
-    let steady = ctx.check(names::STEADY_STATE, target.promise()).when(situation);
+    let steady = ctx.check(STEADY_STATE, target.promise()).when(situation);
     let within = ctx.deployment().contract.steady_state.within.0;
     Ok(observed.is_some_and(|observed| observed.seen) && ctx.check_steady_state(&steady, within).await)
 }

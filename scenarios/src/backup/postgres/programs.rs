@@ -1,15 +1,20 @@
 //! Runs `pg_dump` and `pg_restore` in the server's pod, as an operator without other backup tools would.
 
+use crate::steps::RestoreFailed;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::dataset::damage::Damage;
-use gauntlet_core::finding::NotSaved;
-use gauntlet_core::{Error, Finding};
+use gauntlet_core::{Error, Finding, findings};
 use gauntlet_engine::ScenarioContext;
 use kube::ResourceExt;
+use serde::Serialize;
 use std::time::Duration;
+
+findings! {
+    NothingSaved { program: String, cause: NotSaved } = "nothing-saved" => format!("`{program}` {}", why_not_saved(cause));
+}
 
 /// How long one command may take.
 const ENDS_WITHIN: Duration = Duration::from_secs(300);
@@ -122,7 +127,7 @@ impl<'a> ServerPrograms<'a> {
             code => {
                 let action = format!("`pg_restore` in {}", self.pod);
                 let message = format!("it exited with {code}: {}", output.stderr.trim());
-                Ok(Err(Finding::RestoreFailed { step: 1, of: 1, action, message }))
+                Ok(Err(RestoreFailed { step: 1, of: 1, action, message }.into()))
             }
         }
     }
@@ -140,7 +145,7 @@ impl<'a> ServerPrograms<'a> {
 
 /// The size of a backup, by what the command printed.
 fn size(output: &Output) -> Result<u64, Finding> {
-    let not_saved = |cause| Err(Finding::NotSaved { program: "pg_dump".to_owned(), cause });
+    let not_saved = |cause| Err(NothingSaved { program: "pg_dump".to_owned(), cause }.into());
     if !output.success() {
         return not_saved(NotSaved::Failed { exit_code: output.code, message: output.stderr.trim().to_owned() });
     }
@@ -148,6 +153,26 @@ fn size(output: &Output) -> Result<u64, Finding> {
         Ok(0) => not_saved(NotSaved::Empty),
         Ok(bytes) => Ok(bytes),
         Err(_) => not_saved(NotSaved::UnknownSize { printed: output.stdout.trim().to_owned() }),
+    }
+}
+
+/// Why a program left no backup.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum NotSaved {
+    /// The program failed with this output.
+    Failed { exit_code: i32, message: String },
+    /// The program reported success, but its file is empty.
+    Empty,
+    /// The program reported success, but this was printed instead of the file's size.
+    UnknownSize { printed: String },
+}
+
+fn why_not_saved(cause: &NotSaved) -> String {
+    match cause {
+        NotSaved::Failed { exit_code, message } => format!("exited with code {exit_code}: {message}"),
+        NotSaved::Empty => "reported success and saved nothing".to_owned(),
+        NotSaved::UnknownSize { printed } => format!("left a file of unknown size: {printed}"),
     }
 }
 
@@ -166,7 +191,8 @@ mod tests {
             (1, "27887\n", failed()),
         ] {
             let output = Output { stdout: stdout.to_owned(), stderr: "no such role\n".to_owned(), code };
-            let expected = expected.map_err(|cause| Finding::NotSaved { program: "pg_dump".to_owned(), cause });
+            let expected =
+                expected.map_err(|cause| Finding::from(NothingSaved { program: "pg_dump".to_owned(), cause }));
             assert_eq!(size(&output), expected, "{output:?}");
         }
     }

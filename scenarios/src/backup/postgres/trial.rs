@@ -3,8 +3,8 @@
 
 use super::dataset::PostgresDataset;
 use super::programs::ServerPrograms;
-use crate::backup::cycle::is_restored;
-use crate::backup::damaged::{check_name, refused};
+use crate::backup::cycle::{DATA_RESTORED, is_restored};
+use crate::backup::damaged::{RestoredDamaged, check_name, refused};
 use crate::backup::dataset::TestDataset;
 use crate::backup::settling::settled;
 use crate::backup::wipe::Wipe;
@@ -13,10 +13,23 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::dataset::postgres::PostgresDump;
 use gauntlet_core::event::Phase;
-use gauntlet_core::remark::Remark;
-use gauntlet_core::{Check, Control, Error, Finding, Metric, Situation, Subject, expectation, names};
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::{
+    Check, CheckKind, Control, Error, Finding, Metric, Situation, Subject, check_kinds, expectation, findings, names,
+};
 use gauntlet_engine::ScenarioContext;
 use std::time::{Duration, Instant};
+
+check_kinds! {
+    BACKUP_RESTORES = "backup-restores", "{subject} is restored from its backup{after}",
+        "{subject} was not restored from a backup that reported success: {finding}";
+    BACKUP_TAKEN = "backup-taken", "{subject} can be backed up", "{subject} cannot be backed up: {finding}";
+}
+
+findings! {
+    ChangedDuringBackup { relations: usize } = "changed-during-backup"
+        => format!("{relations} tables and sequences changed during the backup and are not compared");
+}
 
 /// Successes per client and kind of operation: more than the checkers need.
 const AT_WORK: u64 = 50;
@@ -45,7 +58,7 @@ impl DatabaseTrial<'_> {
         Ok(())
     }
 
-    fn check(&self, name: &str) -> Check {
+    fn check(&self, name: CheckKind) -> Check {
         let check = self.ctx.check(name, expectation::BACKS_UP.id).when(Situation::DataDeleted);
         check.about(Subject::store(&self.store.name.value))
     }
@@ -69,7 +82,7 @@ impl DatabaseTrial<'_> {
         let filled = self.dataset.fill(1).await?;
         ctx.note(format!("with the test dataset: {filled}"));
         let first = self.read().await?;
-        let check = self.check(names::BACKUP_TAKEN).when(Situation::NoFault);
+        let check = self.check(BACKUP_TAKEN).when(Situation::NoFault);
         let bytes = match self.programs.back_up().await? {
             Ok(bytes) => bytes,
             Err(finding) => {
@@ -77,14 +90,14 @@ impl DatabaseTrial<'_> {
                 return Ok(None);
             }
         };
-        ctx.record(check.held(Finding::AsExpected));
+        ctx.record(check.held(AsExpected));
         let before = first.unchanged_in(&self.read().await?);
         if before.dataset_len() < first.dataset_len() {
             return Err(Error::harness("the test dataset changed during the backup, though only Gauntlet writes it"));
         }
         let changing = first.relations.len() - before.relations.len();
         if changing > 0 {
-            ctx.remark(Remark::ChangedDuringBackup { relations: changing });
+            ctx.remark(ChangedDuringBackup { relations: changing });
         }
         Ok(Some((bytes, before)))
     }
@@ -95,26 +108,26 @@ impl DatabaseTrial<'_> {
         for damage in Damage::ALL {
             damaged.push((damage, self.programs.restore(bytes, Some(damage)).await?));
         }
-        let (check, started) = (self.check(names::BACKUP_RESTORES), Instant::now());
+        let (check, started) = (self.check(BACKUP_RESTORES), Instant::now());
         let restored = self.programs.restore(bytes, None).await?;
         let is_restorable = restored.is_ok();
         ctx.record(match restored {
             Ok(()) => {
                 let time = Metric::seconds(names::RESTORE_TIME_AFTER_DELETION, started.elapsed().as_secs_f64());
-                check.held(Finding::AsExpected).with(time)
+                check.held(AsExpected).with(time)
             }
             Err(finding) => check.broken(finding),
         });
         for (damage, tried) in damaged {
             let file = if damage == Damage::LastByte { "the backup's compressed data" } else { "the backup" };
-            let accepted = Finding::RestoredDamaged { file: file.to_owned(), damage };
+            let accepted = Finding::from(RestoredDamaged { file: file.to_owned(), damage });
             ctx.record(refused(&check.named(check_name(damage)), tried, accepted, is_restorable));
         }
         if !is_restorable {
             return Ok(());
         }
         let read = settled(ctx, &self.dataset, before).await;
-        if is_restored(ctx, check.named(names::DATA_RESTORED), read) {
+        if is_restored(ctx, check.named(DATA_RESTORED), read) {
             let within = ctx.deployment().contract.steady_state.within.0;
             ctx.check_steady_state(&Check { subject: None, ..check }, within).await;
         }

@@ -10,8 +10,8 @@ mod meant;
 mod table;
 
 use super::proxy::Proxy;
-use super::routes::{silent, undeclared};
-use super::settings::{answers_preflights, limits};
+use super::routes::{ROUTES_ANSWER, SilentRoutes, silent, undeclared};
+use super::settings::{CORS_AS_SET, RATE_LIMITED, answers_preflights, limits};
 use super::table::{Owner, Route, subject};
 use super::{cors, rate::Limit};
 use crate::unimplemented;
@@ -20,10 +20,12 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::event::Phase;
 use gauntlet_core::expectation::Expectation;
+use gauntlet_core::finding::{AsExpected, RequestFailed};
 use gauntlet_core::manifests::workload::selects;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
-use gauntlet_core::remark::Remark;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Situation, Subject, expectation, names};
+use gauntlet_core::{
+    Check, CheckKind, CheckResult, Error, Finding, Outcome, Situation, Subject, expectation, findings,
+};
 use gauntlet_engine::ScenarioContext;
 use instance::Instance;
 use k8s_openapi::api::core::v1::Pod;
@@ -31,7 +33,20 @@ use kube::ResourceExt;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use table::{Rule, RuleStatus};
+use table::{Rule, RuleStatus, UntestedRoute, untested};
+
+findings! {
+    MiddlewareLimitUntested { middleware: String, per_second: u32 } = "middleware-limit-untested" => format!(
+            "not judged: the limit of the Middleware {middleware}, since one client cannot distinguish {per_second} \
+             requests per second from a lower limit"
+        );
+    MiddlewaresLeftOut { kinds: Vec<String> } = "middlewares-left-out" => format!(
+            "routes were requested without these Traefik middlewares, which are not judged: {}",
+            kinds.join(", ")
+        );
+    RouteNotRequested { ingress_route: String, reason: UntestedRoute } = "route-not-requested"
+        => format!("not requested: a route of the IngressRoute {ingress_route}, since {}", untested(reason));
+}
 
 const ROUTE: &str = "IngressRoute";
 const MIDDLEWARE: &str = "Middleware";
@@ -72,15 +87,15 @@ pub async fn judge(ctx: &ScenarioContext) -> Result<bool, Error> {
     ctx.without_fault();
     ctx.phase(Phase::Observe);
     if !table.left_out.is_empty() {
-        ctx.remark(Remark::MiddlewaresLeftOut { kinds: table.left_out.iter().cloned().collect() });
+        ctx.remark(MiddlewaresLeftOut { kinds: table.left_out.iter().cloned().collect() });
     }
     let identity = PodIdentity { namespace: instance.namespace, labels: instance.labels };
     let proxy = match Proxy::start_traefik(ctx, identity, table.settings()).await {
         Ok(proxy) => proxy,
         Err(why) => {
             for owner in routes.into_keys() {
-                let check = check(ctx, owner, &subject(rendered, ROUTE, owner), names::ROUTES_ANSWER);
-                ctx.record(check.unknown(Finding::message(&why.message)));
+                let check = check(ctx, owner, &subject(rendered, ROUTE, owner), ROUTES_ANSWER);
+                ctx.record(check.unknown(Finding::quote(&why.message)));
             }
             return Ok(true);
         }
@@ -104,13 +119,13 @@ fn is_running(pods: &[Arc<Pod>], namespace: &str, selector: &Value) -> bool {
 fn remark_on_untested(ctx: &ScenarioContext, rules: &[Rule]) {
     for rule in rules {
         if let RuleStatus::Untested(why) = &rule.status {
-            ctx.remark(Remark::RouteNotRequested { ingress_route: rule.route.ingress.clone(), reason: why.clone() });
+            ctx.remark(RouteNotRequested { ingress_route: rule.route.ingress.clone(), reason: why.clone() });
         }
     }
 }
 
 /// A check of an IngressRoute, under the promise that the contract has for it.
-fn check(ctx: &ScenarioContext, route: Owner<'_>, subject: &Subject, name: &str) -> Check {
+fn check(ctx: &ScenarioContext, route: Owner<'_>, subject: &Subject, name: CheckKind) -> Check {
     of_object(ctx, (ROUTE, route), subject, name, expectation::INGRESS_ROUTES)
 }
 
@@ -118,7 +133,7 @@ fn of_object(
     ctx: &ScenarioContext,
     (kind, object): (&str, (&str, &str)),
     subject: &Subject,
-    name: &str,
+    name: CheckKind,
     usual: Expectation,
 ) -> Check {
     let promise = promised(ctx.deployment(), kind, Some(object)).first().map_or(usual.id, |it| it.promise.as_str());
@@ -146,11 +161,11 @@ impl IngressRoute<'_> {
         }
         let answering: Vec<&Route> =
             own.iter().copied().filter(|route| !last_seen.contains_key(&route.url())).collect();
-        let check = check(self.ctx, self.owner, &self.subject, names::ROUTES_ANSWER);
+        let check = check(self.ctx, self.owner, &self.subject, ROUTES_ANSWER);
         self.record(match undeclared(self.ctx, &own) {
-            _ if !last_seen.is_empty() => check.broken(Finding::SilentRoutes { mistakes: BTreeMap::new(), last_seen }),
+            _ if !last_seen.is_empty() => check.broken(SilentRoutes { mistakes: BTreeMap::new(), last_seen }),
             Some(why) => check.not_judged(why),
-            None => check.held(Finding::AsExpected),
+            None => check.held(AsExpected),
         });
         if let Some(first) = answering.first() {
             for (namespace, name) in self.middlewares() {
@@ -183,21 +198,21 @@ impl IngressRoute<'_> {
         let promised = entries.map(|fields| &fields["spec"]).find(|spec| spec.is_object()).unwrap_or(&Value::Null);
         let deployed = self.manifests.of_kind(MIDDLEWARE).find(|it| (it.namespace(), it.name()) == (namespace, name));
         let deployed = deployed.map_or(&Value::Null, |it| &it.object["spec"]);
-        let check = |check: &str| {
+        let check = |check: CheckKind| {
             of_object(self.ctx, (MIDDLEWARE, (namespace, name)), &self.subject, check, expectation::INGRESS_SETTINGS)
         };
         let wanted = meant::cors(promised, deployed);
         let preflights = cors::preflights(&wanted);
         if !preflights.is_empty() {
-            let check = check(names::CORS_AS_SET);
+            let check = check(CORS_AS_SET);
             self.record(answers_preflights(self.proxy, &check, &wanted, &preflights, answering).await);
         }
         match meant::limit(promised, deployed) {
             Some(limit) if limit.can_be_exceeded() && limit.has_room() && limit.rate > 0 => {
-                self.rate(&check(names::RATE_LIMITED), limit, &first.url()).await;
+                self.rate(&check(RATE_LIMITED), limit, &first.url()).await;
             }
             Some(Limit { rate, .. }) => {
-                self.ctx.remark(Remark::MiddlewareLimitUntested { middleware: name.to_owned(), per_second: rate })
+                self.ctx.remark(MiddlewareLimitUntested { middleware: name.to_owned(), per_second: rate })
             }
             None => {}
         }
@@ -213,7 +228,7 @@ impl IngressRoute<'_> {
         self.record(match self.proxy.burst(url, limit.above()).await.map(|sent| limit.judge(&sent)) {
             Ok((Outcome::Broken, finding)) => check.broken(finding),
             Ok(_) => first,
-            Err(message) => check.unknown(Finding::NoAnswer { url: url.to_owned(), message }),
+            Err(message) => check.unknown(RequestFailed { url: url.to_owned(), message }),
         });
     }
 }

@@ -7,7 +7,7 @@ use crate::ingress::table::{Annotations, Owner, PathKind, Route, service_of};
 use crate::unimplemented::{self, Setting};
 use gauntlet_core::manifests::workload::selects;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
-use gauntlet_core::remark::UntestedRoute;
+use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -317,6 +317,28 @@ fn example(rule: &str) -> Option<(Option<String>, String)> {
         }
     }
     None
+}
+
+/// Why a request on a route would prove nothing about the deployment.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum UntestedRoute {
+    /// The rule matches on more than a host and a path.
+    ComplexMatch { rule: String },
+    /// The Service points outside the deployment.
+    ExternalService { service: String },
+    /// No installed controller creates the pods of this custom resource.
+    NoController { resource: String, name: String },
+}
+
+pub fn untested(reason: &UntestedRoute) -> String {
+    match reason {
+        UntestedRoute::ComplexMatch { rule } => format!("`{rule}` matches on more than a host and a path"),
+        UntestedRoute::ExternalService { service } => format!("the Service {service} points outside the deployment"),
+        UntestedRoute::NoController { resource, name } => {
+            format!("no installed controller creates the pods of the {resource} {name}")
+        }
+    }
 }
 
 #[cfg(test)]

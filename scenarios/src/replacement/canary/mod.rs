@@ -16,11 +16,11 @@ use gauntlet_core::contract::canary::Canary;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::{NotObserved, PropertyDifference};
-use gauntlet_core::inapplicable::{Component, ContractEntry, Inapplicable};
+use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::list;
+use gauntlet_core::property::{Compared, PropertyDifference};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, CheckResult, Control, Error, Finding, Info, Subject, names};
+use gauntlet_core::{Check, CheckKind, CheckResult, Control, Error, Finding, Info, Subject, check_kinds, findings};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use kube::api::{Api, DynamicObject};
 use serde_json::{Value, json};
@@ -29,6 +29,23 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+
+check_kinds! {
+    CANARY_COMPLETES = "canary-completes", "the canary release of {subject} completes in time";
+    CANARY_WEIGHTS = "canary-weights", "a new version of {subject} gets the promised shares of requests",
+        "a new version of {subject} gets other shares than promised: {finding}";
+}
+
+findings! {
+    PausesMissed { steps: Vec<usize> } = "pauses-missed" => {
+        let steps: Vec<String> = steps.iter().map(usize::to_string).collect();
+        format!("the release passed its pauses at step index {} before a share was read", steps.join(", "))
+    };
+    NoRolloutsController { rollout: String } = "no-rollouts-controller"
+        => format!("the controller of Argo Rollouts does not run: {rollout} has no pods, so no weight can be checked");
+    NoCanariesPromised = "no-canaries-promised" => "the contract lists no `canaries`";
+    NoRollout = "no-rollout" => "it has no Rollout of that name";
+}
 
 /// How long a controller may take to write the first status of a Rollout, after all other workloads are ready.
 const CONTROLLER_ACTS_WITHIN: Duration = Duration::from_secs(15);
@@ -49,21 +66,21 @@ impl Scenario for ReleaseCanary {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
-        deployment.canaries().next().map(drop).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Canaries })
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
+        deployment.canaries().next().map(drop).ok_or(Finding::from(NoCanariesPromised))
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         for canary in ctx.deployment().canaries() {
             let is_it = |it: &Value| it["kind"] == "Rollout" && it["metadata"]["name"] == canary.rollout.as_str();
             if !ctx.deployed_objects().iter().chain(ctx.left_out()).any(is_it) {
-                let check = ctx.check(names::CANARY_COMPLETES, canary.promise.as_str());
-                ctx.record_absent(check.about(Subject::workload(canary.rollout.as_str())), Component::Rollout);
+                let check = ctx.check(CANARY_COMPLETES, canary.promise.as_str());
+                ctx.record_absent(check.about(Subject::workload(canary.rollout.as_str())), NoRollout);
                 continue;
             }
             let release = Release::find(ctx, canary).await?;
             if !deploys_controller(ctx.deployed_objects()) && !release.has_controller().await? {
-                ctx.inapplicable(Inapplicable::NoRolloutsController { rollout: canary.rollout.value.clone() });
+                ctx.inapplicable(NoRolloutsController { rollout: canary.rollout.value.clone() });
                 return Ok(());
             }
             release.judge().await?;
@@ -140,7 +157,7 @@ impl<'a> Release<'a> {
     }
 
     async fn judge(&self) -> Result<(), Error> {
-        let (ctx, completes) = (self.ctx, self.check(names::CANARY_COMPLETES));
+        let (ctx, completes) = (self.ctx, self.check(CANARY_COMPLETES));
         ctx.phase(Phase::Control);
         let before = match self.await_complete(ctx.deployment().contract.steady_state.within.0).await {
             Ok(rollout) => rollout,
@@ -153,14 +170,14 @@ impl<'a> Release<'a> {
         let observe = async {
             match self.await_complete(self.canary.within.0).await {
                 Ok(rollout) => {
-                    self.record(completes.held(Finding::AsExpected));
+                    self.record(completes.held(AsExpected));
                     self.record(self.weights(&rollout).await?);
                 }
                 Err(late) => self.record(unfinished(&completes, &late)),
             }
             Ok(())
         };
-        let control = Control::Clean { finding: Finding::AsExpected };
+        let control = Control::Clean { finding: Finding::from(AsExpected) };
         ctx.with_fault(CanaryRelease::new(self.rollout.api.clone(), &before), &control, observe).await.map(drop)
     }
 
@@ -218,10 +235,10 @@ impl<'a> Release<'a> {
         let _ = self.ctx.poll_until("the final share", SETTLES_WITHIN, is_settled).await;
         let at_end = self.share(rollout).await?;
         let in_pauses = self.shares.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        Ok(compare(&self.check(names::CANARY_WEIGHTS), &self.canary.weights, rollout, in_pauses, at_end))
+        Ok(compare(&self.check(CANARY_WEIGHTS), &self.canary.weights, rollout, in_pauses, at_end))
     }
 
-    fn check(&self, name: &str) -> Check {
+    fn check(&self, name: CheckKind) -> Check {
         self.ctx.check(name, self.canary.promise.as_str()).about(Subject::workload(self.canary.rollout.as_str()))
     }
 }
@@ -285,7 +302,7 @@ fn compare(
     let missed = steps.filter(|(index, step)| is_pause(step) && !in_pauses.contains_key(index));
     let steps: Vec<usize> = missed.map(|(index, _)| index).collect();
     if !steps.is_empty() {
-        return check.unknown(Finding::not_observed(NotObserved::PausesMissed { steps }));
+        return check.unknown(PausesMissed { steps });
     }
     let joined = |mut shares: Vec<String>| {
         shares.dedup();
@@ -296,10 +313,10 @@ fn compare(
     let property = "percent of requests at each pause and at the end";
     let properties = vec![format!("{property}: {found}")];
     match found == expected {
-        true => check.held(Finding::Conformance { properties, differences: vec![] }),
+        true => check.held(Compared { properties, differences: vec![] }),
         false => {
             let differences = vec![PropertyDifference::new(property, expected, found)];
-            check.broken(Finding::Conformance { properties, differences })
+            check.broken(Compared { properties, differences })
         }
     }
 }
@@ -313,7 +330,7 @@ mod tests {
     fn shares_must_be_the_promised_ones_in_their_order() {
         let steps = json!([{"setWeight": 10}, {"pause": {}}, {"setWeight": 50}, {"pause": {}}]);
         let rollout = json!({"spec": {"strategy": {"canary": {"steps": steps}}}});
-        let check = Check::new("release.canary", names::CANARY_WEIGHTS, "canary");
+        let check = Check::new("release.canary", CANARY_WEIGHTS, "canary");
         for (in_pauses, at_end, expected) in [
             (&[(1, "10"), (3, "50")][..], "100", Outcome::Held),
             (&[(1, "50"), (3, "10")], "100", Outcome::Broken),

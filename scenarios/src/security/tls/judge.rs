@@ -1,10 +1,22 @@
 //! Turns the replies of a store with mutual TLS into check results.
 
 use super::{Asked, Served};
+use crate::certificate_names::{NameNotCovered, NamesNotCovered};
 use gauntlet_cluster::mutual_tls::{Credentials, Reply};
-use gauntlet_core::finding::{NameNotCovered, NotObserved, PropertyDifference, PropertyValue};
-use gauntlet_core::{Check, CheckResult, Finding};
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::property::{Compared, PropertyDifference};
+use gauntlet_core::{Check, CheckResult, findings};
 use std::collections::{BTreeMap, BTreeSet};
+
+findings! {
+    NoEndpoint = "no-endpoint" => "the contract names no endpoint for it";
+    NoTlsAnswer { properties: BTreeMap<String, Option<String>> } = "no-tls-answer" => {
+        let answers = properties.iter().map(|(property, error)| {
+            format!("{property}: {}", error.as_deref().unwrap_or("neither an answer nor a refusal"))
+        });
+        answers.collect::<Vec<String>>().join("; ")
+    };
+}
 
 const SECONDS_PER_DAY: u64 = 86_400;
 
@@ -38,10 +50,10 @@ pub(super) fn names(check: &Check, asked: &[Asked]) -> CheckResult {
         unseen.insert(format!("the certificate of {} for {name}", one.pod), why);
     }
     match (certificates.is_empty(), unseen.is_empty()) {
-        (false, _) => check.broken(Finding::NamesNotCovered { certificates }),
-        (true, false) => check.unknown(Finding::not_observed(NotObserved::NoTlsAnswer { properties: unseen })),
-        (true, true) if covered == 0 => check.unknown(Finding::not_observed(NotObserved::NoEndpoint)),
-        (true, true) => check.held(Finding::AsExpected),
+        (false, _) => check.broken(NamesNotCovered { certificates }),
+        (true, false) => check.unknown(NoTlsAnswer { properties: unseen }),
+        (true, true) if covered == 0 => check.unknown(NoEndpoint),
+        (true, true) => check.held(AsExpected),
     }
 }
 
@@ -114,9 +126,9 @@ fn conclude(
     unseen: BTreeMap<String, Option<String>>,
 ) -> CheckResult {
     match (differences.is_empty(), unseen.is_empty() && !properties.is_empty()) {
-        (false, _) => check.broken(Finding::Conformance { properties, differences }),
-        (true, true) => check.held(Finding::Conformance { properties, differences }),
-        (true, false) => check.unknown(Finding::not_observed(NotObserved::NoTlsAnswer { properties: unseen })),
+        (false, _) => check.broken(Compared { properties, differences }),
+        (true, true) => check.held(Compared { properties, differences }),
+        (true, false) => check.unknown(NoTlsAnswer { properties: unseen }),
     }
 }
 
@@ -160,23 +172,26 @@ fn property(one: &Asked) -> String {
 
 fn describe(property: String, difference: Difference, pods: Vec<String>) -> PropertyDifference {
     let (expected, found) = match difference {
-        Difference::Served => (PropertyValue::REFUSED, PropertyValue::Served { status: None, pods }),
-        Difference::NotTrusted(message) => (PropertyValue::Trusted, PropertyValue::NotTrusted { message, pods }),
+        Difference::Served => ("refused", format!("served by {}", pods.join(", "))),
+        Difference::NotTrusted(message) => {
+            ("valid and signed by the authority that clients know", format!("{message} ({})", pods.join(", ")))
+        }
     };
-    PropertyDifference { property, expected, found }
+    PropertyDifference::new(property, expected, found)
 }
 
 #[cfg(test)]
 mod tests {
     use super::super::questions::Question;
     use super::*;
+    use crate::security::tls::MUTUAL_TLS;
     use Credentials::{Expired, NoCertificate, OtherAuthority, PlainText, RightCertificate};
     use gauntlet_cluster::mutual_tls::Protocol;
-    use gauntlet_core::{Outcome, names};
+    use gauntlet_core::{Finding, Outcome};
     use std::time::Duration;
 
     fn check() -> Check {
-        Check::new("security.tls", names::MUTUAL_TLS, "p")
+        Check::new("security.tls", MUTUAL_TLS, "p")
     }
 
     fn asked(pod: &str, credentials: Credentials, reply: Result<Reply, String>) -> Asked {
@@ -272,13 +287,13 @@ mod tests {
     #[test]
     fn pods_that_serve_the_wrong_clients_are_named() {
         let all = ["a", "b", "c"].map(|pod| asked(pod, PlainText, if pod == "a" { refused() } else { served() }));
-        let Finding::Conformance { differences, .. } = clients(&check(), &all).finding else {
+        let Some(Compared { differences, .. }) = clients(&check(), &all).finding.read() else {
             panic!("no differences")
         };
         assert_eq!(differences.len(), 1);
         assert_eq!(differences[0].property, "clients without TLS on port 1");
         let pods = vec!["b".to_owned(), "c".to_owned()];
-        assert_eq!(differences[0].found, PropertyValue::Served { status: None, pods });
+        assert_eq!(differences[0].found, format!("served by {}", pods.join(", ")));
     }
 
     #[test]
@@ -307,6 +322,6 @@ mod tests {
             name: "nats-1.shop.svc".to_owned(),
             covers: vec!["redis".to_owned()],
         }];
-        assert_eq!(result.finding, Finding::NamesNotCovered { certificates });
+        assert_eq!(result.finding, Finding::from(NamesNotCovered { certificates }));
     }
 }

@@ -3,8 +3,8 @@
 use super::Findings;
 use crate::contract::model::Ref;
 use crate::contract::network::BUILTIN_PEERS;
-use crate::expectation;
 use crate::yaml::Located;
+use crate::{expectation, suggest};
 use std::collections::BTreeSet;
 
 pub(super) fn check(findings: &mut Findings<'_>) {
@@ -186,20 +186,10 @@ fn namespaces_and_prerequisites(findings: &mut Findings<'_>) {
     let c = findings.contract;
     let p = &c.prerequisites;
     let namespaces = names(&p.namespaces);
-    let used = (c.workloads.iter().map(|x| &x.namespace))
-        .chain(p.certificates.iter().map(|x| &x.namespace))
-        .chain(p.secrets.iter().map(|x| &x.namespace))
-        .chain(p.claims.iter().map(|x| &x.namespace))
-        .chain(c.quotas.iter().map(|x| &x.namespace))
-        .chain(c.access.iter().map(|x| &x.namespace))
-        .chain(c.volumes.iter().map(|x| &x.namespace))
-        .chain(c.troubleshooting.iter().filter_map(|x| x.cause.as_ref()).map(|cause| &cause.namespace))
-        .chain(c.migrations.iter().map(|x| &x.namespace))
-        .chain(c.canaries.iter().map(|x| &x.namespace))
-        .chain(c.overlays.values().filter_map(|x| x.namespace.as_ref()))
-        .chain(c.limits.iter().map(|x| &x.namespace));
-    for namespace in used {
-        findings.known("namespace", namespace, &namespaces);
+    for namespace in c.named_namespaces().filter(|name| !namespaces.contains(&name.as_str())) {
+        let Some(meant) = suggest::misspelt(namespace, &namespaces) else { continue };
+        let hint = format!("did you mean `{meant}`? if not, add it to `namespaces` under `prerequisites`");
+        findings.add_hinted(namespace, format!("no namespace is called `{}`", namespace.value), hint);
     }
     let authorities = names(p.authorities.iter().map(|a| &a.name));
     for certificate in &p.certificates {

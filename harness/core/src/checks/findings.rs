@@ -1,0 +1,121 @@
+//! What checks of clients' histories find. The engine reads some of the values, to tell whether overload may be the cause.
+
+use crate::checkers::{Anomalies, sentences};
+use crate::findings;
+use crate::history::OperationGroup;
+use crate::words::{self, count, list, milliseconds, number, seconds, seconds_beside, was};
+use serde::{Deserialize, Serialize};
+
+findings! {
+    #[derive(Deserialize)]
+    pub OpenConnections { open: u32, needed: u32, refusal: Option<String> } = "open-connections" => {
+        let refusal = refusal.as_ref().map_or(String::new(), |refusal| format!(": {refusal}"));
+        format!("{open} connections were open at once, up to {needed} are needed{refusal}")
+    };
+    pub NoLongerReady { pods: Vec<String> } = "no-longer-ready" => format!("{} no longer ready", list(pods));
+}
+
+findings! {
+    /// How many of the writes that a store, or also one of its replicas, had acknowledged are lost.
+    #[derive(Deserialize)]
+    pub Losses { lost: u64, acknowledged: u64, allowed: Allowed, examples: Anomalies, by_replica: bool } = "losses"
+        => losses(*lost, *acknowledged, *allowed, examples)
+        => {
+            let by = if *by_replica { "a replica" } else { "it" };
+            let (were, lost, all) = (was(*lost), count(*lost), count(*acknowledged));
+            format!("{lost} of {all} writes to {{subject}} that {by} had acknowledged {were} lost; {allowed} may be")
+        };
+    #[derive(Deserialize)]
+    pub HistoryChecked { acknowledged: u64, anomalies: Anomalies } = "history-checked" => match anomalies.total() {
+        0 => format!("all of {}", count(*acknowledged)),
+        _ => sentences::examples(anomalies),
+    };
+    pub CleanControl { operations: u64 } = "clean-control" => format!("{operations} operations without the fault, and nothing lost");
+    /// The longest time without a successful operation while the client was trying.
+    #[derive(Deserialize)]
+    pub Unavailable { client: String, group: Option<OperationGroup>, us: u64, limit_us: u64 } = "unavailable"
+        => format!("unavailable for up to {}{}", seconds_beside(*us, *limit_us), words::allowed(Some(*limit_us)))
+        => {
+            let whose = group.as_ref().map_or(String::new(), |group| format!(" ({})", group.title()));
+            let (took, allowed) = (seconds_beside(*us, *limit_us), seconds(*limit_us));
+            format!("{client} did not serve its clients for {took}{whose}; {allowed} are allowed")
+        };
+    /// Unavailability that exceeded the limit only because DNS was stale for `stale_us` while the name's pod was ready.
+    pub StaleAddress { client: String, name: String, us: u64, stale_us: u64, limit_us: u64 } = "stale-address"
+        => {
+            let (took, allowed, stale) = (seconds_beside(*us, *limit_us), seconds(*limit_us), seconds(*stale_us));
+            format!("unavailable for {took}, {allowed} allowed; for {stale} of it DNS lacked the new address of {name}")
+        }
+        => {
+            let (took, allowed, stale) = (seconds_beside(*us, *limit_us), seconds(*limit_us), seconds(*stale_us));
+            format!(
+                "DNS lacked the new address of {name} for {stale} after its pod was ready again, so that clients did not \
+                 reach {client} for {took}; {allowed} are allowed"
+            )
+        };
+    /// Requests whose connection the server closed before responding.
+    pub CutRequests { cut: u64, of: u64, limit: u64 } = "cut-requests"
+        => format!("{} of {} requests were interrupted and have an unknown outcome, {limit} allowed", count(*cut), count(*of))
+        => "pods of {subject} ended in the middle of requests: {finding}";
+    #[derive(Deserialize)]
+    pub FailedRequests {
+        failed: u64,
+        of: u64,
+        limit_percent: f64,
+        /// Too many failed, but only in bursts no longer than a Service takes to update its endpoints.
+        in_short_bursts: bool,
+    } = "failed-requests"
+        => format!("{} of {} requests failed, {} % allowed", count(*failed), count(*of), number(*limit_percent))
+        => {
+            let (failed, all, allowed) = (count(*failed), count(*of), number(*limit_percent));
+            format!("{failed} of {all} requests to {{subject}} failed{{during}}; {allowed} % are allowed")
+        };
+    pub RequestLatency { p99_us: u64, requests: u64, limit_us: u64 } = "request-latency"
+        => {
+            let (took, allowed) = (milliseconds(*p99_us), milliseconds(*limit_us));
+            format!("p99 latency of {} requests was {took}, {allowed} allowed", count(*requests))
+        }
+        => {
+            let (took, allowed) = (milliseconds(*p99_us), milliseconds(*limit_us));
+            format!("99 % of the requests to {{subject}} took up to {took}{{during}}; {allowed} are allowed")
+        };
+    /// Outcomes of publishes that must not be acknowledged. The unanswered ones timed out or lost their connection.
+    pub PublishOutcomes { refused: u64, unanswered: u64, acknowledged: u64 } = "publish-outcomes"
+        => format!("{} of {} publishes were acknowledged", count(*acknowledged), count(acknowledged + refused + unanswered))
+        => "{finding}{during}; none may be";
+    /// Requests that must not succeed, and how many did.
+    pub MustFail { succeeded: u64, of: u64 } = "must-fail" => format!("{} of {} requests succeeded", count(*succeeded), count(*of));
+    /// The longest time in which no pod of a Service was ready.
+    pub WithoutPods { us: u64 } = "without-pods"
+        => format!("none for {}", seconds(*us))
+        => format!("for {} no pod of {{subject}} was ready{{during}}", seconds(*us));
+}
+
+/// The allowed loss.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Allowed {
+    Count(u64),
+    Percent(f64),
+}
+
+impl std::fmt::Display for Allowed {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Count(allowed) => allowed.fmt(f),
+            Self::Percent(allowed) => write!(f, "{} %", number(*allowed)),
+        }
+    }
+}
+
+fn losses(lost: u64, acknowledged: u64, allowed: Allowed, examples: &Anomalies) -> String {
+    let share = format!("{} of {} lost", count(lost), count(acknowledged));
+    let text = match allowed {
+        Allowed::Count(allowed) => format!("{share}, {allowed} allowed"),
+        Allowed::Percent(allowed) => {
+            let percent = if acknowledged > 0 { lost as f64 / acknowledged as f64 * 100.0 } else { 0.0 };
+            format!("{share} ({} %), {} % allowed", number(percent), number(allowed))
+        }
+    };
+    if examples.examples.is_empty() { text } else { format!("{text}: {}", sentences::examples(examples)) }
+}

@@ -1,0 +1,15 @@
+//! The checks that the engine makes or treats specially. All others are declared beside the code that judges them.
+
+use crate::check_kinds;
+
+check_kinds! {
+    pub ALWAYS_A_POD = "always-a-pod", "{subject} always has a pod that is ready{during}";
+    pub JOB_ENDS = "job-ends", "{subject} completes";
+    pub MANIFESTS_ACCEPTED = "manifests-accepted", "the API accepts every object";
+    pub SLOTS_SERVED = "slots-served", "all slots are served without the lost primary",
+        "not every slot was served without {subject}: {finding}";
+    pub STAYS_READY = "stays-ready", "pods of {subject} stay ready and do not restart";
+    pub STEADY_STATE = "steady-state", "the system returns to its steady state{after}",
+        "the system did not return to its steady state{after}: {finding}";
+    pub WORKLOAD_STARTS = "workload-starts", "{subject} starts and becomes ready";
+}

@@ -1,0 +1,171 @@
+//! Defaults that follow from other parts of a contract, or from its manifests.
+//!
+//! A namespace that is not listed under `prerequisites` is added there, and then treated like a listed one: a run
+//! creates it, and refuses an existing cluster that has it already.
+
+use super::model::{Contract, Ref};
+use crate::manifests::{EVERYWHERE, Manifest, Manifests};
+use crate::suggest;
+use crate::yaml::Located;
+use serde_json::Value;
+
+/// The document of a contract that names none: the contract itself.
+const OWN_DOCUMENT: &str = "system.yaml";
+
+impl Contract {
+    /// Fills in what the file leaves out.
+    pub(super) fn fill_defaults(&mut self) {
+        or_else(&mut self.title, &self.name.value);
+        or_else(&mut self.document, OWN_DOCUMENT);
+        for promise in &mut self.promises {
+            or_else(&mut promise.reference, &self.document);
+        }
+        if let Some(network) = &mut self.network {
+            for row in network.ingress.iter_mut().chain(&mut network.egress).chain(&mut network.open) {
+                let ends = row.ends();
+                or_else(&mut row.reference, &ends);
+            }
+        }
+        if self.overlays.len() == 1 {
+            self.overlays.values_mut().for_each(|overlay| overlay.default = true);
+        }
+        // Validation reports a name that is one typo away from a listed one.
+        let listed: Vec<&str> = self.prerequisites.namespaces.iter().map(|name| name.as_str()).collect();
+        let named = self.named_namespaces().filter(|name| suggest::misspelt(name, &listed).is_none());
+        self.add_namespaces(named.cloned().collect());
+    }
+
+    /// Adds the namespaces that these objects are in or define. Those that every cluster has are added only if
+    /// workloads run there.
+    pub fn add_namespaces_of(&mut self, objects: &[Value]) {
+        let all = Manifest::rendered(objects);
+        let manifests = Manifests::of(&all);
+        let foreign = manifests.foreign_namespaces().into_keys().filter(|name| !EVERYWHERE.contains(name));
+        let names = manifests.namespaces().into_iter().chain(foreign);
+        self.add_namespaces(names.map(|name| Located::nowhere(name.to_owned())).collect());
+    }
+
+    fn add_namespaces(&mut self, names: Vec<Ref>) {
+        let namespaces = &mut self.prerequisites.namespaces;
+        for name in names {
+            if !namespaces.iter().any(|known| known.value == name.value) {
+                namespaces.push(name);
+            }
+        }
+    }
+
+    /// The namespaces in which entries expect objects of the system. Those of network peers belong to others.
+    pub(super) fn named_namespaces(&self) -> impl Iterator<Item = &Ref> {
+        let prerequisites = &self.prerequisites;
+        (self.workloads.iter().map(|x| &x.namespace))
+            .chain(prerequisites.certificates.iter().map(|x| &x.namespace))
+            .chain(prerequisites.secrets.iter().map(|x| &x.namespace))
+            .chain(prerequisites.claims.iter().map(|x| &x.namespace))
+            .chain(self.quotas.iter().map(|x| &x.namespace))
+            .chain(self.access.iter().map(|x| &x.namespace))
+            .chain(self.volumes.iter().map(|x| &x.namespace))
+            .chain(self.troubleshooting.iter().filter_map(|x| x.cause.as_ref()).map(|cause| &cause.namespace))
+            .chain(self.migrations.iter().map(|x| &x.namespace))
+            .chain(self.canaries.iter().map(|x| &x.namespace))
+            .chain(self.overlays.values().filter_map(|x| x.namespace.as_ref()))
+            .chain(self.limits.iter().map(|x| &x.namespace))
+    }
+}
+
+fn or_else(text: &mut String, default: &str) {
+    if text.is_empty() {
+        default.clone_into(text);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::check::Outcome;
+    use crate::{conformance, yaml};
+
+    const SMALLEST: &str =
+        "name: shop\noverlays: {production: {path: web.yaml}}\npromises: [{id: two, says: Two run}]\n";
+
+    fn parsed(more: &str) -> Result<Contract, String> {
+        Contract::parse("system.yaml", &format!("{SMALLEST}{more}")).map_err(|problems| problems.to_string())
+    }
+
+    fn namespaces(contract: &Contract) -> Vec<&str> {
+        contract.prerequisites.namespaces.iter().map(|name| name.as_str()).collect()
+    }
+
+    fn web(keys: &str) -> String {
+        format!("workloads: [{{name: web, kind: Deployment, labels: {{app: web}}, {keys}}}]\n")
+    }
+
+    fn deployment(metadata: &str, replicas: u32) -> String {
+        format!(
+            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{{metadata}}}, spec: {{replicas: {replicas}, template: \
+             {{metadata: {{labels: {{app: web}}}}, spec: {{containers: [{{name: web, image: web}}]}}}}}}}}"
+        )
+    }
+
+    #[test]
+    fn a_name_an_overlay_and_a_promise_are_a_contract() {
+        let contract = parsed("").unwrap();
+        assert_eq!(contract.deployment(None).unwrap().overlay_name, "production");
+        assert_eq!((contract.title.as_str(), contract.promises[0].reference.as_str()), ("shop", "system.yaml"));
+        assert_eq!(parsed("document: guide").unwrap().promises[0].reference, "guide");
+    }
+
+    #[test]
+    fn namespaces_of_entries_need_not_be_listed() {
+        let listed = "prerequisites: {namespaces: [shop]}\n";
+        let secret = "prerequisites: {secrets: [{name: a, namespace: keys, values: {}}]}\n";
+        let peer = "network: {promise: two, peers: [{name: prometheus, namespace: monitoring}]}\n";
+        for (more, expected) in [
+            (web("replicas: 2"), &["default"][..]),
+            (web("namespace: shop"), &["shop"]),
+            (web("namespace: shop") + listed, &["shop"]),
+            (web("namespace: default") + listed, &["shop", "default"]),
+            (web("namespace: shop") + secret, &["shop", "keys"]),
+            (peer.to_owned(), &[]),
+        ] {
+            assert_eq!(namespaces(&parsed(&more).unwrap()), expected, "{more}");
+        }
+    }
+
+    #[test]
+    fn a_misspelt_or_invalid_namespace_is_refused() {
+        for (namespace, expected) in [
+            ("shpo", "no namespace is called `shpo`\nhint: did you mean `shop`?"),
+            ("My_Shop", "is not a valid namespace name"),
+        ] {
+            let more = web(&format!("namespace: {namespace}")) + "prerequisites: {namespaces: [shop]}";
+            let problems = parsed(&more).unwrap_err();
+            assert!(problems.starts_with("system.yaml:4:") && problems.contains(expected), "{problems}");
+        }
+    }
+
+    #[test]
+    fn namespaces_of_manifests_need_not_be_listed() {
+        let role = |namespace: &str| format!("{{kind: Role, metadata: {{name: a, namespace: {namespace}}}}}");
+        for (object, expected) in [
+            (deployment("name: web", 1), &["default"][..]),
+            (deployment("name: web, namespace: shop", 1), &["shop"]),
+            ("{kind: Namespace, metadata: {name: shop}}".to_owned(), &["shop"]),
+            (role("monitoring"), &["monitoring"]),
+            (role("kube-system"), &[]),
+        ] {
+            let mut contract = parsed("").unwrap();
+            contract.add_namespaces_of(&yaml::parse_all("web.yaml", &object).unwrap());
+            assert_eq!(namespaces(&contract), expected, "{object}");
+        }
+    }
+
+    #[test]
+    fn a_workload_in_the_default_namespace_is_compared_with_a_manifest_that_names_none() {
+        let contract = parsed(&web("namespace: default, replicas: 2, promise: two")).unwrap();
+        for (replicas, expected) in [(2, Outcome::Held), (1, Outcome::Broken)] {
+            let objects = yaml::parse_all("web.yaml", &deployment("name: web", replicas)).unwrap();
+            let results = conformance::check("deployment.conformance", contract.deployment(None).unwrap(), &objects);
+            assert_eq!(results.iter().map(|result| result.outcome).collect::<Vec<Outcome>>(), [expected]);
+        }
+    }
+}

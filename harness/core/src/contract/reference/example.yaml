@@ -1,0 +1,115 @@
+# yaml-language-server: $schema=../../../../../scenarios/systems/system.schema.json
+# Examples for the reference page, above all of keys that no bundled contract has.
+name: shop
+title: Web shop
+document: the operations guide
+documentUrl: https://shop.example.com/operations
+disabled: [kubernetes.rolls-back]
+
+overlays:
+  production: {path: deploy/production, default: true, loadRestrictor: LoadRestrictionsNone}
+  development: {path: deploy/development}
+
+promises:
+  - id: availability
+    says: The shop answers while one pod is down
+    reference: Availability
+    at: availability
+    quote: Customers do not notice the loss of a pod.
+    unconfirmed: true
+
+prerequisites:
+  claims:
+    - {name: backups, namespace: shop, storage: 10Gi, overlays: [production]}
+
+images:
+  - {name: shop/web, runs: {image: "shop/web-demo:1.4"}}
+  - {name: shop/api, runs: {listener: [8080]}, jobs: {accept: DATABASE_URL, announce: EVENTS_URL}}
+
+workloads:
+  - {name: web, kind: Deployment, namespace: shop, labels: {app: web}, replicas: 2, promise: availability}
+  - {name: db, kind: StatefulSet, namespace: shop, labels: {app: db}, replicas: 3, ports: [{name: client, port: 2379}]}
+  - {name: db-backup, kind: CronJob, namespace: shop, labels: {app: db-backup}}
+
+stores:
+  - {name: db, kind: etcd, workload: db, port: 2379, endpoints: ["db-0.db.shop.svc:2379"]}
+
+access:
+  - account: web
+    namespace: shop
+    may:
+      - {verbs: [get], resources: [configmaps], names: [settings]}
+      - {verbs: [list], resources: [nodes], everywhere: true}
+    promise: availability
+
+tokens:
+  - name: user
+    workload: web
+    port: 8080
+    paths: [/api/orders]
+    header: X-Token
+    keys: https://login.example.com/keys
+    promise: availability
+
+network:
+  peers:
+    - {name: prometheus, namespace: monitoring, unconfirmed: true}
+  ingress:
+    - {from: [web], to: [db], ports: [2379], unconfirmed: true}
+  promise: availability
+  unconfirmed: true
+
+backups:
+  - name: nightly
+    store: db
+    workload: db-backup
+    schedule: 0 2 * * *
+    claim: backups
+    files: "db-{time}.snapshot"
+    restore:
+      - exec: {pod: db-0, command: [restore, "/backups/db-{time}.snapshot"]}
+
+migrations:
+  - from: development
+    to: production
+    namespace: shop
+    steps:
+      - apply-overlay: {path: deploy/production}
+    within: 10m
+    promise: availability
+
+monitoring:
+  targets: []
+  alerts:
+    - name: ShopErrors
+      expression: errors_total / requests_total > 0.1
+      severity: warning
+      for: 5m
+      firesWhen: [errors_total 20, requests_total 100]
+      silentWhen: [errors_total 1, requests_total 100]
+
+endpoints:
+  - {name: web, requestsPerSecond: 50, errorsAtMost: 0.1%, unplanned: {errorsAtMost: 50%}}
+  - {name: outside, service: web, url: "https://shop.example.com/", p99: 500ms}
+
+objectives:
+  failover:
+    - store: db
+      budget: {atMost: 40s}
+      plainLossPercent: 0
+      replicatedLoss: 0
+      rejoinWithin: 2m
+      promise: availability
+      unconfirmed: true
+  consensus:
+    - store: db
+      resume: {elections: 2, plus: 2s, atMost: 15s}
+      restore: {elections: 4, plus: 2s, atMost: 30s}
+      wholeWithin: 2m
+      forgottenAcksWithin: 0s
+      promise: availability
+      unconfirmed: true
+  drain: {within: 5m, unavailableAtMost: [], plainLossPercent: 0, promise: availability, unconfirmed: true}
+
+accepted:
+  - {promise: availability, reason: a second replica comes with the next release, until: 2027-03-31}

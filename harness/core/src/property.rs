@@ -1,0 +1,50 @@
+//! Properties that were compared with a contract, and their promised and observed values.
+
+use crate::findings;
+use crate::words::list;
+use serde::{Deserialize, Serialize};
+use std::fmt;
+
+findings! {
+    /// The labels of all compared properties, and those that are not as promised.
+    #[derive(Deserialize)]
+    pub Compared { properties: Vec<String>, differences: Vec<PropertyDifference> } = "compared" => match differences.is_empty() {
+        true => list(properties),
+        false => differences.iter().map(PropertyDifference::to_string).collect::<Vec<String>>().join("; "),
+    };
+}
+
+/// The value of an object that does not exist, or of a field that is not set.
+pub const ABSENT: &str = "nothing";
+
+/// A property that is not as promised. Its values are as a manifest, a contract or a store has them, or a phrase.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PropertyDifference {
+    /// A label, such as `memory limit`.
+    pub property: String,
+    pub expected: String,
+    pub found: String,
+}
+
+impl PropertyDifference {
+    pub fn new(property: impl Into<String>, expected: impl Into<String>, found: impl Into<String>) -> Self {
+        Self { property: property.into(), expected: expected.into(), found: found.into() }
+    }
+
+    /// An object that must exist and does not.
+    pub fn missing(object: impl Into<String>) -> Self {
+        Self::new(object, "to exist", ABSENT)
+    }
+}
+
+/// `replicas: 2, promised 3`
+impl fmt::Display for PropertyDifference {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}, promised {}", self.property, self.found, self.expected)
+    }
+}
+
+/// The value as text, or [`ABSENT`].
+pub fn or_absent(value: Option<impl ToString>) -> String {
+    value.map_or_else(|| ABSENT.to_owned(), |value| value.to_string())
+}

@@ -1,0 +1,286 @@
+//! Why a workload does not start.
+
+use crate::check::Check;
+use crate::checks::kinds::JOB_ENDS;
+use crate::finding::Finding;
+use crate::findings;
+use crate::words::{list, plural, seconds};
+use serde::{Deserialize, Serialize};
+
+findings! {
+    #[derive(Deserialize)]
+    pub NotStarted {
+        pod: Option<String>,
+        container: Option<String>,
+        cause: StartupCause,
+        /// The last lines of the container's log.
+        log: Vec<String>,
+        /// The container exited so early that NetworkPolicies may not have admitted its pod yet.
+        may_be_too_early: bool,
+        /// Delays that affected the pod and may be the cause.
+        delays: Vec<Delay>,
+        /// Values that Gauntlet invented for the pod and that may be the cause, as `secret/key` or a whole `secret`.
+        invented: Vec<String>,
+    } = "not-started" => [detail(pod, container, cause, log), invented_hint(invented), late(*may_be_too_early, delays)].concat();
+}
+
+impl NotStarted {
+    /// For a cause that concerns none of the workload's pods.
+    pub fn new(cause: StartupCause) -> Self {
+        Self {
+            pod: None,
+            container: None,
+            cause,
+            log: vec![],
+            may_be_too_early: false,
+            delays: vec![],
+            invented: vec![],
+        }
+    }
+
+    /// One sentence about the subject of the check, with the cause and the program's last log line.
+    pub fn summary(&self, check: &Check) -> String {
+        let summary = if check.is(JOB_ENDS) { summary_of_job } else { summary };
+        summary(check.subject_name(), &self.cause, &self.log)
+    }
+}
+
+impl From<StartupCause> for Finding {
+    fn from(cause: StartupCause) -> Self {
+        NotStarted::new(cause).into()
+    }
+}
+
+/// Why pods of a workload do not start or do not become ready.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum StartupCause {
+    /// The container exits repeatedly.
+    CrashLoop {
+        restarts: i32,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        exit_code: Option<i32>,
+    },
+    /// An object that the pod refers to does not exist.
+    MissingObject {
+        object: String,
+    },
+    /// The node cannot pull the image.
+    Image {
+        image: String,
+        /// The container's waiting reason, such as `ImagePullBackOff`.
+        reason: String,
+        message: String,
+    },
+    /// The node cannot create the container.
+    ContainerNotCreated {
+        message: String,
+    },
+    /// No eligible node has capacity for the pod.
+    NotScheduled {
+        message: String,
+    },
+    /// The pod's volume is held on another node by a ready pod of the same workload, which does not release it.
+    VolumeInUse {
+        claim: String,
+        /// The pod that holds the volume.
+        pod: String,
+        /// The waiting pod is meant to replace the holder in an update.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        is_update: bool,
+    },
+    /// The API refuses the workload's pods.
+    PodsRefused {
+        message: String,
+    },
+    JobFailed {
+        message: String,
+    },
+    /// The deadline passed; the message says what was still missing.
+    NotReady {
+        after_us: u64,
+        message: String,
+    },
+}
+
+impl StartupCause {
+    /// Whether a ResourceQuota refuses the pods. Only the API's message tells that from other refusals.
+    pub fn is_quota(&self) -> bool {
+        matches!(self, Self::PodsRefused { message } if message.contains("exceeded quota"))
+    }
+
+    /// Whether the image name is invalid, so that neither waiting nor another cluster helps.
+    pub fn has_invalid_image_name(&self) -> bool {
+        matches!(self, Self::Image { reason, .. } if reason == "InvalidImageName")
+    }
+}
+
+/// A delay that affected a pod because the cluster simulates the delays of real clusters.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Delay {
+    pub kind: DelayKind,
+    /// The affected image, DNS name or pod.
+    pub of: String,
+    pub us: u64,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DelayKind {
+    /// A container waited for its image.
+    ImagePull,
+    /// DNS returned a stale cached answer of this age.
+    DnsCache,
+    /// NetworkPolicies admitted the pod as a peer this long after its start.
+    PolicyAdmission,
+    /// Another pod started later than the one that failed: its node is slower, and waited this long.
+    PodStart,
+}
+
+/// Hint for a program that may have given up before NetworkPolicies admitted its pod, if the delay was not recorded.
+const TOO_EARLY: &str = "\nhint: NetworkPolicies admit a new pod up to 1.2 s after its start, as on real clusters; run it with \
+                         --ideal to see whether that was the cause";
+
+/// The hints for a pod that may have failed because of the cluster's delays.
+fn late(may_be_too_early: bool, delays: &[Delay]) -> String {
+    let is_recorded = delays.iter().any(|delay| delay.kind == DelayKind::PolicyAdmission);
+    let general = if may_be_too_early && !is_recorded { TOO_EARLY } else { "" };
+    if delays.is_empty() { general.to_owned() } else { format!("{general}\nhint: {}", delayed(delays)) }
+}
+
+/// The hint for a pod that may have failed because of values that Gauntlet invented.
+fn invented_hint(values: &[String]) -> String {
+    if values.is_empty() {
+        return String::new();
+    }
+    format!(
+        "\nhint: the cause may be what Gauntlet invented for Secrets that the manifests lack: {}; add them to the \
+         manifests, or give their values in a contract (gauntlet init)",
+        list(values)
+    )
+}
+
+/// Names each delay with its duration, and the option that disables them.
+pub fn delayed(delays: &[Delay]) -> String {
+    let causes = delays.iter().map(|Delay { kind, of, us }| match kind {
+        DelayKind::ImagePull => format!("it waited {} for the image {of}", seconds(*us)),
+        DelayKind::DnsCache => {
+            format!("DNS gave it a stale answer for {of} that was {} old", seconds(*us))
+        }
+        DelayKind::PolicyAdmission => format!("NetworkPolicies admitted the pod {of} {} after its start", seconds(*us)),
+        DelayKind::PodStart => format!("the pod {of} started after it, on a slower node that took {}", seconds(*us)),
+    });
+    let causes: Vec<String> = causes.collect();
+    format!("{}, as on real clusters; run it with --ideal to see whether that was the cause", list(&causes))
+}
+
+/// One sentence with the cause and the program's last log line.
+fn summary(workload: &str, cause: &StartupCause, log: &[String]) -> String {
+    let why = match cause {
+        StartupCause::NotReady { after_us, message } => {
+            return with_log(format!("{workload} was not ready after {}: {message}", seconds(*after_us)), log);
+        }
+        StartupCause::JobFailed { message } => return with_log(format!("the job {workload} failed: {message}"), log),
+        cause => self::cause(cause),
+    };
+    with_log(format!("{workload} does not start: {why}"), log)
+}
+
+/// Like [`summary`], for a job, which must complete rather than become ready.
+fn summary_of_job(job: &str, cause: &StartupCause, log: &[String]) -> String {
+    match cause {
+        StartupCause::NotReady { after_us, message } => {
+            with_log(format!("{job} had not ended after {}: {message}", seconds(*after_us)), log)
+        }
+        cause => summary(job, cause, log),
+    }
+}
+
+/// The cause with its pod, its container and all recorded log lines.
+fn detail(pod: &Option<String>, container: &Option<String>, cause: &StartupCause, log: &[String]) -> String {
+    let place: Vec<&str> = [pod, container].into_iter().flatten().map(String::as_str).collect();
+    let place = if place.is_empty() { String::new() } else { format!("{}: ", place.join("/")) };
+    let log: String = log.iter().map(|line| format!("\n{line}")).collect();
+    format!("{place}{}{log}", self::cause(cause))
+}
+
+fn with_log(text: String, log: &[String]) -> String {
+    match log.iter().rfind(|line| !line.trim().is_empty()) {
+        Some(line) => format!("{text}; its last log line: {}", line.trim()),
+        None => text,
+    }
+}
+
+fn cause(cause: &StartupCause) -> String {
+    match cause {
+        StartupCause::CrashLoop { restarts, exit_code } => {
+            let code = exit_code.map_or(String::new(), |code| format!(", exit code {code}"));
+            format!("its container crashes ({}{code})", plural(usize::try_from(*restarts).unwrap_or(0), "restart"))
+        }
+        StartupCause::MissingObject { object } => format!("{object} does not exist"),
+        StartupCause::Image { image, message, .. } => format!("the image {image} is not available: {message}"),
+        StartupCause::ContainerNotCreated { message } => format!("its container cannot be created: {message}"),
+        StartupCause::NotScheduled { message } => format!("its pod cannot be scheduled: {message}"),
+        StartupCause::VolumeInUse { claim, pod, is_update } => {
+            let fix =
+                if *is_update { "; with `strategy: Recreate` an update terminates the old pod first" } else { "" };
+            format!("its volume {claim} is ReadWriteOnce and in use on another node by {pod}{fix}")
+        }
+        StartupCause::PodsRefused { message } => format!("its pods are refused: {message}"),
+        StartupCause::JobFailed { message } => format!("the job failed: {message}"),
+        StartupCause::NotReady { after_us, message } => format!("not ready after {}: {message}", seconds(*after_us)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn jobs_must_complete_and_other_workloads_must_become_ready() {
+        let cause = StartupCause::NotReady { after_us: 9_000_000, message: "it runs `while true`".into() };
+        let [job, other] = [summary_of_job("loop", &cause, &[]), summary("web", &cause, &[])];
+        assert!(job.starts_with("loop had not ended after 9") && job.ends_with(": it runs `while true`"), "{job}");
+        assert!(other.starts_with("web was not ready after 9"), "{other}");
+    }
+
+    #[test]
+    fn delays_are_reported_with_the_option_that_disables_them() {
+        let delay = |kind, of: &str| Delay { kind, of: of.to_owned(), us: 12_000_000 };
+        let hint = late(false, &[delay(DelayKind::DnsCache, "db.shop.svc"), delay(DelayKind::ImagePull, "web:1")]);
+        for part in ["\nhint: DNS gave it a stale answer for db.shop.svc", "for the image web:1", "--ideal"] {
+            assert!(hint.contains(part), "{hint}");
+        }
+        assert_eq!(late(false, &[]), "");
+        let hint = late(true, &[delay(DelayKind::PolicyAdmission, "web-1"), delay(DelayKind::PodStart, "db-0")]);
+        assert!(hint.starts_with("\nhint: NetworkPolicies admitted the pod web-1 12 s after its start and "), "{hint}");
+        assert!(hint.contains("the pod db-0 started after it, on a slower node that took 12 s"), "{hint}");
+    }
+
+    #[test]
+    fn a_sentence_ends_with_the_last_line_of_the_log() {
+        let log = ["starting".to_owned(), "no such host: db ".to_owned(), String::new()];
+        let crash = StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) };
+        assert_eq!(
+            summary("worker", &crash, &log),
+            "worker does not start: its container crashes (2 restarts, exit code 1); its last log line: no such host: db"
+        );
+        let missing = StartupCause::MissingObject { object: "ConfigMap settings".into() };
+        assert_eq!(summary("web", &missing, &[]), "web does not start: ConfigMap settings does not exist");
+        let in_use = |is_update| StartupCause::VolumeInUse { claim: "data".into(), pod: "web-a".into(), is_update };
+        let text = "web does not start: its volume data is ReadWriteOnce and in use on another node by web-a";
+        assert_eq!(summary("web", &in_use(false), &[]), text);
+        assert!(summary("web", &in_use(true), &[]).contains("`strategy: Recreate`"));
+        let (pod, container) = (Some("web-0".to_owned()), Some("main".to_owned()));
+        assert_eq!(
+            detail(&pod, &container, &missing, &log[..1]),
+            "web-0/main: ConfigMap settings does not exist\nstarting"
+        );
+    }
+
+    #[test]
+    fn invented_values_are_named() {
+        assert_eq!(invented_hint(&[]), "");
+        assert!(invented_hint(&["db/user".into(), "tls".into()]).contains("the manifests lack: db/user and tls;"));
+    }
+}

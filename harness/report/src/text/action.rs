@@ -1,0 +1,13 @@
+//! What Gauntlet did to a system, apart from faults.
+
+use gauntlet_core::timeline::Action;
+
+/// Describes an action that is not a fault.
+pub fn action(action: &Action) -> String {
+    match action {
+        Action::Eviction { namespace, pod, granted } => {
+            let pod = if namespace.is_empty() { pod.clone() } else { format!("{namespace}/{pod}") };
+            format!("eviction of {pod}: {}", if *granted { "granted" } else { "refused" })
+        }
+    }
+}

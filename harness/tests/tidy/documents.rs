@@ -1,0 +1,59 @@
+//! The form of the documentation: table cells are short, and each scenario has a page.
+
+use std::path::PathBuf;
+
+use crate::root;
+
+/// What needs more words belongs in a paragraph or a list.
+const WORDS_PER_CELL: usize = 30;
+
+/// All Markdown files, without what was built and without those of the bundled systems.
+fn markdown_files() -> Vec<PathBuf> {
+    let mut files = Vec::new();
+    let mut folders = vec![root()];
+    while let Some(folder) = folders.pop() {
+        // Only the owner of a run's folder may read it.
+        for entry in std::fs::read_dir(&folder).into_iter().flatten().flatten() {
+            let path = entry.path();
+            let is_left_out = [".git", "target", "scenarios/systems"].iter().any(|end| path.ends_with(end));
+            if path.is_dir() && !is_left_out {
+                folders.push(path);
+            } else if path.extension().is_some_and(|extension| extension == "md") {
+                files.push(path);
+            }
+        }
+    }
+    files
+}
+
+#[test]
+fn no_table_cell_has_more_than_thirty_words() {
+    let files = markdown_files();
+    assert!(files.len() > 50, "the documents were not found");
+    let mut long = Vec::new();
+    for file in files {
+        for (line, number) in std::fs::read_to_string(&file).unwrap().lines().zip(1..) {
+            let is_row = line.trim_start().starts_with('|');
+            if is_row && line.split('|').any(|cell| cell.split_whitespace().count() > WORDS_PER_CELL) {
+                long.push(format!("{}:{number}", file.display()));
+            }
+        }
+    }
+    assert!(long.is_empty(), "a cell has more than {WORDS_PER_CELL} words in:\n{}", long.join("\n"));
+}
+
+#[test]
+fn every_scenario_has_a_page() {
+    const HEADINGS: [&str; 4] = ["What it does", "Checks", "Example of a failure", "Limits"];
+    let folder = root().join("docs/reference/scenarios");
+    let index = std::fs::read_to_string(folder.join("README.md")).unwrap();
+    for scenario in scenarios::registry::all() {
+        let name = scenario.info().name;
+        let path = folder.join(format!("{name}.md"));
+        let page = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+        assert!(page.starts_with(&format!("# {name}\n")), "{} has another title", path.display());
+        let headings: Vec<&str> = page.lines().filter_map(|line| line.strip_prefix("## ")).collect();
+        assert_eq!(headings, HEADINGS, "{}", path.display());
+        assert!(index.contains(&format!("]({name}.md)")), "add {name} to docs/reference/scenarios/README.md");
+    }
+}
