@@ -4,7 +4,7 @@
 #[allow(dead_code)] // not every test uses all of it
 mod support;
 
-use gauntlet_core::checks::input::{Allowance, LoadClient, LoadControl, Service, Writes};
+use gauntlet_core::checks::input::{Allowance, LoadClient, LoadControl, Model, Writes};
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::checks::{CheckInput, Checked, SavedInput};
 use gauntlet_core::event::{Event, RunHeader};
@@ -25,15 +25,18 @@ fn entries(missing: Option<u64>) -> Vec<Entry> {
     let mut entries = Vec::new();
     for id in 0..40 {
         let wait = (id % 2 == 0).then_some(1);
-        let op = Operation::RedisWrite { key: format!("k{id}"), value: format!("v{id}"), wait };
+        let op = Operation::Write { key: format!("k{id}"), value: format!("v{id}"), wait };
         entries.push(Entry::Invoke { client: client(), process: 0, id, at: at(id * 1000), group: None, op });
-        let reply = Some(Reply::RedisWrite { replicas: wait });
+        let reply = Some(Reply::Write { replicas: wait });
         let (at, outcome) = (at(id * 1000 + 500), Outcome::Ok);
         entries.push(Entry::Complete { client: client(), id, at, outcome, reply, error: None });
     }
-    let seen =
-        |id| Observation::RedisValue { key: format!("k{id}"), value: (missing != Some(id)).then(|| format!("v{id}")) };
-    let end = Observation::DumpComplete { dump: Dump::Redis, count: 40 };
+    let seen = |id| Observation::Value {
+        key: format!("k{id}"),
+        value: (missing != Some(id)).then(|| format!("v{id}")),
+        revision: None,
+    };
+    let end = Observation::DumpComplete { dump: Dump::Values, count: 40 };
     let seen = (0..40).map(seen).chain([end]);
     entries.extend(seen.map(|seen| Entry::Observe { client: client(), at: at(50_000), seen }));
     entries
@@ -45,7 +48,7 @@ fn text(entries: &[Entry]) -> String {
 
 fn inputs() -> [CheckInput; 2] {
     let client = "redis".to_owned();
-    let clients = vec![LoadClient { name: client.clone(), uses: Service::Redis, has_replicas: true }];
+    let clients = vec![LoadClient { name: client.clone(), model: Model::Writes, has_replicas: true }];
     let control = LoadControl { clients, pause_us: 1_000_000, stream: "S".into(), consumer: "c".into() };
     let allowance = Allowance { plain_percent: 1.0, replicated: 0 };
     let check = Check::new(SCENARIO, "writes", "redis.failover").about(Subject::client("redis"));

@@ -259,7 +259,7 @@ fn every_night_all_bundled_overlays_are_run() {
     let listed: BTreeSet<String> = matrix.iter().map(name).collect();
     let mut bundled = BTreeSet::new();
     for system in gauntlet_systems::names().unwrap() {
-        let contract = gauntlet_systems::load(&system).unwrap().contract;
+        let contract = gauntlet_systems::load(&system, &scenarios::registry::sections()).unwrap().contract;
         bundled.extend(contract.overlays.keys().map(|overlay| format!("{system}/{overlay}")));
     }
     assert_eq!(listed, without(bundled, &FAILING_OVERLAYS.map(|(overlay, _)| overlay)));

@@ -58,7 +58,7 @@ fn main() -> ExitCode {
 }
 
 async fn bench(name: &str) -> Result<()> {
-    let found = systems::load(name)?;
+    let found = systems::load(name, &scenarios::registry::sections())?;
     let overlay = found.contract.deployment(None).ok_or("no default overlay")?.overlay_name.to_owned();
     let system = System::new(found.contract, found.folder, overlay, None);
     let objects = system.render().await?.objects.clone();

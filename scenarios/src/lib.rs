@@ -3,13 +3,11 @@
 //! - [`registry`]: the list of all scenarios
 //! - [`running`]: which containers run, and which were restarted
 //! - [`workload`]: in-cluster clients, and checks of their histories
+//! - [`experiment`]: the runner of experiments
+//! - [`driver`]: what scenarios know of a kind of store; [`stores`]: the kinds, each with its scenarios
 //! - [`steps`]: runs the steps documented in the contract, in order
 //! - [`deployment`]: the deployment itself, without any fault
 //! - [`replacement`]: pod replacement, by restart or pod loss
-//! - [`redis`]: losing a primary of a Redis Cluster
-//! - [`postgres`]: losing the server of a database
-//! - [`etcd`]: losing members of an etcd, and its quorum
-//! - [`nats`]: losing peers of a JetStream cluster, and its quorum
 //! - [`drain`]: draining nodes without losing a quorum
 //! - [`network`]: connectivity between pods
 //! - [`security`]: privileges of pods and their service accounts
@@ -35,25 +33,23 @@ mod certificate_names;
 pub mod control_plane;
 pub mod deployment;
 pub mod drain;
-pub mod etcd;
+pub mod driver;
+pub mod experiment;
 pub mod ingress;
-mod members;
+mod lasting_pods;
 pub mod monitoring;
-pub mod nats;
 pub mod network;
 pub mod node;
-pub mod postgres;
 pub mod procedures;
-pub mod redis;
 pub mod registry;
 pub mod replacement;
 pub mod running;
 pub mod security;
 pub mod sse;
 pub mod steps;
+pub mod stores;
 pub mod troubleshooting;
 mod unimplemented;
-mod untested;
 pub mod volumes;
 pub mod worker;
 pub mod workload;
@@ -61,8 +57,15 @@ pub mod workload;
 #[cfg(test)]
 mod mutants;
 
+/// The bundled systems, with the sections of this crate.
 #[cfg(test)]
-use gauntlet_systems as systems;
+mod systems {
+    pub use gauntlet_systems::*;
+
+    pub fn load(system: &str) -> Result<Found, gauntlet_core::Error> {
+        gauntlet_systems::load(system, &crate::registry::sections())
+    }
+}
 
 /// Compiles the example in `docs/contributing/adding-a-scenario.md`.
 #[cfg(doctest)]

@@ -1,90 +1,93 @@
-//! The list of all scenarios, and the only source of them for the command line and the tests.
+//! The list of all scenarios, and the only source of them and of their sections for the command line and the tests.
 
-use crate::api::ApiServerOutage;
-use crate::autoscaler::{AutoscalerLoad, AutoscalerScaleDown};
-use crate::backup::{BackupEtcd, BackupFaulty, BackupNats, BackupPostgres, BackupRedis};
-use crate::control_plane::{ControlPlaneMemberLoss, ControlPlaneRestore};
-use crate::deployment::{Conformance, Manifests, Ready};
-use crate::drain::{DrainNodes, DrainQuorum};
-use crate::etcd::MemberLoss;
-use crate::ingress::IngressRoutes;
-use crate::monitoring::MonitoringScrape;
-use crate::nats::{Partition, PeerLoss, QuorumLoss};
-use crate::network::NetworkMatrix;
-use crate::node::{self, StorePowerLoss, ZoneLoss};
-use crate::postgres::{self, Connections, Restart};
-use crate::procedures::ProceduresPrinted;
-use crate::redis::Failover;
-use crate::replacement::{
-    PodKill, ReleaseCanary, ReleaseMigrate, ReleaseMigration, ReleaseRestart, ReleaseRollback, ReleaseUpgrade,
+use crate::{
+    api, autoscaler, backup, control_plane, deployment, drain, ingress, monitoring, network, node, procedures,
+    replacement, security, sse, stores, troubleshooting, volumes, worker,
 };
-use crate::security::{SecurityAccess, SecurityPods, SecurityTls, SecurityTokens};
-use crate::sse::SseStreams;
-use crate::troubleshooting::TroubleshootingSymptoms;
-use crate::volumes::VolumesPromises;
-use crate::worker::WorkerLoss;
+use gauntlet_core::contract::section::Section;
+use gauntlet_core::problem::Problems;
+use gauntlet_core::scenario::ClusterNeed;
+use gauntlet_core::{Capability, Contract};
 use gauntlet_engine::Scenario;
 
-/// All scenarios, in the order in which they run.
+/// The scenarios that only look at the deployment.
+const INSPECTIONS: &[&dyn Scenario] = &[
+    &deployment::Conformance,
+    &deployment::Manifests,
+    &deployment::Ready,
+    &security::SecurityPods,
+    &security::SecurityAccess,
+    &security::SecurityTls,
+    &security::SecurityTokens,
+    &volumes::VolumesPromises,
+    &sse::SseStreams,
+    &ingress::IngressRoutes,
+    &monitoring::MonitoringScrape,
+    &network::NetworkMatrix,
+];
+
+/// The scenarios that disturb the deployment, apart from those of one kind of store.
+const DISRUPTIONS: &[&dyn Scenario] = &[
+    &backup::BackupFaulty,
+    &replacement::ReleaseRestart,
+    &replacement::ReleaseRollback,
+    &replacement::ReleaseMigration,
+    &replacement::ReleaseCanary,
+    &replacement::PodKill,
+    &procedures::ProceduresPrinted,
+    &troubleshooting::TroubleshootingSymptoms,
+    &autoscaler::AutoscalerLoad,
+    &autoscaler::AutoscalerScaleDown,
+    &drain::DrainNodes,
+    &node::LOSS,
+    &node::FREEZE,
+    &node::ISOLATION,
+    &node::ZoneLoss,
+    &node::StorePowerLoss,
+    &api::ApiServerOutage,
+    &control_plane::ControlPlaneMemberLoss,
+    &control_plane::ControlPlaneRestore,
+    &replacement::ReleaseUpgrade,
+    &replacement::ReleaseMigrate,
+];
+
+/// All scenarios, in the order in which they run. Those that can share the first cluster come before those that replace it or
+/// stop one of its nodes.
 pub fn all() -> Vec<&'static dyn Scenario> {
-    vec![
-        &Conformance,
-        &Manifests,
-        &Ready,
-        &SecurityPods,
-        &SecurityAccess,
-        &SecurityTls,
-        &SecurityTokens,
-        &VolumesPromises,
-        &SseStreams,
-        &IngressRoutes,
-        &MonitoringScrape,
-        &NetworkMatrix,
-        &Failover,
-        &DrainQuorum,
-        &PeerLoss,
-        &QuorumLoss,
-        &Partition,
-        &MemberLoss,
-        &Restart,
-        &postgres::failover::FAILOVER,
-        &Connections,
-        &WorkerLoss,
-        &BackupRedis,
-        &BackupNats,
-        &BackupPostgres,
-        &BackupEtcd,
-        &BackupFaulty,
-        &ReleaseRestart,
-        &ReleaseRollback,
-        &ReleaseMigration,
-        &ReleaseCanary,
-        &PodKill,
-        &ProceduresPrinted,
-        &TroubleshootingSymptoms,
-        &AutoscalerLoad,
-        &AutoscalerScaleDown,
-        &DrainNodes,
-        &postgres::failover::NODE_FAILOVER,
-        &node::LOSS,
-        &node::FREEZE,
-        &node::ISOLATION,
-        &ZoneLoss,
-        &StorePowerLoss,
-        &ApiServerOutage,
-        &ControlPlaneMemberLoss,
-        &ControlPlaneRestore,
-        &ReleaseUpgrade,
-        &ReleaseMigrate,
-    ]
+    let (mut gentle, mut harsh): (Vec<_>, Vec<_>) = stores::scenarios().into_iter().partition(|scenario| {
+        scenario.info().cluster == ClusterNeed::Shared && !scenario.info().needs.contains(&Capability::StopNode)
+    });
+    gentle.extend([&drain::DrainQuorum as &dyn Scenario, &worker::WorkerLoss]);
+    harsh.sort_by_key(|scenario| scenario.info().cluster != ClusterNeed::Shared);
+    [INSPECTIONS, &gentle, &harsh, DISRUPTIONS].concat()
+}
+
+/// The sections of the contract beside its kernel.
+pub fn sections() -> Vec<Section> {
+    let mut sections = vec![stores::SECTION];
+    for section in all().into_iter().filter_map(Scenario::section) {
+        if sections.iter().all(|known| known.key != section.key) {
+            sections.push(section);
+        }
+    }
+    sections
+}
+
+/// Parses and checks a contract with all of its sections. `file` is its name in messages.
+///
+/// # Errors
+/// The first syntax or schema error, or else every dangling reference and contradiction.
+pub fn parse(file: &str, text: &str) -> Result<Contract, Problems> {
+    Contract::parse_with(file, text, &sections())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::backup::BackupFaulty;
     use crate::systems;
+    use gauntlet_core::Selection;
     use gauntlet_core::verdict::{MissingCapability, SkipReason};
-    use gauntlet_core::{Capability, Selection};
     use gauntlet_engine::plan;
     use std::collections::BTreeSet;
 
@@ -108,14 +111,11 @@ mod tests {
 
     /// Reports rely on this to explain why a promise was not judged.
     #[test]
-    fn promises_of_bundled_systems_are_judged_by_scenarios_that_exist() {
-        let names: BTreeSet<&str> = all().into_iter().map(|scenario| scenario.info().name).collect();
+    fn every_promise_of_a_bundled_system_has_a_judge() {
         for system in systems::names().unwrap() {
             let contract = systems::load(&system).unwrap().contract;
             for deployment in contract.overlays.keys().filter_map(|overlay| contract.deployment(Some(overlay))) {
-                let judges = deployment.judges();
-                let unknown = judges.values().flatten().find(|scenario| !names.contains(scenario.as_str()));
-                assert_eq!(unknown, None, "{system}");
+                let judges = plan::judges(&all(), deployment);
                 for promise in deployment.promises() {
                     let elsewhere = promise.judged_in.as_deref().is_some_and(systems::is_known);
                     let is_judged = elsewhere || judges.contains_key(promise.id.as_str());
@@ -126,9 +126,57 @@ mod tests {
     }
 
     #[test]
+    fn every_bundled_system_has_the_name_of_its_folder() {
+        let names = systems::names().unwrap();
+        assert!(names.iter().any(|name| name == systems::DEFAULT), "{names:?}");
+        for name in names {
+            assert_eq!(systems::load(&name).unwrap().contract.name.value, name);
+        }
+    }
+
+    #[test]
+    fn a_scenario_that_does_not_apply_to_an_overlay_judges_nothing_there() {
+        let contract = systems::load("cordum").unwrap().contract;
+        let judges = plan::judges(&all(), contract.deployment(Some("helm")).unwrap());
+        assert_eq!(
+            judges["helm.persistence"].iter().filter(|name| name.contains("failover") || name.contains("peer")).count(),
+            0
+        );
+        assert!(judges["helm.persistence"].contains("store.power-loss"));
+    }
+
+    #[test]
+    fn every_store_of_a_kind_has_a_plan_and_one_that_cannot_be_tested_says_why() {
+        let text = "
+name: shop
+overlays: {production: {path: deploy}}
+promises: [{id: keeps, says: data is kept}]
+workloads:
+  - {name: db, kind: StatefulSet, namespace: shop, labels: {app: db}, replicas: 3, ports: [{name: sql, port: 1}]}
+stores:
+  - &db {name: orders, kind: {postgres: {database: a, user: a}}, workload: db, port: 1, endpoints: ['db:1'], promise: keeps}
+  - {<<: *db, name: users}
+  - {<<: *db, name: locks, kind: etcd}
+  - {<<: *db, name: leases, kind: etcd, endpoints: ['a:1', 'b:1', 'c:1']}
+";
+        let contract = parse("system.yaml", text).unwrap();
+        for (name, expected) in [
+            ("postgres.restart", [("orders", true), ("users", true)]),
+            ("backup.postgres", [("orders", true), ("users", true)]),
+            ("etcd.member-loss", [("locks", false), ("leases", true)]),
+        ] {
+            let scenario = all().into_iter().find(|scenario| scenario.info().name == name).unwrap();
+            let plans = scenario.plan(contract.deployment(None).unwrap()).unwrap();
+            let subjects =
+                plans.iter().map(|it| (it.subject.as_ref().unwrap().name().unwrap(), it.obstacle().is_none()));
+            assert_eq!(subjects.collect::<Vec<_>>(), expected, "{name}");
+        }
+    }
+
+    #[test]
     fn durability_needs_a_power_loss_and_scaling_a_scale_down() {
         let contract = systems::load("cordum").unwrap().contract;
-        let judges = contract.deployment(None).unwrap().judges();
+        let judges = plan::judges(&all(), contract.deployment(None).unwrap());
         for (promise, scenario) in [
             ("nats.durability", "store.power-loss"),
             ("redis.cluster", "store.power-loss"),
@@ -141,7 +189,7 @@ mod tests {
     #[test]
     fn the_pace_of_an_autoscaler_is_not_judged_by_its_manifest_alone() {
         let contract = systems::load("kosmos").unwrap().contract;
-        let judges = contract.deployment(None).unwrap().judges();
+        let judges = plan::judges(&all(), contract.deployment(None).unwrap());
         let expected = ["autoscaler.load", "autoscaler.scale-down", "deployment.conformance"];
         assert_eq!(judges["scaling.pace"], expected.map(str::to_owned).into());
     }
@@ -160,7 +208,7 @@ mod tests {
             ["drain.nodes", "drain.quorum", "node.freeze", "node.isolation", "node.loss", "postgres.node-failover"];
         assert_eq!(on_one, BTreeSet::from(moving));
         assert!(skipped(2).is_empty());
-        for (promise, judges) in deployment.judges() {
+        for (promise, judges) in plan::judges(&all(), deployment) {
             assert!(judges.iter().any(|judge| !on_one.contains(judge.as_str())), "nothing judges {promise}");
         }
     }

@@ -14,11 +14,10 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{NoReadyPod, OneReadyPod};
 use gauntlet_core::property::{Compared, PropertyDifference};
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{
     Check, CheckKind, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, check_kinds, findings,
 };
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use http::request::Builder;
 use http::{HeaderMap, Request, Uri, header};
 use kube::ResourceExt;
@@ -52,21 +51,20 @@ impl Scenario for SseStreams {
         Info {
             name: "sse.streams",
             summary: "every pod streams server-sent events: streams stay open, and announce the jobs of that pod or of all",
-            needs: &[],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(420),
+            disturbs_nothing: true,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        let promised = deployment.pipelines().find(|pipeline| pipeline.events.is_some());
-        promised.map(drop).ok_or(Finding::from(NoEventStreamsPromised))
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let promises = || deployment.pipelines().flat_map(|pipeline| &pipeline.events).map(|events| &events.promise);
+        promises().next().ok_or(NoEventStreamsPromised)?;
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(promises())])
     }
+}
 
-    fn disturbs_nothing(&self) -> bool {
-        true
-    }
-
+impl SseStreams {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         if ctx.deployment().pipelines().any(|it| it.events.is_some() && is_behind_stand_in(ctx.deployment(), it)) {
             ctx.inapplicable(TokensNotChecked);

@@ -1,6 +1,7 @@
 //! Tests the size of the CI log of a run of all scenarios. No recorded run has them all, so the events are synthetic:
 //! for each scenario that applies to Cordum, as many faults, checks and metrics as real ones have, and a longer wait.
 
+use gauntlet_core::check::CheckId;
 use gauntlet_core::event::{Event, Phase, Promised, Record, RunHeader, Stage};
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::verdict::{FaultId, FaultRecord, SkipReason};
@@ -73,7 +74,10 @@ fn events(scenario: &dyn Scenario, promise: &str, failure: Option<&str>) -> Vec<
         events.push(Event::FaultHealed { scenario: name(), fault, proof: shown() });
     }
     for number in 1..=CHECKS {
-        let check = Check::new(info.name, &format!("check-{number}"), promise);
+        let check = Check {
+            id: CheckId::new(info.name, &format!("check-{number}")),
+            ..Check::new(info.name, "a check", promise)
+        };
         seen.checks.push(check.held(AsExpected).with(unavailability(number)));
     }
     let broken = failure.map(|failure| Check::new(info.name, "broken", promise).broken(Finding::quote(failure)));
@@ -112,7 +116,7 @@ fn finished(scenario: &str, verdict: Verdict, observations: Observations) -> Eve
 
 /// The log lines of a run of Cordum. `failures` are the messages of broken checks, one in each of the first scenarios.
 fn log(failures: &[String]) -> Vec<String> {
-    let contract = gauntlet_systems::load("cordum").unwrap().contract;
+    let contract = gauntlet_systems::load("cordum", &scenarios::registry::sections()).unwrap().contract;
     let deployment = contract.deployment(Some("production")).unwrap();
     let all = registry::all();
     let names: Vec<&str> = all.iter().map(|scenario| scenario.info().name).collect();

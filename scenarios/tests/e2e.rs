@@ -124,10 +124,10 @@ fn on_embedded_clusters() -> impl Iterator<Item = &'static dyn Scenario> {
 fn scenarios_of(part: &Part) -> Result<Vec<&'static dyn Scenario>, Failed> {
     let named = part.scenarios.iter().map(|name| scenario(name).ok_or_else(|| format!("there is no scenario {name}")));
     let mut all: Vec<&'static dyn Scenario> = named.collect::<Result<_, _>>()?;
-    all.extend(registry::all().into_iter().filter(|scenario| part.is_short() && scenario.is_smoke_test()));
+    all.extend(registry::all().into_iter().filter(|scenario| part.is_short() && scenario.info().is_smoke_test));
     // `deployment.ready` waits until every container has run for some time. Read-only scenarios run first and use up
     // part of that time.
-    all.sort_by_key(|scenario| match (scenario.disturbs_nothing(), scenario.is_smoke_test()) {
+    all.sort_by_key(|scenario| match (scenario.info().disturbs_nothing, scenario.info().is_smoke_test) {
         (true, false) => 0,
         (_, true) => 1,
         (false, false) => 2,
@@ -180,8 +180,10 @@ impl Capacity {
 fn part_trial(part: &'static Part, earlier: usize, capacity: Arc<Capacity>) -> Trial {
     Trial::test(format!("parts::{}::{}", part.system, part.name), move || {
         let _reserved = futures::executor::block_on(capacity.reserve(part, earlier))?;
-        let overlay =
-            systems::load(part.system)?.contract.deployment(part.overlay).map(|it| it.overlay_name.to_owned());
+        let overlay = systems::load(part.system, &scenarios::registry::sections())?
+            .contract
+            .deployment(part.overlay)
+            .map(|it| it.overlay_name.to_owned());
         let (system, overlay) = (part.system.to_owned(), overlay.unwrap_or_default());
         let case = Case { system, overlay, mutant: None };
         let tried = scenarios_of(part)?;
@@ -199,7 +201,7 @@ fn part_trial(part: &'static Part, earlier: usize, capacity: Arc<Capacity>) -> T
 }
 
 fn needs_no_cluster(scenario: &dyn Scenario) -> bool {
-    let found = systems::load(parts::ALL[0].system).ok();
+    let found = systems::load(parts::ALL[0].system, &scenarios::registry::sections()).ok();
     let deployment = found.as_ref().and_then(|found| found.contract.deployment(None));
     deployment.is_some_and(|deployment| scenario.check_manifests(deployment, &[], &Ok(vec![])).is_some())
 }
@@ -208,7 +210,7 @@ fn needs_no_cluster(scenario: &dyn Scenario) -> bool {
 fn prepare(may_start: impl Fn(&str) -> bool) -> Result<(), Error> {
     let runtime = tokio::runtime::Runtime::new().with_context(|| "cannot start".to_owned())?;
     for system in systems::names()?.into_iter().filter(|system| may_start(system)) {
-        let found = systems::load(&system)?;
+        let found = systems::load(&system, &scenarios::registry::sections())?;
         let overlay = found.contract.deployment(None).map(|deployment| deployment.overlay_name.to_owned());
         let system = System::new(found.contract, found.folder, overlay.unwrap_or_default(), None);
         let objects = &runtime.block_on(system.render())?.objects;
@@ -220,12 +222,12 @@ fn prepare(may_start: impl Fn(&str) -> bool) -> Result<(), Error> {
 fn trials() -> Vec<Trial> {
     let mut trials = Vec::new();
     for system in systems::names().unwrap_or_default() {
-        let Ok(found) = systems::load(&system) else { continue };
+        let Ok(found) = systems::load(&system, &scenarios::registry::sections()) else { continue };
         let mutants = systems::mutants(&found.folder).unwrap_or_else(|error| panic!("{error}"));
         let Some(deployment) = found.contract.deployment(None) else { continue };
         let healthy = Case { system: system.clone(), overlay: deployment.overlay_name.to_owned(), mutant: None };
         for overlay in found.contract.overlays.keys().filter(|name| *name != deployment.overlay_name) {
-            for scenario in registry::all().into_iter().filter(|it| it.is_smoke_test()) {
+            for scenario in registry::all().into_iter().filter(|it| it.info().is_smoke_test) {
                 let case = Case { overlay: overlay.clone(), ..healthy.clone() };
                 let name = format!("{system}/{overlay}::{}::passes", scenario.info().name);
                 trials.push(trial(name, scenario, case, Embedded::default(), "passed"));
@@ -242,7 +244,7 @@ fn trials() -> Vec<Trial> {
                 trials.push(trial(title, scenario, case, Embedded::default(), "failed"));
             }
             // Omit scenarios that do not apply to the system, unless it has mutants for them: then a skip is a failure.
-            if scenario.applies(deployment).is_err() && !of_scenario().any(|mutant| mutant.overlay.is_none()) {
+            if scenario.plan(deployment).is_err() && !of_scenario().any(|mutant| mutant.overlay.is_none()) {
                 continue;
             }
             trials.push(trial(title("passes"), scenario, healthy.clone(), Embedded::default(), "passed"));
@@ -288,10 +290,12 @@ fn printed_policies(system: &str, expected: &[(&str, u16)]) -> Result<(), Failed
     let mut blocked = BTreeSet::new();
     for result in observations.checks.iter().filter(|result| result.is_broken()) {
         if let Some(Reached { unexpected, .. }) = result.finding.read() {
-            blocked.extend(unexpected.iter().map(|cell| (cell.from.as_str(), cell.port)));
+            blocked.extend(unexpected.into_iter().map(|cell| (cell.from, cell.port)));
         }
     }
-    match verdict.word() == "failed" && blocked == expected.iter().copied().collect() {
+    match verdict.word() == "failed"
+        && blocked == expected.iter().map(|(from, port)| ((*from).to_owned(), *port)).collect()
+    {
         true => Ok(()),
         false => Err(format!("expected {expected:?}, got {blocked:?}\n{}", explained(&verdict, &observations)).into()),
     }
@@ -367,7 +371,7 @@ fn results_of(
 ) -> Result<BTreeMap<String, Judged>, Failed> {
     let Case { system, overlay, mutant } = case;
     let mutant = mutant.map(|mutant| mutant.folder);
-    let found = systems::load(&system)?;
+    let found = systems::load(&system, &scenarios::registry::sections())?;
     let id = run_id();
     let reports = Path::new(env!("CARGO_TARGET_TMPDIR")).join("reports");
     let folder = Folder::create(&reports, &id)?;
@@ -383,8 +387,9 @@ fn results_of(
         system.previous = Some(Arc::new(runtime.block_on(release_before(&system, scenarios))?));
     }
     // A run of only smoke tests behaves like `--smoke`. Other runs execute them in full.
-    let is_smoke_test = scenarios.len() > 1 && scenarios.iter().all(|scenario| scenario.is_smoke_test());
+    let is_smoke_test = scenarios.len() > 1 && scenarios.iter().all(|scenario| scenario.info().is_smoke_test);
     let options = Options {
+        known_scenarios: registry::all(),
         run: id,
         system,
         provider,

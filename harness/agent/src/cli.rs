@@ -3,14 +3,13 @@
 use std::ffi::OsString;
 use std::path::Path;
 use std::process::ExitCode;
-use std::time::Duration;
 
 use anyhow::Result;
 use clap::{Parser, Subcommand};
 
 use crate::{
-    ask, attempts, burst, cluster_view, confinement, dataset, handshake, idle, lifecycle, listener, nats_cli, node,
-    output, postgres_connections, probe, unsynced, workload,
+    ask, attempts, burst, confinement, dataset, handshake, idle, lifecycle, listener, nats_cli, node, output, probe,
+    stores, unsynced, workload,
 };
 
 /// The agent's arguments, if this program was started as `PROGRAM agent …` or under the name of a tool that the agent
@@ -42,22 +41,14 @@ enum Command {
     Workload(workload::WorkloadArgs),
     /// Send a command to a running workload.
     Control(workload::ControlArgs),
-    /// Print each Redis Cluster node's view of the cluster, and the result of a write to each shard, as JSON.
-    RedisClusterView {
-        /// Timeout of one query to one node, in milliseconds.
-        #[arg(long, default_value_t = 2000)]
-        timeout_ms: u64,
-    },
-    /// Open PostgreSQL connections until the needed number is reached or one is refused, and print the count, as JSON.
-    PostgresConnections {
-        #[arg(long)]
-        needed: u32,
-    },
+    /// Run a command against a store.
+    #[command(subcommand)]
+    Store(stores::Command),
     /// The subset of `nats` commands that scripts use.
     Nats(Box<nats_cli::NatsArgs>),
     /// Keep the container running, so that probes can be executed in it.
     Idle(idle::IdleArgs),
-    /// Write a test dataset, or read it back.
+    /// List, damage and measure the files of a volume.
     #[command(subcommand)]
     Dataset(dataset::DatasetCommand),
     /// Write the time to a volume with and without a sync, and note after a power cut what was lost.
@@ -111,15 +102,9 @@ pub fn dispatch(args: impl IntoIterator<Item = OsString>) -> ExitCode {
 async fn run(command: Command) -> Result<ExitCode> {
     match command {
         Command::Listener(args) => listener::run(args).await,
-        Command::Workload(args) => workload::run(args).await.map(|()| ExitCode::SUCCESS),
+        Command::Workload(args) => workload::run(args, stores::workload).await.map(|()| ExitCode::SUCCESS),
         Command::Control(args) => workload::send_command(args).await,
-        Command::RedisClusterView { timeout_ms } => {
-            let view = cluster_view::view(Duration::from_millis(timeout_ms)).await?;
-            output::json(&view).map(|()| ExitCode::SUCCESS)
-        }
-        Command::PostgresConnections { needed } => {
-            output::json(&postgres_connections::open(needed).await?).map(|()| ExitCode::SUCCESS)
-        }
+        Command::Store(command) => stores::run(command).await.map(|()| ExitCode::SUCCESS),
         Command::Nats(args) => nats_cli::run(*args).await.map(|()| ExitCode::SUCCESS),
         Command::Idle(args) => idle::run(args).await.map(|()| ExitCode::SUCCESS),
         Command::Dataset(command) => dataset::run(command).await.map(|()| ExitCode::SUCCESS),

@@ -40,8 +40,8 @@ use tokio_postgres::{Client, Config, SimpleQueryMessage, SimpleQueryRow};
 use tokio_util::sync::CancellationToken;
 
 use crate::event_stream::Events;
-use crate::postgres_link::{self, with_cause};
 use crate::settings::{env, millis};
+use crate::stores::postgres::link::{self as postgres_link, with_cause};
 
 /// The format in which a system reports a job's runs. Also used by system-specific stand-ins.
 pub use gauntlet_core::history::JobRun;

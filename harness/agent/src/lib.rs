@@ -1,7 +1,7 @@
 //! The code that Gauntlet runs inside the cluster: one multi-call program, invoked as `gauntlet agent …`.
 //!
 //! - [`workload`]: clients that use the system and record a history.
-//! - [`cluster_view`]: each Redis Cluster node's view of the cluster.
+//! - [`stores`]: the client and the test dataset of each kind of store.
 //! - [`nats_cli`]: a subset of the `nats` command.
 //! - [`probe`]: network probes; [`ask`], [`burst`]: HTTP requests; [`idle`]: keeps a container running to execute them
 //!   in.
@@ -10,9 +10,9 @@
 //! - [`listener`]: the stand-in for any service of which only the ports are known; [`jobs`], [`migrations`]: its
 //!   optional job queue and database migrations.
 //! - [`node`]: privileged operations on a node's pods, as long as the lease is renewed.
-//! - [`dataset`]: writes test datasets for backup scenarios, and reads them back.
+//! - [`dataset`]: the files of backups and volumes.
 //! - [`unsynced`]: how much disks lose in a power cut.
-//! - [`websocket`], [`event_stream`], [`redis_link`], [`nats_link`], [`etcd_link`], [`tls`], [`http_client`],
+//! - [`websocket`], [`event_stream`], [`tls`], [`http_client`],
 //!   [`http_server`], [`lifecycle`], [`settings`], `output`: I/O code shared by these modules and by the
 //!   system-specific stand-ins (`scenarios/systems/<name>/standins`).
 //!
@@ -22,10 +22,8 @@ pub mod ask;
 pub mod attempts;
 pub mod burst;
 mod cli;
-pub mod cluster_view;
 pub mod confinement;
 pub mod dataset;
-pub mod etcd_link;
 pub mod event_stream;
 pub mod handshake;
 pub mod http_client;
@@ -36,14 +34,11 @@ pub mod lifecycle;
 pub mod listener;
 pub mod migrations;
 pub mod nats_cli;
-pub mod nats_link;
 pub mod node;
 mod output;
-pub mod postgres_connections;
-pub mod postgres_link;
 pub mod probe;
-pub mod redis_link;
 pub mod settings;
+pub mod stores;
 pub mod tls;
 mod tls_or_plain;
 pub mod unsynced;

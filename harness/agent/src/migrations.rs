@@ -18,8 +18,8 @@ use gauntlet_core::database_migration::{FAILED_HALFWAY, FAILS, HALF_DONE, PAUSE_
 use tokio::time::{Instant, sleep};
 use tokio_postgres::{Client, Config, SimpleQueryMessage};
 
-use crate::postgres_link::{self, with_cause};
 use crate::settings::{env, millis};
+use crate::stores::postgres::link::{self as postgres_link, with_cause};
 
 /// More than one, so that some steps are applied before an interruption and some after it.
 const STEPS: u32 = 5;

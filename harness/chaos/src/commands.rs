@@ -5,7 +5,7 @@ use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::access::Access;
 use gauntlet_cluster::{jobs, nodes};
 use gauntlet_core::Error;
-use gauntlet_core::contract::troubleshooting::CauseKind;
+use gauntlet_core::contract::cause::CauseKind;
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::Container;
 use kube::ResourceExt;

@@ -131,3 +131,27 @@ pub async fn heal_listed(journal: &Journal, listed: &[Open], cluster: &dyn Clust
     }
     errors
 }
+
+/// For experiments with faults of several types.
+#[async_trait]
+impl Fault for Box<dyn Fault> {
+    fn disturbance(&self) -> Disturbance {
+        self.as_ref().disturbance()
+    }
+
+    async fn check(&self, fault_context: &FaultContext) -> Result<(), Error> {
+        self.as_ref().check(fault_context).await
+    }
+
+    async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
+        self.as_mut().act(fault_context).await
+    }
+
+    async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
+        self.as_ref().took_effect(fault_context).await
+    }
+
+    async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
+        self.as_ref().is_healed(fault_context).await
+    }
+}

@@ -11,7 +11,7 @@ use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::{apply, jobs};
-use gauntlet_core::contract::troubleshooting::{Cause, CauseKind};
+use gauntlet_core::contract::cause::{Cause, CauseKind};
 use gauntlet_core::{Error, Proof, findings};
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;

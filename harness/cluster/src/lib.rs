@@ -19,7 +19,6 @@
 //! - [`mutual_tls`]: testing which client certificates a port accepts
 //! - [`tokens`]: tokens that a deployment should accept or reject
 //! - [`probe`]: connections tried from inside pods
-//! - [`reviews`]: access reviews of API permissions
 //! - [`node_agent`]: capabilities that the Kubernetes API does not give, by an agent on every node
 //! - [`nodes`]: cordon, evict, drain; [`node_loss`]: loss of nodes and zones
 //! - [`traffic`]: network faults between parties
@@ -59,7 +58,6 @@ pub mod ready;
 pub mod render;
 pub mod retained_volumes;
 pub mod retry;
-pub mod reviews;
 pub mod startup;
 pub mod timeline;
 pub mod tls;

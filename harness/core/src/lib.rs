@@ -7,7 +7,6 @@
 //! - [`manifests`]: objects with their files, workloads, Services and their relations
 //! - [`conformance`]: whether manifests conform to a contract
 //! - [`confinement`]: whether the processes of containers are confined as a contract says
-//! - [`permissions`]: whether accounts have exactly the permissions that a contract lists
 //! - [`proposal`]: a contract proposed from manifests, for a person to confirm
 //! - [`check`], [`finding`]: one result of one check, as data; [`names`]: ids of metrics
 //! - [`property`], [`startup`]: findings about compared properties, and about workloads that do not start
@@ -64,7 +63,6 @@ pub mod matrix;
 pub mod names;
 pub mod node_agent;
 pub mod pattern;
-pub mod permissions;
 pub mod placement;
 pub mod problem;
 pub mod proof;

@@ -27,7 +27,7 @@ impl ClusterNeed {
 }
 
 /// A scenario's name, summary and requirements, fixed at compile time.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Info {
     /// `family.name`, for example `redis.failover`.
     pub name: &'static str,
@@ -35,8 +35,37 @@ pub struct Info {
     pub summary: &'static str,
     pub needs: &'static [Capability],
     pub cluster: ClusterNeed,
-    /// The overall time limit; past it the verdict is inconclusive.
+    /// The time limit for each subject; past it the verdict is inconclusive.
     pub deadline: HumanDuration,
+    /// Other scenarios also run on plain manifests.
+    pub needs_contract: bool,
+    /// It is quick, and most broken deployments fail it.
+    pub is_smoke_test: bool,
+    /// Runs without a contract, which should finish within minutes, omit it unless it is selected.
+    pub takes_long: bool,
+    /// It only observes the deployment: it injects no fault, and replaces and loads no pod.
+    pub disturbs_nothing: bool,
+    /// It runs the contract's migration, whose source overlay is then the default of `--from`.
+    pub migrates: bool,
+    /// It checks the manifests with the refusals of an API server, which is started for that.
+    pub asks_api_server: bool,
+}
+
+impl Info {
+    /// The values of most scenarios. Each sets its own `name` and `summary`.
+    pub const USUAL: Self = Self {
+        name: "",
+        summary: "",
+        needs: &[],
+        cluster: ClusterNeed::Shared,
+        deadline: HumanDuration::from_secs(1200),
+        needs_contract: true,
+        is_smoke_test: false,
+        takes_long: false,
+        disturbs_nothing: false,
+        migrates: false,
+        asks_api_server: false,
+    };
 }
 
 /// Scenario filters, with the same semantics as in `cargo test`.

@@ -34,6 +34,8 @@ pub struct ScenarioContext {
     pub(crate) info: Info,
     /// The scenario's name in this run, with the repetition number appended from the second repetition on.
     pub(crate) name: String,
+    /// The number of the scenario's plan that runs, counted from 0.
+    pub(crate) subject: usize,
     pub(crate) contract: Arc<Contract>,
     pub(crate) overlay: String,
     pub(crate) accepted: Arc<[Accepted]>,
@@ -83,6 +85,11 @@ pub struct ScenarioContext {
 }
 
 impl ScenarioContext {
+    /// A copy of the context for the plan with this number, which begins undisturbed.
+    pub(crate) fn for_subject(&self, subject: usize) -> Self {
+        Self { subject, is_disturbed: Arc::default(), disturbances: Arc::default(), ..self.clone() }
+    }
+
     /// A copy of the context whose clients use these endpoints.
     #[must_use]
     pub fn asking(&self, endpoints: Vec<Endpoint>) -> Self {
@@ -104,9 +111,10 @@ impl ScenarioContext {
         Deployment { contract: &self.contract, overlay_name, overlay }
     }
 
-    /// The scenario's name in a form that is valid in object names. Unique within the run.
+    /// The scenario's name in a form that is valid in object names. Unique within the run, also for each subject.
     pub fn slug(&self) -> String {
-        self.name.replace(|c: char| !c.is_ascii_alphanumeric(), "-")
+        let slug = self.name.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+        if self.subject == 0 { slug } else { format!("{slug}-s{}", self.subject + 1) }
     }
 
     /// The cluster, with what it can do beyond the Kubernetes API.

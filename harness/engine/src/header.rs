@@ -1,8 +1,9 @@
 //! The run header, and the public names that are exempt from redaction.
 
-use crate::plan::Planned;
+use crate::plan::{self, Planned};
 use crate::rerun::RerunCommand;
 use crate::run::Options;
+use crate::scenario::Scenario;
 use crate::setup::System;
 use gauntlet_cluster::images;
 use gauntlet_core::contract::Deployment;
@@ -36,7 +37,7 @@ pub(crate) fn header(options: &Options) -> RunHeader {
             .collect(),
         rerun: options.rerun.run(options.seed),
         document: options.system.contract.document_url.as_ref().map(|url| url.value.clone()),
-        promises: promised(&options.system),
+        promises: promised(&options.system, &options.known_scenarios),
         stand_ins: stand_ins(&options.system.contract, options.system.known_objects()),
         has_real_programs: ran_own_programs(&options.system.contract, options.system.known_objects()),
         accepted: options.system.accepted.to_vec(),
@@ -111,9 +112,9 @@ fn public(contract: &Contract) -> Vec<String> {
 }
 
 /// The overlay's promises, followed by the expectations of every deployment.
-fn promised(system: &System) -> Vec<Promised> {
+fn promised(system: &System, scenarios: &[&'static dyn Scenario]) -> Vec<Promised> {
     let contract = &system.contract;
-    let judges = system.deployment().map(Deployment::judges).unwrap_or_default();
+    let judges = system.deployment().map(|deployment| plan::judges(scenarios, deployment)).unwrap_or_default();
     let promised = |promise: &Promise| Promised {
         id: promise.id.value.clone(),
         says: promise.says.clone(),

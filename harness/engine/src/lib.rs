@@ -55,6 +55,7 @@ pub mod scenario;
 pub mod setup;
 mod start_logs;
 pub mod startup;
+mod subjects;
 mod supplies;
 pub mod worker;
 
@@ -62,4 +63,4 @@ pub use context::ScenarioContext;
 pub use header::redactor;
 pub use rerun::RerunCommand;
 pub use run::{Options, run};
-pub use scenario::Scenario;
+pub use scenario::{Plan, Scenario, any_of};

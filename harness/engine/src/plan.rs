@@ -8,7 +8,7 @@ use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::{MissingCapability, SkipReason};
 use gauntlet_core::{Capability, Error, Finding, Seed, Selection, findings, suggest};
 use serde_json::Value;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 findings! {
     NoContract = "no-contract" => "it checks promises of a contract; `gauntlet init` proposes one";
@@ -87,10 +87,22 @@ pub fn plan(all: &[&'static dyn Scenario], selection: &Selection, repeat: u32) -
 /// # Errors
 /// The reason why it does not, with which the scenario is skipped.
 pub fn applies(scenario: &dyn Scenario, deployment: Deployment<'_>) -> Result<(), Finding> {
-    if deployment.contract.promises.is_empty() && scenario.needs_contract() {
+    if deployment.contract.promises.is_empty() && scenario.info().needs_contract {
         return Err(NoContract.into());
     }
-    scenario.applies(deployment)
+    scenario.plan(deployment).map(drop)
+}
+
+/// The names of the scenarios that plan to judge each promise. Others may check a promise too, such as all that run load
+/// against a store.
+pub fn judges(all: &[&'static dyn Scenario], deployment: Deployment<'_>) -> BTreeMap<String, BTreeSet<String>> {
+    let mut judges: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    for scenario in all {
+        for promise in scenario.plan(deployment).into_iter().flatten().flat_map(|plan| plan.promises) {
+            judges.entry(promise).or_default().insert(scenario.info().name.to_owned());
+        }
+    }
+    judges
 }
 
 /// The scenarios that may need a cluster for the system, whose rendered manifests are `objects`.

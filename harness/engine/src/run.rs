@@ -9,6 +9,7 @@ use crate::plan::{self, Planned};
 use crate::release::{Release, adapted};
 use crate::rerun::RerunCommand;
 use crate::retained::Keep;
+use crate::scenario::Scenario;
 use crate::setup::{Stages, System, elapsed_ms};
 use crate::supplies;
 use crate::worker;
@@ -61,6 +62,8 @@ pub struct Options {
     /// Validates objects without a cluster.
     pub validator: Arc<dyn Validator>,
     pub scenarios: Vec<Planned>,
+    /// All scenarios, also those that are not selected: reports name the ones that a promise lacks.
+    pub known_scenarios: Vec<&'static dyn Scenario>,
     pub seed: Seed,
     /// Number of clusters that run concurrently.
     pub parallel: usize,
@@ -169,7 +172,7 @@ impl Shared {
     }
 
     pub fn applies(&self, planned: &Planned) -> Result<(), Finding> {
-        let is_for_it = !self.options.system.is_previous_implied || planned.scenario.migrates();
+        let is_for_it = !self.options.system.is_previous_implied || planned.scenario.info().migrates;
         if planned.scenario.info().cluster == ClusterNeed::PreviousRelease && !(self.previous.is_some() && is_for_it) {
             return Err(NoPreviousRelease.into());
         }
@@ -178,7 +181,7 @@ impl Shared {
 
     /// The results of a scenario that only checks the manifests.
     pub async fn check_manifests(&self, planned: &Planned) -> Option<Vec<CheckResult>> {
-        let refusals = match planned.scenario.asks_api_server() {
+        let refusals = match planned.scenario.info().asks_api_server {
             true => {
                 let asked = self.options.validator.refusals(&self.rendered, planned.kubernetes);
                 self.interrupted.run_until_cancelled(asked).await.unwrap_or_else(|| Err(Error::harness("interrupted")))

@@ -1,36 +1,28 @@
-//! The [`Scenario`] trait.
+//! The [`Scenario`] trait, and the [`Plan`]s that a scenario makes for a deployment.
 
 use crate::context::ScenarioContext;
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::section::Section;
 use gauntlet_core::lint::Refusals;
-use gauntlet_core::{CheckResult, Error, Finding, Info};
+use gauntlet_core::{CheckResult, Error, Finding, Info, Subject};
 use serde_json::Value;
+use std::collections::BTreeSet;
 
-/// One experiment, generic over contracts: it knows no system by name.
-pub trait Scenario: RunBoxed + Send + Sync {
+/// One kind of test, generic over contracts: it knows no system by name.
+pub trait Scenario: Send + Sync {
     fn info(&self) -> Info;
 
-    /// Checks whether this scenario applies to the deployment.
+    /// One plan for each subject that the deployment has for this scenario. They run one after the other.
     ///
     /// # Errors
-    /// The reason why it does not apply, with which the scenario is skipped.
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding>;
+    /// The reason why it has none, with which the scenario is skipped.
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding>;
 
-    /// Whether the scenario needs a contract. Other scenarios also run on plain manifests.
-    fn needs_contract(&self) -> bool {
-        true
-    }
-
-    /// Whether the scenario is part of the smoke test: it is quick, and most broken deployments fail it.
-    fn is_smoke_test(&self) -> bool {
-        false
-    }
-
-    /// Whether runs without a contract, which should finish within minutes, omit the scenario unless it is selected.
-    fn takes_long(&self) -> bool {
-        false
+    /// The section of the contract that it owns.
+    fn section(&self) -> Option<Section> {
+        None
     }
 
     /// Whether it expects pods to move to another worker node. It is skipped on a cluster with only one.
@@ -38,24 +30,9 @@ pub trait Scenario: RunBoxed + Send + Sync {
         false
     }
 
-    /// Whether it runs the contract's migration, whose source overlay is then the default of `--from`.
-    fn migrates(&self) -> bool {
-        false
-    }
-
-    /// Whether the scenario only observes the deployment: it injects no fault, and replaces and loads no pod.
-    fn disturbs_nothing(&self) -> bool {
-        false
-    }
-
     /// The programs that it runs beside the system. A run installs only those of its scenarios.
     fn tools(&self) -> &'static [Tool] {
         &[]
-    }
-
-    /// Whether [`Self::check_manifests`] uses its `refusals`, for which an API server is started.
-    fn asks_api_server(&self) -> bool {
-        false
     }
 
     /// Checks the rendered manifests alone. A scenario that returns results needs no cluster and is never run on one.
@@ -67,27 +44,64 @@ pub trait Scenario: RunBoxed + Send + Sync {
     ) -> Option<Vec<CheckResult>> {
         None
     }
+}
 
-    /// Runs the scenario. Observations are recorded in the context and determine the verdict. The system starts in its
-    /// steady state. The engine heals faults that are still open at the end.
-    ///
-    /// # Errors
-    /// The scenario could not be judged. A broken promise is a result, not an error.
-    fn run(&self, ctx: &ScenarioContext) -> impl Future<Output = Result<(), Error>> + Send
+type Work<'a> = Box<dyn FnOnce(&'a ScenarioContext) -> BoxFuture<'a, Result<(), Error>> + Send + 'a>;
+
+/// What a scenario will do to one subject, and which promises that judges.
+pub struct Plan<'a> {
+    /// `None` stands for the whole deployment.
+    pub subject: Option<Subject>,
+    /// Reports count a promise as held only once every scenario that plans to judge it has.
+    pub promises: BTreeSet<String>,
+    pub(crate) work: Result<Work<'a>, Finding>,
+}
+
+impl<'a> Plan<'a> {
+    /// A plan that runs `work`, which records its observations in the context. The system starts in its steady state, and
+    /// the engine heals faults that are still open at the end. An error means that nothing could be judged: a broken promise
+    /// is a result.
+    pub fn new<F>(work: impl FnOnce(&'a ScenarioContext) -> F + Send + 'a) -> Self
     where
-        Self: Sized;
-}
-
-/// [`Scenario::run`] for trait objects; every scenario has it.
-///
-/// `#[async_trait]` would do the same, but its lifetime bounds keep the compiler from remembering which types are `Send`
-/// (rust-lang/rust#87012), which doubles the time in which scenarios are compiled.
-pub trait RunBoxed {
-    fn run_boxed<'a>(&'a self, ctx: &'a ScenarioContext) -> BoxFuture<'a, Result<(), Error>>;
-}
-
-impl<S: Scenario> RunBoxed for S {
-    fn run_boxed<'a>(&'a self, ctx: &'a ScenarioContext) -> BoxFuture<'a, Result<(), Error>> {
-        Box::pin(self.run(ctx))
+        F: Future<Output = Result<(), Error>> + Send + 'a,
+    {
+        Self { subject: None, promises: BTreeSet::new(), work: Ok(Box::new(|ctx| Box::pin(work(ctx)))) }
     }
+
+    /// A subject that cannot be tested, for this reason. Its promises are reported as not judged.
+    pub fn impossible(why: impl Into<Finding>) -> Self {
+        Self { subject: None, promises: BTreeSet::new(), work: Err(why.into()) }
+    }
+
+    #[must_use]
+    pub fn about(self, subject: Subject) -> Self {
+        Self { subject: Some(subject), ..self }
+    }
+
+    /// Adds the ids of promises that it judges.
+    #[must_use]
+    pub fn judges(mut self, promises: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
+        self.promises.extend(promises.into_iter().map(|promise| promise.as_ref().to_owned()));
+        self
+    }
+
+    /// Why the subject cannot be tested, if it is [impossible](Self::impossible).
+    pub fn obstacle(&self) -> Option<&Finding> {
+        self.work.as_ref().err()
+    }
+}
+
+/// The plans, as [`Scenario::plan`] returns them.
+///
+/// # Errors
+/// `none` if there is no plan, and the first obstacle if all are impossible.
+pub fn any_of<'a>(
+    plans: impl IntoIterator<Item = Plan<'a>>,
+    none: impl Into<Finding>,
+) -> Result<Vec<Plan<'a>>, Finding> {
+    let plans: Vec<Plan<'a>> = plans.into_iter().collect();
+    if plans.iter().any(|plan| plan.obstacle().is_none()) {
+        return Ok(plans);
+    }
+    Err(plans.first().and_then(Plan::obstacle).cloned().unwrap_or_else(|| none.into()))
 }

@@ -13,12 +13,14 @@ use crate::retained::{self, Keep};
 use crate::run::{GivenUp, Shared, StartFailure};
 use crate::setup::{self, Deployed, Deployer, Stages, System, elapsed_ms};
 use crate::startup::{self, NotUp};
+use crate::subjects;
 use gauntlet_chaos::fault::{FaultContext, heal_all};
 use gauntlet_cluster::node_loss::NODES_PER_ZONE;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::{Cluster, prerequisites, ready};
 use gauntlet_core::contract::workload::Image;
-use gauntlet_core::event::{Event, Phase};
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::event::Event;
 use gauntlet_core::manifests::apart::nodes_needed;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::{Reason, SkipReason};
@@ -27,9 +29,6 @@ use std::num::NonZeroU8;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
-
-/// Timeout for the steady state before a scenario on a shared cluster.
-const STEADY_BETWEEN: std::time::Duration = std::time::Duration::from_secs(120);
 
 /// Works through the queue until it is empty. Every scenario taken gets a verdict.
 pub(crate) async fn work(shared: Arc<Shared>, worker: usize) {
@@ -396,6 +395,7 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         is_disturbed: Arc::default(),
         disturbances: Arc::default(),
         omitted_phases: &[],
+        subject: 0,
         fault_context: FaultContext {
             cluster: deployed.cluster.clone(),
             view: deployed.view.clone(),
@@ -418,23 +418,9 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
 async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> Result<(), Broken> {
     std::fs::create_dir_all(&ctx.folder)
         .map_err(|error| Broken::Off(Error::harness(format!("cannot create {}: {error}", ctx.folder.display()))))?;
-    let (scenario, mut own) = (planned.scenario, ctx.clone());
-    let mut task = tokio::spawn(async move {
-        own.phase(Phase::SteadyState);
-        own.steady_state(STEADY_BETWEEN)
-            .await
-            .map_err(|t| t.doing("the system was not in its steady state before the fault"))?;
-        // Addresses of pods that an earlier scenario replaced must not disturb this one's control.
-        own.cluster().flush_dns_cache().await?;
-        own.find_ways_in().await?;
-        own.begin();
-        let ended = scenario.run_boxed(&own).await;
-        own.check_undisturbed().await;
-        own.check_memory();
-        own.report_bystanders();
-        ended
-    });
-    let deadline = planned.scenario.info().deadline;
+    let mut task = tokio::spawn(subjects::run(planned.scenario, ctx.clone()));
+    let subjects = planned.scenario.plan(ctx.deployment()).map_or(1, |plans| plans.len());
+    let deadline = HumanDuration(planned.scenario.info().deadline.0 * u32::try_from(subjects).unwrap_or(1));
     let progress = EventProgress { emitter: shared.emitter.clone(), scenario: None };
     let ended = tokio::select! {
         ended = &mut task => Some(ended),

@@ -37,7 +37,7 @@ use tries::{Effort, Target, Try};
 /// # Errors
 /// The system has no such mutants, this program cannot be started, or the results cannot be written.
 pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
-    let found = systems::load(&arguments.system)?;
+    let found = systems::load(&arguments.system, &scenarios::registry::sections())?;
     let deployment = found.contract.deployment(None);
     let effort = |name: &str| scenario(name).and_then(|scenario| effort(scenario, deployment));
     let mut mutants = systems::mutants(&found.folder)?;
@@ -106,7 +106,7 @@ fn effort(scenario: &dyn Scenario, deployment: Option<Deployment<'_>>) -> Option
     match before {
         Some((before, overlay)) if before == overlay => None,
         Some(_) => Some(Effort::Faults),
-        None if scenario.disturbs_nothing() => Some(Effort::Cluster),
+        None if scenario.info().disturbs_nothing => Some(Effort::Cluster),
         None if needs_no_cluster() => Some(Effort::Manifests),
         None => Some(Effort::Faults),
     }
@@ -179,7 +179,7 @@ mod tests {
 
     #[test]
     fn each_scenario_gets_the_least_effort_that_it_needs() {
-        let found = systems::load("cordum").unwrap();
+        let found = systems::load("cordum", &scenarios::registry::sections()).unwrap();
         for (name, expected) in [
             ("deployment.conformance", Some(Effort::Manifests)),
             ("deployment.manifests", Some(Effort::Manifests)),

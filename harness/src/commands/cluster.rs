@@ -29,7 +29,8 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
                 ideal,
                 ..provider
             };
-            let (contract, settings) = (systems::load(&system.system)?.contract, images.settings(false)?);
+            let (contract, settings) =
+                (systems::load(&system.system, &scenarios::registry::sections())?.contract, images.settings(false)?);
             host::ensure_cluster(no_install).await?;
             match host::ensure(&contract, &[], &Tool::ALL, &[], no_install).await {
                 Ok(()) => host::ensure_busybox(no_install).await,

@@ -14,7 +14,7 @@ use std::path::PathBuf;
 /// # Errors
 /// The system does not exist.
 pub async fn doctor(arguments: &SystemArgs) -> Result<ExitCode, Error> {
-    let contract = systems::load(&arguments.system)?.contract;
+    let contract = systems::load(&arguments.system, &scenarios::registry::sections())?.contract;
     let needed = host::programs::needed(&contract, &[], &Tool::ALL, &[]);
     let found: Vec<Found> = needed.iter().map(|program| (*program, host::programs::find(program.name))).collect();
     of_programs(&found).into_iter().for_each(say);

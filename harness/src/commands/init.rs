@@ -7,6 +7,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::proposal::{self, LeftOut, SCHEMA_FILE, Source, propose};
 use gauntlet_core::{Contract, Error, ExitCode};
 use gauntlet_systems::{CONTRACT, SCHEMA};
+use scenarios::registry;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -42,7 +43,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
         restrictor: read.restrictor,
     };
     let proposal = propose(source, &read.manifests);
-    let contract = Contract::parse(CONTRACT, &proposal.text).map_err(|problems| {
+    let contract = registry::parse(CONTRACT, &proposal.text).map_err(|problems| {
         Error::harness(format!("the proposed contract is invalid, and nothing was written:\n{problems}"))
             .hint("this is a bug in gauntlet: please report it with these manifests")
     })?;
@@ -86,7 +87,7 @@ fn accept(path: &Path) -> Result<ExitCode, Error> {
     let text = std::fs::read_to_string(path)
         .map_err(|error| Error::input(format!("cannot read {}: {error}", path.display())))?;
     let (confirmed, count) = confirmed(&text);
-    Contract::parse(&path.display().to_string(), &confirmed)
+    registry::parse(&path.display().to_string(), &confirmed)
         .map_err(|problems| Error::input(format!("nothing was changed:\n{problems}")))?;
     std::fs::write(path, confirmed).with_context(|| format!("cannot write {}", path.display()))?;
     say(match count {

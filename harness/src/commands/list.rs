@@ -23,7 +23,7 @@ pub fn list(arguments: &ListArgs) -> Result<ExitCode, Error> {
     }
     say("\nsystems:");
     for name in systems::names()? {
-        let overlays = match systems::load(&name) {
+        let overlays = match systems::load(&name, &scenarios::registry::sections()) {
             Ok(found) => found.contract.overlays.keys().cloned().collect::<Vec<_>>().join(", "),
             Err(error) => error.message,
         };
@@ -39,14 +39,14 @@ fn explained(expected: Expectation) -> String {
 }
 
 fn of_one(system: &str, overlay: Option<&str>) -> Result<(), Error> {
-    let found = systems::load(system)?;
+    let found = systems::load(system, &scenarios::registry::sections())?;
     let deployment = deployment::overlay(&found.contract, overlay)?;
     say(format!("scenarios for {} {}:", found.contract.name.value, deployment.overlay_name));
     for scenario in registry::all() {
         let info = scenario.info();
         say(format!("  {:22} {}", info.name, info.summary));
         if let Err(cause) = plan::applies(scenario, deployment) {
-            say(format!("  {:22} skipped: {}", "", cause.to_string()));
+            say(format!("  {:22} skipped: {}", "", cause));
         }
     }
     let unconfirmed: Vec<&str> = found.contract.unconfirmed_promises().collect();
@@ -58,8 +58,10 @@ fn of_one(system: &str, overlay: Option<&str>) -> Result<(), Error> {
 
 /// Prints each scenario with the bundled systems that have an overlay it applies to.
 fn of_all() -> Result<(), Error> {
-    let systems: Vec<_> =
-        systems::names()?.into_iter().filter_map(|name| Some((systems::load(&name).ok()?, name))).collect();
+    let systems: Vec<_> = systems::names()?
+        .into_iter()
+        .filter_map(|name| Some((systems::load(&name, &scenarios::registry::sections()).ok()?, name)))
+        .collect();
     say("scenarios:");
     for scenario in registry::all() {
         let info = scenario.info();
@@ -69,8 +71,8 @@ fn of_all() -> Result<(), Error> {
         };
         let names: Vec<&str> =
             systems.iter().filter(|(found, _)| applies(found)).map(|(_, name)| name.as_str()).collect();
-        let every = !scenario.needs_contract() && names.len() == systems.len();
-        let whose = match (every, scenario.needs_contract()) {
+        let every = !scenario.info().needs_contract && names.len() == systems.len();
+        let whose = match (every, scenario.info().needs_contract) {
             (true, _) => "every deployment".to_owned(),
             (_, true) => names.join(", "),
             (_, false) => format!("{}, and every deployment that it applies to", names.join(", ")),

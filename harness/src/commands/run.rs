@@ -77,7 +77,7 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
     let system = deployment::chosen(&arguments, provider.pulls_images()).await?;
     let (mut system, planned) = without_long_scenarios(system, planned, &arguments);
     // On a shared cluster, only the requested overlay is deployed.
-    if planned.iter().any(|it| it.scenario.migrates()) && !arguments.smoke && provider.name() != "kubeconfig" {
+    if planned.iter().any(|it| it.scenario.info().migrates) && !arguments.smoke && provider.name() != "kubeconfig" {
         system = deployment::with_migration(system, arguments.no_install).await?;
     }
     system = deployment::images::replaced(system, &arguments.image).await?;
@@ -115,6 +115,7 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
     let version = arguments.kind.versions()?.first().copied().or(of_cluster).unwrap_or_default();
     let validator = Arc::new(ControlPlane { version, no_install: arguments.no_install });
     let options = Options {
+        known_scenarios: registry::all(),
         run: id,
         rerun,
         baseline,
@@ -160,8 +161,9 @@ fn without_long_scenarios(mut system: System, planned: Vec<Planned>, arguments: 
     if !system.contract.promises.is_empty() || !arguments.only.is_empty() {
         return (system, planned);
     }
-    let (long, planned): (Vec<Planned>, Vec<Planned>) = planned.into_iter().partition(|it| it.scenario.takes_long());
-    let applies = |it: &&Planned| system.deployment().is_some_and(|deployment| it.scenario.applies(deployment).is_ok());
+    let (long, planned): (Vec<Planned>, Vec<Planned>) =
+        planned.into_iter().partition(|it| it.scenario.info().takes_long);
+    let applies = |it: &&Planned| system.deployment().is_some_and(|deployment| it.scenario.plan(deployment).is_ok());
     let names: BTreeSet<&str> = long.iter().filter(applies).map(|it| it.scenario.info().name).collect();
     if !names.is_empty() {
         system.remarks.push(Finding::from(LongScenarios { scenarios: names.into_iter().map(str::to_owned).collect() }));
@@ -205,7 +207,7 @@ fn keep(arguments: &RunArgs) -> Keep {
 pub fn planned(arguments: &RunArgs) -> Result<Vec<Planned>, Error> {
     let selection = Selection { filters: arguments.only.clone(), exact: arguments.exact, skip: arguments.skip.clone() };
     let repetitions = arguments.repeat.unwrap_or(if arguments.until_fail { MAX_REPETITIONS } else { 1 });
-    let all = registry::all().into_iter().filter(|scenario| !arguments.smoke || scenario.is_smoke_test());
+    let all = registry::all().into_iter().filter(|scenario| !arguments.smoke || scenario.info().is_smoke_test);
     Ok(plan::on_each(plan::plan(&all.collect::<Vec<_>>(), &selection, repetitions)?, &arguments.kind.versions()?))
 }
 

@@ -184,7 +184,7 @@ pub fn check_expectation(id: &str) -> Result<(), Error> {
 }
 
 async fn with_contract(name: &str, arguments: &RunArgs) -> Result<System, Error> {
-    let found = systems::load(name)?;
+    let found = systems::load(name, &scenarios::registry::sections())?;
     let mutant = arguments.mutant.as_deref().map(|id| systems::mutant(&found.folder, id)).transpose()?;
     let of_mutant = mutant.as_ref().and_then(|mutant| mutant.overlay.as_deref());
     let deployment = overlay(&found.contract, arguments.overlay.as_deref().or(of_mutant))?;
@@ -264,7 +264,7 @@ async fn without_contract(paths: &[String], arguments: &RunArgs, pulls_images: b
     let Read { manifests, by, overlay, restrictor, .. } = read;
     let source = Source { name: &name, overlay: &overlay, path, definitions: "", restrictor };
     let DefaultContract { contract, objects, left_out, mut remarks } =
-        default_contract(source, &manifests, !pulls_images)
+        default_contract(source, &manifests, !pulls_images, &scenarios::registry::sections())
             .map_err(|problems| Error::input(format!("these manifests cannot be used:\n{problems}")))?;
     let mistakes = lint::mistakes(&Manifests::of(&manifests));
     let suggested = namespace::suggested(mistakes.iter().map(|mistake| &mistake.problem));

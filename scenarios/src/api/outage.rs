@@ -1,21 +1,18 @@
 //! `api.outage`: the API server is down for two minutes. Services must keep serving clients, jobs must keep
 //! finishing, and controllers must catch up afterwards. It needs no contract.
 
+use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
 use crate::workload::checks::UNAVAILABILITY;
-use crate::workload::{Histories, Load, Writers, checks, now_us, start_asking};
+use crate::workload::{Histories, Load, checks};
 use gauntlet_chaos::api_outage::ApiOutage;
 use gauntlet_chaos::replace::PodId;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
-use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, findings};
-use gauntlet_engine::{Scenario, ScenarioContext};
-use std::sync::OnceLock;
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::time::Duration;
 
 findings! {
@@ -28,11 +25,6 @@ findings! {
 /// ones after 60 s, and leaders give up their lease after 15 s.
 const AWAY_FOR: Duration = Duration::from_secs(120);
 
-/// Responses from each Service that prove it is serving after the outage.
-const SERVED: u64 = 50;
-
-const SERVED_WITHIN: Duration = Duration::from_secs(30);
-
 /// The share of jobs that may be late or fail: the deleted pod may have been working on some.
 const INTERRUPTED_JOBS_PERCENT: u64 = 5;
 
@@ -44,55 +36,64 @@ impl Scenario for ApiServerOutage {
             name: "api.outage",
             summary: "the API server is down for two minutes: Services with several replicas answer, and controllers catch up",
             needs: &[ApiOutage::NEEDS],
-            cluster: ClusterNeed::Shared,
-            deadline: HumanDuration::from_secs(1200),
+            needs_contract: false,
+            takes_long: true,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        crate::replacement::has_lasting_pods(deployment)
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        crate::lasting_pods::has_lasting_pods(deployment)?;
+        Ok(vec![Plan::new(|ctx| self.run(ctx))])
     }
+}
 
-    fn needs_contract(&self) -> bool {
-        false
-    }
-
-    fn takes_long(&self) -> bool {
-        true
-    }
-
+impl ApiServerOutage {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        let others = OnceLock::new();
-        let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
-        let (control, writers) = Writers::start_with(ctx, &others, control, Load::LIGHT).await?;
-        let candidates = replaceable(&ctx.workloads, &ctx.view().snapshot());
-        let lost = ctx.choose("lost", &candidates, |(_, pod)| pod.name.clone()).cloned();
-        let observe = async {
-            // The view is frozen: it shows the state from just before the outage.
-            let workload = lost.as_ref().map(|(workload, _)| workload);
-            if let Some(remark) = nothing_missed(workload, &ctx.view().snapshot()) {
-                ctx.remark(remark);
-            }
-            tokio::time::sleep(AWAY_FOR).await;
-            Ok(())
-        };
-        let fault = ApiOutage::new(lost.iter().map(|(_, pod)| pod.clone()).collect());
-        let Some(observed) = ctx.with_fault(fault, &control, observe).await? else {
-            fleet.finish().await?;
-            return Writers::conclude(writers, None).await;
-        };
-        let situation = Situation::ApiAway;
-        let check = ctx.check(STEADY_STATE, expectation::REPLACES.id).when(situation.clone());
-        let is_steady = ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;
-        fleet.await_service(SERVED, SERVED_WITHIN).await?;
-        // Pod changes during the outage reach the API server only afterwards, and Services follow then.
-        let window = TimeWindow { from_us: observed.injected_us, to_us: now_us() };
-        let histories = fleet.finish_after_recovery(is_steady).await?;
-        checks::services_served(ctx, &histories, &situation, window, checks::SHORTEST_LIMIT);
-        if let Some(writers) = writers {
-            check_jobs(ctx, &writers.judge(is_steady).await?, window);
+        experiment::run(ctx, ApiAway { lost_pod_of: None }).await
+    }
+}
+
+struct ApiAway {
+    /// The workload of the pod that is deleted right before the outage.
+    lost_pod_of: Option<Workload>,
+}
+
+impl Experiment for ApiAway {
+    type Seen = ();
+
+    fn clients(&self) -> Clients {
+        Clients::All(Load::LIGHT)
+    }
+
+    async fn faults(&mut self, on: &Stage<'_>, _: usize) -> Result<Faults, Error> {
+        let candidates = replaceable(&on.ctx.workloads, &on.ctx.view().snapshot());
+        let (workload, pod) = on.ctx.choose("lost", &candidates, |(_, pod)| pod.name.clone()).cloned().unzip();
+        self.lost_pod_of = workload;
+        Ok(experiment::faults([ApiOutage::new(pod.into_iter().collect())]))
+    }
+
+    async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<(), Error> {
+        // The view is frozen: it shows the state from just before the outage.
+        if let Some(remark) = nothing_missed(self.lost_pod_of.as_ref(), &on.ctx.view().snapshot()) {
+            on.ctx.remark(remark);
         }
+        tokio::time::sleep(AWAY_FOR).await;
         Ok(())
+    }
+
+    async fn recover(&mut self, on: &mut Stage<'_>, _: usize, _: &Observed<()>) -> Result<bool, Error> {
+        let is_steady = on.check_steady_state(expectation::REPLACES.id, Situation::ApiAway).await;
+        on.await_service().await?;
+        Ok(is_steady)
+    }
+
+    /// Pod changes during the outage reach the API server only afterwards, and Services follow then.
+    fn judge(&self, ctx: &ScenarioContext, record: &Record<()>) {
+        record.check_services(ctx, &Situation::ApiAway, record.until_recovered);
+        if let Some(histories) = &record.of_writers {
+            check_jobs(ctx, histories, record.until_recovered);
+        }
     }
 }
 

@@ -11,16 +11,15 @@ use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::{Existing, Problem, problems};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::duration::{HumanDuration, micros};
+use gauntlet_core::duration::micros;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::AsExpected;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::startup::StartupCause;
 use gauntlet_core::words::{list, seconds};
 use gauntlet_core::{
     Control, Error, Finding, Info, Metric, Proof, Subject, Unit, check_kinds, expectation, findings, names,
 };
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
@@ -67,19 +66,18 @@ impl Scenario for AutoscalerLoad {
             name: "autoscaler.load",
             summary: "pods are under CPU load: autoscalers scale up to their maximum, and all pods become ready",
             needs: &[LoadPods::NEEDS],
-            cluster: ClusterNeed::Shared,
-            deadline: HumanDuration::from_secs(1200),
+            needs_contract: false,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        has_autoscaler(deployment, &expectation::SCALES)
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        has_autoscaler(deployment, &expectation::SCALES)?;
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(super::promises(deployment, expectation::SCALES, "scaleUp"))])
     }
+}
 
-    fn needs_contract(&self) -> bool {
-        false
-    }
-
+impl AutoscalerLoad {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let snapshot = ctx.view().snapshot();
         let targets = targets(ctx.deployed_objects(), &snapshot);

@@ -15,10 +15,9 @@ use gauntlet_core::duration::{HumanDuration, micros};
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scaling::down::{ScaleDown, ScaledDown, first_removal};
 use gauntlet_core::scaling::is_disabled;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::words::seconds;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, check_kinds, expectation, findings};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use serde_json::Value;
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -63,23 +62,24 @@ impl Scenario for AutoscalerScaleDown {
             name: "autoscaler.scale-down",
             summary: "CPU load ends: autoscalers remove the pods that they added, and not too soon",
             needs: &[LoadPods::NEEDS],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(2400),
+            needs_contract: false,
+            takes_long: true,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        has_autoscaler(deployment, &expectation::SCALES_DOWN)
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        has_autoscaler(deployment, &expectation::SCALES_DOWN)?;
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(super::promises(
+            deployment,
+            expectation::SCALES_DOWN,
+            "scaleDown",
+        ))])
     }
+}
 
-    fn needs_contract(&self) -> bool {
-        false
-    }
-
-    fn takes_long(&self) -> bool {
-        true
-    }
-
+impl AutoscalerScaleDown {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
         record_absent(ctx, SCALES_IN, &expectation::SCALES_DOWN);

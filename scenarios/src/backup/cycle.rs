@@ -2,6 +2,7 @@
 
 use super::dataset::TestDataset;
 use super::restore;
+use super::section::Backup;
 use super::settling::settled;
 use super::take::{self, BACKUP_JOB, BackupFiles, Target};
 use super::wipe::Wipe;
@@ -13,10 +14,10 @@ use gauntlet_cluster::jobs::Ended;
 use gauntlet_cluster::volumes;
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::{Dataset, Read};
-use gauntlet_core::contract::store::Backup;
+use gauntlet_core::dataset::Snapshot;
 use gauntlet_core::dataset::comparison::DatasetCompared;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::{AsExpected, Quoted, TimedOut};
+use gauntlet_core::finding::{AsExpected, TimedOut};
 use gauntlet_core::{
     Check, CheckKind, CheckResult, Control, Error, Finding, Metric, Outcome, Proof, Situation, check_kinds, findings,
     names,
@@ -83,10 +84,10 @@ impl Loss {
 }
 
 /// The parameters of one cycle.
-pub struct BackupCycle<'a, K: TestDataset> {
+pub struct BackupCycle<'a> {
     pub ctx: &'a ScenarioContext,
     pub target: Target<'a>,
-    pub dataset: &'a K,
+    pub dataset: &'a TestDataset<'a>,
     pub number: u32,
     pub loss: Loss,
 }
@@ -101,7 +102,7 @@ struct Taken {
     control: Control,
 }
 
-impl<K: TestDataset> BackupCycle<'_, K> {
+impl BackupCycle<'_> {
     /// Runs the whole cycle. Returns whether everything was restored.
     ///
     /// # Errors
@@ -115,9 +116,8 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         if !fleet.progress(AT_WORK, AT_WORK_WITHIN).await? {
             return Err(Error::harness("the clients make no progress before the backup"));
         }
-        let before =
-            dataset.dump().await.map_err(|why| Error::harness(format!("cannot read the store's data: {why}")))?;
-        ctx.note(format!("acknowledged before the backup: {}", dataset.summary(&before)));
+        let before = dataset.read().await?;
+        ctx.note(format!("acknowledged before the backup: {}", before.summary()));
         let Taken { succeeded, time, control } = self.take(fleet, &before).await?;
         let Some((backup, before)) = self.prepare_recovery_target(before).await? else { return Ok(false) };
         // Only in the first cycle, so that the second one covers the restore of the newest backup.
@@ -127,7 +127,7 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         let lost = match self.loss {
             Loss::Deletion => {
                 let store = self.target.store.name.value.clone();
-                self.lose(Wipe { store, dataset: *dataset }, control).await?
+                self.lose(Wipe { store, dataset }, control).await?
             }
             Loss::Volumes => self.lose(self.volumes().await?, control).await?,
         };
@@ -139,14 +139,13 @@ impl<K: TestDataset> BackupCycle<'_, K> {
 
     /// For point-in-time recovery: changes the data, notes the recovery target time, and changes the data again.
     /// Returns the backup with that target and the data expected after the restore; `None` if the log is not archived.
-    async fn prepare_recovery_target(&self, before: K::Dump) -> Result<Option<(Option<Backup>, K::Dump)>, Error> {
+    async fn prepare_recovery_target(&self, before: Snapshot) -> Result<Option<(Option<Backup>, Snapshot)>, Error> {
         let Self { ctx, target, dataset, number, .. } = self;
         if !target.backup.is_to_moment() {
             return Ok(Some((None, before)));
         }
         dataset.fill(number + BEFORE_MOMENT).await?;
-        let before =
-            dataset.dump().await.map_err(|why| Error::harness(format!("cannot read the store's data: {why}")))?;
+        let before = dataset.read().await?;
         let moment = dataset.moment(target.backup.within.0).await?;
         dataset.fill(number + AFTER_MOMENT).await?;
         // The changes that must not be restored have to be archived too.
@@ -174,7 +173,7 @@ impl<K: TestDataset> BackupCycle<'_, K> {
     }
 
     /// Takes the backup while clients work.
-    async fn take(&self, fleet: Fleet<'_>, before: &K::Dump) -> Result<Taken, Error> {
+    async fn take(&self, fleet: Fleet<'_>, before: &Snapshot) -> Result<Taken, Error> {
         let (ctx, target) = (self.ctx, self.target);
         let job = format!("gauntlet-{}-{}", ctx.slug(), self.loss.word());
         let ended = take::run(ctx, target, &job, take::job(ctx, target, &job).await?).await?;
@@ -230,7 +229,7 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         backup: Option<&Backup>,
         time: Option<&str>,
         backup_succeeded: bool,
-        before: &K::Dump,
+        before: &Snapshot,
     ) -> Result<bool, Error> {
         let (ctx, started) = (self.ctx, Instant::now());
         let target = Target { backup: backup.unwrap_or(self.target.backup), ..self.target };
@@ -282,14 +281,11 @@ fn judged(check: &Check, restored: Result<(), Finding>, backup_succeeded: bool, 
 }
 
 /// Compares the data before any loss; `None` if it is unchanged.
-async fn unchanged<K: TestDataset>(dataset: &K, before: &K::Dump) -> Option<Control> {
-    match dataset.dump().await {
-        Err(text) => Some(Proof::Missing(Quoted { text }.into()).into()),
-        Ok(now) => {
-            let comparison = dataset.compared(before.clone(), now).compare();
-            let finding = Finding::from(DatasetCompared { comparison: comparison.clone() });
-            (!comparison.is_same()).then_some(Control::NotClean { client: None, finding })
-        }
+async fn unchanged(dataset: &TestDataset<'_>, before: &Snapshot) -> Option<Control> {
+    match Read::of(before, dataset.dump().await).compare() {
+        Err(text) => Some(Proof::Missing(Finding::quote(text)).into()),
+        Ok(comparison) if comparison.is_same() => None,
+        Ok(comparison) => Some(Control::NotClean { client: None, finding: DatasetCompared { comparison }.into() }),
     }
 }
 

@@ -34,7 +34,7 @@ const WITH_CHECKSUM: [&str; 4] = ["gz", "tgz", "xz", "bz2"];
 
 /// The kinds of damage that a restore can detect in files named by `pattern`. In other formats, such as tar, the last
 /// byte may be padding.
-pub(super) fn detectable(pattern: &str) -> Vec<Damage> {
+pub fn detectable(pattern: &str) -> Vec<Damage> {
     let extension = pattern.rsplit('.').next().unwrap_or_default();
     let has_checksum = WITH_CHECKSUM.iter().any(|known| known.eq_ignore_ascii_case(extension));
     Damage::ALL.into_iter().filter(|damage| has_checksum || *damage != Damage::LastByte).collect()

@@ -1,47 +1,141 @@
-//! The test dataset, independent of the kind of store.
+//! The test dataset in a store of any kind.
 
+use crate::driver::test_data::{Agent, TestData};
+use crate::driver::{self, Members};
+use crate::workload::Client;
+use crate::workload::tool::Tool;
 use async_trait::async_trait;
 use gauntlet_core::Error;
-use gauntlet_core::dataset::Compared;
-use gauntlet_core::dataset::postgres::RecoveryMoment;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::dataset::Snapshot;
+use gauntlet_core::dataset::tables::RecoveryMoment;
+use gauntlet_engine::ScenarioContext;
+use serde::de::DeserializeOwned;
 use std::time::Duration;
 
-/// Writes, reads and deletes the test dataset in a store.
-#[async_trait]
-pub trait TestDataset: Send + Sync {
-    /// Everything that was read, as digests.
-    type Dump: Clone + Send + Sync;
+const ANSWERS_WITHIN: Duration = Duration::from_secs(90);
 
-    /// Writes the data of a cycle to every part of the store. Returns a summary.
-    async fn fill(&self, cycle: u32) -> Result<String, Error>;
+/// Writes, reads and deletes the test dataset, from a pod of its own.
+pub struct TestDataset<'a> {
+    members: Members<'a>,
+    tool: Tool<'a>,
+    data: &'a dyn TestData,
+    /// Whether the system's own tables are read too.
+    reads_everything: bool,
+}
 
-    /// # Errors
-    /// Not all of it could be read.
-    async fn dump(&self) -> Result<Self::Dump, String>;
-
-    /// A human-readable summary of a dump's size.
-    fn summary(&self, dump: &Self::Dump) -> String;
-
-    /// Whether the dump has none of the dataset.
-    fn is_empty(&self, dump: &Self::Dump) -> bool;
-
-    /// Pairs two dumps, to be compared and saved.
-    fn compared(&self, before: Self::Dump, now: Self::Dump) -> Compared;
-
-    /// Deletes everything through the store itself.
-    async fn wipe(&self) -> Result<(), Error>;
-
-    /// Checks that every part of the store accepts writes.
-    async fn takes_data(&self) -> Result<(), String>;
-
-    /// Checks that the store has settled after a restore: no member is loading, replaying a log or catching up.
+impl<'a> TestDataset<'a> {
+    /// `part` distinguishes the pod from others of the scenario.
     ///
     /// # Errors
-    /// What is still going on, or why that is not known.
-    async fn is_at_rest(&self) -> Result<(), String>;
+    /// The store has no workload, or the pod does not start.
+    pub async fn open(ctx: &'a ScenarioContext, store: &'a Store, part: &str) -> Result<Self, Error> {
+        let (members, tool) = (Members::of(ctx, store)?, Tool::client_beside(ctx, &Client::Store(store), part).await?);
+        Ok(Self { members, tool, data: driver::of(store).test_data(), reads_everything: false })
+    }
+
+    /// Includes the system's own tables in dumps. Only valid while no client is writing.
+    #[must_use]
+    pub fn with_everything(self) -> Self {
+        Self { reads_everything: true, ..self }
+    }
+
+    /// Reads the dataset as it was written to an older store of the same protocol.
+    #[must_use]
+    pub fn moved_from(self, older: &'a Store) -> Self {
+        Self { data: driver::of(older).test_data(), ..self }
+    }
+
+    /// The agent's arguments for a command.
+    fn words(&self, command: &str, more: &[&str]) -> Vec<String> {
+        let words =
+            ["store", driver::of(self.members.store).protocol(), command].into_iter().chain(more.iter().copied());
+        let load = format!("gauntlet-{}-load-", self.members.ctx.slug());
+        words.map(str::to_owned).chain(self.data.arguments(command, &load)).collect()
+    }
+
+    async fn tell(&self, command: &str, more: &[&str], within: Duration) -> Result<String, String> {
+        let words = self.words(command, more);
+        self.tool.tell(&words.iter().map(String::as_str).collect::<Vec<_>>(), within).await
+    }
+
+    fn error(&self, doing: &str, why: &str) -> Error {
+        Error::harness(format!("cannot {doing} {}: {why}", self.members.store.name.value))
+    }
+
+    /// Writes the data of a cycle to every part of the store. Returns a summary.
+    ///
+    /// # Errors
+    /// The store does not have all of it afterwards.
+    pub async fn fill(&self, cycle: u32) -> Result<String, Error> {
+        let failed = |why: String| self.error("write the test dataset to", &why);
+        self.tell("fill", &["--cycle", &cycle.to_string()], ANSWERS_WITHIN).await.map_err(failed)?;
+        let filled = self.read().await?;
+        let is_empty = filled.is_empty().then(|| "it has none of what was just written".to_owned());
+        is_empty.or_else(|| self.data.gap(&filled)).map_or_else(|| Ok(filled.summary()), |why| Err(failed(why)))
+    }
+
+    /// # Errors
+    /// The client's message, if not all of it could be read.
+    pub async fn dump(&self) -> Result<Snapshot, String> {
+        let words = self.words("dump", if self.reads_everything { &["--everything"] } else { &[] });
+        parsed(&self.tool.ask(&words.iter().map(String::as_str).collect::<Vec<_>>(), ANSWERS_WITHIN).await?)
+    }
+
+    /// Like [`Self::dump`], where nothing explains a failure.
+    ///
+    /// # Errors
+    /// Not all of it could be read.
+    pub async fn read(&self) -> Result<Snapshot, Error> {
+        self.dump().await.map_err(|why| self.error("read the data of", &why))
+    }
+
+    /// Deletes everything through the store itself.
+    ///
+    /// # Errors
+    /// The store refuses.
+    pub async fn wipe(&self) -> Result<(), Error> {
+        self.data.wipe(self).await.map_err(|why| self.error("delete the data of", &why))
+    }
+
+    /// # Errors
+    /// A part of the store accepts no writes.
+    pub async fn takes_data(&self) -> Result<(), String> {
+        self.data.takes_data(self).await
+    }
+
+    /// # Errors
+    /// What is still going on after a restore, or why that is not known.
+    pub async fn is_at_rest(&self) -> Result<(), String> {
+        self.data.is_at_rest(self).await
+    }
 
     /// The current time as a recovery target. Waits up to `within` for the store's log to be archived up to it.
-    async fn moment(&self, _within: Duration) -> Result<RecoveryMoment, Error> {
-        Err(Error::harness("point-in-time recovery is supported only for PostgreSQL"))
+    ///
+    /// # Errors
+    /// The store does not report it.
+    pub async fn moment(&self, within: Duration) -> Result<RecoveryMoment, Error> {
+        let printed =
+            self.tell("moment", &["--within-seconds", &within.as_secs().to_string()], within + ANSWERS_WITHIN).await;
+        printed.and_then(|text| parsed(&text)).map_err(|why| self.error("determine the archived log of", &why))
     }
+}
+
+#[async_trait]
+impl Agent for TestDataset<'_> {
+    fn members(&self) -> Members<'_> {
+        self.members
+    }
+
+    async fn run(&self, command: &str) -> Result<String, String> {
+        self.tell(command, &[], ANSWERS_WITHIN).await
+    }
+
+    async fn peers(&self) -> Result<String, String> {
+        self.tool.ask(&["control", "peers"], ANSWERS_WITHIN).await
+    }
+}
+
+fn parsed<T: DeserializeOwned>(text: &str) -> Result<T, String> {
+    serde_json::from_str(text).map_err(|error| format!("cannot parse the agent's output: {error}"))
 }

@@ -1,34 +1,33 @@
 //! Scenarios for scheduled backups and their restore.
 //!
+//! - [`section`]: the contract's `backups`
 //! - [`names`]: timestamped names of backup files
 //! - [`take`]: takes a backup and lists its files
 //! - [`restore`]: the contract's restore procedure
-//! - [`dataset`]: the test dataset; [`redis`], [`nats`]: its implementations
+//! - [`dataset`]: the test dataset
 //! - [`wipe`]: deletes all data through the store
 //! - [`settling`]: waits until the data read after a restore is final
 //! - [`cycle`]: one cycle of backup, data loss and restore
-//! - `damaged`: restores of damaged backups, which must fail
-//! - [`trip`]: the scenarios `backup.redis` and `backup.nats`
-//! - [`postgres`]: the scenario `backup.postgres`
-//! - [`etcd`]: the scenario `backup.etcd`
+//! - `damaged`: restores of damaged backups, which must fail; `outage`: a backup while the servers are down
+//! - `undocumented`, `programs`: backup and restore with a store's own programs
+//! - [`round_trip`]: the scenario that each kind of store has
 //! - [`faulty`]: the scenario `backup.faulty`
 
 pub mod cycle;
 mod damaged;
 pub mod dataset;
-pub mod etcd;
 pub mod faulty;
 pub mod names;
-pub mod nats;
-pub mod postgres;
-pub mod redis;
+mod outage;
+mod programs;
 pub mod restore;
+pub mod round_trip;
+pub mod section;
 pub mod settling;
 pub mod take;
-pub mod trip;
+mod undocumented;
 pub mod wipe;
 
-pub use etcd::BackupEtcd;
+pub use damaged::detectable;
 pub use faulty::BackupFaulty;
-pub use postgres::BackupPostgres;
-pub use trip::{BackupNats, BackupRedis};
+pub use round_trip::RoundTrip;

@@ -2,6 +2,7 @@
 
 use super::dataset::TestDataset;
 use gauntlet_core::checks::input::Read;
+use gauntlet_core::dataset::Snapshot;
 use gauntlet_core::dataset::comparison::DatasetComparison;
 use gauntlet_engine::ScenarioContext;
 use std::sync::{Mutex, PoisonError};
@@ -15,14 +16,11 @@ const APART: Duration = Duration::from_secs(1);
 
 /// Compares until nothing differs, the difference is final, or the timeout expires. Returns the last read, paired with
 /// `before`.
-pub async fn settled<K: TestDataset>(ctx: &ScenarioContext, dataset: &K, before: &K::Dump) -> Read {
+pub async fn settled(ctx: &ScenarioContext, dataset: &TestDataset<'_>, before: &Snapshot) -> Read {
     let (started, readings) = (Instant::now(), Mutex::new(Readings::default()));
     let look = async || {
         let at = started.elapsed();
-        let read = match dataset.dump().await {
-            Ok(now) => Read::Compared(dataset.compared(before.clone(), now)),
-            Err(message) => Read::Unreadable { message },
-        };
+        let read = Read::of(before, dataset.dump().await);
         let comparison = read.compare().ok();
         if comparison.as_ref().is_some_and(DatasetComparison::is_same) {
             return Ok(read);

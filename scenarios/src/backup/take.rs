@@ -1,12 +1,14 @@
 //! Takes a backup with a Job created from the documented CronJob, and lists its files on the claim.
 
 use super::names;
+use super::section::Backup;
+use crate::driver;
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::claims::{Claim, MOUNT};
 use gauntlet_cluster::jobs::{self, Ended};
 use gauntlet_cluster::startup::{self, Existing, late_policies, may_be_too_early, met_delays, problems};
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::store::{Backup, Store, StoreKind};
+use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::micros;
 use gauntlet_core::error::WithContext;
@@ -18,7 +20,6 @@ use k8s_openapi::api::batch::v1::CronJob;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use std::mem::discriminant;
 use std::time::Duration;
 
 check_kinds! {
@@ -41,8 +42,6 @@ findings! {
             format!("no complete set of {} from the time of the job; found {found}", words::list(expected))
         }
     };
-    OtherBackupTested { backup: String } = "other-backup-tested"
-        => format!("only the contract's first backup of each type of store is tested, which is {backup}");
     JobFailedEarly { job: String } = "job-failed-early" => format!(
             "the job {job} failed within seconds, and NetworkPolicies admit a new pod up to 1.2 s after its start, as \
              on real clusters; run it with --ideal to see whether that was the cause"
@@ -70,26 +69,10 @@ pub struct Target<'a> {
 impl<'a> Target<'a> {
     /// All backups of the deployment.
     pub fn all(deployment: Deployment<'a>) -> impl Iterator<Item = Self> {
-        deployment.backups().filter_map(move |backup| {
+        deployment.entries::<Backup>().filter_map(move |backup| {
             let store = deployment.store(&backup.store.value)?;
             Some(Self { backup, store, workload: deployment.workload(&backup.workload.value)? })
         })
-    }
-
-    /// The first backup of a store that `is_meant`.
-    pub fn find(deployment: Deployment<'a>, is_meant: fn(&StoreKind) -> bool) -> Option<Self> {
-        Self::all(deployment).find(|target| is_meant(&target.store.kind))
-    }
-
-    /// Reports the other backups of this type of store as not judged, since they may share its promise.
-    pub fn record_untested(&self, ctx: &ScenarioContext) {
-        let backup = &self.backup.name.value;
-        for other in Target::all(ctx.deployment()).filter(|other| other.backup.name.value != *backup) {
-            if discriminant(&other.store.kind) == discriminant(&self.store.kind) {
-                let reason = Finding::from(OtherBackupTested { backup: backup.clone() });
-                ctx.record(other.check(ctx, super::cycle::DATA_RESTORED).not_judged(reason));
-            }
-        }
     }
 
     pub fn namespace(&self) -> &'a str {
@@ -108,10 +91,7 @@ impl<'a> Target<'a> {
 
     /// Patterns of everything that one backup leaves.
     pub fn patterns(&self) -> Vec<String> {
-        let streams = match &self.store.kind {
-            StoreKind::NatsJetstream { streams, .. } => streams.as_slice(),
-            _ => &[],
-        };
+        let streams = driver::of(self.store).test_data().streams();
         names::of_streams(&self.backup.files, streams)
     }
 
@@ -289,7 +269,7 @@ mod tests {
     #[test]
     fn every_promise_about_the_cron_job_is_compared() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let backup = contract.deployment(None).unwrap().backups().next().unwrap();
+        let backup = contract.deployment(None).unwrap().entries::<Backup>().next().unwrap();
         let promised = json!({"schedule": "0 * * * *", "successfulJobsHistoryLimit": 2, "failedJobsHistoryLimit": 2, "jobTemplate": {}});
         let broken = |change: Value| {
             let mut spec = promised.clone();

@@ -16,13 +16,13 @@ findings! {
 
 const SHOWS_WITHIN: Duration = Duration::from_secs(60);
 
-pub struct Wipe<'a, K: TestDataset> {
+pub struct Wipe<'a> {
     pub store: String,
-    pub dataset: &'a K,
+    pub dataset: &'a TestDataset<'a>,
 }
 
 #[async_trait]
-impl<K: TestDataset> Fault for Wipe<'_, K> {
+impl Fault for Wipe<'_> {
     fn disturbance(&self) -> Disturbance {
         Disturbance::Wipe { store: self.store.clone() }
     }
@@ -47,17 +47,13 @@ enum StoreState {
     TakesData,
 }
 
-impl<K: TestDataset> Wipe<'_, K> {
+impl Wipe<'_> {
     async fn look(&self, wanted: StoreState) -> Result<Finding, String> {
         if matches!(wanted, StoreState::TakesData) {
             return self.dataset.takes_data().await.map(|()| Finding::from(StoreTakesData));
         }
         let dump = self.dataset.dump().await?;
-        if self.dataset.is_empty(&dump) {
-            Ok(StoreEmpty.into())
-        } else {
-            Err(format!("still there: {}", self.dataset.summary(&dump)))
-        }
+        if dump.is_empty() { Ok(StoreEmpty.into()) } else { Err(format!("still there: {}", dump.summary())) }
     }
 
     async fn shown(&self, fault_context: &FaultContext, what: &str, wanted: StoreState) -> Proof {

@@ -71,12 +71,12 @@ impl ApiClient {
                 let keys: BTreeSet<String> = self.log.keys().into_iter().chain(found.keys().cloned()).collect();
                 for key in &keys {
                     let (value, revision) = found.get(key).cloned().unzip();
-                    self.log.observe(Observation::EtcdValue { key: key.clone(), value, revision });
+                    self.log.observe(Observation::Value { key: key.clone(), value, revision });
                 }
-                self.log.observe(Observation::DumpComplete { dump: Dump::Etcd, count: keys.len() as u64 });
+                self.log.observe(Observation::DumpComplete { dump: Dump::Values, count: keys.len() as u64 });
                 self.config_maps.remove(ctx).await?;
             }
-            Err(late) => self.log.observe(Observation::DumpFailed { dump: Dump::Etcd, error: late.to_string() }),
+            Err(late) => self.log.observe(Observation::DumpFailed { dump: Dump::Values, error: late.to_string() }),
         }
         let entries = self.log.entries().clone();
         Histories::of_entries(ctx, NAME, entries)
@@ -87,11 +87,11 @@ impl ApiClient {
 async fn write(config_maps: ConfigMaps, log: Arc<Log>, process: u32) {
     for number in 1_u64.. {
         let (id, key) = (number * u64::from(WORKERS) + u64::from(process), format!("key-{process}-{number}"));
-        let (value, group) = (format!("value of {key}"), Some(OperationGroup::etcd_writes()));
-        let op = Operation::EtcdPut { key: key.clone(), value: value.clone() };
+        let (value, group) = (format!("value of {key}"), Some(OperationGroup::writes("etcd")));
+        let op = Operation::Write { key: key.clone(), value: value.clone(), wait: None };
         log.add(|at| Entry::Invoke { client: NAME.to_owned(), process, id, at, group, op });
         let (outcome, reply, error) = match timeout(ANSWERS_WITHIN, config_maps.put(&key, &value)).await {
-            Ok(Ok(revision)) => (Outcome::Ok, Some(Reply::EtcdPut { revision }), None),
+            Ok(Ok(revision)) => (Outcome::Ok, Some(Reply::Revision { revision }), None),
             Ok(Err(error)) => (outcome_of(&error), None, Some(error_message(&error))),
             Err(_) => (Outcome::Unknown, None, Some("no answer in time".to_owned())),
         };
@@ -131,7 +131,7 @@ impl Log {
     /// The keys of all writes that began.
     fn keys(&self) -> Vec<String> {
         let key = |entry: &Entry| match entry {
-            Entry::Invoke { op: Operation::EtcdPut { key, .. }, .. } => Some(key.clone()),
+            Entry::Invoke { op: Operation::Write { key, .. }, .. } => Some(key.clone()),
             _ => None,
         };
         self.entries().iter().filter_map(key).collect()

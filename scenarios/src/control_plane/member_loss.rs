@@ -18,9 +18,8 @@ use gauntlet_core::contract::objective::ControlPlane;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::history::OperationGroup;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Control, Error, Finding, Info, Proof, Situation, Subject, findings, names};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -41,30 +40,27 @@ const WITHOUT_QUORUM_FOR: Duration = Duration::from_secs(60);
 
 pub struct ControlPlaneMemberLoss;
 
-fn objective(deployment: Deployment<'_>) -> Result<&ControlPlane, Finding> {
-    deployment.control_plane().ok_or(Finding::from(NoControlPlanePromised))
-}
-
 impl Scenario for ControlPlaneMemberLoss {
     fn info(&self) -> Info {
         Info {
             name: "control-plane.member-loss",
             summary: "the cluster's etcd loses its leader, then its quorum: the API accepts writes, then none, and Services answer",
             needs: &[ControlPlaneOutage::NEEDS],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(1500),
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        objective(deployment).map(drop)
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let objective = deployment.control_plane().ok_or(NoControlPlanePromised)?;
+        Ok(vec![Plan::new(move |ctx| self.run(ctx, objective)).judges([&objective.promise])])
     }
+}
 
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+impl ControlPlaneMemberLoss {
+    async fn run(&self, ctx: &ScenarioContext, objective: &ControlPlane) -> Result<(), Error> {
         let others = OnceLock::new();
         let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
-        let objective =
-            objective(ctx.deployment()).map_err(|_| Error::harness("no objective for the control plane"))?;
         let members = Members::of(ctx, objective.promise.as_str())?;
         let client = ApiClient::start(ctx).await?;
         let control = match client.await_writes(ctx, AT_WORK, AT_WORK_WITHIN).await && client.counts().1 == 0 {
@@ -196,7 +192,7 @@ fn judge_writes(ctx: &ScenarioContext, objective: &ControlPlane, written: &Histo
         checks::served(ctx, written, check(SERVED_AGAIN).when(situation.clone()), served);
         if let Some(unserved) = *unserved {
             let check = check(WRITES_NEED_QUORUM).when(situation.clone());
-            checks::needs_quorum(ctx, written, client, check, (unserved, OperationGroup::etcd_writes()));
+            checks::needs_quorum(ctx, written, client, check, (unserved, OperationGroup::writes("etcd")));
         }
     }
     let (check, allowance) = (check("writes".into()), Allowance { plain_percent: 0.0, replicated: 0 });

@@ -1,7 +1,7 @@
 //! The etcd members of the control plane, and the check that it is whole again after a fault.
 
-use crate::etcd::answers::{CatchUp, EtcdStatus};
-use crate::members::{MEMBERS_AGREE, MEMBERS_CATCH_UP};
+use crate::driver::checks::{MEMBERS_AGREE, MEMBERS_CATCH_UP};
+use crate::stores::etcd::answers::{CatchUp, EtcdStatus};
 use crate::workload::now_us;
 use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::ControlPlane;

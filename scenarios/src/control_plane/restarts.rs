@@ -3,7 +3,7 @@
 //!
 //! Workloads that hold a Lease are not judged: leader election requires a leader that cannot renew its Lease to stop.
 
-use crate::members::SURVIVORS_KEEP_RUNNING;
+use crate::driver::checks::SURVIVORS_KEEP_RUNNING;
 use crate::running::{self, Instance, Restart, Restarted, Running};
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;

@@ -17,12 +17,12 @@ use gauntlet_core::checks::input::Read;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::dataset::Compared;
-use gauntlet_core::dataset::etcd::{EtcdDump, EtcdKey};
+use gauntlet_core::dataset::revisions::{RevisedKey, RevisionsDump};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation, digest, findings};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -55,17 +55,20 @@ impl Scenario for ControlPlaneRestore {
             // A restore that fails leaves no cluster.
             cluster: ClusterNeed::Own,
             deadline: HumanDuration::from_secs(1500),
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        objective(deployment).map(drop)
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let (promise, within) = objective(deployment)?;
+        Ok(vec![Plan::new(move |ctx| self.run(ctx, promise, within)).judges([promise])])
     }
+}
 
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+impl ControlPlaneRestore {
+    async fn run(&self, ctx: &ScenarioContext, promise: &str, within: Duration) -> Result<(), Error> {
         let others = OnceLock::new();
         let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
-        let (promise, within) = objective(ctx.deployment()).map_err(|_| Error::harness("no restore is promised"))?;
         let members = Members::of(ctx, promise)?;
         if members.check_agreement().await.is_none() {
             return fleet.finish().await.map(drop);
@@ -82,7 +85,7 @@ impl Scenario for ControlPlaneRestore {
             return Ok(());
         }
         let read = match ctx.poll_until("the API to list what was written", READ_WITHIN, || config_maps.read()).await {
-            Ok(now) => Read::Compared(Compared::Etcd { before, now: dump(now) }),
+            Ok(now) => Read::Compared(Compared::Revisions { before, now: dump(now) }),
             Err(late) => Read::Unreadable { message: late.last_seen },
         };
         is_restored(ctx, members.check(DATA_RESTORED, &situation), read);
@@ -106,7 +109,7 @@ fn name(number: u32) -> String {
 }
 
 /// Writes the data for the snapshot, and returns it as the API has it.
-async fn fill(config_maps: &ConfigMaps) -> Result<EtcdDump, Error> {
+async fn fill(config_maps: &ConfigMaps) -> Result<RevisionsDump, Error> {
     for name in (0..KEYS).map(name) {
         config_maps.put(&name, "in the snapshot").await.with_context(|| format!("cannot create ConfigMap {name}"))?;
     }
@@ -132,14 +135,14 @@ async fn change(config_maps: &ConfigMaps) -> Result<(), Error> {
 }
 
 /// The API shows only the revision of the last write.
-fn dump(stored: BTreeMap<String, Stored>) -> EtcdDump {
-    let key = |(value, modified): Stored| EtcdKey {
+fn dump(stored: BTreeMap<String, Stored>) -> RevisionsDump {
+    let key = |(value, modified): Stored| RevisedKey {
         digest: digest::of_bytes(value.as_bytes()),
         created: 0,
         modified,
         version: 0,
     };
-    EtcdDump { keys: stored.into_iter().map(|(name, stored)| (name, key(stored))).collect() }
+    RevisionsDump { keys: stored.into_iter().map(|(name, stored)| (name, key(stored))).collect() }
 }
 
 /// Deletes a pod of a Deployment that has several, and waits for its replacement. Returns it with the ids of its

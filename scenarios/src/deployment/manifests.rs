@@ -7,9 +7,8 @@ use gauntlet_core::expectation::{self, ACCEPTED, Expectation, REFERS};
 use gauntlet_core::finding::{AsExpected, by_name};
 use gauntlet_core::lint::{Findings, Mistake, Refusals};
 use gauntlet_core::manifests::Manifest;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, check_kinds, findings, lint};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -30,26 +29,16 @@ impl Scenario for Manifests {
         Info {
             name: "deployment.manifests",
             summary: "objects are valid, what they refer to exists, and budgets allow drains and protect quorums",
-            needs: &[],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(60),
+            needs_contract: false,
+            is_smoke_test: true,
+            asks_api_server: true,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, _deployment: Deployment<'_>) -> Result<(), Finding> {
-        Ok(())
-    }
-
-    fn needs_contract(&self) -> bool {
-        false
-    }
-
-    fn is_smoke_test(&self) -> bool {
-        true
-    }
-
-    fn asks_api_server(&self) -> bool {
-        true
+    fn plan<'a>(&'a self, _: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        Ok(vec![Plan::new(|ctx| self.run(ctx))])
     }
 
     fn check_manifests(
@@ -80,7 +69,9 @@ impl Scenario for Manifests {
         };
         Some(expectation::ALL.iter().copied().flat_map(results).collect())
     }
+}
 
+impl Manifests {
     async fn run(&self, _ctx: &ScenarioContext) -> Result<(), Error> {
         Err(Error::harness("this scenario is decided by the manifests alone"))
     }

@@ -5,6 +5,7 @@ mod limits;
 mod manifests;
 mod ports;
 mod ready;
+mod store_settings;
 
 pub use conformance::Conformance;
 pub use manifests::Manifests;

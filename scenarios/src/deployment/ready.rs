@@ -6,7 +6,7 @@
 use super::limits;
 use super::manifests::{InManifests, MANIFESTS_CONSISTENT};
 use super::ports::{self, REQUESTS_PER_SECOND};
-use crate::redis::replication;
+use crate::driver::replication;
 use crate::running::{self, Restarted, Running};
 use crate::workload::ask_once;
 use gauntlet_cluster::ready::{self, is_ready};
@@ -25,7 +25,6 @@ use gauntlet_core::lint::Refusals;
 use gauntlet_core::manifests::endpoint::{self, Endpoint, Members};
 use gauntlet_core::manifests::undeclared::{NamedBy, UndeclaredPort, UndeclaredPorts};
 use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::startup::StartupCause;
 use gauntlet_core::words::lasting;
 use gauntlet_core::{
@@ -33,7 +32,7 @@ use gauntlet_core::{
 };
 use gauntlet_engine::invented::unless_invented;
 use gauntlet_engine::startup::{self, last_lines, not_started};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::{Event, Pod, PodSpec, Probe};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
@@ -81,33 +80,37 @@ impl Scenario for Ready {
         Info {
             name: startup::SCENARIO,
             summary: "nothing is disturbed: every workload starts, stays ready and does not restart, and Services answer",
-            needs: &[],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(120),
+            is_smoke_test: true,
+            needs_contract: false,
+            disturbs_nothing: true,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, _deployment: Deployment<'_>) -> Result<(), Finding> {
-        Ok(())
-    }
-
-    fn is_smoke_test(&self) -> bool {
-        true
-    }
-
-    fn needs_contract(&self) -> bool {
-        false
-    }
-
-    fn disturbs_nothing(&self) -> bool {
-        true
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let listening =
+            deployment.workloads().filter(|workload| workload.kind.is_serving() && !workload.ports.is_empty());
+        let promises = listening.map(|it| &it.promise).chain(deployment.limits().map(|it| &it.promise));
+        let promises = promises.chain(deployment.endpoints().map(|it| &it.promise));
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(promises.flatten()).judges(deployment.promises_of(&[
+            expectation::ACCEPTED,
+            expectation::REFERS,
+            expectation::STARTS,
+            expectation::STAYS_READY,
+            expectation::NO_WARNING_EVENTS,
+            expectation::HAS_MEMORY,
+            expectation::ANSWERS,
+        ]))])
     }
 
     /// No cluster brings up more replicas than the manifests ask for.
     fn check_manifests(&self, deployment: Deployment<'_>, objects: &[Value], _: &Refusals) -> Option<Vec<CheckResult>> {
         Some(conformance::too_few_replicas(self.info().name, deployment, objects)).filter(|broken| !broken.is_empty())
     }
+}
 
+impl Ready {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.without_fault();
         ctx.phase(Phase::Observe);

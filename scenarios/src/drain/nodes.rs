@@ -2,23 +2,17 @@
 //! It needs no contract.
 
 use super::{DRAIN_COMPLETES, empty_node};
-use crate::workload::{Writers, checks, now_us, start_asking};
+use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
 use gauntlet_chaos::cordon::Cordon;
 use gauntlet_cluster::nodes;
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Control, Error, Finding, Info, Situation, expectation};
-use gauntlet_engine::{Scenario, ScenarioContext};
-use std::sync::OnceLock;
+use gauntlet_core::{Capability, Error, Finding, Info, Situation, expectation};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::time::Duration;
 
 /// Drain timeout: the usual one for `kubectl drain` during an upgrade.
 const EMPTY_WITHIN: Duration = Duration::from_secs(120);
-
-/// Allowed unavailability of a Service with several pods: evictions are graceful, and other pods remain.
-const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 pub struct DrainNodes;
 
@@ -28,50 +22,59 @@ impl Scenario for DrainNodes {
             name: "drain.nodes",
             summary: "every node is drained in turn: drains complete, Services with several replicas answer",
             needs: &[Capability::DrainNodes],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(1800),
+            needs_contract: false,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        crate::replacement::has_lasting_pods(deployment)
-    }
-
-    fn needs_contract(&self) -> bool {
-        false
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        crate::lasting_pods::has_lasting_pods(deployment)?;
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(deployment.promises_of(&[expectation::DRAINS]))])
     }
 
     fn needs_second_node(&self, _: Deployment<'_>) -> bool {
         true
     }
+}
 
+impl DrainNodes {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        let others = OnceLock::new();
-        let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
-        let (control, writers) = Writers::start(ctx, &others, control).await?;
-        let from_us = now_us();
-        let mut is_steady = true;
-        for node in ctx.cluster().workers() {
-            is_steady = drain(ctx, node, &control).await?;
-            if !is_steady {
-                ctx.note(format!("the results up to {node} decide the verdict: no further node is drained"));
-                break;
-            }
-        }
-        let window = TimeWindow { from_us, to_us: now_us() };
-        let histories = fleet.finish_after_recovery(is_steady).await?;
-        checks::services_served(ctx, &histories, &Situation::NodesDrained, window, LIMIT);
-        Writers::conclude(writers, Some(is_steady)).await
+        experiment::run(ctx, Drains(ctx.cluster().workers())).await
     }
 }
 
-/// Drains one node and brings it back. Whether it was empty in time, and all pods were ready again.
-async fn drain(ctx: &ScenarioContext, node: &str, control: &Control) -> Result<bool, Error> {
-    nodes::check_drainable(ctx.access(), ctx.view(), node).await?;
-    let check = ctx.check(DRAIN_COMPLETES, expectation::DRAINS.id);
-    let empty = empty_node(ctx, node, EMPTY_WITHIN, &check);
-    let Some(observed) = ctx.with_fault(Cordon::new(node), control, empty).await? else { return Ok(false) };
-    let check = check.when(Situation::NodeDrained(node.to_owned()));
-    let is_steady = ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;
-    Ok(observed.seen && is_steady)
+/// The nodes, one for each step. Evictions are graceful and other pods remain, so Services have the default limit.
+struct Drains<'a>(&'a [String]);
+
+impl Experiment for Drains<'_> {
+    /// Whether the node was empty in time.
+    type Seen = bool;
+
+    async fn prepare(&mut self, _: &Stage<'_>) -> Result<usize, Error> {
+        Ok(self.0.len())
+    }
+
+    async fn faults(&mut self, on: &Stage<'_>, step: usize) -> Result<Faults, Error> {
+        nodes::check_drainable(on.ctx.access(), on.ctx.view(), &self.0[step]).await?;
+        Ok(experiment::faults([Cordon::new(&self.0[step])]))
+    }
+
+    async fn observe(&mut self, on: &Stage<'_>, step: usize) -> Result<bool, Error> {
+        empty_node(on.ctx, &self.0[step], EMPTY_WITHIN, &on.ctx.check(DRAIN_COMPLETES, expectation::DRAINS.id)).await
+    }
+
+    async fn recover(&mut self, on: &mut Stage<'_>, step: usize, observed: &Observed<bool>) -> Result<bool, Error> {
+        let node = &self.0[step];
+        let goes_on =
+            on.check_steady_state(expectation::DRAINS.id, Situation::NodeDrained(node.clone())).await && observed.seen;
+        if !goes_on {
+            on.ctx.note(format!("the results up to {node} decide the verdict: no further node is drained"));
+        }
+        Ok(goes_on)
+    }
+
+    fn judge(&self, ctx: &ScenarioContext, record: &Record<bool>) {
+        record.check_services(ctx, &Situation::NodesDrained, record.until_recovered);
+    }
 }

@@ -17,13 +17,11 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Drain;
 use gauntlet_core::contract::policy::{Budget, Quorum};
 use gauntlet_core::contract::workload::Workload;
-use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{
     Capability, CheckKind, Control, Error, Finding, Info, Situation, Subject, check_kinds, findings, names,
 };
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 
 check_kinds! {
     QUORUM_KEPT = "quorum-kept", "every eviction leaves a quorum of {subject} ready";
@@ -43,28 +41,27 @@ impl Scenario for DrainQuorum {
             name: "drain.quorum",
             summary: "every budget is used up and every node drained: no eviction breaks a quorum, and clients lose nothing",
             needs: &[Capability::DrainNodes],
-            cluster: ClusterNeed::Shared,
-            deadline: HumanDuration::from_secs(1200),
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        if deployment.contract.objectives.drain.is_none() {
-            return Err(NoDrainPromised.into());
-        }
-        if deployment.quorums().next().is_none() {
-            return Err(NoQuorumToKeep.into());
-        }
-        Ok(())
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let drain = deployment.contract.objectives.drain.as_ref().ok_or(NoDrainPromised)?;
+        deployment.quorums().next().ok_or(NoQuorumToKeep)?;
+        Ok(vec![
+            Plan::new(move |ctx| self.run(ctx, drain))
+                .judges([&drain.promise])
+                .judges(deployment.quorums().map(|quorum| &quorum.promise)),
+        ])
     }
 
     fn needs_second_node(&self, _: Deployment<'_>) -> bool {
         true
     }
+}
 
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        let drain = ctx.deployment().contract.objectives.drain.as_ref();
-        let drain = drain.ok_or_else(|| Error::harness("nothing is promised about draining"))?;
+impl DrainQuorum {
+    async fn run(&self, ctx: &ScenarioContext, drain: &Drain) -> Result<(), Error> {
         let (control, fleet) = start_load(ctx, Load { looks_up: true, ..Load::every_ms(50) }).await?;
         let (from_us, watcher) = (now_us(), Watcher::new());
         let is_steady = tokio::select! {

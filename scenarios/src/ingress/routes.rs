@@ -16,9 +16,8 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{AsExpected, RequestFailed};
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::undeclared::UndeclaredPorts;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -63,9 +62,10 @@ impl Scenario for IngressRoutes {
         Info {
             name: "ingress.routes",
             summary: "every route of every Ingress is requested through its controller, or a proxy in its place: a pod answers",
-            needs: &[],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(600),
+            needs_contract: false,
+            disturbs_nothing: true,
+            ..Info::USUAL
         }
     }
 
@@ -73,20 +73,22 @@ impl Scenario for IngressRoutes {
         &[Tool::IngressProxy]
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let has_route = deployment.ingresses().next().is_some() || traefik::has_route(deployment);
-        let applies = has_route || deployment.expects(&expectation::INGRESS_ROUTES);
-        applies.then_some(()).ok_or(Finding::from(NoIngress))
+        if !has_route && !deployment.expects(&expectation::INGRESS_ROUTES) {
+            return Err(NoIngress.into());
+        }
+        let of_traefik = deployment.objects().filter(|it| ["IngressRoute", "Middleware"].contains(&it.kind.as_str()));
+        let promises = deployment.ingresses().flat_map(|it| &it.promise).chain(of_traefik.map(|it| &it.promise));
+        Ok(vec![
+            Plan::new(|ctx| self.run(ctx))
+                .judges(promises)
+                .judges(deployment.promises_of(&[expectation::INGRESS_ROUTES, expectation::INGRESS_SETTINGS])),
+        ])
     }
+}
 
-    fn needs_contract(&self) -> bool {
-        false
-    }
-
-    fn disturbs_nothing(&self) -> bool {
-        true
-    }
-
+impl IngressRoutes {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let is_judged = traefik::judge(ctx).await?;
         let (outward, mut routes): (Vec<Route>, Vec<Route>) =

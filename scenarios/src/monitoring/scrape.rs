@@ -23,9 +23,8 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::list;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckKind, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::Api;
 use kube::api::ListParams;
@@ -56,9 +55,9 @@ impl Scenario for MonitoringScrape {
         Info {
             name: "monitoring.scrape",
             summary: "a Prometheus scrapes the monitors' targets: metrics exist, and alerts fire only when they should",
-            needs: &[],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(600),
+            disturbs_nothing: true,
+            ..Info::USUAL
         }
     }
 
@@ -66,14 +65,13 @@ impl Scenario for MonitoringScrape {
         &[Tool::Prometheus]
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        deployment.monitoring().map(drop).ok_or(Finding::from(NoMonitoringPromised))
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let monitoring = deployment.monitoring().ok_or(NoMonitoringPromised)?;
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(&monitoring.promise)])
     }
+}
 
-    fn disturbs_nothing(&self) -> bool {
-        true
-    }
-
+impl MonitoringScrape {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.without_fault();
         let deployment = ctx.deployment();

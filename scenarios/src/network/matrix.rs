@@ -9,7 +9,7 @@ use super::policies::Policies;
 use super::questions::{Questions, must_listen};
 use super::sweeps::{self, ProbeRequests, Sweep};
 use super::targets;
-use crate::redis::replication;
+use crate::driver::replication;
 use crate::workload::fleet;
 use gauntlet_chaos::deny::{Canary, DenyIngress};
 use gauntlet_cluster::probe::Target;
@@ -22,7 +22,6 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::matrix::PolicyEffect;
 use gauntlet_core::matrix::judge::{self, ControlProbes, Enforcement, Probed};
 use gauntlet_core::matrix::probes::{MatrixProbes, ProbedCell};
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Control, Error, Finding, Info, Metric, Unit, check_kinds, findings, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Namespace;
@@ -62,25 +61,23 @@ impl Scenario for NetworkMatrix {
             name: "network.matrix",
             summary: "every source tries every destination and port: documented connections succeed, the rest are blocked",
             needs: &[Capability::EnterPods],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(600),
+            disturbs_nothing: true,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        let network = network(deployment).ok_or(Finding::from(NoNetworkPromised))?;
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<gauntlet_engine::Plan<'a>>, Finding> {
+        let network = network(deployment).ok_or(NoNetworkPromised)?;
         if network.restricted_ingress.is_empty() && network.restricted_egress.is_empty() {
             return Err(NoNetworkRestrictionsPromised.into());
         }
-        Ok(())
+        Ok(vec![gauntlet_engine::Plan::new(move |ctx| self.run(ctx, network)).judges([&network.promise])])
     }
+}
 
-    fn disturbs_nothing(&self) -> bool {
-        true
-    }
-
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        let network = network(ctx.deployment()).ok_or_else(|| Error::harness("no network to check"))?;
+impl NetworkMatrix {
+    async fn run(&self, ctx: &ScenarioContext, network: &Network) -> Result<(), Error> {
         // An unconfirmed promise decides no verdict, so the outcome of each unconfirmed row can be reported too.
         let assumed = ctx.is_unconfirmed(network.promise.as_str()).then(|| network.assumed());
         let network = assumed.as_ref().unwrap_or(network);

@@ -2,7 +2,7 @@
 
 use super::outage::{is_behind, node_of};
 use super::volumes::bound_pods;
-use crate::redis::placement::PlacedCluster;
+use crate::driver::replication;
 use gauntlet_cluster::nodes::is_controlled;
 use gauntlet_cluster::ready;
 use gauntlet_engine::ScenarioContext;
@@ -17,13 +17,13 @@ pub fn hardest<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> Option<&
     Placement::of(ctx).hardest(groups, |_| false)
 }
 
-/// As [`hardest`], but a group without which a Redis Cluster cannot fail over comes first.
+/// As [`hardest`], but a group without which a store cannot fail over comes first.
 pub fn hardest_with<'a>(
     ctx: &ScenarioContext,
     groups: &'a [Vec<String>],
-    redis: Option<&PlacedCluster<'_>>,
+    stores: &[Box<dyn replication::Placement + '_>],
 ) -> Option<&'a [String]> {
-    Placement::of(ctx).hardest(groups, |group| redis.is_some_and(|redis| !redis.can_fail_over(group)))
+    Placement::of(ctx).hardest(groups, |group| stores.iter().any(|store| !store.can_fail_over(group)))
 }
 
 /// The node of each pod in a set; `None` for an unscheduled pod.
@@ -61,13 +61,13 @@ impl Placement {
         }
     }
 
-    fn hardest<'a>(&self, groups: &'a [Vec<String>], stops_redis: impl Fn(&[String]) -> bool) -> Option<&'a [String]> {
+    fn hardest<'a>(&self, groups: &'a [Vec<String>], stops_store: impl Fn(&[String]) -> bool) -> Option<&'a [String]> {
         let losses = |group: &[String]| {
             let is_lost = |node: &Option<String>| node.as_ref().is_some_and(|node| group.contains(node));
             let whole = |each: &[Nodes]| each.iter().filter(|it| !it.is_empty() && it.iter().all(is_lost)).count();
             let lost = |pods: &Nodes| pods.iter().filter(|node| is_lost(node)).count();
             let sets = (whole(&self.services), whole(&self.workloads), lost(&self.bound), whole(&self.stores));
-            (stops_redis(group), lost(&self.irreplaceable), sets, lost(&self.all))
+            (stops_store(group), lost(&self.irreplaceable), sets, lost(&self.all))
         };
         let groups = groups.iter().map(|group| (losses(group), group.as_slice()));
         groups.filter(|((.., pods), _)| *pods > 0).rev().max_by_key(|(losses, _)| *losses).map(|(_, group)| group)

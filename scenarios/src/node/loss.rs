@@ -3,13 +3,14 @@
 
 use super::choice::hardest_with;
 use super::outage::lose;
-use crate::redis::placement::PlacedCluster;
+use crate::driver::replication;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::expectation;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 
 /// A scenario with one kind of node outage.
 pub struct NodeLoss {
@@ -49,34 +50,34 @@ impl Scenario for NodeLoss {
             // After drains and failovers pods are not where they were deployed: most members of a store may be on one node.
             cluster: ClusterNeed::Own,
             deadline: HumanDuration::from_secs(1500),
+            needs_contract: false,
+            // `node.loss` alone covers most of what the three find.
+            takes_long: self.outage != Outage::Stop,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        crate::replacement::has_lasting_pods(deployment)
-    }
-
-    fn needs_contract(&self) -> bool {
-        false
-    }
-
-    /// `node.loss` alone covers most of what the three find.
-    fn takes_long(&self) -> bool {
-        self.outage != Outage::Stop
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        crate::lasting_pods::has_lasting_pods(deployment)?;
+        let promises =
+            if self.outage == Outage::Stop { deployment.promises_of(&[expectation::KEEPS_DATA]) } else { vec![] };
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(promises)])
     }
 
     fn needs_second_node(&self, _: Deployment<'_>) -> bool {
         true
     }
+}
 
+impl NodeLoss {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let nodes: Vec<Vec<String>> = ctx.cluster().workers().iter().map(|node| vec![node.clone()]).collect();
-        let redis = PlacedCluster::find(ctx).await?;
-        let node = hardest_with(ctx, &nodes, redis.as_ref())
+        let stores = replication::placements(ctx).await?;
+        let node = hardest_with(ctx, &nodes, &stores)
             .ok_or_else(|| Error::harness("no node that may be disturbed runs pods of the deployment"))?;
         let fails_over = async {
-            if let Some(redis) = &redis {
-                redis.check_served(ctx, node, &self.situation).await;
+            for store in &stores {
+                store.check_served(node, &self.situation).await;
             }
             Ok(())
         };

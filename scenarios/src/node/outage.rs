@@ -6,20 +6,20 @@
 
 use super::avoided::AfterNotice;
 use super::volumes::check_bound;
+use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
 use crate::workload::tool::Tool;
-use crate::workload::{Client, Writers, checks, start_asking};
+use crate::workload::{Client, checks};
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{node_loss, ready};
 use gauntlet_core::checkers::TimeWindow;
-use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::{Check, Error, Situation, check_kinds, expectation};
+use gauntlet_core::{Check, CheckKind, Error, Situation, check_kinds, expectation};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 
 check_kinds! {
@@ -44,47 +44,71 @@ pub async fn lose(
     situation: &Situation,
     once_noticed: impl Future<Output = Result<(), Error>> + Send,
 ) -> Result<(), Error> {
-    let others = OnceLock::new();
-    let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
-    if ctx.endpoints.is_empty() {
-        // A client on another node is needed to observe that these nodes stop responding.
-        Tool::client(ctx, &Client::Services(&[])).await?;
+    experiment::run(ctx, NodesOut { nodes, outage, situation, once_noticed: Some(once_noticed) }).await
+}
+
+struct NodesOut<'a, F> {
+    nodes: &'a [String],
+    outage: Outage,
+    situation: &'a Situation,
+    once_noticed: Option<F>,
+}
+
+impl<F> NodesOut<'_, F> {
+    fn check(&self, ctx: &ScenarioContext, kind: CheckKind) -> Check {
+        ctx.check(kind, expectation::REPLACES.id).when(self.situation.clone())
     }
-    let (control, writers) = Writers::start(ctx, &others, control).await?;
-    let within = ctx.deployment().contract.steady_state.within.0;
-    let check = |name| ctx.check(name, expectation::REPLACES.id).when(situation.clone());
-    let stays_away = outage != Outage::Stop;
-    let observe = async {
+}
+
+impl<F: Future<Output = Result<(), Error>> + Send> Experiment for NodesOut<'_, F> {
+    /// `None` if the nodes stay out until their pods are evicted.
+    type Seen = Option<AfterNotice>;
+
+    async fn faults(&mut self, on: &Stage<'_>, _: usize) -> Result<Faults, Error> {
+        if on.ctx.endpoints.is_empty() {
+            // A client on another node is needed to observe that these nodes stop responding.
+            Tool::client(on.ctx, &Client::Services(&[])).await?;
+        }
+        Ok(experiment::faults([NodeOutage::new(self.nodes.to_vec(), self.outage)]))
+    }
+
+    async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<Self::Seen, Error> {
+        let (ctx, nodes) = (on.ctx, self.nodes);
         await_noticed(ctx, nodes).await?;
-        once_noticed.await?;
-        if stays_away {
-            replace_elsewhere(ctx, nodes, check(REPLACED_ELSEWHERE), within).await?;
+        if let Some(once_noticed) = self.once_noticed.take() {
+            once_noticed.await?;
+        }
+        if self.outage != Outage::Stop {
+            let check = self.check(ctx, REPLACED_ELSEWHERE);
+            replace_elsewhere(ctx, nodes, check, ctx.deployment().contract.steady_state.within.0).await?;
             return Ok(None);
         }
-        let after_notice = AfterNotice::observe(ctx, &fleet, nodes).await;
+        let after_notice = AfterNotice::observe(ctx, &on.fleet, nodes).await;
         // Last, because it removes lost pods from their Services.
-        check_bound(ctx, nodes, situation).await?;
+        check_bound(ctx, nodes, self.situation).await?;
         Ok(Some(after_notice))
-    };
-    let observed = ctx.with_fault(NodeOutage::new(nodes.to_vec(), outage), &control, observe).await?;
-    let Some(observed) = observed else {
-        Writers::conclude(writers, None).await?;
-        return fleet.finish().await.map(drop);
-    };
-    let is_steady = ctx.check_steady_state(&check(STEADY_STATE), within).await;
-    if stays_away && is_steady {
-        let unmet = |snapshot: &Snapshot| left_over(&ctx.workloads, snapshot);
-        ctx.check_until(check(NONE_LEFT_OVER), "evicted pods to terminate", within, unmet).await;
     }
-    let histories = fleet.finish_after_recovery(is_steady).await?;
-    let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
-    checks::services_served(ctx, &histories, situation, window, LIMIT);
-    if let Some(after_notice) = &observed.seen {
-        after_notice.check(ctx, &histories, situation);
+
+    async fn recover(&mut self, on: &mut Stage<'_>, _: usize, observed: &Observed<Self::Seen>) -> Result<bool, Error> {
+        let (ctx, is_stopped) = (on.ctx, self.outage == Outage::Stop);
+        if let Some(writers) = on.writers.as_mut().filter(|_| is_stopped) {
+            writers.lost_power(TimeWindow { from_us: observed.injected_us, to_us: observed.effective_us });
+        }
+        let is_steady = on.check_steady_state(expectation::REPLACES.id, self.situation.clone()).await;
+        if is_steady && !is_stopped {
+            let (check, within) = (self.check(ctx, NONE_LEFT_OVER), ctx.deployment().contract.steady_state.within.0);
+            ctx.check_until(check, "evicted pods to terminate", within, |snapshot| left_over(&ctx.workloads, snapshot))
+                .await;
+        }
+        Ok(is_steady)
     }
-    let power_lost = TimeWindow { from_us: observed.injected_us, to_us: observed.effective_us };
-    let writers = writers.map(|writers| if stays_away { writers } else { writers.after_power_loss(power_lost) });
-    Writers::conclude(writers, Some(is_steady)).await
+
+    fn judge(&self, ctx: &ScenarioContext, record: &Record<Self::Seen>) {
+        checks::services_served(ctx, &record.histories, self.situation, record.during, LIMIT);
+        for after_notice in record.steps.iter().flat_map(|step| &step.seen) {
+            after_notice.check(ctx, &record.histories, self.situation);
+        }
+    }
 }
 
 /// Evicts the pods on these nodes, as the cluster would after five minutes, and checks that they are replaced.

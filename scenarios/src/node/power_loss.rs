@@ -5,6 +5,7 @@
 //! less than a store may lose, the power is cut again, since a store that never syncs would be indistinguishable from
 //! one that does.
 
+use crate::driver::{self, NO_LOSS};
 use crate::volumes::own::OwnVolumes;
 use crate::workload::checks::{self, Allowance, MESSAGES_INTACT, SERVED_AGAIN, Served};
 use crate::workload::writers::{SYNC_LAG, allowed, may_lose};
@@ -13,16 +14,16 @@ use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::checks::load::ACKNOWLEDGED_WRITES;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::{HumanDuration, micros};
 use gauntlet_core::error::WithContext;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::words::milliseconds;
 use gauntlet_core::{Capability, Error, Finding, Info, Situation, Subject, expectation, findings, names};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::Api;
 use std::collections::BTreeSet;
@@ -69,16 +70,19 @@ impl Scenario for StorePowerLoss {
             name: "store.power-loss",
             summary: "all nodes of the stores lose their power at once: they serve again, with what they had to write to disk",
             needs: &[NodeOutage::NEEDS, Capability::LoseUnsynced, Capability::MakeVolumes],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(1800),
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        let writes = deployment.stores().any(|store| store.kind.synced_within().is_some());
-        writes.then_some(()).ok_or(Finding::from(NoDurableStore))
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let on_disk = || deployment.stores().filter(|store| driver::of(store).synced_within().is_some());
+        on_disk().next().ok_or(NoDurableStore)?;
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(on_disk().filter_map(Store::durability))])
     }
+}
 
+impl StorePowerLoss {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.view().complete().await;
         let stores = on_disks(ctx.deployment(), &ctx.view().snapshot());
@@ -120,7 +124,7 @@ impl StoreOnDisk<'_> {
     }
 
     fn promise(&self) -> &str {
-        self.store.durability().map_or(expectation::KEEPS_DATA.id, |promise| promise.as_str())
+        driver::durability(self.store)
     }
 }
 
@@ -129,15 +133,14 @@ fn on_disks<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<StoreOnD
     let on_disk = |store: &'a Store| {
         let workload = deployment.workload(&store.workload.value)?;
         let pods = ready::pods_of(workload, snapshot);
-        let client = Client::all(deployment).into_iter().find(|client| client.name() == store.name.value)?;
+        let client = Client::Store(store);
         let allowance = allowed(deployment, client).map(|(allowance, _)| allowance);
         // With several servers another may take over, and the contract does not say how much data it must have.
-        let nothing = Allowance { plain_percent: 0.0, replicated: 0 };
-        let allowance = allowance.or((deployment.replicas(workload) == 1).then_some(nothing))?;
+        let allowance = allowance.or((deployment.replicas(workload) == 1).then_some(NO_LOSS))?;
         Some(StoreOnDisk {
             store,
             client,
-            may_lose: may_lose(store.kind.synced_within()?),
+            may_lose: may_lose(driver::of(store).synced_within()?),
             allowance,
             nodes: pods.iter().filter_map(|pod| pod.spec.as_ref()?.node_name.clone()).collect(),
             claim: pods.iter().find_map(claim_of)?,
@@ -149,7 +152,7 @@ fn on_disks<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<StoreOnD
 /// Breaks the promises that a store keeps its data on disk, where its pods have no volume that outlasts them.
 fn record_absent_volumes(ctx: &ScenarioContext) {
     let (deployment, snapshot) = (ctx.deployment(), ctx.view().snapshot());
-    for store in deployment.stores().filter(|store| store.kind.synced_within().is_some()) {
+    for store in deployment.stores().filter(|store| driver::of(store).synced_within().is_some()) {
         let Some((promise, workload)) = store.durability().zip(deployment.workload(&store.workload.value)) else {
             continue;
         };
@@ -285,10 +288,9 @@ fn judge(
     let may_lose_all = store.may_lose >= WRITTEN_BACK;
     if may_lose_all || !cuts.iter().any(|cut| cut.is_conclusive(store.may_lose)) {
         let lost_us = cuts.iter().map(|cut| cut.lost_us).max().unwrap_or_default();
-        let reason = Finding::from(DisksLostLittle { lost_us, allowed_us: micros(store.may_lose) });
-        let is_stream = matches!(store.store.kind, StoreKind::NatsJetstream { .. });
+        let finding = Finding::from(DisksLostLittle { lost_us, allowed_us: micros(store.may_lose) });
+        let is_stream = store.client.model() == Model::Messages;
         let check = check(if is_stream { MESSAGES_INTACT } else { ACKNOWLEDGED_WRITES });
-        let finding = reason;
         ctx.record(if may_lose_all { check.not_judged(finding) } else { check.unknown(finding) });
         return;
     }

@@ -3,6 +3,7 @@
 
 use super::outage::node_of;
 use crate::volumes::bound::VolumeMoved;
+use crate::volumes::section::VolumePromise;
 use crate::volumes::{VOLUMES_BOUND_TO_NODE, is_scheduled};
 use futures::future::try_join_all;
 use gauntlet_cluster::node_loss;
@@ -10,7 +11,6 @@ use gauntlet_cluster::nodes::is_controlled;
 use gauntlet_cluster::ready::is_finished;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::volumes::VolumePromise;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::{CheckKind, Error, Finding, Situation, Subject, pattern};
 use gauntlet_engine::ScenarioContext;
@@ -25,7 +25,7 @@ const DECIDED_WITHIN: Duration = Duration::from_secs(60);
 /// The pods with a volume that is promised to be bound to its node, each with that promise and the claim.
 pub fn bound_pods<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<(&'a VolumePromise, String, Arc<Pod>)> {
     let mut found = Vec::new();
-    for promised in deployment.volumes().filter(|promised| promised.bound_to_node) {
+    for promised in deployment.entries::<VolumePromise>().filter(|promised| promised.bound_to_node) {
         let is_meant = |claim: &&str| promised.claims.iter().any(|it| pattern::matches(it.as_str(), claim));
         let pods = snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&promised.namespace.value));
         for pod in pods.filter(|pod| is_replaced_when_deleted(pod)) {

@@ -14,7 +14,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::finding::{AsExpected, NoReadyPod};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -46,27 +46,25 @@ impl Scenario for ZoneLoss {
             needs: &[NodeOutage::NEEDS],
             cluster: ClusterNeed::Zones,
             deadline: HumanDuration::from_secs(1500),
+            needs_contract: false,
+            takes_long: true,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         // Without a contract, the running pods determine whether zone spreading is requested.
         if !deployment.contract.promises.is_empty() && !is_promised(deployment) {
             return Err(NoZonesPromised.into());
         }
         let mut serving = deployment.workloads().filter(|workload| workload.kind.is_serving());
-        let several = serving.any(|workload| deployment.replicas(workload) > 1);
-        several.then_some(()).ok_or(Finding::from(NoReplicatedWorkload))
+        serving.find(|workload| deployment.replicas(workload) > 1).ok_or(NoReplicatedWorkload)?;
+        let quorums = deployment.quorums().filter(|quorum| quorum.after_zone_loss).map(|quorum| &quorum.promise);
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(quorums).judges(deployment.promises_of(&[expectation::SPREADS]))])
     }
+}
 
-    fn needs_contract(&self) -> bool {
-        false
-    }
-
-    fn takes_long(&self) -> bool {
-        true
-    }
-
+impl ZoneLoss {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.view().complete().await;
         let snapshot = ctx.view().snapshot();

@@ -1,10 +1,10 @@
 //! Checks whether a procedure had its expected effect. Pure.
 
+use crate::procedures::section::Effect;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{jobs, nodes, ready};
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::procedure::Effect;
 use k8s_openapi::api::apps::v1;
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{Pod, PodTemplateSpec};
@@ -155,7 +155,7 @@ pub fn has_images_of(deployment: &v1::Deployment, before: &PodTemplateSpec) -> b
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::{Contract, yaml};
+    use gauntlet_core::yaml;
     use serde_json::{Value, json};
 
     const SHOP: &str = "
@@ -188,7 +188,7 @@ workloads:
 
     /// The unmet parts of an effect after commands changed `before` to `after`.
     fn lacking(effect: &str, before: &Snapshot, after: &Snapshot) -> Vec<String> {
-        let contract = Contract::parse("system.yaml", SHOP).unwrap();
+        let contract = crate::registry::parse("system.yaml", SHOP).unwrap();
         let effect: Effect = yaml::parse("system.yaml", effect).unwrap();
         let template = deployment("web:1", 1).spec.as_ref().unwrap().template.clone();
         let templates = [(("shop".to_owned(), "web".to_owned()), template)].into();

@@ -4,6 +4,7 @@ use super::effect::{Expected, Templates, has_images_of, is_complete};
 use super::groups::groups;
 use super::manifests::{self, NEW_TAG};
 use crate::node::hardest;
+use crate::procedures::section::{Effect, Procedure, RunValue};
 use crate::steps::StepFailed;
 use async_trait::async_trait;
 use futures::future::try_join_all;
@@ -20,7 +21,6 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{nodes, ownership};
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::model::Ref;
-use gauntlet_core::contract::procedure::{Effect, Procedure, RunValue};
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::proof::WaitedInVain;
 use gauntlet_core::{Check, CheckKind, Error, Finding, Proof, Situation, Subject, check_kinds, findings};
@@ -93,7 +93,7 @@ impl<'a> Commands<'a> {
         let last = Mutex::new(templates.clone());
         let nodes = nodes(ctx).await?;
         let contract = ctx.deployment();
-        let jobs = contract.procedures().filter_map(|procedure| match &procedure.expect {
+        let jobs = contract.entries::<Procedure>().filter_map(|procedure| match &procedure.expect {
             Effect::JobSucceeded(name) => contract.workload(&name.value),
             _ => None,
         });
@@ -394,11 +394,11 @@ fn workload(deployment: &Deployment) -> Workload {
 async fn nodes(ctx: &ScenarioContext) -> Result<Vec<String>, Error> {
     let workers = ctx.cluster().workers();
     let groups: Vec<Vec<String>> = workers.iter().map(|node| vec![node.clone()]).collect();
-    let is_needed = ctx.deployment().procedures().any(Procedure::needs_node);
+    let is_needed = ctx.deployment().entries::<Procedure>().any(Procedure::needs_node);
     let Some(first) = hardest(ctx, &groups).and_then(<[String]>::first).filter(|_| is_needed) else {
         return Ok(vec![]);
     };
-    let needs_all = ctx.deployment().procedures().any(|procedure| procedure.needs(RunValue::EachNode));
+    let needs_all = ctx.deployment().entries::<Procedure>().any(|procedure| procedure.needs(RunValue::EachNode));
     let others = workers.iter().filter(|node| needs_all && *node != first);
     let chosen: Vec<String> = std::iter::once(first).chain(others).cloned().collect();
     for node in &chosen {
@@ -413,13 +413,14 @@ async fn nodes(ctx: &ScenarioContext) -> Result<Vec<String>, Error> {
 #[async_trait]
 impl Fault for Commands<'_> {
     fn disturbance(&self) -> Disturbance {
-        let headings = self.ctx.deployment().procedures().map(|procedure| procedure.says.value.clone()).collect();
+        let headings =
+            self.ctx.deployment().entries::<Procedure>().map(|procedure| procedure.says.value.clone()).collect();
         Disturbance::Commands { headings, before: self.before.clone() }
     }
 
     async fn act(&mut self, _: &FaultContext) -> Result<(), Error> {
         let commands = &*self;
-        for group in groups(commands.ctx.deployment().procedures()) {
+        for group in groups(commands.ctx.deployment().entries::<Procedure>()) {
             try_join_all(group.into_iter().map(|procedure| commands.follow_all(procedure))).await?;
         }
         Ok(())

@@ -1,7 +1,7 @@
 //! Groups consecutive procedures that affect different workloads, to run them concurrently and overlap their waits.
 //! Pure.
 
-use gauntlet_core::contract::procedure::{Effect, Procedure};
+use crate::procedures::section::{Effect, Procedure};
 use std::collections::BTreeSet;
 
 /// Groups of procedures in the contract's order. One that affects all workloads runs alone.

@@ -9,7 +9,9 @@ mod effect;
 pub(crate) mod follow;
 mod groups;
 mod manifests;
+pub mod section;
 
+use crate::procedures::section::Procedure;
 use crate::workload::now_us;
 use crate::workload::{Load, Writers, checks, start_asking};
 use follow::Commands;
@@ -17,11 +19,10 @@ use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::procedure::Procedure;
+use gauntlet_core::contract::section::Section;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Error, Finding, Info, Situation, expectation, findings};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -45,8 +46,8 @@ impl Scenario for ProceduresPrinted {
             name: "procedures.printed",
             summary: "documented commands are run as they are printed: each succeeds and does what it says, Services answer",
             needs: &[Capability::DrainNodes],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(1800),
+            ..Info::USUAL
         }
     }
 
@@ -54,15 +55,24 @@ impl Scenario for ProceduresPrinted {
         &[Tool::Kubectl]
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        let has_one = deployment.procedures().next().is_some();
-        has_one.then_some(()).ok_or(Finding::from(NoProceduresPromised))
+    fn section(&self) -> Option<Section> {
+        Some(Section::of::<Procedure>())
+    }
+
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let promises = deployment.entries::<Procedure>().map(|entry| &entry.promise);
+        if deployment.entries::<Procedure>().next().is_none() {
+            return Err(NoProceduresPromised.into());
+        }
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(promises)])
     }
 
     fn needs_second_node(&self, deployment: Deployment<'_>) -> bool {
-        deployment.procedures().any(Procedure::needs_node)
+        deployment.entries::<Procedure>().any(Procedure::needs_node)
     }
+}
 
+impl ProceduresPrinted {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let others = OnceLock::new();
         let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };

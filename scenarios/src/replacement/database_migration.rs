@@ -1,21 +1,16 @@
 //! `release.migration`: a release's database migrations are killed in the middle of a step, under load. The old pods
 //! must keep serving, nothing may be lost, and a rerun must complete the migrations.
 
-use super::{SERVED, SERVED_WITHIN};
-use crate::workload::{Writers, checks, start_asking};
+use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
 use gauntlet_chaos::database_migration::{DatabaseMigration, End, InterruptedMigration};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checkers::TimeWindow;
-use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::JobPart;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::finding::AsExpected;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use serde_json::Value;
-use std::sync::OnceLock;
 use std::time::Duration;
 
 check_kinds! {
@@ -27,9 +22,6 @@ findings! {
         => "the contract names no image that migrates a database";
     NoDatabaseMigration = "no-database-migration" => "no job and no init container of a Deployment migrates a database";
 }
-
-/// As for a restart: where init containers migrate, pods are replaced one after the other.
-const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 pub struct ReleaseMigration;
 
@@ -51,18 +43,21 @@ impl Scenario for ReleaseMigration {
         Info {
             name: "release.migration",
             summary: "a database migration is killed half way: the old pods serve, another run completes it",
-            needs: &[],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(1800),
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let mut parts = deployment.contract.images.iter().flat_map(|image| &image.jobs);
-        let migrates = parts.any(JobPart::ends) || deployment.expects(&expectation::MIGRATES);
-        migrates.then_some(()).ok_or(Finding::from(NoDatabaseMigrationPromised))
+        if !parts.any(JobPart::ends) && !deployment.expects(&expectation::MIGRATES) {
+            return Err(NoDatabaseMigrationPromised.into());
+        }
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(deployment.promises_of(&[expectation::MIGRATES]))])
     }
+}
 
+impl ReleaseMigration {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let faults = InterruptedMigration::all(ctx.deployed_objects(), &ctx.run, &release_name(ctx));
         if faults.is_empty() {
@@ -71,28 +66,37 @@ impl Scenario for ReleaseMigration {
         }
         let migrations: Vec<(String, DatabaseMigration)> =
             faults.iter().map(|fault| (fault.workload().to_owned(), fault.migration().clone())).collect();
-        let others = OnceLock::new();
-        let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
-        let (control, writers) = Writers::start(ctx, &others, control).await?;
-        let within = ctx.deployment().contract.steady_state.within.0;
-        let observe = async {
-            for (workload, migration) in &migrations {
-                check_completed(ctx, workload, migration, within).await;
-            }
-            fleet.await_service(SERVED, SERVED_WITHIN).await
-        };
-        let observed = ctx.with_faults(faults, &control, observe).await?;
-        let Some(observed) = observed else {
-            fleet.finish().await?;
-            return Writers::conclude(writers, None).await;
-        };
-        let situation = Situation::MigrationInterrupted;
-        let check = ctx.check(STEADY_STATE, expectation::MIGRATES.id).when(situation.clone());
-        let is_steady = ctx.check_steady_state(&check, within).await;
-        let histories = fleet.finish_after_recovery(is_steady).await?;
-        let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
-        checks::services_served(ctx, &histories, &situation, window, LIMIT);
-        Writers::conclude(writers, Some(is_steady)).await
+        experiment::run(ctx, Interruption { faults: experiment::faults(faults), migrations }).await
+    }
+}
+
+struct Interruption {
+    faults: Faults,
+    /// Each with the name of its workload.
+    migrations: Vec<(String, DatabaseMigration)>,
+}
+
+impl Experiment for Interruption {
+    type Seen = ();
+
+    async fn faults(&mut self, _: &Stage<'_>, _: usize) -> Result<Faults, Error> {
+        Ok(std::mem::take(&mut self.faults))
+    }
+
+    async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<(), Error> {
+        for (workload, migration) in &self.migrations {
+            check_completed(on.ctx, workload, migration, on.ctx.deployment().contract.steady_state.within.0).await;
+        }
+        on.await_service().await
+    }
+
+    async fn recover(&mut self, on: &mut Stage<'_>, _: usize, _: &Observed<()>) -> Result<bool, Error> {
+        Ok(on.check_steady_state(expectation::MIGRATES.id, Situation::MigrationInterrupted).await)
+    }
+
+    /// As for a restart: where init containers migrate, pods are replaced one after the other.
+    fn judge(&self, ctx: &ScenarioContext, record: &Record<()>) {
+        record.check_services(ctx, &Situation::MigrationInterrupted, record.during);
     }
 }
 

@@ -1,19 +1,14 @@
 //! `pod.kill`: one pod of each workload is force-deleted, all at once.
 
-use super::{Replacement, has_lasting_pods};
-use crate::workload::checks;
+use super::Replacement;
+use crate::experiment;
+use crate::lasting_pods::has_lasting_pods;
 use gauntlet_chaos::replace::{KillPods, PodId};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation, expectation};
-use gauntlet_engine::{Scenario, ScenarioContext};
-use std::time::Duration;
-
-/// Clients get no warning: they find out through errors and connection timeouts.
-const LIMIT: Duration = checks::SHORTEST_LIMIT;
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 
 pub struct PodKill;
 
@@ -22,20 +17,18 @@ impl Scenario for PodKill {
         Info {
             name: "pod.kill",
             summary: "a pod of each workload is lost: it is replaced, Services with several replicas answer",
-            needs: &[],
-            cluster: ClusterNeed::Shared,
-            deadline: HumanDuration::from_secs(1200),
+            needs_contract: false,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        has_lasting_pods(deployment)
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        has_lasting_pods(deployment)?;
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(deployment.promises_of(&[expectation::REPLACES]))])
     }
+}
 
-    fn needs_contract(&self) -> bool {
-        false
-    }
-
+impl PodKill {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let snapshot = ctx.view().snapshot();
         let victim = |workload: &Workload| {
@@ -51,6 +44,7 @@ impl Scenario for PodKill {
             return Err(Error::harness("no workload has long-running pods"));
         }
         let (situation, completes) = (Situation::PodsKilled, expectation::REPLACES);
-        Replacement { fault: KillPods::new(pods), situation, completes, limit: LIMIT }.run(ctx).await
+        experiment::run(ctx, Replacement { faults: experiment::faults([KillPods::new(pods)]), situation, completes })
+            .await
     }
 }

@@ -21,7 +21,7 @@ use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, Error, Finding, Info, Proof, Situation, check_kinds, findings};
 use gauntlet_engine::release::Release;
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use kube::ResourceExt;
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
@@ -54,21 +54,20 @@ impl Scenario for ReleaseMigrate {
         Info {
             name: "release.migrate",
             summary: "the old overlay is replaced by the documented steps: its data is migrated, none of its pods still serves",
-            needs: &[],
             cluster: ClusterNeed::PreviousRelease,
             deadline: HumanDuration::from_secs(2400),
+            migrates: true,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        let leads_here = deployment.migrations().next().is_some();
-        leads_here.then_some(()).ok_or(Finding::from(NoMigrationsPromised))
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        deployment.migrations().next().ok_or(NoMigrationsPromised)?;
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(deployment.migrations().map(|migration| &migration.promise))])
     }
+}
 
-    fn migrates(&self) -> bool {
-        true
-    }
-
+impl ReleaseMigrate {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let (release, before) = (ctx.next_release()?.clone(), ctx.before_release());
         let Some(migration) = migration(before.deployment(), ctx.deployment()) else {

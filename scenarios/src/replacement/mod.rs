@@ -23,37 +23,14 @@ pub use upgrade::ReleaseUpgrade;
 
 use crate::drain::quorum::check_quorum;
 use crate::drain::watch::Watcher;
-use crate::workload::{Writers, checks, start_asking};
-use gauntlet_chaos::Fault;
-use gauntlet_core::checkers::TimeWindow;
+use crate::experiment::{Experiment, Faults, Observed, Record, SERVED, SERVED_WITHIN, Stage};
 use gauntlet_core::checks::kinds::STEADY_STATE;
-use gauntlet_core::contract::Deployment;
 use gauntlet_core::expectation::Expectation;
-use gauntlet_core::{Error, Finding, Situation, check_kinds, findings};
+use gauntlet_core::{Error, Situation, check_kinds};
 use gauntlet_engine::ScenarioContext;
-use std::sync::OnceLock;
-use std::time::Duration;
 
 check_kinds! {
     QUORUM_DURING_ROLLOUT = "quorum-during-rollout", "a rollout leaves a quorum of {subject} ready";
-}
-
-findings! {
-    NoServingWorkload = "no-serving-workload" => "it only has jobs";
-}
-
-/// Responses from each Service that show that it is available again. More would dilute the share of failed requests.
-const SERVED: u64 = 50;
-
-const SERVED_WITHIN: Duration = Duration::from_secs(30);
-
-/// Checks that the deployment has long-running pods.
-///
-/// # Errors
-/// There are none.
-pub(crate) fn has_lasting_pods(deployment: Deployment<'_>) -> Result<(), Finding> {
-    let mut workloads = deployment.workloads();
-    workloads.any(|workload| workload.kind.is_serving()).then_some(()).ok_or(Finding::from(NoServingWorkload))
 }
 
 /// Runs a rollout of these workloads, and checks the quorums that the contract promises for them during rollouts.
@@ -75,37 +52,37 @@ async fn keeping_quorums(
     Ok(())
 }
 
-/// A fault that replaces pods, and the expectations under it.
-struct Replacement<F> {
-    fault: F,
+/// A fault that replaces pods, and the expectations under it. The limit of unavailability only covers the time for clients to
+/// switch to other pods.
+struct Replacement {
+    faults: Faults,
     situation: Situation,
     /// The expectation that new pods become ready.
     completes: Expectation,
-    /// How long a Service with several pods may be unavailable.
-    limit: Duration,
 }
 
-impl<F: Fault> Replacement<F> {
-    /// Sends requests to every Service and writes to every store, first without the fault, then under it until all pods
-    /// are ready again.
-    async fn run(self, ctx: &ScenarioContext) -> Result<(), Error> {
-        let others = OnceLock::new();
-        let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
-        let (control, writers) = Writers::start(ctx, &others, control).await?;
-        let check = ctx.check(STEADY_STATE, self.completes.id).when(self.situation.clone());
-        let observe = async {
-            let is_steady = ctx.check_rollout(&check, ctx.deployment().contract.steady_state.within.0).await;
-            if is_steady {
-                fleet.await_service(SERVED, SERVED_WITHIN).await?;
-            }
-            Ok(is_steady)
-        };
-        let observed = ctx.with_fault(self.fault, &control, observe).await?;
-        let histories = fleet.finish_after_recovery(observed.as_ref().is_some_and(|it| it.seen)).await?;
-        if let Some(observed) = &observed {
-            let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
-            checks::services_served(ctx, &histories, &self.situation, window, self.limit);
+impl Experiment for Replacement {
+    /// Whether all pods are ready again.
+    type Seen = bool;
+
+    async fn faults(&mut self, _: &Stage<'_>, _: usize) -> Result<Faults, Error> {
+        Ok(std::mem::take(&mut self.faults))
+    }
+
+    async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<bool, Error> {
+        let check = on.ctx.check(STEADY_STATE, self.completes.id).when(self.situation.clone());
+        let is_steady = on.ctx.check_rollout(&check, on.ctx.deployment().contract.steady_state.within.0).await;
+        if is_steady {
+            on.await_service().await?;
         }
-        Writers::conclude(writers, observed.map(|observed| observed.seen)).await
+        Ok(is_steady)
+    }
+
+    async fn recover(&mut self, _: &mut Stage<'_>, _: usize, observed: &Observed<bool>) -> Result<bool, Error> {
+        Ok(observed.seen)
+    }
+
+    fn judge(&self, ctx: &ScenarioContext, record: &Record<bool>) {
+        record.check_services(ctx, &self.situation, record.during);
     }
 }

@@ -1,22 +1,16 @@
 //! `release.restart`: all workloads are restarted at once, as in a release. Quorums that the contract promises during
 //! rollouts must stay ready.
 
-use super::{Replacement, has_lasting_pods, keeping_quorums};
-use crate::workload::checks;
+use super::{Replacement, keeping_quorums};
+use crate::experiment;
+use crate::lasting_pods::has_lasting_pods;
 use gauntlet_chaos::replace::RollingRestart;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation, expectation};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use kube::ResourceExt;
-use std::time::Duration;
-
-/// A rolling restart leaves other pods serving, so this only covers the time for clients to switch, on a machine that
-/// is busy starting pods.
-const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 pub struct ReleaseRestart;
 
@@ -25,20 +19,24 @@ impl Scenario for ReleaseRestart {
         Info {
             name: "release.restart",
             summary: "all workloads are restarted: the restart completes, Services with several replicas answer",
-            needs: &[],
-            cluster: ClusterNeed::Shared,
-            deadline: HumanDuration::from_secs(1200),
+            needs_contract: false,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        has_lasting_pods(deployment)
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        has_lasting_pods(deployment)?;
+        let quorums = deployment.quorums().filter(|quorum| quorum.during_rollouts).map(|quorum| &quorum.promise);
+        let rollouts = deployment.endpoints().flat_map(|endpoint| &endpoint.rollouts).map(|rollouts| &rollouts.promise);
+        Ok(vec![
+            Plan::new(|ctx| self.run(ctx))
+                .judges(quorums.chain(rollouts))
+                .judges(deployment.promises_of(&[expectation::RESTARTS, expectation::SERVES])),
+        ])
     }
+}
 
-    fn needs_contract(&self) -> bool {
-        false
-    }
-
+impl ReleaseRestart {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let snapshot = ctx.view().snapshot();
         let serving = ctx.workloads.iter().filter(|workload| workload.is_serving()).cloned();
@@ -51,10 +49,10 @@ impl Scenario for ReleaseRestart {
             return Err(Error::harness("no workload restarts by itself"));
         }
         let restarted: Vec<String> = workloads.iter().map(|workload| workload.name.clone()).collect();
-        let fault = RollingRestart::new(workloads);
+        let faults = experiment::faults([RollingRestart::new(workloads)]);
         let (situation, completes) = (Situation::Restarted, expectation::RESTARTS);
-        let replacement = Replacement { fault, situation, completes, limit: LIMIT };
-        keeping_quorums(ctx, &restarted, replacement.run(ctx)).await
+        let replacement = Replacement { faults, situation, completes };
+        keeping_quorums(ctx, &restarted, experiment::run(ctx, replacement)).await
     }
 }
 

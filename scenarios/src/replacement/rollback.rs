@@ -3,24 +3,20 @@
 
 use super::database_migration::release_name;
 use super::{SERVED, SERVED_WITHIN, keeping_quorums};
-use crate::workload::{Fleet, Writers, checks, now_us, start_asking};
+use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
 use gauntlet_chaos::database_migration::{DatabaseMigration, FailingMigration};
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
 use gauntlet_chaos::rollout_history;
 use gauntlet_cluster::startup::Workload;
-use gauntlet_core::checkers::TimeWindow;
-use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::WorkloadKind;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::finding::AsExpected;
-use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Control, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_core::{Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use k8s_openapi::api::apps::v1;
 use kube::ResourceExt;
-use std::sync::{Arc, OnceLock};
-use std::time::Duration;
+use std::sync::Arc;
 
 check_kinds! {
     ROLLBACK_POSSIBLE = "rollback-possible", "a bad release of {subject} can be rolled back";
@@ -31,10 +27,6 @@ findings! {
     NoRollingDeployment = "no-rolling-deployment" => "no Deployment keeps old pods while a release starts";
 }
 
-/// How long a Service with several pods may be unavailable. The old pods keep running, so this only allows for a busy
-/// machine.
-const LIMIT: Duration = checks::SHORTEST_LIMIT;
-
 pub struct ReleaseRollback;
 
 impl Scenario for ReleaseRollback {
@@ -42,26 +34,20 @@ impl Scenario for ReleaseRollback {
         Info {
             name: "release.rollback",
             summary: "a release does not start: the old pods go on serving, and a rollback restores everything without loss",
-            needs: &[],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(1800),
+            needs_contract: false,
+            takes_long: true,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        let mut workloads = deployment.workloads();
-        let has_one = workloads.any(|workload| workload.kind == WorkloadKind::Deployment);
-        has_one.then_some(()).ok_or(Finding::from(NoDeployment))
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        deployment.workloads().find(|workload| workload.kind == WorkloadKind::Deployment).ok_or(NoDeployment)?;
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(deployment.promises_of(&[expectation::ROLLS_BACK]))])
     }
+}
 
-    fn needs_contract(&self) -> bool {
-        false
-    }
-
-    fn takes_long(&self) -> bool {
-        true
-    }
-
+impl ReleaseRollback {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let snapshot = ctx.view().snapshot();
         let is_of_system = |deployment: &v1::Deployment| {
@@ -80,70 +66,63 @@ impl Scenario for ReleaseRollback {
             return Ok(());
         }
         let names: Vec<String> = released.iter().map(|deployment| deployment.name_any()).collect();
-        keeping_quorums(ctx, &names, release_each_defect(ctx, &released)).await
+        let releases = BadReleases { released: released.into_iter().cloned().collect(), changed: vec![] };
+        keeping_quorums(ctx, &names, experiment::run(ctx, releases)).await
     }
 }
 
-/// Rolls out a release with each defect in turn and rolls it back, under load.
-async fn release_each_defect(ctx: &ScenarioContext, released: &[&Arc<v1::Deployment>]) -> Result<(), Error> {
-    let others = OnceLock::new();
-    let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
-    let (control, writers) = Writers::start(ctx, &others, control).await?;
-    let from_us = now_us();
-    let (mut is_steady, mut goes_on) = (None, true);
-    for defect in Defect::ALL {
-        let releases: Vec<Release> = released.iter().filter_map(|it| Release::of(it, defect)).collect();
-        if defect == Defect::Image && is_refused(ctx, &releases).await? {
-            continue;
+/// A step for each defect, and a last one for migrations that fail halfway. To undo those, a Deployment is rolled back, and a Job
+/// is deleted.
+struct BadReleases {
+    released: Vec<Arc<v1::Deployment>>,
+    /// The namespaces and names of the Deployments that the current step changes.
+    changed: Vec<(String, String)>,
+}
+
+impl Experiment for BadReleases {
+    type Seen = ();
+
+    async fn prepare(&mut self, _: &Stage<'_>) -> Result<usize, Error> {
+        Ok(Defect::ALL.len() + 1)
+    }
+
+    async fn faults(&mut self, on: &Stage<'_>, step: usize) -> Result<Faults, Error> {
+        let Some(&defect) = Defect::ALL.get(step) else { return Ok(self.failing_migrations(on.ctx)) };
+        let releases: Vec<Release> = self.released.iter().filter_map(|it| Release::of(it, defect)).collect();
+        if defect == Defect::Image && is_refused(on.ctx, &releases).await? {
+            return Ok(vec![]);
         }
-        let observe = async {
-            // The release fails at once: with fewer answers, one failed request would be more than a percent.
-            fleet.await_service(2 * SERVED, SERVED_WITHIN).await?;
-            roll_back(ctx, releases.iter().map(|it| (it.namespace.as_str(), it.deployment.as_str())).collect()).await
+        self.changed = releases.iter().map(|it| (it.namespace.clone(), it.deployment.clone())).collect();
+        Ok(experiment::faults([FailingRelease::new(defect, releases)]))
+    }
+
+    async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<(), Error> {
+        // The release fails at once: with fewer answers, one failed request would be more than a percent.
+        on.fleet.await_service(2 * SERVED, SERVED_WITHIN).await?;
+        roll_back(on.ctx, &self.changed).await
+    }
+
+    async fn recover(&mut self, on: &mut Stage<'_>, _: usize, _: &Observed<()>) -> Result<bool, Error> {
+        Ok(on.check_steady_state(expectation::ROLLS_BACK.id, Situation::ReleaseFailed).await)
+    }
+
+    /// The old pods keep running, so the limit only allows for a busy machine.
+    fn judge(&self, ctx: &ScenarioContext, record: &Record<()>) {
+        record.check_services(ctx, &Situation::ReleaseFailed, record.until_recovered);
+    }
+}
+
+impl BadReleases {
+    fn failing_migrations(&mut self, ctx: &ScenarioContext) -> Faults {
+        let is_released = |(namespace, name): (&str, &str)| {
+            self.released.iter().any(|it| it.name_any() == name && it.namespace().as_deref() == Some(namespace))
         };
-        let observed = ctx.with_fault(FailingRelease::new(defect, releases.clone()), &control, observe).await?;
-        if observed.is_some() {
-            is_steady = Some(check_restored(ctx).await);
-        }
-        goes_on = observed.is_some() && is_steady == Some(true);
-        if !goes_on {
-            break;
-        }
+        let mut faults = FailingMigration::all(ctx.deployed_objects(), &ctx.run, &release_name(ctx));
+        faults.retain(|fault| deployment_of(fault.migration()).is_none_or(is_released));
+        let changed = faults.iter().filter_map(|fault| deployment_of(fault.migration()));
+        self.changed = changed.map(|(namespace, name)| (namespace.to_owned(), name.to_owned())).collect();
+        experiment::faults(faults)
     }
-    if goes_on && release_failing_migrations(ctx, released, &control, &fleet).await? {
-        is_steady = Some(check_restored(ctx).await);
-    }
-    let window = TimeWindow { from_us, to_us: now_us() };
-    let histories = fleet.finish_after_recovery(is_steady == Some(true)).await?;
-    if is_steady.is_some() {
-        checks::services_served(ctx, &histories, &Situation::ReleaseFailed, window, LIMIT);
-    }
-    Writers::conclude(writers, is_steady).await
-}
-
-/// Rolls out migrations that fail halfway, and undoes them: a Deployment is rolled back, and a Job is deleted. Returns
-/// whether there were any, and they failed.
-async fn release_failing_migrations(
-    ctx: &ScenarioContext,
-    released: &[&Arc<v1::Deployment>],
-    control: &Control,
-    fleet: &Fleet<'_>,
-) -> Result<bool, Error> {
-    let is_released = |(namespace, name): (&str, &str)| {
-        released.iter().any(|it| it.name_any() == name && it.namespace().as_deref() == Some(namespace))
-    };
-    let mut faults = FailingMigration::all(ctx.deployed_objects(), &ctx.run, &release_name(ctx));
-    faults.retain(|fault| deployment_of(fault.migration()).is_none_or(is_released));
-    if faults.is_empty() {
-        return Ok(false);
-    }
-    let migrations: Vec<DatabaseMigration> = faults.iter().map(|fault| fault.migration().clone()).collect();
-    let deployments = migrations.iter().filter_map(deployment_of).collect();
-    let observe = async {
-        fleet.await_service(2 * SERVED, SERVED_WITHIN).await?;
-        roll_back(ctx, deployments).await
-    };
-    Ok(ctx.with_faults(faults, control, observe).await?.is_some())
 }
 
 /// The namespace and name of the Deployment whose init container migrates.
@@ -152,12 +131,6 @@ fn deployment_of(migration: &DatabaseMigration) -> Option<(&str, &str)> {
         DatabaseMigration::InitContainer { namespace, deployment, .. } => Some((namespace, deployment)),
         DatabaseMigration::Job { .. } => None,
     }
-}
-
-/// Checks that the system is back in its steady state after a rollback.
-async fn check_restored(ctx: &ScenarioContext) -> bool {
-    let check = ctx.check(STEADY_STATE, expectation::ROLLS_BACK.id).when(Situation::ReleaseFailed);
-    ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await
 }
 
 /// Whether admission refuses one of the releases, so that it cannot be rolled out. Notes the reason.
@@ -172,7 +145,7 @@ async fn is_refused(ctx: &ScenarioContext, releases: &[Release]) -> Result<bool,
 }
 
 /// Rolls back the Deployments with these namespaces and names as an operator would, and checks that each allows it.
-async fn roll_back(ctx: &ScenarioContext, deployments: Vec<(&str, &str)>) -> Result<(), Error> {
+async fn roll_back(ctx: &ScenarioContext, deployments: &[(String, String)]) -> Result<(), Error> {
     for (namespace, name) in deployments {
         let check = ctx.check(ROLLBACK_POSSIBLE, expectation::ROLLS_BACK.id);
         let check = check.about(Subject::workload(name));

@@ -18,7 +18,7 @@ use gauntlet_core::words::list;
 use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, check_kinds, expectation, findings};
 use gauntlet_engine::release::Release;
 use gauntlet_engine::startup::NotAccepted;
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use kube::ResourceExt;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,20 +53,20 @@ impl Scenario for ReleaseUpgrade {
         Info {
             name: "release.upgrade",
             summary: "the deployment is rolled out over the release that --from names: it comes up, Services answer",
-            needs: &[],
             cluster: ClusterNeed::PreviousRelease,
             deadline: HumanDuration::from_secs(1500),
+            needs_contract: false,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        super::has_lasting_pods(deployment)
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        crate::lasting_pods::has_lasting_pods(deployment)?;
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(deployment.promises_of(&[expectation::UPGRADES]))])
     }
+}
 
-    fn needs_contract(&self) -> bool {
-        false
-    }
-
+impl ReleaseUpgrade {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let release = ctx.next_release()?.clone();
         let (before, by_helm) = (ctx.deployed_objects(), release.replaces_all().await?);

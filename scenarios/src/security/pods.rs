@@ -20,9 +20,8 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NoReadyPod;
 use gauntlet_core::property::Compared;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use jobs::IdlePod;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, SecurityContext, Volume};
 use kube::ResourceExt;
@@ -84,22 +83,24 @@ impl Scenario for SecurityPods {
             name: "security.pods",
             summary: "processes in pods have the promised user and no more privileges than promised, and attempts at more are refused",
             needs: &[Capability::EnterPods],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(540),
+            disturbs_nothing: true,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        match promised(deployment).is_empty() {
-            true => Err(NoPodSecurityPromised.into()),
-            false => Ok(()),
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        if promised(deployment).is_empty() {
+            return Err(NoPodSecurityPromised.into());
         }
+        let named = deployment.workloads().flat_map(|workload| &workload.security);
+        let contexts =
+            named.filter_map(|name| deployment.contract.security.iter().find(|it| it.name.value == name.value));
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(contexts.flat_map(|context| &context.promise))])
     }
+}
 
-    fn disturbs_nothing(&self) -> bool {
-        true
-    }
-
+impl SecurityPods {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.without_fault();
         ctx.phase(Phase::Observe);

@@ -13,19 +13,19 @@ mod judge;
 mod questions;
 
 use crate::certificate_names::NAMES_COVERED;
+use crate::driver;
 use futures::future::join_all;
 use gauntlet_cluster::forward::Port;
 use gauntlet_cluster::mutual_tls::{Attempt, Clients, Protocol, Reply};
 use gauntlet_cluster::ready;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NoReadyPod;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use questions::{Question, encrypted_ports, of_routes, questions};
@@ -70,11 +70,7 @@ struct Promised<'a> {
 
 fn promised(deployment: Deployment<'_>) -> Vec<Promised<'_>> {
     let promised = deployment.stores().filter_map(|store| {
-        let protocol = match store.kind {
-            StoreKind::RedisCluster { .. } | StoreKind::Redis { .. } => Protocol::Redis,
-            StoreKind::NatsJetstream { .. } => Protocol::Nats,
-            StoreKind::Postgres { .. } | StoreKind::Etcd => return None,
-        };
+        let protocol = driver::of(store).mutual_tls(store)?.clients;
         let workload = deployment.workload(&store.workload.value)?;
         let (secret, promise) = (store.client_tls.as_ref()?.as_str(), store.promise.as_ref()?.as_str());
         Some(Promised { store, workload, protocol, secret, promise })
@@ -87,23 +83,20 @@ impl Scenario for SecurityTls {
         Info {
             name: "security.tls",
             summary: "stores with mutual TLS refuse clients without TLS, without a certificate and with a wrong one",
-            needs: &[],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(240),
+            disturbs_nothing: true,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        match promised(deployment).is_empty() {
-            true => Err(NoClientCertificatesPromised.into()),
-            false => Ok(()),
-        }
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let stores = promised(deployment);
+        stores.first().ok_or(NoClientCertificatesPromised)?;
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(stores.iter().map(|store| store.promise))])
     }
+}
 
-    fn disturbs_nothing(&self) -> bool {
-        true
-    }
-
+impl SecurityTls {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.without_fault();
         ctx.phase(Phase::Observe);

@@ -18,9 +18,8 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NoReadyPod;
 use gauntlet_core::property::{Compared, PropertyDifference};
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use kube::ResourceExt;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -56,23 +55,20 @@ impl Scenario for SecurityTokens {
         Info {
             name: "security.tokens",
             summary: "requests without a token, or with one that is not valid, are refused, and those with a valid one served",
-            needs: &[],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(420),
+            disturbs_nothing: true,
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        match deployment.tokens().next() {
-            None => Err(NoTokensPromised.into()),
-            Some(_) => Ok(()),
-        }
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        deployment.tokens().next().ok_or(NoTokensPromised)?;
+        let identities = deployment.tokens().flat_map(|it| &it.identity).map(|identity| &identity.promise);
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(deployment.tokens().map(|it| &it.promise).chain(identities))])
     }
+}
 
-    fn disturbs_nothing(&self) -> bool {
-        true
-    }
-
+impl SecurityTokens {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let promised: Vec<&TokenCheck> = tokens::checked(ctx.deployment()).collect();
         let gateways = gateway::promised(ctx.deployment());

@@ -1,8 +1,9 @@
 //! Groups symptoms that do not interfere, so that they are produced and awaited concurrently. Pure.
 
+use super::section::{RouteStatus, Sign, Symptom};
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::cause::CauseKind;
 use gauntlet_core::contract::store::Store;
-use gauntlet_core::contract::troubleshooting::{CauseKind, RouteStatus, Sign, Symptom};
 use std::collections::BTreeSet;
 
 /// Maximum group size. Each symptom may add a pod, which must fit in the quotas.
@@ -11,7 +12,7 @@ const AT_ONCE: usize = 3;
 /// Groups of symptoms, each in the order of the contract. Those that affect everything come last, by themselves.
 pub fn groups(deployment: Deployment<'_>) -> Vec<Vec<&Symptom>> {
     let (alone, others): (Vec<&Symptom>, Vec<&Symptom>) =
-        deployment.troubleshooting().partition(|it| is_alone(deployment, it));
+        deployment.entries::<Symptom>().partition(|it| is_alone(deployment, it));
     let mut groups: Vec<(BTreeSet<&str>, Vec<&Symptom>)> = Vec::new();
     for symptom in others {
         let touched = touched(deployment, symptom);
@@ -71,7 +72,6 @@ fn touched<'a>(deployment: Deployment<'a>, symptom: &'a Symptom) -> BTreeSet<&'a
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Contract;
 
     const SHOP: &str = "
 name: shop
@@ -94,7 +94,7 @@ troubleshooting:
 
     #[test]
     fn independent_symptoms_are_grouped_and_global_ones_run_alone() {
-        let contract = Contract::parse("system.yaml", SHOP).unwrap();
+        let contract = crate::registry::parse("system.yaml", SHOP).unwrap();
         let groups = groups(contract.deployment(None).unwrap());
         let names: Vec<Vec<&str>> =
             groups.iter().map(|group| group.iter().map(|symptom| symptom.symptom.as_str()).collect()).collect();

@@ -2,6 +2,7 @@
 
 use super::controller::{Controller, SilentRoute, error_status};
 use super::cpu;
+use super::section::{LogLine, Sign, Symptom};
 use super::sign::{Restarts, not_scaled, pending_claim, ready_endpoints, restarts, shows_on_pods};
 use crate::monitoring::targets::{Live, targets};
 use gauntlet_cluster::access::error_message;
@@ -11,8 +12,8 @@ use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::{jobs, nodes};
 use gauntlet_core::Error;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::cause::Cause;
 use gauntlet_core::contract::objective::Pipeline;
-use gauntlet_core::contract::troubleshooting::{Cause, LogLine, Sign, Symptom};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Service};

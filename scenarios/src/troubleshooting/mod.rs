@@ -11,6 +11,7 @@ mod controller;
 mod cpu;
 mod groups;
 mod look;
+mod section;
 mod sign;
 mod symptoms;
 

@@ -1,7 +1,7 @@
 //! Detects symptoms from the status of pods, Services and autoscalers. Pure.
 
+use super::section::Sign;
 use gauntlet_cluster::ready::{is_finished, is_ready};
-use gauntlet_core::contract::troubleshooting::Sign;
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::core::v1::{Container, ContainerStatus, PersistentVolumeClaim, Pod};
 use k8s_openapi::api::discovery::v1::EndpointSlice;

@@ -3,6 +3,7 @@
 use super::controller::Controller;
 use super::groups::groups;
 use super::look::{Look, restarted};
+use super::section::{Sign, Symptom};
 use crate::node::hardest;
 use crate::procedures::follow::NodesStay;
 use futures::future::join_all;
@@ -11,14 +12,14 @@ use gauntlet_chaos::mistake::{Mistake, Restarted};
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::troubleshooting::{CauseKind, Sign, Symptom};
+use gauntlet_core::contract::cause::CauseKind;
+use gauntlet_core::contract::section::Section;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::AsExpected;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::words::list;
 use gauntlet_core::{Capability, Check, CheckKind, Control, Error, Finding, Info, Subject, check_kinds, findings};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -58,21 +59,29 @@ impl Scenario for TroubleshootingSymptoms {
         Info {
             name: "troubleshooting.symptoms",
             summary: "documented causes produce their symptoms, which clear once the cause is corrected",
-            needs: &[],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(2400),
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        let has_one = deployment.troubleshooting().next().is_some();
-        has_one.then_some(()).ok_or(Finding::from(NoTroubleshootingPromised))
+    fn section(&self) -> Option<Section> {
+        Some(Section::of::<Symptom>())
     }
 
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let promises = deployment.entries::<Symptom>().map(|entry| &entry.promise);
+        if deployment.entries::<Symptom>().next().is_none() {
+            return Err(NoTroubleshootingPromised.into());
+        }
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(promises)])
+    }
+}
+
+impl TroubleshootingSymptoms {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let from_outside =
             |symptom: &Symptom| matches!(symptom.seen, Sign::RouteSilent(_) | Sign::RouteStatus(_) | Sign::JobsWait(_));
-        let controller = match ctx.deployment().troubleshooting().any(from_outside) {
+        let controller = match ctx.deployment().entries::<Symptom>().any(from_outside) {
             true => Some(Controller::start(ctx).await?),
             false => None,
         };

@@ -5,11 +5,11 @@
 
 use super::kyverno::{self, Kyverno};
 use super::own;
+use crate::volumes::section::{ClosedVolume, Policy};
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
 use gauntlet_cluster::{apply, limit_range};
 use gauntlet_core::contract::model::Labels;
-use gauntlet_core::contract::volumes::{ClosedVolume, Policy};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::property::Compared;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, findings};

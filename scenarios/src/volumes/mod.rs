@@ -12,21 +12,21 @@ mod closed;
 mod kyverno;
 pub(crate) mod own;
 mod retained;
+pub mod section;
 mod shared;
 
 pub(crate) use bound::is_scheduled;
 
+use crate::volumes::section::VolumePromise;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::volumes::VolumePromise;
-use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::contract::section::Section;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::property::{Compared, PropertyDifference};
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{
     Capability, Check, CheckKind, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings, pattern,
 };
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
@@ -57,18 +57,24 @@ impl Scenario for VolumesPromises {
             name: "volumes.promises",
             summary: "volumes are shared by nodes or bound to one, outlive their claims and are closed to unauthorized pods, if promised",
             needs: &[Capability::MakeVolumes],
-            cluster: ClusterNeed::Shared,
-            deadline: HumanDuration::from_secs(1200),
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        match deployment.volumes().next() {
-            None => Err(NoVolumesPromised.into()),
-            Some(_) => Ok(()),
-        }
+    fn section(&self) -> Option<Section> {
+        Some(Section::of::<VolumePromise>())
     }
 
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let promises = deployment.entries::<VolumePromise>().map(|entry| &entry.promise);
+        if deployment.entries::<VolumePromise>().next().is_none() {
+            return Err(NoVolumesPromised.into());
+        }
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(promises)])
+    }
+}
+
+impl VolumesPromises {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.without_fault();
         ctx.phase(Phase::Observe);
@@ -83,7 +89,7 @@ impl Scenario for VolumesPromises {
 
 async fn look(ctx: &ScenarioContext, own: &OwnVolumes<'_>) -> Result<Vec<CheckResult>, Error> {
     let mut results = Vec::new();
-    for (number, promised) in ctx.deployment().volumes().enumerate() {
+    for (number, promised) in ctx.deployment().entries::<VolumePromise>().enumerate() {
         let claims = claims(ctx, promised).await?;
         let patterns: Vec<&str> = promised.claims.iter().map(|claim| claim.as_str()).collect();
         let check = |name: CheckKind| {

@@ -11,9 +11,8 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Control, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 
@@ -27,8 +26,6 @@ findings! {
         => "{finding}";
     RunsNotReported = "runs-not-reported"
         => "the status of jobs has no `runs`, which would show that a kill interrupted one";
-    OtherPipelineTested { pipeline: String } = "other-pipeline-tested"
-        => format!("the scenario kills only the workers of one pipeline, {pipeline}");
     NoWorkersPromised = "no-workers-promised" => "the contract names no workers that process clients' jobs";
 }
 
@@ -43,31 +40,31 @@ const AT_WORK: u64 = 50;
 
 pub struct WorkerLoss;
 
-fn subject(deployment: Deployment<'_>) -> Option<&Pipeline> {
-    deployment.pipelines().find(|pipeline| !pipeline.workers.is_empty())
-}
-
 impl Scenario for WorkerLoss {
     fn info(&self) -> Info {
         Info {
             name: "worker.loss",
             summary: "workers are killed under load: every accepted job finishes once, and is rerun only after a kill",
             needs: &[HoldContainer::NEEDS],
-            cluster: ClusterNeed::Shared,
             // A real kubelet delays nine restarts by 20 minutes in all.
             deadline: HumanDuration::from_secs(2400),
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        subject(deployment).map(drop).ok_or(Finding::from(NoWorkersPromised))
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let plans = deployment.pipelines().filter(|pipeline| !pipeline.workers.is_empty()).map(|pipeline| {
+            let plan = Plan::new(move |ctx| self.run(ctx, pipeline)).about(Subject::client(&pipeline.name.value));
+            plan.judges(&pipeline.promise).judges(deployment.contract.objectives.jobs.iter().map(|jobs| &jobs.promise))
+        });
+        any_of(plans, NoWorkersPromised)
     }
+}
 
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+impl WorkerLoss {
+    async fn run(&self, ctx: &ScenarioContext, pipeline: &Pipeline) -> Result<(), Error> {
         let deployment = ctx.deployment();
-        let pipeline = subject(deployment).ok_or_else(|| Error::harness("there are no workers"))?;
         let client = pipeline.name.value.as_str();
-        record_other_pipelines(ctx, client);
         let promise = promise(deployment, pipeline);
         let check = ctx.check(INTERRUPTED_RUNS_REPEATED, promise).about(Subject::client(client));
         let load = Load::every_ms(20);
@@ -98,15 +95,6 @@ impl Scenario for WorkerLoss {
 fn promise<'a>(deployment: Deployment<'a>, pipeline: &'a Pipeline) -> &'a str {
     let of_objective = deployment.contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);
     of_objective.or(pipeline.promise.as_ref()).map_or(expectation::REPLACES.id, |promise| promise.as_str())
-}
-
-/// Reports the pipelines with workers other than the `tested` one as not judged.
-fn record_other_pipelines(ctx: &ScenarioContext, tested: &str) {
-    for other in ctx.deployment().pipelines().filter(|it| !it.workers.is_empty() && it.name.value != tested) {
-        let check = ctx.check(INTERRUPTED_RUNS_REPEATED, promise(ctx.deployment(), other));
-        let reason = Finding::from(OtherPipelineTested { pipeline: tested.to_owned() });
-        ctx.record(check.about(Subject::client(&other.name.value)).not_judged(reason));
-    }
 }
 
 /// Runs one series of kills. Returns their windows, and whether the system recovered from each. The windows are unknown

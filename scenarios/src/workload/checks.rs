@@ -2,22 +2,23 @@
 //! the same code.
 
 use super::clients::{Client, Load, SERVICES};
-use super::environment::CONSUMER;
 use super::fleet::Histories;
 use super::now_us;
+use crate::driver::client::CONSUMER;
+use crate::driver::{self, NO_LOSS};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::jobs::JobsNotDone;
 use gauntlet_core::checkers::{Shortfall, TimeWindow, availability, jobs::not_done, jobs::refusal, latency};
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::findings::{FailedRequests, WithoutPods};
 use gauntlet_core::checks::input::{
-    self, Consumer, Jobs, LoadClient, LoadControl, Messages, NeedsQuorum, Refusals, Revisions, Service, Transactions,
+    self, Consumer, Jobs, LoadClient, LoadControl, Messages, Model, NeedsQuorum, Refusals, Revisions, Transactions,
     Writes,
 };
 use gauntlet_core::checks::kinds::ALWAYS_A_POD;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::{Percent, RequestLimits};
-use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::micros;
 use gauntlet_core::finding::{AsExpected, RequestFailed};
 use gauntlet_core::history::{Attempt, History, Operation, OperationGroup, Reply};
@@ -78,26 +79,21 @@ pub fn acknowledged_to(
     promise: &str,
 ) {
     let name = client.name();
-    match client {
-        Client::Redis(store) => {
-            let check = ctx.check("writes", promise).about(Subject::client(name));
-            let (client, has_replicas) = (name.to_owned(), has_replicas(store));
-            let input = Writes { check, client, has_replicas, allowance, excused: vec![] };
-            histories.check(ctx, CheckInput::Writes(input));
+    match (client.model(), client.store()) {
+        (Model::Messages, Some(store)) => {
+            messages(ctx, histories, name, store.durability().map_or(promise, |promise| promise.as_str()));
         }
-        Client::Postgres(store) => committed_rows(ctx, histories, store, promise),
-        Client::Etcd(store) => {
-            committed_rows(ctx, histories, store, promise);
-            revisions(ctx, histories, store, promise);
-        }
-        Client::Nats(store) | Client::NatsAt(store, _) => {
-            let promise = store.durability().map_or(promise, |promise| promise.as_str());
-            messages(ctx, histories, name, promise);
-        }
-        Client::Jobs(_) => jobs(ctx, histories, name, None, promise_of_jobs(ctx.deployment(), promise)),
+        (_, Some(store)) if is_synced_first(store) => committed_rows(ctx, histories, store, promise),
+        (_, Some(store)) => rows(ctx, histories, store, allowance, promise),
+        (Model::Jobs, None) => jobs(ctx, histories, name, None, promise_of_jobs(ctx.deployment(), promise)),
         // They write nothing.
-        Client::Services(_) => {}
+        (_, None) => {}
     }
+}
+
+/// Whether the store acknowledges nothing before it is on disk.
+fn is_synced_first(store: &Store) -> bool {
+    driver::of(store).synced_within() == Some(Duration::ZERO)
 }
 
 /// Checks a client's writes after a power loss. Writes acknowledged in the `excused` windows need not have reached the
@@ -111,16 +107,15 @@ pub fn synced_data(
 ) {
     let name = client.name().to_owned();
     let check = |check: CheckKind| ctx.check(check, promise).about(Subject::client(&name));
-    let input = match client {
-        Client::Redis(store) => {
-            let (check, has_replicas) = (check("writes".into()), has_replicas(store));
-            CheckInput::Writes(Writes { check, client: name, has_replicas, allowance, excused })
-        }
-        Client::Nats(_) | Client::NatsAt(..) => {
+    let input = match (client.model(), client.store()) {
+        (Model::Messages, _) => {
             let (check, stream) = (check(MESSAGES_INTACT), histories.stream.clone());
             CheckInput::Messages(Messages { check, client: name, stream, excused })
         }
-        // These acknowledge nothing before it is synced.
+        (_, Some(store)) if !is_synced_first(store) => {
+            let (check, has_replicas) = (check("writes".into()), driver::of(store).confirms_by_replica());
+            CheckInput::Writes(Writes { check, client: name, has_replicas, allowance, excused })
+        }
         _ => return acknowledged_to(ctx, histories, client, allowance, promise),
     };
     histories.check(ctx, input);
@@ -188,24 +183,27 @@ fn is_tolerated(finding: &Finding, percent: u64) -> bool {
 
 /// Checks that every row or key that a database acknowledged still exists, whatever the fault.
 pub fn committed_rows(ctx: &ScenarioContext, histories: &Histories, store: &Store, promise: &str) {
-    let allowance = Allowance { plain_percent: 0.0, replicated: 0 };
     let promise = store.durability().map_or(promise, |promise| promise.as_str());
-    rows(ctx, histories, store, allowance, promise);
+    rows(ctx, histories, store, NO_LOSS, promise);
 }
 
 /// Like `committed_rows`, but `allowance` permits some loss.
 pub fn rows(ctx: &ScenarioContext, histories: &Histories, store: &Store, allowance: Allowance, promise: &str) {
     let name = &store.name.value;
     let check = ctx.check("writes", promise).about(Subject::client(name));
-    let input = Writes { check, client: name.clone(), has_replicas: false, allowance, excused: vec![] };
+    let (model, has_replicas) = (driver::of(store).model(), driver::of(store).confirms_by_replica());
+    let input = Writes { check, client: name.clone(), has_replicas, allowance, excused: vec![] };
     histories.check(ctx, CheckInput::Writes(input));
-    if matches!(store.kind, StoreKind::Postgres { .. }) {
+    if model == Model::Revisions {
+        revisions(ctx, histories, store, promise);
+    }
+    if model == Model::Transactions {
         let may_lose = allowance.plain_percent > 0.0;
         transactions(ctx, histories, store, ctx.check("transactions", promise), may_lose);
     }
 }
 
-/// Checks that PostgreSQL clients saw transactions atomically, and saw all earlier acknowledged ones unless a lost
+/// Checks that clients saw transactions atomically, and saw all earlier acknowledged ones unless a lost
 /// primary `may_lose` some.
 pub fn transactions(ctx: &ScenarioContext, histories: &Histories, store: &Store, check: Check, may_lose: bool) {
     let client = store.name.value.clone();
@@ -213,19 +211,19 @@ pub fn transactions(ctx: &ScenarioContext, histories: &Histories, store: &Store,
     histories.check(ctx, CheckInput::Transactions(Transactions { check, client, may_lose }));
 }
 
-/// Checks the transactions of every PostgreSQL store after a control that was not clean: no fault excuses those
+/// Checks the transactions of every store that has them after a control that was not clean: no fault excuses those
 /// anomalies.
 pub fn transactions_without_fault(ctx: &ScenarioContext, histories: &Histories) {
     for client in Client::of_load(ctx.deployment(), &ctx.endpoints, histories.load) {
-        let Client::Postgres(store) = client else { continue };
+        let Some(store) = client.store().filter(|_| client.model() == Model::Transactions) else { continue };
         let promise = store.durability().map_or(expectation::KEEPS_DATA.id, |promise| promise.as_str());
         let check = ctx.check("transactions", promise).when(Situation::NoFault);
         transactions(ctx, histories, store, check, false);
     }
 }
 
-/// Checks that every write that etcd acknowledged was read at its revision, from any member.
-pub fn revisions(ctx: &ScenarioContext, histories: &Histories, store: &Store, promise: &str) {
+/// Checks that every write that the store acknowledged was read at its revision, from any member.
+fn revisions(ctx: &ScenarioContext, histories: &Histories, store: &Store, promise: &str) {
     let (name, promise) = (&store.name.value, store.durability().map_or(promise, |promise| promise.as_str()));
     let check = ctx.check(REVISIONS_KEPT, promise).about(Subject::client(name));
     histories.check(ctx, CheckInput::Revisions(Revisions { check, client: name.clone() }));
@@ -242,12 +240,7 @@ pub fn needs_quorum(
     histories.check(ctx, CheckInput::NeedsQuorum(NeedsQuorum { check, client: client.to_owned(), group, window }));
 }
 
-/// Whether replicas are promised.
-fn has_replicas(store: &Store) -> bool {
-    matches!(store.kind, StoreKind::RedisCluster { replicas_per_primary, .. } if replicas_per_primary > 0)
-}
-
-/// Checks that everything that a client of NATS published is there once and in order.
+/// Checks that everything that a client published is there once and in order.
 pub fn messages(ctx: &ScenarioContext, histories: &Histories, client: &str, promise: &str) {
     let check = ctx.check(MESSAGES_INTACT, promise).about(Subject::client(client));
     let (client, stream) = (client.to_owned(), histories.stream.clone());
@@ -328,16 +321,8 @@ fn pause(ctx: &ScenarioContext) -> Duration {
 }
 
 fn load_client(client: Client<'_>) -> LoadClient {
-    let uses = match client {
-        Client::Redis(_) => Service::Redis,
-        Client::Postgres(_) => Service::Postgres,
-        Client::Etcd(_) => Service::Etcd,
-        Client::Nats(_) | Client::NatsAt(..) => Service::Nats,
-        Client::Jobs(_) => Service::Jobs,
-        Client::Services(_) => Service::Any,
-    };
-    let has_replicas = matches!(client, Client::Redis(store) if has_replicas(store));
-    LoadClient { name: client.name().to_owned(), uses, has_replicas }
+    let has_replicas = client.store().is_some_and(|store| driver::of(store).confirms_by_replica());
+    LoadClient { name: client.name().to_owned(), model: client.model(), has_replicas }
 }
 
 /// Number of final requests that decide whether a Service responds: programs without a readiness probe may still be
@@ -468,7 +453,7 @@ fn slowness(begun_us: impl Iterator<Item = u64>, endpoint: &Endpoint) -> Option<
     let ms = (last - first) as f64 / 1000.0 / (times.len().max(2) - 1) as f64;
     let us = |ms: f64| (ms * 1000.0) as u64;
     let reason = Finding::from(BusyMachine { every_us: us(ms), intended_us: us(configured) });
-    (times.len() >= FEWEST && ms > configured * SLOWER_AT_MOST).then(|| reason)
+    (times.len() >= FEWEST && ms > configured * SLOWER_AT_MOST).then_some(reason)
 }
 
 /// Default share of requests that may fail during a planned disruption of a Service with several pods. Pods should

@@ -1,10 +1,12 @@
 //! The load clients of a deployment, derived from the contract alone.
 
+use crate::driver;
 use gauntlet_cluster::ownership;
 use gauntlet_core::Seed;
+use gauntlet_core::checks::input::Model;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
-use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use std::collections::BTreeMap;
@@ -12,12 +14,9 @@ use std::collections::BTreeMap;
 /// A load client, identified by its target.
 #[derive(Debug, Clone, Copy)]
 pub enum Client<'a> {
-    Redis(&'a Store),
-    Postgres(&'a Store),
-    Etcd(&'a Store),
-    Nats(&'a Store),
-    /// A NATS client that is pinned to one endpoint, so that it is partitioned together with it.
-    NatsAt(&'a Store, &'a str),
+    Store(&'a Store),
+    /// A client of a store that uses one endpoint only, so that it is partitioned together with it.
+    Pinned(&'a Store, &'a str),
     Jobs(&'a Pipeline),
     /// One client that sends requests to every Service.
     Services(&'a [Endpoint]),
@@ -29,12 +28,7 @@ pub const SERVICES: &str = "services";
 impl<'a> Client<'a> {
     /// A client for everything in the deployment that clients use.
     pub fn all(deployment: Deployment<'a>) -> Vec<Self> {
-        let stores = deployment.stores().map(|store| match store.kind {
-            StoreKind::RedisCluster { .. } | StoreKind::Redis { .. } => Self::Redis(store),
-            StoreKind::Postgres { .. } => Self::Postgres(store),
-            StoreKind::Etcd => Self::Etcd(store),
-            StoreKind::NatsJetstream { .. } => Self::Nats(store),
-        });
+        let stores = deployment.stores().map(Self::Store);
         stores.chain(deployment.pipelines().map(Self::Jobs)).collect()
     }
 
@@ -48,28 +42,43 @@ impl<'a> Client<'a> {
         }
     }
 
-    /// A client for each endpoint of each NATS store.
+    /// A client for each endpoint of each store of messages.
     pub fn pinned(deployment: Deployment<'a>) -> Vec<Self> {
-        let stores = deployment.stores().filter(|store| matches!(store.kind, StoreKind::NatsJetstream { .. }));
-        stores.flat_map(|store| store.endpoints.iter().map(|at| Self::NatsAt(store, at.as_str()))).collect()
+        let stores = deployment.stores().filter(|store| driver::of(store).model() == Model::Messages);
+        stores.flat_map(|store| store.endpoints.iter().map(|at| Self::Pinned(store, at.as_str()))).collect()
     }
 
     /// The target's name in the contract; for a pinned client, the first label of the endpoint's host name.
     pub fn name(&self) -> &'a str {
         match self {
-            Self::Redis(store) | Self::Postgres(store) | Self::Etcd(store) | Self::Nats(store) => &store.name.value,
-            Self::NatsAt(_, endpoint) => endpoint.split(['.', ':']).next().unwrap_or(endpoint),
+            Self::Store(store) => &store.name.value,
+            Self::Pinned(_, endpoint) => endpoint.split(['.', ':']).next().unwrap_or(endpoint),
             Self::Jobs(pipeline) => &pipeline.name.value,
             Self::Services(_) => SERVICES,
         }
     }
 
+    /// The store that it uses.
+    pub fn store(&self) -> Option<&'a Store> {
+        match self {
+            Self::Store(store) | Self::Pinned(store, _) => Some(store),
+            Self::Jobs(_) | Self::Services(_) => None,
+        }
+    }
+
+    /// The operations of its history.
+    pub fn model(&self) -> Model {
+        match self {
+            Self::Store(store) | Self::Pinned(store, _) => driver::of(store).model(),
+            Self::Jobs(_) => Model::Jobs,
+            Self::Services(_) => Model::Requests,
+        }
+    }
+
+    /// The name of its workload in the agent.
     pub fn subcommand(&self) -> &'static str {
         match self {
-            Self::Redis(_) => "redis",
-            Self::Postgres(_) => "postgres",
-            Self::Etcd(_) => "etcd",
-            Self::Nats(_) | Self::NatsAt(..) => "nats",
+            Self::Store(store) | Self::Pinned(store, _) => driver::of(store).protocol(),
             Self::Jobs(_) => "pipeline",
             Self::Services(_) => "services",
         }
@@ -78,11 +87,7 @@ impl<'a> Client<'a> {
     /// The workload behind the client's target, according to the contract.
     pub fn workload(&self) -> Option<&'a str> {
         match self {
-            Self::Redis(store)
-            | Self::Postgres(store)
-            | Self::Etcd(store)
-            | Self::Nats(store)
-            | Self::NatsAt(store, _) => Some(&store.workload.value),
+            Self::Store(store) | Self::Pinned(store, _) => Some(&store.workload.value),
             Self::Jobs(pipeline) => Some(&pipeline.workload.value),
             Self::Services(_) => None,
         }
@@ -118,7 +123,7 @@ pub struct Load {
     pub pause_ms: u64,
     /// Whether a durable consumer also reads from the stream.
     pub consume: bool,
-    /// Whether each NATS endpoint also gets a pinned client.
+    /// Whether each endpoint of a store of messages also gets a pinned client.
     pub pinned: bool,
     /// Whether the load consists only of requests to Services.
     pub services: bool,
@@ -179,11 +184,7 @@ impl<'a> Client<'a> {
     /// The secrets that the client needs.
     pub fn secrets(&self, deployment: Deployment<'a>) -> Vec<SecretOf<'a>> {
         let (tls, key) = match self {
-            Self::Redis(store)
-            | Self::Postgres(store)
-            | Self::Etcd(store)
-            | Self::Nats(store)
-            | Self::NatsAt(store, _) => (store.client_tls.as_ref(), store.password.as_ref()),
+            Self::Store(store) | Self::Pinned(store, _) => (store.client_tls.as_ref(), store.password.as_ref()),
             Self::Jobs(pipeline) => (None, pipeline.key.as_ref()),
             Self::Services(_) => (None, None),
         };

@@ -1,18 +1,16 @@
 //! A client's configuration, as environment variables. Secrets are passed by reference only.
 
 use super::clients::{Client, Placement};
+use crate::driver::{self, client::Connection};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::{CLIENTS_WAIT, Pipeline};
-use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use serde_json::{Value, json};
 
 /// Where certificates are mounted.
 pub const TLS: &str = "/gauntlet-tls";
-
-/// The durable consumer of a fleet's stream.
-pub const CONSUMER: &str = "gauntlet";
 
 /// The variables of a client.
 pub fn environment(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placement) -> Vec<Value> {
@@ -21,47 +19,18 @@ pub fn environment(deployment: Deployment<'_>, client: &Client<'_>, placement: &
         let secret = client.secret(deployment, secret).copy_name();
         json!({"name": variable, "valueFrom": {"secretKeyRef": {"name": secret, "key": key}}})
     };
-    let mut variables = vec![value("GAUNTLET_WORKLOAD", settings(client, placement).to_string())];
+    let (mut settings, mut variables) = (settings(client, placement), Vec::new());
     match client {
-        Client::Redis(store) => {
-            let scheme = if store.client_tls.is_some() { "rediss" } else { "redis" };
-            let endpoints: Vec<&str> = store.endpoints.iter().map(|endpoint| endpoint.as_str()).collect();
-            variables.push(value("REDIS_URL", format!("{scheme}://{}", endpoints[0])));
-            if matches!(store.kind, StoreKind::RedisCluster { .. }) {
-                variables.push(value("REDIS_CLUSTER_ADDRESSES", endpoints.join(",")));
+        Client::Store(store) | Client::Pinned(store, _) => {
+            let spec = driver::of(store).client(&connection(client, store, placement));
+            if let Some(own) = spec.settings {
+                settings["store"] = own;
             }
-            if let Some(password) = &store.password {
-                variables.push(from_secret("REDIS_PASSWORD", &password.secret.value, &password.key.value));
+            variables.extend(spec.variables.into_iter().map(|(name, text)| value(name, text)));
+            if let Some((variable, password)) = spec.password.zip(store.password.as_ref()) {
+                variables.push(from_secret(variable, &password.secret.value, &password.key.value));
             }
-            variables.extend(tls("REDIS", store));
-        }
-        Client::Postgres(store) => {
-            let (host, port) = store.endpoints[0].rsplit_once(':').unwrap_or((&store.endpoints[0], "5432"));
-            variables.extend([value("PGHOST", host.to_owned()), value("PGPORT", port.to_owned())]);
-            if let StoreKind::Postgres { database, user } = &store.kind {
-                variables.extend([value("PGDATABASE", database.clone()), value("PGUSER", user.clone())]);
-            }
-            if let Some(password) = &store.password {
-                variables.push(from_secret("PGPASSWORD", &password.secret.value, &password.key.value));
-            }
-        }
-        Client::Etcd(store) => {
-            let endpoints = store.endpoints.iter().map(|endpoint| format!("http://{}", endpoint.value));
-            variables.push(value("ETCD_ENDPOINTS", endpoints.collect::<Vec<_>>().join(",")));
-        }
-        Client::Nats(store) | Client::NatsAt(store, _) => {
-            let scheme = if store.client_tls.is_some() { "tls" } else { "nats" };
-            let mut known: Vec<&str> = match client {
-                Client::NatsAt(_, endpoint) => vec![*endpoint],
-                _ => store.endpoints.iter().map(|endpoint| endpoint.as_str()).collect(),
-            };
-            known.sort_by_key(|endpoint| placement.seed.derive(endpoint).0);
-            let servers: Vec<String> = known.iter().map(|endpoint| format!("{scheme}://{endpoint}")).collect();
-            variables.push(value("NATS_URL", servers.join(",")));
-            if let StoreKind::NatsJetstream { stream_replicas, .. } = store.kind {
-                variables.push(value("NATS_JS_REPLICAS", stream_replicas.to_string()));
-            }
-            variables.extend(tls("NATS", store));
+            variables.extend(spec.tls.into_iter().flat_map(|prefix| tls(prefix, store)));
         }
         Client::Jobs(pipeline) => {
             if let Some((_, token)) = token_of(placement, pipeline) {
@@ -73,7 +42,17 @@ pub fn environment(deployment: Deployment<'_>, client: &Client<'_>, placement: &
         }
         Client::Services(_) => {}
     }
+    variables.insert(0, value("GAUNTLET_WORKLOAD", settings.to_string()));
     variables
+}
+
+fn connection<'a>(client: &Client<'a>, store: &'a Store, placement: &'a Placement) -> Connection<'a> {
+    let (endpoints, consumes) = match client {
+        Client::Pinned(_, endpoint) => (vec![*endpoint], false),
+        _ => (store.endpoints.iter().map(|endpoint| endpoint.as_str()).collect(), placement.load.consume),
+    };
+    let (pod, identifier) = (placement.pod_name(client), placement.stream());
+    Connection { store, endpoints, pod, fleet: &placement.fleet, identifier, consumes, seed: placement.seed }
 }
 
 fn settings(client: &Client<'_>, placement: &Placement) -> Value {
@@ -83,22 +62,11 @@ fn settings(client: &Client<'_>, placement: &Placement) -> Value {
         "stream": false,
         "pause_ms": placement.load.pause_ms,
     });
-    if let (Client::Redis(store) | Client::Postgres(store) | Client::Etcd(store) | Client::Nats(store), true) =
-        (client, placement.load.looks_up)
-    {
-        settings["names"] = store.endpoints.iter().filter_map(|endpoint| endpoint.split(':').next()).collect();
-    }
     match client {
-        Client::Redis(_) => settings["redis"] = json!({"prefix": placement.pod_name(client)}),
-        Client::Postgres(_) => settings["postgres"] = json!({"table": placement.stream().to_lowercase()}),
-        // Its keys begin with the client's name.
-        Client::Etcd(_) => {}
-        Client::Nats(_) | Client::NatsAt(..) => {
-            let subject = format!("gauntlet.{}.data", placement.fleet);
-            let takes = placement.load.consume && matches!(client, Client::Nats(_));
-            let consumer = takes.then_some(CONSUMER);
-            settings["nats"] = json!({"stream": placement.stream(), "subject": subject, "consumer": consumer});
+        Client::Store(store) if placement.load.looks_up => {
+            settings["names"] = store.endpoints.iter().filter_map(|endpoint| endpoint.split(':').next()).collect();
         }
+        Client::Store(_) | Client::Pinned(..) => {}
         Client::Jobs(pipeline) => {
             let Pipeline { submit_url, status_url, final_states, key_header, .. } = pipeline;
             settings["pipeline"] =

@@ -12,7 +12,6 @@ use gauntlet_cluster::ready;
 use gauntlet_cluster::tokens::{Flaw, Signer};
 use gauntlet_core::Error;
 use gauntlet_core::checks::{CheckInput, Checked};
-use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::history::{Entry, History, OperationGroup};
@@ -89,12 +88,6 @@ impl Histories {
         let attempts = self.of(client).into_iter().flat_map(|history| &history.attempts);
         let groups: BTreeSet<&OperationGroup> = attempts.filter_map(|attempt| attempt.group.as_ref()).collect();
         groups.into_iter().filter(|group| is_wanted(group)).cloned().collect()
-    }
-
-    /// The histories of the pinned clients, by host name.
-    pub fn pinned<'a>(&'a self, deployment: Deployment<'a>) -> impl Iterator<Item = (&'a str, &'a History)> {
-        let names = Client::pinned(deployment).into_iter().map(|client| client.name());
-        names.filter_map(|name| Some((name, self.of(name)?)))
     }
 }
 

@@ -23,9 +23,7 @@ pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placemen
     let mut volumes = vec![json!({"name": "history", "emptyDir": {}}), json!({"name": "tmp", "emptyDir": {}})];
     let mut mounts =
         vec![json!({"name": "history", "mountPath": "/history"}), json!({"name": "tmp", "mountPath": "/tmp"})];
-    if let Client::Redis(store) | Client::Nats(store) | Client::NatsAt(store, _) = client
-        && let Some(secret) = &store.client_tls
-    {
+    if let Some(secret) = client.store().and_then(|store| store.client_tls.as_ref()) {
         let secret = client.secret(deployment, &secret.value).copy_name();
         volumes.push(json!({"name": "tls", "secret": {"secretName": secret, "defaultMode": 0o440}}));
         mounts.push(json!({"name": "tls", "mountPath": TLS, "readOnly": true}));

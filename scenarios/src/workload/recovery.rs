@@ -8,6 +8,7 @@ use super::{Client, Fleet, Histories, Load};
 use futures::future::join_all;
 use gauntlet_core::checkers::jobs::last_not_done;
 use gauntlet_core::checkers::sentences::Insufficient;
+use gauntlet_core::checks::input::Model;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::duration::micros;
@@ -97,9 +98,9 @@ impl<'a> Fleet<'a> {
 /// An application that lost a dependency stays ready for a while, and may recover only when its liveness probe restarts
 /// it. So it gets the time of a start.
 fn time_to_recover(deployment: Deployment<'_>, client: Client<'_>) -> Duration {
-    match client {
+    match client.model() {
         // Elections take seconds, and no wait brings back a lost stream.
-        Client::Nats(_) | Client::NatsAt(..) => SHORTEST_WAIT,
+        Model::Messages => SHORTEST_WAIT,
         _ => deployment.contract.steady_state.within.0.max(SHORTEST_WAIT),
     }
 }

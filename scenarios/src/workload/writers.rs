@@ -3,16 +3,14 @@
 
 use super::checks::{self, Allowance};
 use super::{Client, Fleet, Histories, Load, start_load, start_load_beside};
+use crate::driver::{self, NO_LOSS};
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::duration::micros;
 use gauntlet_core::{Control, Error, expectation};
 use gauntlet_engine::ScenarioContext;
 use std::sync::OnceLock;
 use std::time::Duration;
-
-const NOTHING: Allowance = Allowance { plain_percent: 0.0, replicated: 0 };
 
 /// Allowance for sync lag: the sync interval starts when the last sync has finished, and a busy disk takes longer.
 /// Redis falls a second behind before it blocks its clients.
@@ -69,9 +67,9 @@ impl<'a> Writers<'a> {
         Ok((control, Self { ctx, fleet, power_lost: None }))
     }
 
-    /// Notes that nodes lost their power within this window, which may cost a single Redis its unsynced writes.
-    pub fn after_power_loss(self, window: TimeWindow) -> Self {
-        Self { power_lost: Some(window), ..self }
+    /// Notes that nodes lost their power within this window, which may cost a store its unsynced writes.
+    pub fn lost_power(&mut self, window: TimeWindow) {
+        self.power_lost = Some(window);
     }
 
     /// The clients, for querying their progress.
@@ -126,63 +124,19 @@ impl<'a> Writers<'a> {
 /// How many of a client's acknowledged writes may be lost, and the promise that applies. `None` if the contract does
 /// not say.
 pub(crate) fn allowed<'a>(deployment: Deployment<'a>, client: Client<'a>) -> Option<(Allowance, &'a str)> {
-    let (promise, otherwise) = match client {
-        Client::Redis(store) => return allowed_of_redis(deployment, store),
-        Client::Postgres(store) => return allowed_of_postgres(deployment, store),
-        Client::Etcd(store) | Client::Nats(store) | Client::NatsAt(store, _) => {
-            (store.durability(), expectation::KEEPS_DATA.id)
+    match client {
+        Client::Store(store) | Client::Pinned(store, _) => driver::of(store).allowance(deployment, store),
+        Client::Jobs(pipeline) => {
+            Some((NO_LOSS, pipeline.promise.as_ref().map_or(expectation::REPLACES.id, |it| it.as_str())))
         }
-        Client::Jobs(pipeline) => (pipeline.promise.as_ref(), expectation::REPLACES.id),
-        Client::Services(_) => return None,
-    };
-    Some((NOTHING, promise.map_or(otherwise, |promise| promise.as_str())))
-}
-
-/// A single server keeps what it has committed. Replicas may lack writes at failover, unless the contract promises
-/// otherwise.
-fn allowed_of_postgres<'a>(deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
-    if let Some(failover) = deployment.failover(&store.name.value) {
-        let (plain_percent, replicated) = (failover.plain_loss_percent, failover.replicated_loss);
-        return Some((Allowance { plain_percent, replicated }, failover.promise.as_str()));
+        Client::Services(_) => None,
     }
-    let promise = store.durability().map(|promise| promise.as_str());
-    let workload = deployment.workload(&store.workload.value);
-    let is_alone = workload.is_none_or(|workload| deployment.replicas(workload) == 1);
-    let promise = promise.or(is_alone.then_some(expectation::KEEPS_DATA.id))?;
-    Some((NOTHING, promise))
 }
 
-/// A single server without AOF keeps nothing. With AOF and no objective, its promise of durability allows no loss but
-/// that of [`unsynced`] writes.
-fn allowed_of_redis<'a>(deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
-    let is_single_with_log = matches!(store.kind, StoreKind::Redis { append_only: true });
-    let durability = store.durability().filter(|_| is_single_with_log);
-    objective_of_redis(deployment, store).or(durability.map(|promise| (NOTHING, promise.as_str())))
-}
-
-/// Redis replicates asynchronously, so some writes are lost by design. The drain's limit does not cover a single server
-/// that has another promise.
-fn objective_of_redis<'a>(deployment: Deployment<'a>, store: &Store) -> Option<(Allowance, &'a str)> {
-    if let Some(failover) = deployment.failover(&store.name.value) {
-        let (plain_percent, replicated) = (failover.plain_loss_percent, failover.replicated_loss);
-        return Some((Allowance { plain_percent, replicated }, failover.promise.as_str()));
-    }
-    let drain = deployment.contract.objectives.drain.as_ref()?;
-    let is_promised = deployment.promises().any(|promise| promise.id.value == drain.promise.value);
-    let is_about_it = match store.kind {
-        StoreKind::Redis { append_only } => {
-            append_only && store.durability().is_none_or(|own| own.value == drain.promise.value)
-        }
-        _ => true,
-    };
-    let allowance = Allowance { plain_percent: drain.plain_loss_percent, replicated: 0 };
-    (is_promised && is_about_it).then_some((allowance, drain.promise.as_str()))
-}
-
-/// The window whose writes a Redis may lose with its power. `None` if an objective limits its losses instead.
+/// The window whose writes a store may lose with the power of a node. `None` if its allowance is all.
 fn unsynced(deployment: Deployment<'_>, client: Client<'_>, power_lost: TimeWindow) -> Option<TimeWindow> {
-    let Client::Redis(store) = client else { return None };
-    let synced_within = store.kind.synced_within().filter(|_| objective_of_redis(deployment, store).is_none())?;
+    let store = client.store()?;
+    let synced_within = driver::of(store).unsynced_on_node_loss(deployment, store)?;
     Some(TimeWindow { from_us: power_lost.from_us.saturating_sub(micros(may_lose(synced_within))), ..power_lost })
 }
 
@@ -261,7 +215,7 @@ mod tests {
         ] {
             let contract = crate::systems::load("cordum").unwrap().contract;
             let deployment = contract.deployment(overlay).unwrap();
-            let client = Client::Redis(deployment.store("redis").unwrap());
+            let client = Client::Store(deployment.store("redis").unwrap());
             assert_eq!(allowed(deployment, client).map(|(_, promise)| promise), promise, "{overlay:?}");
             assert_eq!(unsynced(deployment, client, power_lost).map(|it| it.from_us), excused_from_us, "{overlay:?}");
         }

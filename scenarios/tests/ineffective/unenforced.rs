@@ -74,4 +74,4 @@ fn harmless(query: &str) -> Option<String> {
 }
 
 /// Words of commands that delete everything in a store.
-const WIPES: [&str; 3] = ["command=FLUSHALL", "command=nats-wipe", "command=postgres-wipe"];
+const WIPES: [&str; 2] = ["command=FLUSHALL", "command=wipe"];

@@ -9,9 +9,9 @@ use async_nats::{Client, ConnectOptions};
 use clap::{Args, Subcommand};
 use serde::{Deserialize, Serialize};
 
-use crate::nats_link::NatsSettings;
 use crate::output;
 use crate::settings::env;
+use crate::stores::nats::link::NatsSettings;
 use crate::tls::TlsFiles;
 
 /// Connection settings, with the field names of a context file.

@@ -4,8 +4,11 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
+use anyhow::{Context, Result};
 use gauntlet_core::manifests::certificate::ServerCertificate;
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value};
 
 /// Everything has a default; durations are in milliseconds.
 #[derive(Clone, Debug, Deserialize)]
@@ -32,9 +35,8 @@ pub struct Config {
     pub verify_timeout_ms: u64,
     /// Names that are looked up while operations fail.
     pub names: Vec<String>,
-    pub redis: RedisConfig,
-    pub postgres: PostgresConfig,
-    pub nats: NatsConfig,
+    /// The settings of a store's workload, which its kind defines.
+    pub store: Map<String, Value>,
     pub pipeline: PipelineConfig,
     pub services: Vec<ServiceConfig>,
 }
@@ -59,43 +61,6 @@ pub struct ServiceConfig {
     pub fails_on_server_errors: bool,
     /// Overrides the pause between operations for this Service's workers.
     pub pause_ms: Option<u64>,
-}
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct RedisConfig {
-    /// Prefix of all keys.
-    pub prefix: String,
-    /// Workers per shard that write without `WAIT`.
-    pub plain_workers: u32,
-    /// Workers per shard that follow each write by `WAIT`.
-    pub wait_workers: u32,
-    /// The replica count and the timeout of `WAIT`.
-    pub wait_replicas: u32,
-    pub wait_ms: u64,
-}
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct PostgresConfig {
-    /// The table for inserted rows: created if missing, and dropped after it is read back. Lowercase letters, digits
-    /// and `_`. Also the name prefix of the other tables.
-    pub table: String,
-    /// Concurrent inserts: one per worker, each on its own connection. Three more workers run all other operations.
-    pub workers: u32,
-}
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct NatsConfig {
-    /// The stream, created if missing, and the subject to publish to.
-    pub stream: String,
-    pub subject: String,
-    /// Concurrent publishes: one per worker.
-    pub workers: u32,
-    /// A durable consumer, created if missing, that fetches and acknowledges every message. If unset, nothing is
-    /// consumed.
-    pub consumer: Option<String>,
 }
 
 #[derive(Clone, Debug, Deserialize)]
@@ -126,30 +91,10 @@ impl Default for Config {
             start_timeout_ms: 60_000,
             verify_timeout_ms: 60_000,
             names: vec![],
-            redis: RedisConfig::default(),
-            postgres: PostgresConfig::default(),
-            nats: NatsConfig::default(),
+            store: Map::new(),
             pipeline: PipelineConfig::default(),
             services: vec![],
         }
-    }
-}
-
-impl Default for RedisConfig {
-    fn default() -> Self {
-        Self { prefix: "gauntlet".into(), plain_workers: 1, wait_workers: 1, wait_replicas: 1, wait_ms: 500 }
-    }
-}
-
-impl Default for PostgresConfig {
-    fn default() -> Self {
-        Self { table: "gauntlet".into(), workers: 2 }
-    }
-}
-
-impl Default for NatsConfig {
-    fn default() -> Self {
-        Self { stream: "GAUNTLET".into(), subject: "gauntlet.data".into(), workers: 4, consumer: None }
     }
 }
 
@@ -167,6 +112,14 @@ impl Default for PipelineConfig {
 }
 
 impl Config {
+    /// The settings under `store`.
+    ///
+    /// # Errors
+    /// They are not those of this kind of store.
+    pub fn store<T: DeserializeOwned>(&self) -> Result<T> {
+        serde_json::from_value(self.store.clone().into()).context("`store` is not valid for this kind of store")
+    }
+
     pub fn pause(&self) -> Duration {
         Duration::from_millis(self.pause_ms)
     }

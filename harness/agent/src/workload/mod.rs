@@ -1,8 +1,8 @@
 //! Clients that use a system from within the cluster and record a history.
 //!
-//! `agent workload redis|postgres|etcd|nats|pipeline|services`. Servers and credentials come from the same environment
-//! variables that the system's services use (`REDIS_URL`, `PGHOST`, `NATS_URL`, …; see [`crate::redis_link`] and
-//! [`crate::nats_link`]). The configuration is JSON ([`Config`]) from `--config FILE` or `GAUNTLET_WORKLOAD`. Each
+//! `agent workload pipeline|services|STORE`. Servers and credentials come from the same environment
+//! variables that the system's services use (`REDIS_URL`, `PGHOST`, `NATS_URL`, …; see [`crate::stores`]).
+//! The configuration is JSON ([`Config`]) from `--config FILE` or `GAUNTLET_WORKLOAD`. Each
 //! operation is written to the history file before it is sent. Stdout carries a best-effort copy, which may lag or
 //! break.
 //!
@@ -11,21 +11,13 @@
 //! `GET /status`, `GET /history` (JSON lines), `GET /peers` (for stores with voting peers). `agent control COMMAND`
 //! sends the same requests through exec. SIGTERM stops the workload, prints a summary and exits with 0.
 
-mod config;
+pub(crate) mod config;
 pub(crate) mod connection;
 mod control;
-mod etcd;
 mod lookups;
-mod nats;
-mod nats_consumer;
-mod nats_dump;
-mod nats_peers;
 mod pipeline;
-mod postgres;
-mod recorder;
-mod redis;
-mod redis_dump;
-pub(crate) mod router;
+pub(crate) mod read_back;
+pub(crate) mod recorder;
 mod runner;
 mod services;
 mod store_clients;
@@ -34,9 +26,14 @@ mod streams;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
+use std::time::Duration;
 
-use anyhow::{Context, Result};
-use clap::{Args, ValueEnum};
+use anyhow::{Context, Result, bail};
+use async_trait::async_trait;
+use clap::Args;
+use serde_json::Value;
+use tokio::task::JoinSet;
+use tokio_util::sync::CancellationToken;
 
 pub use config::Config;
 pub use control::ControlArgs;
@@ -44,23 +41,35 @@ pub use control::ControlArgs;
 use crate::settings::env;
 use crate::{lifecycle, output};
 use recorder::Recorder;
-use runner::{Runner, Workload};
+use runner::Runner;
 
-/// The kind of workload.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Kind {
-    Redis,
-    Postgres,
-    Etcd,
-    Nats,
-    Pipeline,
-    Services,
+/// The workers of a running workload. A worker returns an error only if it cannot record any more.
+pub(crate) type Workers = JoinSet<Result<()>>;
+
+/// The client of one store, pipeline or set of Services.
+#[async_trait]
+pub(crate) trait Workload: Send + Sync {
+    /// Waits up to `timeout` for the system, then starts workers that run until `running` is cancelled.
+    async fn start(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        running: CancellationToken,
+        timeout: Duration,
+    ) -> Result<Workers>;
+
+    /// Reads the final state back into the history. If that fails, the history holds a failed dump.
+    async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()>;
+
+    /// The store's view of its voting peers.
+    async fn peers(&self) -> Result<Value> {
+        bail!("this workload uses no store with voting peers")
+    }
 }
 
 #[derive(Args)]
 pub struct WorkloadArgs {
-    /// The kind of workload.
-    kind: Kind,
+    /// `pipeline`, `services`, or the protocol of a store.
+    kind: String,
     /// A JSON configuration file. Without it, GAUNTLET_WORKLOAD or the defaults are used.
     #[arg(long)]
     config: Option<PathBuf>,
@@ -70,16 +79,13 @@ pub struct WorkloadArgs {
 ///
 /// # Errors
 /// Bad configuration, a port that is taken, or a history that cannot be written.
-pub async fn run(args: WorkloadArgs) -> Result<()> {
+pub(crate) async fn run(args: WorkloadArgs, of_store: fn(&str, &Config) -> Result<Arc<dyn Workload>>) -> Result<()> {
     let config = read_config(args.config)?;
     let recorder = Arc::new(Recorder::create(&config.history_dir, &config.client, config.stream)?);
-    let workload = match args.kind {
-        Kind::Redis => Workload::Redis(Arc::new(redis::RedisWorkload::new(&config)?)),
-        Kind::Postgres => Workload::Postgres(Arc::new(postgres::PostgresWorkload::new(&config)?)),
-        Kind::Etcd => Workload::Etcd(Arc::new(etcd::EtcdWorkload::new(&config)?)),
-        Kind::Nats => Workload::Nats(Arc::new(nats::NatsWorkload::new(&config)?)),
-        Kind::Pipeline => Workload::Pipeline(Arc::new(pipeline::PipelineWorkload::new(&config)?)),
-        Kind::Services => Workload::Services(Arc::new(services::ServicesWorkload::new(&config)?)),
+    let workload: Arc<dyn Workload> = match args.kind.as_str() {
+        "pipeline" => Arc::new(pipeline::PipelineWorkload::new(&config)?),
+        "services" => Arc::new(services::ServicesWorkload::new(&config)?),
+        store => of_store(store, &config)?,
     };
     let shutdown = lifecycle::shutdown_on_signal()?;
     let runner = Arc::new(Runner::new(workload, recorder, &config));

@@ -1,5 +1,6 @@
 //! The pipeline workload: submits jobs to the gateway and records whether each accepted job completes exactly once.
 
+use async_trait::async_trait;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::config::{Config, PipelineConfig};
 use super::recorder::{Completion, Recorder};
-use super::runner::Workers;
+use super::{Workers, Workload};
 use crate::settings::env;
 use crate::{http_client, lifecycle};
 
@@ -76,30 +77,6 @@ impl PipelineWorkload {
         })
     }
 
-    /// Waits until the gateway answers, then starts the workers.
-    ///
-    /// # Errors
-    /// The gateway does not respond within `timeout`.
-    pub async fn start(
-        self: Arc<Self>,
-        recorder: Arc<Recorder>,
-        running: CancellationToken,
-        timeout: Duration,
-    ) -> Result<Workers> {
-        lifecycle::reach("the gateway", timeout, &running, || async {
-            let answer = self.http.get(self.health.clone()).send().await.context("no answer")?;
-            // A gateway without this path also counts as reachable.
-            ensure!(!answer.status().is_server_error(), "it answers {}", answer.status());
-            Ok(())
-        })
-        .await?;
-        let mut workers = Workers::new();
-        for process in 0..self.pipeline.workers {
-            workers.spawn(self.clone().work(recorder.clone(), process, running.clone()));
-        }
-        Ok(workers)
-    }
-
     async fn work(self: Arc<Self>, recorder: Arc<Recorder>, process: u32, running: CancellationToken) -> Result<()> {
         let (group, mut number) = (OperationGroup::Service("gateway".to_owned()), 0_u64);
         while !running.is_cancelled() {
@@ -148,40 +125,6 @@ impl PipelineWorkload {
         }
     }
 
-    /// Polls every job until all have completed.
-    ///
-    /// # Errors
-    /// Not all jobs could be looked up in time. A job that is unfinished by then, or unknown to the gateway, is
-    /// recorded as an observation and is not an error.
-    pub async fn verify(&self, recorder: &Recorder) -> Result<()> {
-        let deadline = Instant::now() + self.verify_timeout;
-        let mut left: BTreeMap<String, TrackedJob> = jobs(recorder)?;
-        let (mut count, mut last) = (0, String::from("no answer"));
-        loop {
-            if let Some(error) = self.look_all_up(&mut left, deadline).await {
-                last = error;
-            }
-            let over = Instant::now() >= deadline;
-            let done = |look: &TrackedJob| look.is_final() || over && look.seen.is_some();
-            let (settled, rest): (BTreeMap<_, _>, _) = left.into_iter().partition(|(_, look)| done(look));
-            left = rest;
-            for (job, look) in settled {
-                recorder.observe(observation(&job, look.seen.flatten()))?;
-                count += 1;
-            }
-            // A submission with an unknown outcome may not have created a job.
-            if left.values().all(|look| look.seen.is_some() && !look.accepted) {
-                return recorder.observe(Observation::DumpComplete { dump: Dump::Jobs, count });
-            }
-            if over {
-                let error = format!("{} jobs could not be looked up; last seen: {last}", left.len());
-                recorder.observe(Observation::DumpFailed { dump: Dump::Jobs, error: error.clone() })?;
-                bail!(error);
-            }
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
-    }
-
     /// Looks up the remaining jobs and returns the last error.
     async fn look_all_up(&self, left: &mut BTreeMap<String, TrackedJob>, deadline: Instant) -> Option<String> {
         let jobs: Vec<String> = left.keys().cloned().collect();
@@ -213,6 +156,60 @@ impl PipelineWorkload {
             }
             StatusCode::NOT_FOUND => Ok(None),
             status => bail!("the gateway answers {status}: {}", answer.text().await.unwrap_or_default()),
+        }
+    }
+}
+
+#[async_trait]
+impl Workload for PipelineWorkload {
+    /// Waits until the gateway answers, then starts the workers.
+    async fn start(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        running: CancellationToken,
+        timeout: Duration,
+    ) -> Result<Workers> {
+        lifecycle::reach("the gateway", timeout, &running, || async {
+            let answer = self.http.get(self.health.clone()).send().await.context("no answer")?;
+            // A gateway without this path also counts as reachable.
+            ensure!(!answer.status().is_server_error(), "it answers {}", answer.status());
+            Ok(())
+        })
+        .await?;
+        let mut workers = Workers::new();
+        for process in 0..self.pipeline.workers {
+            workers.spawn(self.clone().work(recorder.clone(), process, running.clone()));
+        }
+        Ok(workers)
+    }
+
+    /// Polls every job until all have completed.
+    async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
+        let deadline = Instant::now() + self.verify_timeout;
+        let mut left: BTreeMap<String, TrackedJob> = jobs(recorder)?;
+        let (mut count, mut last) = (0, String::from("no answer"));
+        loop {
+            if let Some(error) = self.look_all_up(&mut left, deadline).await {
+                last = error;
+            }
+            let over = Instant::now() >= deadline;
+            let done = |look: &TrackedJob| look.is_final() || over && look.seen.is_some();
+            let (settled, rest): (BTreeMap<_, _>, _) = left.into_iter().partition(|(_, look)| done(look));
+            left = rest;
+            for (job, look) in settled {
+                recorder.observe(observation(&job, look.seen.flatten()))?;
+                count += 1;
+            }
+            // A submission with an unknown outcome may not have created a job.
+            if left.values().all(|look| look.seen.is_some() && !look.accepted) {
+                return recorder.observe(Observation::DumpComplete { dump: Dump::Jobs, count });
+            }
+            if over {
+                let error = format!("{} jobs could not be looked up; last seen: {last}", left.len());
+                recorder.observe(Observation::DumpFailed { dump: Dump::Jobs, error: error.clone() })?;
+                bail!(error);
+            }
+            tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }
 }

@@ -5,30 +5,11 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use serde_json::{Value, json};
-use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use super::config::Config;
-use super::etcd::EtcdWorkload;
-use super::lookups;
-use super::nats::NatsWorkload;
-use super::pipeline::PipelineWorkload;
-use super::postgres::PostgresWorkload;
 use super::recorder::Recorder;
-use super::redis::RedisWorkload;
-use super::services::ServicesWorkload;
-
-/// The workers of a running workload. A worker returns an error only if it cannot record any more.
-pub type Workers = JoinSet<Result<()>>;
-
-pub enum Workload {
-    Redis(Arc<RedisWorkload>),
-    Postgres(Arc<PostgresWorkload>),
-    Etcd(Arc<EtcdWorkload>),
-    Nats(Arc<NatsWorkload>),
-    Pipeline(Arc<PipelineWorkload>),
-    Services(Arc<ServicesWorkload>),
-}
+use super::{Workers, Workload, lookups};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Phase {
@@ -55,7 +36,7 @@ impl Phase {
 
 /// One workload and its phase.
 pub struct Runner {
-    workload: Workload,
+    workload: Arc<dyn Workload>,
     recorder: Arc<Recorder>,
     start_timeout: Duration,
     names: Vec<String>,
@@ -70,7 +51,7 @@ struct State {
 }
 
 impl Runner {
-    pub fn new(workload: Workload, recorder: Arc<Recorder>, config: &Config) -> Self {
+    pub fn new(workload: Arc<dyn Workload>, recorder: Arc<Recorder>, config: &Config) -> Self {
         Self {
             workload,
             recorder,
@@ -93,14 +74,7 @@ impl Runner {
         self.enter(Phase::Starting, None);
         let running = CancellationToken::new();
         let recorder = self.recorder.clone();
-        let started = match &self.workload {
-            Workload::Redis(redis) => redis.clone().start(recorder, running.clone(), self.start_timeout).await,
-            Workload::Postgres(postgres) => postgres.clone().start(recorder, running.clone(), self.start_timeout).await,
-            Workload::Etcd(etcd) => etcd.clone().start(recorder, running.clone(), self.start_timeout).await,
-            Workload::Nats(nats) => nats.clone().start(recorder, running.clone(), self.start_timeout).await,
-            Workload::Pipeline(pipeline) => pipeline.clone().start(recorder, running.clone(), self.start_timeout).await,
-            Workload::Services(services) => Ok(services.start(&recorder, &running)),
-        };
+        let started = self.workload.clone().start(recorder, running.clone(), self.start_timeout).await;
         match started {
             Ok(mut started) => {
                 started.spawn(lookups::watch(self.names.clone(), self.recorder.clone(), running.clone()));
@@ -139,16 +113,7 @@ impl Runner {
         self.stop().await;
         let _alone = self.workers.lock().await;
         self.enter(Phase::Verifying, self.error());
-        let verified = match &self.workload {
-            Workload::Redis(redis) => redis.verify(&self.recorder).await,
-            Workload::Postgres(postgres) => postgres.verify(&self.recorder).await,
-            Workload::Etcd(etcd) => etcd.verify(&self.recorder).await,
-            Workload::Nats(nats) => nats.verify(&self.recorder).await,
-            Workload::Pipeline(pipeline) => pipeline.verify(&self.recorder).await,
-            // Nothing was written.
-            Workload::Services(_) => Ok(()),
-        };
-        match verified {
+        match self.workload.verify(&self.recorder).await {
             Ok(()) => self.enter(Phase::Verified, self.error()),
             Err(error) => {
                 self.enter(Phase::Stopped, Some(format!("{error:#}")));
@@ -175,13 +140,7 @@ impl Runner {
     /// # Errors
     /// The store does not respond, or has no voting peers.
     pub async fn peers(&self) -> Result<Value> {
-        match &self.workload {
-            Workload::Nats(nats) => nats.peers().await,
-            Workload::Etcd(etcd) => Ok(etcd.peers().await),
-            Workload::Redis(_) | Workload::Postgres(_) | Workload::Pipeline(_) | Workload::Services(_) => {
-                bail!("this workload uses no store with voting peers")
-            }
-        }
+        self.workload.peers().await
     }
 
     /// The whole history, JSON lines.

@@ -3,6 +3,7 @@
 //! connections. A request is *ok*, *refused* if its connection was refused, *failed* if it definitely failed for
 //! another reason, and otherwise *unknown*.
 
+use async_trait::async_trait;
 use std::collections::HashMap;
 use std::error::Error as _;
 use std::net::SocketAddr;
@@ -27,9 +28,9 @@ use tonic_health::pb::health_client::HealthClient;
 use super::config::{Config, ServiceConfig};
 use super::connection::{HTTP1, HTTP2, Tls, address_of, host, innermost, is_refusal, was_not_processed};
 use super::recorder::{Completion, Recorder};
-use super::runner::Workers;
 use super::store_clients::StoreClients;
 use super::streams::{Streams, with_header};
+use super::{Workers, Workload};
 use crate::{http_client, lifecycle};
 
 /// Maximum number of in-flight requests per worker.
@@ -112,7 +113,7 @@ impl ServicesWorkload {
     }
 
     /// Starts the workers, without waiting for the Services to be reachable.
-    pub fn start(self: &Arc<Self>, recorder: &Arc<Recorder>, running: &CancellationToken) -> Workers {
+    fn spawn(self: &Arc<Self>, recorder: &Arc<Recorder>, running: &CancellationToken) -> Workers {
         let mut workers = Workers::new();
         let both = self.services.iter().flat_map(|service| [(service, false), (service, true)]);
         for (process, (service, keeps)) in both.enumerate() {
@@ -286,6 +287,23 @@ impl ServicesWorkload {
             // It may have been served.
             Err(error) => Completion::unknown(innermost(&error)),
         }
+    }
+}
+
+#[async_trait]
+impl Workload for ServicesWorkload {
+    async fn start(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        running: CancellationToken,
+        _: Duration,
+    ) -> Result<Workers> {
+        Ok(self.spawn(&recorder, &running))
+    }
+
+    /// Nothing was written.
+    async fn verify(&self, _: &Arc<Recorder>) -> Result<()> {
+        Ok(())
     }
 }
 

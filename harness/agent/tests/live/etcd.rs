@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::{AGENT, PROGRAM};
 use gauntlet_core::checkers::Conclusion;
 use gauntlet_core::checkers::{revisions, writes};
-use gauntlet_core::dataset::etcd::EtcdDump;
+use gauntlet_core::dataset::revisions::RevisionsDump;
 use serde_json::{Value, json};
 use test_servers::agent::Workload;
 use test_servers::etcd::Cluster;
@@ -49,27 +49,28 @@ fn unanswered(workload: &Workload, more: u64) -> Value {
 
 /// Runs an `agent dataset` command.
 fn dataset(cluster: &Cluster, words: &[&str]) {
-    let output = Command::new(PROGRAM).args(["agent", "dataset"]).args(words).envs(cluster.env()).output().unwrap();
+    let output =
+        Command::new(PROGRAM).args(["agent", "store", "etcd"]).args(words).envs(cluster.env()).output().unwrap();
     assert!(output.status.success(), "{words:?}: {}", String::from_utf8_lossy(&output.stderr));
 }
 
 pub fn known_keys_have_their_revisions_again_once_restored() {
     require(&PROGRAMS);
     let (mut cluster, folder) = (Cluster::start(1), tempfile::tempdir().unwrap());
-    let dump = |cluster: &Cluster| -> EtcdDump {
-        serde_json::from_value(AGENT.json(&["dataset", "etcd-dump"], &cluster.env())).unwrap()
+    let dump = |cluster: &Cluster| -> RevisionsDump {
+        serde_json::from_value(AGENT.json(&["store", "etcd", "dump"], &cluster.env())["revisions"].take()).unwrap()
     };
-    dataset(&cluster, &["etcd-fill", "--cycle", "1"]);
+    dataset(&cluster, &["fill", "--cycle", "1"]);
     let before = dump(&cluster);
     assert!(before.keys.len() > 100, "{before:?}");
     let file = folder.path().join("snapshot");
     cluster.save(&file);
 
-    dataset(&cluster, &["etcd-wipe"]);
-    assert_eq!(dump(&cluster), EtcdDump::default());
-    dataset(&cluster, &["etcd-probe"]);
+    dataset(&cluster, &["wipe"]);
+    assert_eq!(dump(&cluster), RevisionsDump::default());
+    dataset(&cluster, &["probe"]);
     // The same values have other revisions.
-    dataset(&cluster, &["etcd-fill", "--cycle", "1"]);
+    dataset(&cluster, &["fill", "--cycle", "1"]);
     assert!(!before.against(&dump(&cluster)).is_empty());
 
     cluster.restore(&file);

@@ -31,7 +31,7 @@ pub fn durable_consumer_gets_every_message_though_the_streams_leader_dies() {
     live_test::only_when_asked();
     require(&["nats-server"]);
     let mut servers = Nats::cluster(3);
-    let workload = AGENT.workload("nats", &servers.env(), json!({"nats": {"consumer": "taker"}}));
+    let workload = AGENT.workload("nats", &servers.env(), json!({"store": {"consumer": "taker"}}));
     workload.await_ok(40, Duration::from_secs(20));
     let leader = servers.leader_of("GAUNTLET");
     // Acknowledgements that a leader confirms just before it dies may not have been replicated.
@@ -65,7 +65,7 @@ pub fn consumer_with_a_backlog_is_drained_to_the_end() {
     other.await_ok(1000, Duration::from_secs(60));
     drop(other);
     // At the pace of its load, the consumer needs 30 seconds for the backlog.
-    let settings = json!({"nats": {"consumer": "taker"}, "pause_ms": 1000, "verify_timeout_ms": 5000});
+    let settings = json!({"store": {"consumer": "taker"}, "pause_ms": 1000, "verify_timeout_ms": 5000});
     let workload = AGENT.workload("nats", &servers.env(), settings);
     workload.await_ok(1, Duration::from_secs(20));
     let report = nats_consumer::check(&workload.verified_history(), "GAUNTLET", "taker", 1000, &[]);

@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::{AGENT, PROGRAM};
 use gauntlet_core::checkers::writes::{Needs, check};
 use gauntlet_core::checkers::{Conclusion, registers, transfers};
-use gauntlet_core::dataset::postgres::PostgresDump;
+use gauntlet_core::dataset::tables::TablesDump;
 use serde_json::json;
 use test_servers::postgres::Server;
 use test_servers::require;
@@ -64,31 +64,31 @@ fn run(server: &Server, program: &str, arguments: &[&str]) {
 pub fn dataset_is_wiped_and_restored_unchanged() {
     require(&["pg_ctlcluster"]);
     let (server, folder) = (Server::start(), tempfile::tempdir().unwrap());
-    let dump = || -> PostgresDump {
-        let read = AGENT.json(&["dataset", "postgres-dump", "--everything"], &server.env());
+    let dump = || -> TablesDump {
+        let read = AGENT.json(&["store", "postgres", "dump", "--everything"], &server.env())["tables"].take();
         serde_json::from_value(read).unwrap()
     };
-    run(&server, PROGRAM, &["agent", "dataset", "postgres-fill", "--cycle", "1"]);
+    run(&server, PROGRAM, &["agent", "store", "postgres", "fill", "--cycle", "1"]);
     let before = dump();
     assert!(before.dataset_len() > 3, "{before:?}");
     let path = folder.path().join("backup");
     let path = path.to_str().unwrap();
     run(&server, "pg_dump", &["--format=custom", "--file", path]);
 
-    run(&server, PROGRAM, &["agent", "dataset", "postgres-wipe"]);
-    assert_eq!(dump(), PostgresDump::default());
-    run(&server, PROGRAM, &["agent", "dataset", "postgres-probe"]);
+    run(&server, PROGRAM, &["agent", "store", "postgres", "wipe"]);
+    assert_eq!(dump(), TablesDump::default());
+    run(&server, PROGRAM, &["agent", "store", "postgres", "probe"]);
     run(&server, "pg_restore", &["--single-transaction", "--clean", "--if-exists", "--dbname=postgres", path]);
     let differences = before.against(&dump());
     assert!(differences.is_empty(), "{differences:?}");
 
-    run(&server, PROGRAM, &["agent", "dataset", "postgres-fill", "--cycle", "2"]);
+    run(&server, PROGRAM, &["agent", "store", "postgres", "fill", "--cycle", "2"]);
     assert!(!before.against(&dump()).is_empty(), "data of another cycle counts as the same");
 }
 
 pub fn disabled_wal_archiving_is_reported() {
     require(&["pg_ctlcluster"]);
     let server = Server::start();
-    let moment = AGENT.json(&["dataset", "postgres-moment", "--within-seconds", "1"], &server.env());
+    let moment = AGENT.json(&["store", "postgres", "moment", "--within-seconds", "1"], &server.env());
     assert_eq!(moment["unarchived"]["kind"], "disabled");
 }

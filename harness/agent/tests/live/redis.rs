@@ -21,7 +21,7 @@ pub fn failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard() {
     let victim = (0..6).find(|node| cluster.is_primary(*node)).unwrap();
     cluster.kill(victim);
     workload.await_ok(100, Duration::from_secs(30));
-    let view = AGENT.json(&["redis-cluster-view"], &cluster.env());
+    let view = AGENT.json(&["store", "redis", "cluster-view"], &cluster.env());
     assert!(view["nodes"][victim]["error"].is_string() && view["writable_slots"] == 16_384, "{view:#}");
     let history = workload.verified_history();
 
@@ -69,7 +69,7 @@ pub fn view_reports_links_timeouts_and_writable_slots() {
     }
     // On a busy machine, nodes suspect each other for a moment.
     let view = await_that("all nodes are healthy", Duration::from_secs(20), || {
-        let view = AGENT.json(&["redis-cluster-view"], &cluster.env());
+        let view = AGENT.json(&["store", "redis", "cluster-view"], &cluster.env());
         let nodes = view["nodes"].as_array().unwrap();
         let up = nodes.iter().filter(|node| node["role"] == "slave" && node["master_link_status"] == "up").count();
         let is_healthy = nodes.iter().all(|node| node["cluster_state"] == "ok") && (nodes.len(), up) == (6, 3);
@@ -81,7 +81,7 @@ pub fn view_reports_links_timeouts_and_writable_slots() {
     let primary = (0..6).find(|node| cluster.is_primary(*node)).unwrap();
     cluster.kill(replica);
     cluster.kill(primary);
-    let view = AGENT.json(&["redis-cluster-view"], &cluster.env());
+    let view = AGENT.json(&["store", "redis", "cluster-view"], &cluster.env());
     assert!(view["writable_slots"].as_u64().unwrap() < 16_384, "{view:#}");
     assert!(view["nodes"][primary]["error"].as_str().unwrap().contains("cannot be connected to"), "{view:#}");
 }

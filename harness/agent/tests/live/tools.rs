@@ -129,7 +129,7 @@ pub fn server_under_another_name_is_not_trusted() {
             *value = value.replace("localhost", "127.0.0.2");
         }
     }
-    let output = Command::new(PROGRAM).arg("redis-cluster-view").envs(env).output().unwrap();
+    let output = Command::new(PROGRAM).args(["store", "redis", "cluster-view"]).envs(env).output().unwrap();
     let view: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(view["writable_slots"], 0, "{view:#}");
     let error = view["nodes"][0]["error"].as_str().unwrap();

@@ -4,7 +4,7 @@ use super::sink::{Keep, Sink};
 use super::{Scope, Task, not_running};
 use crate::exec::{self, ContainerRef};
 use crate::forward::{self, Port};
-use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::contract::store::{StatusQuery, Store};
 use gauntlet_core::contract::workload::{Workload, WorkloadKind};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -12,16 +12,6 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(15);
-
-/// Status commands for a Redis server.
-const REDIS: [&[&str]; 3] = [&["CLUSTER", "NODES"], &["CLUSTER", "INFO"], &["INFO"]];
-
-/// `etcdctl` commands that report on all members.
-const ETCD: [&[&str]; 2] =
-    [&["endpoint", "status", "--cluster", "--write-out=table"], &["member", "list", "--write-out=table"]];
-
-/// Paths of a NATS server's monitoring endpoint.
-const NATS: [&str; 4] = ["/varz", "/jsz?streams=true&consumers=true&config=true", "/routez", "/healthz"];
 
 /// One file per member.
 pub fn tasks<'a>(scope: Scope<'a>, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task<'a>> {
@@ -67,26 +57,14 @@ impl Member<'_> {
             }
             Err(why) => sink.missing(format!("{question} of {}", self.pod), why),
         };
-        match self.store.kind {
-            StoreKind::RedisCluster { .. } | StoreKind::Redis { .. } if !self.store.cli.is_empty() => {
-                for question in REDIS {
-                    answer(question.join(" "), self.ask(question).await);
+        for query in self.store.kind.status {
+            match *query {
+                StatusQuery::Cli(words) if self.store.cli.is_empty() => {
+                    answer(words.join(" "), Err("the contract has no `cli` for this store".to_owned()));
+                    break;
                 }
-            }
-            StoreKind::RedisCluster { .. } | StoreKind::Redis { .. } => {
-                answer("INFO".to_owned(), Err("the contract has no `cli` for this store".to_owned()));
-            }
-            StoreKind::Etcd if !self.store.cli.is_empty() => {
-                for question in ETCD {
-                    answer(question.join(" "), self.ask(question).await);
-                }
-            }
-            // Their logs are sufficient, and are collected with those of all pods.
-            StoreKind::Postgres { .. } | StoreKind::Etcd => {}
-            StoreKind::NatsJetstream { .. } => {
-                for path in NATS {
-                    answer(path.to_owned(), self.get(path).await);
-                }
+                StatusQuery::Cli(words) => answer(words.join(" "), self.ask(words).await),
+                StatusQuery::Http(path) => answer(path.to_owned(), self.get(path).await),
             }
         }
         text

@@ -33,7 +33,7 @@ pub async fn ensure(
     if has_route && Tool::IngressProxy.is_used(tools, objects) {
         try_to_fetch(&releases::traefik(), "no route through it can be judged", no_install).await;
     }
-    if Tool::Kubectl.is_used(tools, objects) && !contract.procedures.is_empty() {
+    if Tool::Kubectl.is_used(tools, objects) {
         try_to_fetch(&releases::kubectl(), "commands of the document cannot be run", no_install).await;
     }
     Ok(())

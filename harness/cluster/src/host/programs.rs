@@ -2,7 +2,6 @@
 
 use crate::images;
 use gauntlet_core::Contract;
-use gauntlet_core::contract::store::StoreKind;
 use gauntlet_core::contract::workload::{Image, ImageSource, NearestProgram, OwnProgram};
 use gauntlet_core::proposal::short_name;
 use gauntlet_programs::{Finder, Release, releases};
@@ -100,12 +99,11 @@ pub fn of_cluster() -> Vec<Program> {
 /// All programs needed to run the system on an embedded cluster. `objects` are its manifests, as far as they are known,
 /// and `tools` those of the scenarios that will run. The `real` images need nothing.
 pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool], real: &[String]) -> Vec<Program> {
-    let stores = contract.stores.iter().filter(|_| objects.is_empty()).flat_map(|store| match store.kind {
-        StoreKind::RedisCluster { .. } | StoreKind::Redis { .. } => REDIS.to_vec(),
-        StoreKind::NatsJetstream { .. } => NATS.to_vec(),
-        StoreKind::Postgres { .. } => POSTGRES.to_vec(),
-        StoreKind::Etcd => ETCD.to_vec(),
-    });
+    // Without manifests, assume that a monitored store has its usual exporter.
+    let kinds = contract.stores.iter().filter(|_| objects.is_empty()).map(|store| &store.kind);
+    let images =
+        kinds.flat_map(|kind| kind.exporter.filter(|_| contract.monitoring.is_some()).into_iter().chain([kind.image]));
+    let stores = images.flat_map(of_image);
     let has_ingress = objects.iter().any(|object| object["kind"] == "Ingress");
     let ingress = INGRESS.into_iter().filter(|_| has_ingress && Tool::IngressProxy.is_used(tools, objects));
     let monitored = contract.monitoring.as_ref().filter(|_| Tool::Prometheus.is_used(tools, objects));
@@ -113,12 +111,7 @@ pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool], real: &[St
     let alerting = ALERTING.into_iter().filter(|_| monitored.is_some_and(|it| !it.alerts.is_empty()));
     let has_redis = contract.images.iter().any(|image| image.nearest == Some(NearestProgram::RedisForDragonfly));
     let nearest = REDIS.into_iter().filter(|_| has_redis);
-    // Without manifests, assume that a monitored Redis Cluster has an exporter.
-    let has_cluster = contract.stores.iter().any(|store| matches!(store.kind, StoreKind::RedisCluster { .. }));
-    let exporter =
-        REDIS_EXPORTER.into_iter().filter(|_| objects.is_empty() && has_cluster && contract.monitoring.is_some());
-    let of_cluster =
-        of_cluster().into_iter().chain(ingress).chain(monitoring).chain(alerting).chain(nearest).chain(exporter);
+    let of_cluster = of_cluster().into_iter().chain(ingress).chain(monitoring).chain(alerting).chain(nearest);
     let mut programs: Vec<Program> =
         of_cluster.chain(stores).chain(packaged(objects, real).flat_map(of_image)).collect();
     programs.sort();

@@ -44,7 +44,7 @@ pub fn check(history: &History, stream: &str, needed: u64) -> Report {
             Outcome::Unknown => report.unknown += 1,
         }
     }
-    let complete = history.is_complete(&Dump::Nats { stream: stream.to_owned() });
+    let complete = history.is_complete(&Dump::Stream { stream: stream.to_owned() });
     let stored = stored(history, stream);
     if complete {
         report.judge_lost(&publishes, &stored);
@@ -90,7 +90,7 @@ fn publishes<'a>(history: &'a History, stream: &str) -> Vec<(&'a str, &'a Attemp
         .attempts
         .iter()
         .filter_map(|attempt| match &attempt.op {
-            Operation::NatsPublish { stream: of, msg_id, .. } if of == stream => Some((msg_id.as_str(), attempt)),
+            Operation::Publish { stream: of, msg_id, .. } if of == stream => Some((msg_id.as_str(), attempt)),
             _ => None,
         })
         .collect()
@@ -101,7 +101,7 @@ fn publishes<'a>(history: &'a History, stream: &str) -> Vec<(&'a str, &'a Attemp
 fn stored<'a>(history: &'a History, stream: &str) -> BTreeMap<&'a str, Vec<u64>> {
     let mut stored: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
     for seen in &history.observations {
-        if let Observation::NatsMessage { stream: of, sequence, msg_id } = seen
+        if let Observation::Message { stream: of, sequence, msg_id } = seen
             && of == stream
         {
             stored.entry(msg_id).or_default().push(*sequence);
@@ -173,7 +173,7 @@ impl Report {
 
 /// An acknowledgement marked as duplicate refers to an earlier publish, so its times imply no order.
 fn is_first_copy(attempt: &Attempt) -> bool {
-    matches!(attempt.reply, Some(Reply::NatsPublish { duplicate: false, .. })) && attempt.is_ok()
+    matches!(attempt.reply, Some(Reply::Publish { duplicate: false, .. })) && attempt.is_ok()
 }
 
 #[cfg(test)]

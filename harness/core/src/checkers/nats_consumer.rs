@@ -48,7 +48,7 @@ impl Report {
 /// in the `excused` windows may be rolled back.
 pub fn check(history: &History, stream: &str, consumer: &str, needed: u64, excused: &[TimeWindow]) -> Report {
     let mine = |op: &Operation| match op {
-        Operation::NatsAck { stream: s, consumer: c, .. } | Operation::NatsFloor { stream: s, consumer: c } => {
+        Operation::Ack { stream: s, consumer: c, .. } | Operation::Floor { stream: s, consumer: c } => {
             s == stream && c == consumer
         }
         _ => false,
@@ -70,7 +70,7 @@ pub fn check(history: &History, stream: &str, consumer: &str, needed: u64, excus
 
 fn sequence(attempt: &Attempt) -> Option<u64> {
     match attempt.op {
-        Operation::NatsAck { sequence, .. } => Some(sequence),
+        Operation::Ack { sequence, .. } => Some(sequence),
         _ => None,
     }
 }
@@ -164,7 +164,7 @@ impl Report {
 
     fn judge_undelivered(&mut self, history: &History, stream: &str, consumer: &str, given: &[(u64, &Attempt)]) {
         let end = history.observations.iter().rev().find_map(|seen| match seen {
-            Observation::NatsConsumer { stream: s, consumer: c, undelivered, unacknowledged, .. }
+            Observation::Consumer { stream: s, consumer: c, undelivered, unacknowledged, .. }
                 if s == stream && c == consumer =>
             {
                 Some((*undelivered, *unacknowledged))
@@ -175,7 +175,7 @@ impl Report {
             self.insufficient.push(Shortfall::ConsumerSilent { consumer: consumer.to_owned() });
             return;
         };
-        if !history.is_complete(&Dump::Nats { stream: stream.to_owned() }) {
+        if !history.is_complete(&Dump::Stream { stream: stream.to_owned() }) {
             self.insufficient.push(Shortfall::NotReadToEnd { what: Item::Stream { name: stream.to_owned() } });
         }
         let given: BTreeSet<u64> = given.iter().map(|(sequence, _)| *sequence).collect();
@@ -200,7 +200,7 @@ struct Floor {
 /// The reported floors, in request order.
 fn floors(attempts: &[&Attempt]) -> Vec<Floor> {
     let floor = |attempt: &&Attempt| match (attempt.is_ok(), &attempt.reply, attempt.completed) {
-        (true, Some(Reply::NatsFloor { floor }), Some(at)) => {
+        (true, Some(Reply::Floor { floor }), Some(at)) => {
             Some(Floor { asked_us: attempt.invoked.wall_us, answered_us: at.wall_us, floor: *floor })
         }
         _ => None,
@@ -222,14 +222,14 @@ fn stays_below(before: u64, low: &Floor, later: &[Floor], last: Option<u64>) -> 
 /// A consumer's floor after all messages were delivered and acknowledged.
 fn final_floor(seen: &Observation, stream: &str, consumer: &str) -> Option<u64> {
     match seen {
-        Observation::NatsConsumer { stream: s, consumer: c, floor, .. } if s == stream && c == consumer => Some(*floor),
+        Observation::Consumer { stream: s, consumer: c, floor, .. } if s == stream && c == consumer => Some(*floor),
         _ => None,
     }
 }
 
 fn stored(seen: &Observation, stream: &str) -> Option<u64> {
     match seen {
-        Observation::NatsMessage { stream: of, sequence, .. } if of == stream => Some(*sequence),
+        Observation::Message { stream: of, sequence, .. } if of == stream => Some(*sequence),
         _ => None,
     }
 }

@@ -5,17 +5,17 @@ use crate::checkers::testing::{attempt, history, message as stored_message, stre
 use crate::history::Outcome;
 
 fn ack(sequence: u64, begin: u64, outcome: Outcome) -> Attempt {
-    let op = Operation::NatsAck { stream: "S".into(), consumer: "C".into(), sequence, delivery: 1 };
-    attempt(op, begin, Some(begin + 5), outcome, (outcome == Outcome::Ok).then_some(Reply::NatsAck))
+    let op = Operation::Ack { stream: "S".into(), consumer: "C".into(), sequence, delivery: 1 };
+    attempt(op, begin, Some(begin + 5), outcome, (outcome == Outcome::Ok).then_some(Reply::Ack))
 }
 
 fn floor(floor: u64, begin: u64) -> Attempt {
-    let op = Operation::NatsFloor { stream: "S".into(), consumer: "C".into() };
-    attempt(op, begin, Some(begin + 5), Outcome::Ok, Some(Reply::NatsFloor { floor }))
+    let op = Operation::Floor { stream: "S".into(), consumer: "C".into() };
+    attempt(op, begin, Some(begin + 5), Outcome::Ok, Some(Reply::Floor { floor }))
 }
 
 fn end(undelivered: u64, unacknowledged: u64) -> Observation {
-    Observation::NatsConsumer { stream: "S".into(), consumer: "C".into(), floor: 0, undelivered, unacknowledged }
+    Observation::Consumer { stream: "S".into(), consumer: "C".into(), floor: 0, undelivered, unacknowledged }
 }
 
 /// A history whose stream holds messages 1 to `stored` and was read to its end.
@@ -114,8 +114,8 @@ fn floor_that_is_right_again_soon_was_a_stale_answer() {
 
 #[test]
 fn floor_that_was_right_after_the_final_drain_was_a_stale_answer() {
-    let Observation::NatsConsumer { stream, consumer, undelivered, unacknowledged, .. } = end(0, 0) else { panic!() };
-    let caught_up = Observation::NatsConsumer { stream, consumer, floor: 1, undelivered, unacknowledged };
+    let Observation::Consumer { stream, consumer, undelivered, unacknowledged, .. } = end(0, 0) else { panic!() };
+    let caught_up = Observation::Consumer { stream, consumer, floor: 1, undelivered, unacknowledged };
     let attempts = vec![ack(1, 0, Outcome::Ok), floor(0, 10)];
     assert_eq!(judge(attempts, 1, caught_up).conclude(), Conclusion::Clean);
 }

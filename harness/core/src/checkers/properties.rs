@@ -51,7 +51,7 @@ fn redis_history(kinds: &[Kind]) -> History {
     };
     let seen = |(n, kind): (usize, &Kind)| value(&format!("k{n}"), took_effect(*kind).then_some(&*format!("v{n}")));
     let attempts = kinds.iter().enumerate().map(write).collect();
-    history(attempts, kinds.iter().enumerate().map(seen).collect(), Dump::Redis)
+    history(attempts, kinds.iter().enumerate().map(seen).collect(), Dump::Values)
 }
 
 fn nats_history(kinds: &[Kind]) -> History {
@@ -103,7 +103,7 @@ proptest! {
     fn lost_message_is_found_and_nothing_else(kinds in kinds(), pick: usize) {
         let victim = format!("m{}", acked(&kinds, pick));
         let mut history = nats_history(&kinds);
-        history.observations.retain(|seen| !matches!(seen, Observation::NatsMessage { msg_id, .. } if *msg_id == victim));
+        history.observations.retain(|seen| !matches!(seen, Observation::Message { msg_id, .. } if *msg_id == victim));
         let count = history.observations.len() as u64 - 1;
         *history.observations.last_mut().unwrap() = Observation::DumpComplete { dump: stream(), count };
         let report = nats::check(&history, "S", 0);
@@ -127,7 +127,7 @@ proptest! {
         prop_assume!(first != second);
         let mut history = nats_history(&kinds);
         for seen in &mut history.observations {
-            if let Observation::NatsMessage { msg_id, .. } = seen {
+            if let Observation::Message { msg_id, .. } = seen {
                 if *msg_id == format!("m{first}") {
                     *msg_id = format!("m{second}");
                 } else if *msg_id == format!("m{second}") {

@@ -64,8 +64,7 @@ pub fn check(history: &History, needed: u64) -> Report {
     let (writes, mut report) = (writes(history), Report::default());
     let nothing = Writes::default();
     for attempt in &history.attempts {
-        let (Operation::PostgresRead { register }, Some(Reply::PostgresRead { version })) =
-            (&attempt.op, &attempt.reply)
+        let (Operation::ReadRegister { register }, Some(Reply::Register { version })) = (&attempt.op, &attempt.reply)
         else {
             continue;
         };
@@ -95,7 +94,7 @@ pub fn check(history: &History, needed: u64) -> Report {
 fn writes(history: &History) -> BTreeMap<&str, Writes> {
     let mut writes: BTreeMap<&str, Writes> = BTreeMap::new();
     for attempt in &history.attempts {
-        if let Operation::PostgresWrite { register, version } = &attempt.op {
+        if let Operation::SetRegister { register, version } = &attempt.op {
             writes.entry(register).or_default().add(attempt, *version);
         }
     }
@@ -111,14 +110,14 @@ mod tests {
 
     /// A write that takes 5 µs.
     fn write(version: u64, begin: u64, outcome: Outcome) -> Attempt {
-        let reply = (outcome == Outcome::Ok).then_some(Reply::PostgresWrite);
-        let op = Operation::PostgresWrite { register: "r".into(), version };
+        let reply = (outcome == Outcome::Ok).then_some(Reply::Committed);
+        let op = Operation::SetRegister { register: "r".into(), version };
         attempt(op, begin, (outcome != Outcome::Unknown).then_some(begin + 5), outcome, reply)
     }
 
     fn read(version: Option<u64>, begin: u64) -> Attempt {
-        let reply = Some(Reply::PostgresRead { version });
-        attempt(Operation::PostgresRead { register: "r".into() }, begin, Some(begin + 5), Outcome::Ok, reply)
+        let reply = Some(Reply::Register { version });
+        attempt(Operation::ReadRegister { register: "r".into() }, begin, Some(begin + 5), Outcome::Ok, reply)
     }
 
     fn judge(attempts: Vec<Attempt>) -> Report {

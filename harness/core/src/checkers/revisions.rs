@@ -38,7 +38,7 @@ pub fn check(history: &History, needed: u64) -> Report {
         }
     };
     for attempt in &history.attempts {
-        let (Operation::EtcdRead { key }, Some(Reply::EtcdRead { revision })) = (&attempt.op, &attempt.reply) else {
+        let (Operation::Read { key }, Some(Reply::Read { revision })) = (&attempt.op, &attempt.reply) else {
             continue;
         };
         let Some(write) = written.get(key.as_str()).filter(|(_, acked)| acked.mono_us <= attempt.invoked.mono_us)
@@ -49,7 +49,7 @@ pub fn check(history: &History, needed: u64) -> Report {
         compare(key.as_str(), *write, *revision);
     }
     for seen in &history.observations {
-        if let Observation::EtcdValue { key, revision: Some(revision), .. } = seen
+        if let Observation::Value { key, revision: Some(revision), .. } = seen
             && let Some(write) = written.get(key.as_str())
         {
             compare(key.as_str(), *write, Some(*revision));
@@ -66,7 +66,7 @@ pub fn check(history: &History, needed: u64) -> Report {
 /// The revision of each acknowledged key, and when that was acknowledged.
 fn acknowledged(history: &History) -> BTreeMap<&str, (u64, Stamp)> {
     let writes = history.attempts.iter().filter_map(|attempt| match (&attempt.op, &attempt.reply) {
-        (Operation::EtcdPut { key, .. }, Some(Reply::EtcdPut { revision })) => {
+        (Operation::Write { key, .. }, Some(Reply::Revision { revision })) => {
             Some((key.as_str(), (*revision, attempt.completed?)))
         }
         _ => None,
@@ -81,17 +81,17 @@ mod tests {
     use crate::history::{Attempt, Dump, Outcome};
 
     fn put(key: &str, revision: u64, begin: u64) -> Attempt {
-        let op = Operation::EtcdPut { key: key.into(), value: "v".into() };
-        attempt(op, begin, Some(begin + 5), Outcome::Ok, Some(Reply::EtcdPut { revision }))
+        let op = Operation::Write { key: key.into(), value: "v".into(), wait: None };
+        attempt(op, begin, Some(begin + 5), Outcome::Ok, Some(Reply::Revision { revision }))
     }
 
     fn read(key: &str, revision: Option<u64>, begin: u64) -> Attempt {
-        let op = Operation::EtcdRead { key: key.into() };
-        attempt(op, begin, Some(begin + 5), Outcome::Ok, Some(Reply::EtcdRead { revision }))
+        let op = Operation::Read { key: key.into() };
+        attempt(op, begin, Some(begin + 5), Outcome::Ok, Some(Reply::Read { revision }))
     }
 
     fn seen(key: &str, revision: Option<u64>) -> Observation {
-        Observation::EtcdValue { key: key.into(), value: revision.map(|_| "v".into()), revision }
+        Observation::Value { key: key.into(), value: revision.map(|_| "v".into()), revision }
     }
 
     #[test]
@@ -108,7 +108,7 @@ mod tests {
             (10, Some(7), None, 0),
         ] {
             let history =
-                history(vec![put("a", 7, 0), read("a", found, read_at)], vec![seen("a", in_the_end)], Dump::Etcd);
+                history(vec![put("a", 7, 0), read("a", found, read_at)], vec![seen("a", in_the_end)], Dump::Values);
             let report = check(&history, 0);
             assert_eq!(report.findings.len(), wrong, "{read_at} {found:?} {in_the_end:?}");
         }
@@ -116,7 +116,7 @@ mod tests {
 
     #[test]
     fn history_without_reads_is_insufficient() {
-        let history = history(vec![put("a", 7, 0)], vec![seen("a", Some(7))], Dump::Etcd);
+        let history = history(vec![put("a", 7, 0)], vec![seen("a", Some(7))], Dump::Values);
         assert!(matches!(check(&history, 1).conclude(), Conclusion::Insufficient(_)));
         assert_eq!(check(&history, 0).conclude(), Conclusion::Clean);
     }

@@ -20,26 +20,26 @@ pub fn attempt(op: Operation, begin: u64, end: Option<u64>, outcome: Outcome, re
 }
 
 pub fn set(key: &str, value: &str, begin: u64, outcome: Outcome) -> Attempt {
-    let op = Operation::RedisWrite { key: key.into(), value: value.into(), wait: None };
-    let reply = (outcome == Outcome::Ok).then_some(Reply::RedisWrite { replicas: None });
+    let op = Operation::Write { key: key.into(), value: value.into(), wait: None };
+    let reply = (outcome == Outcome::Ok).then_some(Reply::Write { replicas: None });
     attempt(op, begin, Some(begin + 5), outcome, reply)
 }
 
 /// A write with `WAIT 1` that `replicas` answered.
 pub fn set_wait(key: &str, value: &str, begin: u64, replicas: u32) -> Attempt {
-    let op = Operation::RedisWrite { key: key.into(), value: value.into(), wait: Some(1) };
-    attempt(op, begin, Some(begin + 5), Outcome::Ok, Some(Reply::RedisWrite { replicas: Some(replicas) }))
+    let op = Operation::Write { key: key.into(), value: value.into(), wait: Some(1) };
+    attempt(op, begin, Some(begin + 5), Outcome::Ok, Some(Reply::Write { replicas: Some(replicas) }))
 }
 
 pub fn publish(msg_id: &str, begin: u64, outcome: Outcome) -> Attempt {
-    let op = Operation::NatsPublish { stream: "S".into(), subject: "s.a".into(), msg_id: msg_id.into() };
-    let reply = (outcome == Outcome::Ok).then_some(Reply::NatsPublish { sequence: begin, duplicate: false });
+    let op = Operation::Publish { stream: "S".into(), subject: "s.a".into(), msg_id: msg_id.into() };
+    let reply = (outcome == Outcome::Ok).then_some(Reply::Publish { sequence: begin, duplicate: false });
     attempt(op, begin, Some(begin + 5), outcome, reply)
 }
 
 /// A publish that is acknowledged as a duplicate.
 pub fn republish(msg_id: &str, begin: u64) -> Attempt {
-    let reply = Some(Reply::NatsPublish { sequence: begin, duplicate: true });
+    let reply = Some(Reply::Publish { sequence: begin, duplicate: true });
     Attempt { reply, ..publish(msg_id, begin, Outcome::Ok) }
 }
 
@@ -49,11 +49,11 @@ pub fn submit(name: &str, job: &str, begin: u64, outcome: Outcome) -> Attempt {
 }
 
 pub fn value(key: &str, value: Option<&str>) -> Observation {
-    Observation::RedisValue { key: key.into(), value: value.map(Into::into) }
+    Observation::Value { key: key.into(), value: value.map(Into::into), revision: None }
 }
 
 pub fn message(sequence: u64, msg_id: &str) -> Observation {
-    Observation::NatsMessage { stream: "S".into(), sequence, msg_id: msg_id.into() }
+    Observation::Message { stream: "S".into(), sequence, msg_id: msg_id.into() }
 }
 
 pub fn job(job: &str, state: Option<&str>, terminal: bool, ends: u32) -> Observation {
@@ -67,5 +67,5 @@ pub fn history(attempts: Vec<Attempt>, mut observations: Vec<Observation>, dump:
 }
 
 pub fn stream() -> Dump {
-    Dump::Nats { stream: "S".into() }
+    Dump::Stream { stream: "S".into() }
 }

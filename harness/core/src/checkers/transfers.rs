@@ -30,8 +30,8 @@ pub fn check(history: &History, needed: u64) -> Report {
     let mut report = Report::default();
     for attempt in history.attempts.iter().filter(|attempt| attempt.is_ok()) {
         match (&attempt.op, &attempt.reply) {
-            (Operation::PostgresTransfer { .. }, _) => report.transfers += 1,
-            (Operation::PostgresTotal { expected }, Some(Reply::PostgresTotal { total })) => {
+            (Operation::Transfer { .. }, _) => report.transfers += 1,
+            (Operation::Total { expected }, Some(Reply::Total { total })) => {
                 report.reads += 1;
                 if total != expected {
                     let at_us = attempt.completed.unwrap_or(attempt.invoked).wall_us;
@@ -56,13 +56,13 @@ mod tests {
     use crate::history::{Attempt, Outcome};
 
     fn transfer(begin: u64, outcome: Outcome) -> Attempt {
-        let reply = (outcome == Outcome::Ok).then_some(Reply::PostgresTransfer);
-        attempt(Operation::PostgresTransfer { from: 1, to: 2, amount: 5 }, begin, Some(begin + 5), outcome, reply)
+        let reply = (outcome == Outcome::Ok).then_some(Reply::Committed);
+        attempt(Operation::Transfer { from: 1, to: 2, amount: 5 }, begin, Some(begin + 5), outcome, reply)
     }
 
     fn total(total: i64, begin: u64) -> Attempt {
-        let reply = Some(Reply::PostgresTotal { total });
-        attempt(Operation::PostgresTotal { expected: 800 }, begin, Some(begin + 5), Outcome::Ok, reply)
+        let reply = Some(Reply::Total { total });
+        attempt(Operation::Total { expected: 800 }, begin, Some(begin + 5), Outcome::Ok, reply)
     }
 
     fn judge(attempts: Vec<Attempt>, needed: u64) -> Report {

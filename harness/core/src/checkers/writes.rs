@@ -1,6 +1,6 @@
-//! Checks acknowledged writes to Redis, PostgreSQL or etcd against the values read back.
+//! Checks acknowledged writes against the values read back.
 //!
-//! For Redis, plain writes and writes confirmed by `WAIT` are judged separately: asynchronous replication may lose
+//! Plain writes and writes that replicas confirmed (Redis's `WAIT`) are judged separately: asynchronous replication may lose
 //! plain writes on a failover (Redis Cluster specification, "Write safety"), and the contract sets how many. A write
 //! whose `WAIT` too few replicas answered counts as plain.
 
@@ -84,20 +84,9 @@ pub fn check(history: &History, needs: Needs) -> Report {
 /// A write's key, value, and number of replicas to wait for.
 fn write_arguments(operation: &Operation) -> Option<(&str, &str, Option<u32>)> {
     match operation {
-        Operation::RedisWrite { key, value, wait } => Some((key, value, *wait)),
-        Operation::PostgresInsert { key, value } | Operation::EtcdPut { key, value } => Some((key, value, None)),
+        Operation::Write { key, value, wait } => Some((key, value, *wait)),
         _ => None,
     }
-}
-
-/// The kind of store that the history's client wrote to.
-fn dump(history: &History) -> Dump {
-    let of = |attempt: &Attempt| match attempt.op {
-        Operation::PostgresInsert { .. } => Some(Dump::Postgres),
-        Operation::EtcdPut { .. } => Some(Dump::Etcd),
-        _ => None,
-    };
-    history.attempts.iter().find_map(of).unwrap_or(Dump::Redis)
 }
 
 /// One write attempt with its value.
@@ -132,7 +121,7 @@ fn writes_by_key(history: &History) -> BTreeMap<&str, Vec<Write<'_>>> {
 
 fn confirmed(attempt: &Attempt, wait: Option<u32>) -> bool {
     match (wait, &attempt.reply) {
-        (Some(wanted), Some(Reply::RedisWrite { replicas: Some(replicas) })) => *replicas >= wanted && wanted > 0,
+        (Some(wanted), Some(Reply::Write { replicas: Some(replicas) })) => *replicas >= wanted && wanted > 0,
         _ => false,
     }
 }
@@ -141,10 +130,7 @@ fn confirmed(attempt: &Attempt, wait: Option<u32>) -> bool {
 fn read_back(history: &History) -> HashMap<&str, Option<String>> {
     let mut values = HashMap::new();
     for seen in &history.observations {
-        if let Observation::RedisValue { key, value }
-        | Observation::PostgresRow { key, value }
-        | Observation::EtcdValue { key, value, .. } = seen
-        {
+        if let Observation::Value { key, value, .. } = seen {
             values.insert(key.as_str(), value.clone());
         }
     }
@@ -221,14 +207,8 @@ impl Report {
     fn require(&mut self, needs: Needs, history: &History) {
         let (counts, unread) = ([self.plain.acked, self.waited.acked], self.unread);
         let mut lacks = |shortfall| self.insufficient.push(shortfall);
-        let dump = dump(history);
-        if !history.is_complete(&dump) {
-            let name = match dump {
-                Dump::Postgres => "postgres",
-                Dump::Etcd => "etcd",
-                _ => "redis",
-            };
-            lacks(Shortfall::NotReadToEnd { what: Item::Store { name: name.into() } });
+        if !history.is_complete(&Dump::Values) {
+            lacks(Shortfall::NotReadToEnd { what: Item::Store { name: "the store".into() } });
         }
         if unread > 0 {
             lacks(Shortfall::NotReadBack { count: unread });

@@ -6,7 +6,7 @@ use crate::checkers::testing::{attempt, history, set, set_wait, value};
 const NO_NEEDS: Needs = Needs { plain: 0, waited: 0 };
 
 fn judge(attempts: Vec<Attempt>, values: Vec<Observation>) -> Report {
-    check(&history(attempts, values, Dump::Redis), NO_NEEDS)
+    check(&history(attempts, values, Dump::Values), NO_NEEDS)
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn write_that_was_not_read_back_is_insufficient_not_lost() {
 
 #[test]
 fn too_few_writes_are_insufficient() {
-    let history = history(vec![set("a", "1", 0, Outcome::Ok)], vec![value("a", Some("1"))], Dump::Redis);
+    let history = history(vec![set("a", "1", 0, Outcome::Ok)], vec![value("a", Some("1"))], Dump::Values);
     let report = check(&history, Needs { plain: 2, waited: 1 });
     assert!(matches!(report.conclude(0.0), Conclusion::Insufficient(reasons) if reasons.len() == 2));
 }
@@ -104,7 +104,7 @@ fn dump_without_end_is_insufficient() {
 
 #[test]
 fn invocation_without_completion_is_unknown() {
-    let op = Operation::RedisWrite { key: "a".into(), value: "1".into(), wait: None };
+    let op = Operation::Write { key: "a".into(), value: "1".into(), wait: None };
     let report = judge(vec![attempt(op, 0, None, Outcome::Unknown, None)], vec![value("a", None)]);
     assert_eq!((report.unknown, report.plain), (1, Tally::default()));
 }
@@ -112,13 +112,16 @@ fn invocation_without_completion_is_unknown() {
 #[test]
 fn a_row_that_was_committed_and_is_gone_is_lost() {
     let insert = |key: &str, begin| {
-        let op = Operation::PostgresInsert { key: key.into(), value: "v".into() };
-        attempt(op, begin, Some(begin + 5), Outcome::Ok, Some(Reply::PostgresInsert))
+        let op = Operation::Write { key: key.into(), value: "v".into(), wait: None };
+        attempt(op, begin, Some(begin + 5), Outcome::Ok, Some(Reply::Committed))
     };
-    let row =
-        |key: &str, value: Option<&str>| Observation::PostgresRow { key: key.into(), value: value.map(Into::into) };
+    let row = |key: &str, value: Option<&str>| Observation::Value {
+        key: key.into(),
+        value: value.map(Into::into),
+        revision: None,
+    };
     let rows = vec![row("a", Some("v")), row("b", None)];
-    let report = check(&history(vec![insert("a", 0), insert("b", 10)], rows, Dump::Postgres), NO_NEEDS);
+    let report = check(&history(vec![insert("a", 0), insert("b", 10)], rows, Dump::Values), NO_NEEDS);
     assert_eq!(report.plain, Tally { acked: 2, lost: 1 });
     assert!(report.insufficient.is_empty(), "{report:?}");
 }

@@ -4,8 +4,8 @@ use super::disruption::{Drain, Evictions, Quorum, SteadyState};
 use crate::check::{Check, CheckResult};
 use crate::checkers::TimeWindow;
 use crate::checkers::dns::PodAddress;
-use crate::dataset::Compared;
 use crate::dataset::comparison::{DatasetCompared, DatasetComparison};
+use crate::dataset::{Compared, Snapshot};
 use crate::finding::Finding;
 use crate::history::OperationGroup;
 use crate::matrix::probes::MatrixProbes;
@@ -198,14 +198,14 @@ pub struct NeedsQuorum {
     pub window: TimeWindow,
 }
 
-/// Checks that every key was read at the revision at which etcd acknowledged it.
+/// Checks that every key was read at the revision at which the store acknowledged it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Revisions {
     pub check: Check,
     pub client: String,
 }
 
-/// Checks that PostgreSQL transactions were atomic, and visible once acknowledged.
+/// Checks that transactions were atomic, and visible once acknowledged.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Transactions {
     pub check: Check,
@@ -215,31 +215,30 @@ pub struct Transactions {
     pub may_lose: bool,
 }
 
-/// The kind of service that a client uses.
+/// Which operations a client's history has, and so which checkers judge it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Service {
-    Redis,
-    Postgres,
-    Etcd,
-    Nats,
+pub enum Model {
+    /// Writes of unique keys, which are read back at the end.
+    Writes,
+    /// Writes, with registers and transfers between accounts.
+    Transactions,
+    /// Writes, each of which is read at once, and has a revision.
+    Revisions,
+    /// Messages that are published to a stream, and may be consumed.
+    Messages,
     Jobs,
-    /// Any Service: every response counts as a success.
-    Any,
+    /// Requests to Services: every response counts as a success.
+    Requests,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LoadClient {
     pub name: String,
-    pub uses: Service,
+    pub model: Model,
     /// Replicas are promised, so they have to confirm some of the writes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_replicas: bool,
-}
-
-/// The value for runs that were recorded before `pause_us` existed.
-fn default_pause() -> u64 {
-    1_000_000
 }
 
 /// Checks that the same clients, without a fault, saw no anomaly that could be blamed on a fault.
@@ -247,7 +246,6 @@ fn default_pause() -> u64 {
 pub struct LoadControl {
     pub clients: Vec<LoadClient>,
     /// How long Services may leave their clients without an answer.
-    #[serde(default = "default_pause")]
     pub pause_us: u64,
     pub stream: String,
     pub consumer: String,
@@ -271,6 +269,12 @@ pub enum Read {
 }
 
 impl Read {
+    /// Pairs what was read, or the client's error, with the earlier contents.
+    pub fn of(before: &Snapshot, now: Result<Snapshot, String>) -> Self {
+        let compared = now.and_then(|now| before.beside(now).ok_or_else(|| "it has another data model".to_owned()));
+        compared.map_or_else(|message| Self::Unreadable { message }, Self::Compared)
+    }
+
     /// Compares the contents with the earlier contents.
     ///
     /// # Errors

@@ -5,8 +5,8 @@ use super::findings::{
     RequestLatency, StaleAddress, Unavailable,
 };
 use super::input::{
-    Consumer, Cuts, Failures, Jobs, Latency, LoadClient, LoadControl, Messages, NeedsQuorum, Refusals, Revisions,
-    Service, Transactions, Unavailability, Writes,
+    Consumer, Cuts, Failures, Jobs, Latency, LoadClient, LoadControl, Messages, Model, NeedsQuorum, Refusals,
+    Revisions, Transactions, Unavailability, Writes,
 };
 use crate::check::{CheckResult, Metric, Moment, Outcome, Situation, Unit};
 use crate::checkers::availability::Gap;
@@ -361,7 +361,7 @@ impl Refusals {
         let check = self.check.named(NOTHING_ACKNOWLEDGED);
         let Some(history) = history else { return check.unknown(no_history(&self.client)) };
         let is_unacknowledged = |attempt: &&Attempt| {
-            matches!(&attempt.op, Operation::NatsPublish { stream, .. } if *stream == self.stream)
+            matches!(&attempt.op, Operation::Publish { stream, .. } if *stream == self.stream)
                 && !attempt.is_ok()
                 && (self.window.from_us..=self.window.to_us).contains(&attempt.invoked.wall_us)
         };
@@ -447,7 +447,7 @@ impl Transactions {
 
 /// The control's checks of transfers and registers. Clients that only insert rows have none.
 fn transactions(history: &History) -> Conclusion {
-    if !history.attempts.iter().any(|attempt| matches!(attempt.op, Operation::PostgresTransfer { .. })) {
+    if !history.attempts.iter().any(|attempt| matches!(attempt.op, Operation::Transfer { .. })) {
         return Conclusion::Clean;
     }
     match transfers::check(history, NEEDED).conclude() {
@@ -478,7 +478,7 @@ impl LoadControl {
             let name = &client.name;
             let not_clean = |finding| Control::NotClean { client: Some(name.clone()), finding };
             let Some(history) = histories(name) else { return not_clean(no_history(name)) };
-            if client.uses == Service::Any {
+            if client.model == Model::Requests {
                 if let Some(finding) = unanswered(name, history, self.pause_us) {
                     return not_clean(finding);
                 }
@@ -498,24 +498,26 @@ impl LoadControl {
     }
 
     fn conclusion(&self, client: &LoadClient, history: &History) -> Conclusion {
-        let consumes = || history.attempts.iter().any(|attempt| matches!(attempt.op, Operation::NatsFetch { .. }));
-        match client.uses {
-            Service::Redis => {
+        let consumes = || history.attempts.iter().any(|attempt| matches!(attempt.op, Operation::Fetch { .. }));
+        match client.model {
+            Model::Writes => {
                 let waited = u64::from(client.has_replicas);
                 writes::check(history, writes::Needs { plain: NEEDED, waited }).conclude(0.0)
             }
-            Service::Postgres => {
+            Model::Transactions => {
                 match writes::check(history, writes::Needs { plain: NEEDED, waited: 0 }).conclude(0.0) {
                     Conclusion::Clean => transactions(history),
                     conclusion => conclusion,
                 }
             }
-            Service::Etcd => match writes::check(history, writes::Needs { plain: NEEDED, waited: 0 }).conclude(0.0) {
-                Conclusion::Clean => revisions::check(history, NEEDED).conclude(),
-                conclusion => conclusion,
-            },
-            Service::Jobs | Service::Any => jobs::check(history, NEEDED).conclude(),
-            Service::Nats => match nats::check(history, &self.stream, NEEDED).conclude() {
+            Model::Revisions => {
+                match writes::check(history, writes::Needs { plain: NEEDED, waited: 0 }).conclude(0.0) {
+                    Conclusion::Clean => revisions::check(history, NEEDED).conclude(),
+                    conclusion => conclusion,
+                }
+            }
+            Model::Jobs | Model::Requests => jobs::check(history, NEEDED).conclude(),
+            Model::Messages => match nats::check(history, &self.stream, NEEDED).conclude() {
                 Conclusion::Clean if consumes() => {
                     nats_consumer::check(history, &self.stream, &self.consumer, NEEDED, &[]).conclude()
                 }

@@ -12,8 +12,8 @@ use crate::checkers::testing::{attempt, history, job, message, publish, set, set
 use crate::checks::findings::{FailedRequests, HistoryChecked, Losses, PublishOutcomes, StaleAddress, Unavailable};
 use crate::contract::network::{Expected, Protocol};
 use crate::dataset::Compared;
-use crate::dataset::nats::{Consumer as KeptConsumer, Message, NatsDump, Stream};
-use crate::dataset::redis::{RedisDump, RedisKey};
+use crate::dataset::keys::{Key, KeysDump};
+use crate::dataset::streams::{Consumer as KeptConsumer, Message, Stream, StreamsDump};
 use crate::finding::Finding;
 use crate::history::{Attempt, Dump, Observation, Operation, OperationGroup, Outcome as OperationOutcome, Reply};
 use crate::matrix::Seen;
@@ -37,7 +37,7 @@ fn written(missing: &[&str]) -> History {
     let waited = (0..30_u64).map(|n| (format!("w{n}"), set_wait(&format!("w{n}"), "v", n * 10 + 5, 1)));
     let (keys, attempts): (Vec<String>, Vec<_>) = plain.chain(waited).unzip();
     let read = |key: &String| value(key, (!missing.contains(&key.as_str())).then_some("v"));
-    history(attempts, keys.iter().map(read).collect(), Dump::Redis)
+    history(attempts, keys.iter().map(read).collect(), Dump::Values)
 }
 
 fn outcomes(checked: &Checked) -> Vec<Outcome> {
@@ -137,7 +137,7 @@ fn interrupted() -> History {
     let outcome = |n: u64| if (10..35).contains(&n) { OperationOutcome::Failed } else { OperationOutcome::Ok };
     let mut attempts: Vec<Attempt> = (0..60_u64).map(|n| set("k", "v", n * 100_000, outcome(n))).collect();
     attempts.iter_mut().for_each(|attempt| attempt.group = Some(shard("a")));
-    history(attempts, vec![], Dump::Redis)
+    history(attempts, vec![], Dump::Values)
 }
 
 #[test]
@@ -335,7 +335,7 @@ fn needs_quorum() -> CheckInput {
 #[test]
 fn without_a_quorum_no_request_may_succeed() {
     let put = |begin: u64, end: u64, outcome: OperationOutcome| {
-        let op = Operation::EtcdPut { key: begin.to_string(), value: "v".into() };
+        let op = Operation::Write { key: begin.to_string(), value: "v".into(), wait: None };
         let group = Some(OperationGroup::Service("writes".into()));
         Attempt { group, ..attempt(op, begin, Some(end), outcome, None) }
     };
@@ -346,10 +346,10 @@ fn without_a_quorum_no_request_may_succeed() {
         // The quorum may have been there when these were answered.
         (vec![put(90, 130, OperationOutcome::Ok), put(190, 210, OperationOutcome::Ok)], Outcome::Held),
     ] {
-        let history = history([failed(), more].concat(), vec![], Dump::Etcd);
+        let history = history([failed(), more].concat(), vec![], Dump::Values);
         assert_eq!(outcomes(&needs_quorum().check(|_| Some(&history))), [expected]);
     }
-    let nothing_tried = history(vec![], vec![], Dump::Etcd);
+    let nothing_tried = history(vec![], vec![], Dump::Values);
     assert_eq!(outcomes(&needs_quorum().check(|_| Some(&nothing_tried))), [Outcome::Unknown]);
 }
 
@@ -396,7 +396,7 @@ fn writes_acknowledged_in_an_excused_window_may_be_lost() {
 }
 
 fn control() -> CheckInput {
-    let clients = vec![LoadClient { name: "redis".into(), uses: Service::Redis, has_replicas: true }];
+    let clients = vec![LoadClient { name: "redis".into(), model: Model::Writes, has_replicas: true }];
     CheckInput::Control(LoadControl { clients, pause_us: 1_000_000, stream: "S".into(), consumer: "c".into() })
 }
 
@@ -415,7 +415,7 @@ fn a_control_is_clean_only_where_replicas_replicate() {
         let plain = (0..30_u64).map(|n| (format!("p{n}"), set(&format!("p{n}"), "v", n * 10, OperationOutcome::Ok)));
         let waited = (0..30_u64).map(|n| (format!("w{n}"), set_wait(&format!("w{n}"), "v", n * 10 + 5, replicas)));
         let (keys, attempts): (Vec<String>, Vec<_>) = plain.chain(waited).unzip();
-        history(attempts, keys.iter().map(|key| value(key, Some("v"))).collect(), Dump::Redis)
+        history(attempts, keys.iter().map(|key| value(key, Some("v"))).collect(), Dump::Values)
     };
     let is_clean = |history| control().check(|_| Some(history)).control.unwrap().is_clean();
     let (replicated, alone) = (answered_by(1), answered_by(0));
@@ -423,9 +423,9 @@ fn a_control_is_clean_only_where_replicas_replicate() {
     assert!(!is_clean(&alone), "no replica answered any `WAIT 1`");
 }
 
-fn dump(digest: &str) -> RedisDump {
-    let key = RedisKey { shard: "a".into(), kind: "string".into(), digest: digest.into(), expires_ms: None };
-    RedisDump { taken_ms: 1, keys: [("k".to_owned(), key)].into() }
+fn dump(digest: &str) -> KeysDump {
+    let key = Key { shard: "a".into(), kind: "string".into(), digest: digest.into(), expires_ms: None };
+    KeysDump { taken_ms: 1, keys: [("k".to_owned(), key)].into() }
 }
 
 fn dataset(read: Read) -> CheckInput {
@@ -434,11 +434,11 @@ fn dataset(read: Read) -> CheckInput {
 
 #[test]
 fn restored_data_is_compared_with_the_original() {
-    let compared = |now| Read::Compared(Compared::Redis { before: dump("1"), now, own: "k".into() });
+    let compared = |now| Read::Compared(Compared::Keys { before: dump("1"), now, own: "k".into() });
     for (read, outcome) in [
         (compared(dump("1")), Outcome::Held),
         (compared(dump("2")), Outcome::Broken),
-        (compared(RedisDump::default()), Outcome::Broken),
+        (compared(KeysDump::default()), Outcome::Broken),
         (Read::Unreadable { message: "no answer".into() }, Outcome::Unknown),
     ] {
         assert_eq!(outcomes(&dataset(read.clone()).check(|_| None)), [outcome], "{read:?}");
@@ -508,8 +508,8 @@ fn one_of_each_kind() -> Vec<CheckInput> {
         messages: [(7, Message { subject: "s.a".into(), digest: "d".into(), in_dataset: true })].into(),
         consumers: [("c".to_owned(), KeptConsumer { acknowledged: 1, ..KeptConsumer::default() })].into(),
     };
-    let nats = NatsDump { streams: [("S".to_owned(), stream)].into() };
-    let redis = Compared::Redis { before: dump("1"), now: dump("2"), own: "k".into() };
+    let nats = StreamsDump { streams: [("S".to_owned(), stream)].into() };
+    let redis = Compared::Keys { before: dump("1"), now: dump("2"), own: "k".into() };
     vec![
         writes(),
         messages(),
@@ -526,7 +526,7 @@ fn one_of_each_kind() -> Vec<CheckInput> {
         control(),
         matrix(),
         dataset(Read::Compared(redis)),
-        dataset(Read::Compared(Compared::Nats { before: nats.clone(), now: nats })),
+        dataset(Read::Compared(Compared::Streams { before: nats.clone(), now: nats })),
         dataset(Read::Unreadable { message: "no answer".into() }),
         CheckInput::Evictions(evictions),
         CheckInput::Quorum(quorum),
@@ -583,18 +583,10 @@ fn transactions_must_be_atomic_even_if_they_may_be_lost() {
     let answered = |op, n: u64, reply| attempt(op, n * 10, Some(n * 10 + 5), OperationOutcome::Ok, Some(reply));
     let stale = (0..30_u64).flat_map(|n| {
         [
-            answered(Operation::PostgresTransfer { from: 1, to: 2, amount: 1 }, n * 4, Reply::PostgresTransfer),
-            answered(Operation::PostgresTotal { expected: 8 }, n * 4 + 1, Reply::PostgresTotal { total: 8 }),
-            answered(
-                Operation::PostgresWrite { register: register(), version: n + 1 },
-                n * 4 + 2,
-                Reply::PostgresWrite,
-            ),
-            answered(
-                Operation::PostgresRead { register: register() },
-                n * 4 + 3,
-                Reply::PostgresRead { version: None },
-            ),
+            answered(Operation::Transfer { from: 1, to: 2, amount: 1 }, n * 4, Reply::Committed),
+            answered(Operation::Total { expected: 8 }, n * 4 + 1, Reply::Total { total: 8 }),
+            answered(Operation::SetRegister { register: register(), version: n + 1 }, n * 4 + 2, Reply::Committed),
+            answered(Operation::ReadRegister { register: register() }, n * 4 + 3, Reply::Register { version: None }),
         ]
     });
     let history = History { attempts: stale.collect(), observations: vec![] };

@@ -8,7 +8,6 @@
 //! - [`objects`]: fields of single objects
 //! - [`secrets`]: whether pods use the Secrets that the document lists
 //! - [`plain_text`]: whether secret values appear outside of Secrets
-//! - [`stores`]: settings of stores
 //! - [`rights`]: what service accounts may do
 //! - [`quantity`]: Kubernetes resource quantities
 
@@ -20,11 +19,9 @@ pub mod quantity;
 mod rights;
 mod rules;
 mod secrets;
-mod stores;
 mod workload;
 
 pub use rules::admitted_resources;
-pub use stores::{Setting, settings};
 
 use crate::check::{Check, CheckKind, CheckResult, Situation, Subject};
 use crate::contract::Deployment;
@@ -47,7 +44,6 @@ pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value]) -> V
     results.extend(access::check(&context));
     results.extend(secrets::check(&context));
     results.extend(plain_text::check(&context));
-    results.extend(stores::check(&context));
     results.extend(objects::check(&context));
     results
 }

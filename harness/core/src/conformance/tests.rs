@@ -102,30 +102,6 @@ fn every_kind_of_difference_is_found_for_its_promise() {
             "monitoring scraped cordum-redis: selector is NotSelected",
         ),
         (
-            "ConfigMap/cordum-redis-config",
-            "/data/redis.conf",
-            json!("appendonly no\ncluster-node-timeout 5000\n"),
-            "redis.cluster append-only-file cordum-redis: appendonly is no, promised yes",
-        ),
-        (
-            "ConfigMap/cordum-redis-config",
-            "/data/redis.conf",
-            json!("appendonly yes\ncluster-node-timeout 10000\n"),
-            "redis.failover node-timeout cordum-redis: cluster-node-timeout is 10000, promised 5000",
-        ),
-        (
-            "ConfigMap/cordum-redis-config",
-            "/data/redis.conf",
-            json!("appendonly yes\nappendfsync no\ncluster-node-timeout 5000\n"),
-            "redis.cluster sync-interval cordum-redis: appendfsync is no, promised everysec",
-        ),
-        (
-            "ConfigMap/cordum-nats-cluster-config",
-            "/data/nats.conf",
-            json!("jetstream {store_dir: /data}\n"),
-            "nats.durability sync-interval cordum-nats: sync_interval is 2m, promised 1s",
-        ),
-        (
             "ConfigMap/cordum-pools",
             "/data/pools.yaml",
             json!("API_KEY: opensesame\n"),

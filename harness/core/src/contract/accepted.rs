@@ -16,8 +16,7 @@ findings! {
 }
 
 /// A known failure. It is reported with its reason, and does not affect the verdict.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct AcceptedFailure {
     /// The id of a promise, or of a built-in expectation that no promise covers.
@@ -45,8 +44,7 @@ pub struct AcceptedFailure {
 }
 
 /// A cause that a check can prove, so that other failures of the same check still count.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum FailureCause {
     /// Clients would have been served in time if DNS had not kept the old address of a pod.
@@ -63,8 +61,7 @@ impl FailureCause {
 }
 
 /// A failure that a run accepts.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct Accepted {
     /// As results name it.
     pub promise: String,

@@ -2,9 +2,7 @@
 
 mod contradictions;
 mod names;
-mod procedures;
 mod references;
-mod troubleshooting;
 
 use super::model::{Contract, Only, Ref};
 use crate::problem::Problem;
@@ -12,37 +10,42 @@ use crate::suggest;
 use crate::yaml::Located;
 
 /// Everything wrong with a contract that parsed, in the order of the file.
-pub fn problems(file: &str, contract: &Contract) -> Vec<Problem> {
-    let mut findings = Findings { file, contract, problems: vec![] };
-    names::check(&mut findings);
-    references::check(&mut findings);
-    contradictions::check(&mut findings);
-    troubleshooting::check(&mut findings);
-    procedures::check(&mut findings);
-    findings.problems.sort_by_key(|problem| (problem.line, problem.column));
-    findings.problems
+pub(super) fn problems(
+    file: &str,
+    contract: &Contract,
+    validators: impl Iterator<Item = fn(&mut Validation<'_>)>,
+) -> Vec<Problem> {
+    let mut validation = Validation { file, contract, problems: vec![] };
+    names::check(&mut validation);
+    references::check(&mut validation);
+    contradictions::check(&mut validation);
+    validators.for_each(|validate| validate(&mut validation));
+    validation.problems.sort_by_key(|problem| (problem.line, problem.column));
+    validation.problems
 }
 
 /// Collects problems of one contract.
-struct Findings<'a> {
+pub struct Validation<'a> {
     file: &'a str,
-    contract: &'a Contract,
+    pub contract: &'a Contract,
     problems: Vec<Problem>,
 }
 
-impl<'a> Findings<'a> {
-    fn add<T>(&mut self, at: &Located<T>, message: impl Into<String>) {
+impl<'a> Validation<'a> {
+    /// Reports a mistake at a value of the file.
+    pub fn add<T>(&mut self, at: &Located<T>, message: impl Into<String>) {
         self.problems.push(at.problem(self.file, message));
     }
 
-    fn add_hinted<T>(&mut self, at: &Located<T>, message: impl Into<String>, hint: impl Into<String>) {
+    /// As [`Self::add`], with advice.
+    pub fn add_hinted<T>(&mut self, at: &Located<T>, message: impl Into<String>, hint: impl Into<String>) {
         let mut problem = at.problem(self.file, message);
         problem.suggestion = Some(hint.into());
         self.problems.push(problem);
     }
 
     /// Reports `reference` unless it is in `known`. `what` names its kind in the message.
-    fn known(&mut self, what: &str, reference: &Ref, known: &[&str]) {
+    pub fn known(&mut self, what: &str, reference: &Ref, known: &[&str]) {
         if known.contains(&reference.as_str()) {
             return;
         }
@@ -51,7 +54,32 @@ impl<'a> Findings<'a> {
         self.problems.push(problem);
     }
 
-    fn overlays(&mut self, only: &Only) {
+    /// Reports the id unless a promise has it.
+    pub fn promise(&mut self, id: &Ref) {
+        let known: Vec<&str> = self.contract.promises.iter().map(|promise| promise.id.as_str()).collect();
+        self.known("promise", id, &known);
+    }
+
+    /// Reports the name unless a workload has it.
+    pub fn workload(&mut self, name: &Ref) {
+        let known: Vec<&str> = self.contract.workloads.iter().map(|workload| workload.name.as_str()).collect();
+        self.known("workload", name, &known);
+    }
+
+    /// Reports the name unless a store has it.
+    pub fn store(&mut self, name: &Ref) {
+        let known: Vec<&str> = self.contract.stores.iter().map(|store| store.name.as_str()).collect();
+        self.known("store", name, &known);
+    }
+
+    /// Reports the name if it is empty.
+    pub fn not_empty(&mut self, name: &Located<String>) {
+        if name.value.is_empty() {
+            self.add(name, "a name is empty");
+        }
+    }
+
+    pub(super) fn overlays(&mut self, only: &Only) {
         let known: Vec<&str> = self.contract.overlays.keys().map(String::as_str).collect();
         for name in only {
             self.known("overlay", name, &known);
@@ -59,7 +87,7 @@ impl<'a> Findings<'a> {
     }
 
     /// Overlays in which something restricted to `only` exists.
-    fn overlay_names(&self, only: &'a Only) -> Vec<&'a str> {
+    pub fn overlay_names(&self, only: &'a Only) -> Vec<&'a str> {
         let all = self.contract.overlays.keys().map(String::as_str);
         all.filter(|name| only.is_empty() || only.iter().any(|o| o.value == *name)).collect()
     }

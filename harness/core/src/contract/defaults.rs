@@ -62,13 +62,10 @@ impl Contract {
             .chain(prerequisites.secrets.iter().map(|x| &x.namespace))
             .chain(prerequisites.claims.iter().map(|x| &x.namespace))
             .chain(self.quotas.iter().map(|x| &x.namespace))
-            .chain(self.access.iter().map(|x| &x.namespace))
-            .chain(self.volumes.iter().map(|x| &x.namespace))
-            .chain(self.troubleshooting.iter().filter_map(|x| x.cause.as_ref()).map(|cause| &cause.namespace))
             .chain(self.migrations.iter().map(|x| &x.namespace))
-            .chain(self.canaries.iter().map(|x| &x.namespace))
             .chain(self.overlays.values().filter_map(|x| x.namespace.as_ref()))
             .chain(self.limits.iter().map(|x| &x.namespace))
+            .chain(&self.sections.namespaces)
     }
 }
 

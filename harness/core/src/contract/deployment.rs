@@ -1,20 +1,16 @@
 //! The view of a contract for one overlay: entries of other overlays are omitted, and overrides are resolved.
 
 use super::accepted::AcceptedFailure;
-use super::access::AccountAccess;
-use super::canary::Canary;
 use super::migration::Migration;
 use super::model::{Contract, Only, Overlay, Promise, Ref};
 use super::object::ObjectFields;
 use super::objective::{Consensus, ControlPlane, Failover, Pipeline, Serving};
 use super::policy::{Autoscaler, Budget, Ingress, Limits, Monitoring, Nodes, Quorum, Quota};
 use super::prerequisites::{Certificate, Claim, Secret};
-use super::procedure::Procedure;
-use super::store::{Backup, Connections, Store};
+use super::store::Store;
 use super::tokens::TokenCheck;
-use super::troubleshooting::Symptom;
-use super::volumes::VolumePromise;
 use super::workload::{Security, Workload};
+use crate::expectation::Expectation;
 use crate::manifests::endpoint::Endpoint;
 
 /// A contract seen through one of its overlays.
@@ -61,6 +57,15 @@ impl Contract {
         self.promises.iter().find(says_so).map_or(id, |promise| &promise.id.value)
     }
 
+    /// The program that enforces the promise, if it does not run: a stand-in replaces it, or only its CRDs are
+    /// installed. Such a promise can only be shown to be configured.
+    pub fn absent_program<'a>(&self, promise: &'a Promise) -> Option<&'a str> {
+        let program = promise.enforced_by.as_ref()?;
+        let mut images = self.images.iter().filter(|image| image.name.value == program.value);
+        let runs = images.any(|image| image.stand_in().is_none());
+        (!runs).then_some(program.value.as_str())
+    }
+
     pub fn promise(&self, id: &str) -> Option<&Promise> {
         self.promises.iter().find(|promise| promise.id.value == id)
     }
@@ -78,18 +83,14 @@ macro_rules! in_overlay {
 
 impl<'a> Deployment<'a> {
     /// Whether a promise of this overlay lists the expectation.
-    pub fn expects(&self, expectation: &crate::expectation::Expectation) -> bool {
+    pub fn expects(&self, expectation: &Expectation) -> bool {
         self.promises().flat_map(|promise| &promise.expectations).any(|listed| listed.value == expectation.id)
     }
 
     in_overlay! {
         workloads: |c| &c.workloads => Workload;
         stores: |c| &c.stores => Store;
-        connections: |c| &c.connections => Connections;
-        backups: |c| &c.backups => Backup;
-        access: |c| &c.access => AccountAccess;
         tokens: |c| &c.tokens => TokenCheck;
-        volumes: |c| &c.volumes => VolumePromise;
         quorums: |c| &c.quorums => Quorum;
         budgets: |c| &c.budgets => Budget;
         pipelines: |c| &c.pipelines => Pipeline;
@@ -102,9 +103,6 @@ impl<'a> Deployment<'a> {
         quotas: |c| &c.quotas => Quota;
         ingresses: |c| &c.ingresses => Ingress;
         objects: |c| &c.objects => ObjectFields;
-        troubleshooting: |c| &c.troubleshooting => Symptom;
-        procedures: |c| &c.procedures => Procedure;
-        canaries: |c| &c.canaries => Canary;
         promises: |c| &c.promises => Promise;
         accepted_failures: |c| &c.accepted => AcceptedFailure;
     }
@@ -167,8 +165,16 @@ impl<'a> Deployment<'a> {
     }
 
     /// Whether a promise applies to this overlay: a store of the same name may promise less here than in others.
-    pub(crate) fn is_promised(self, promise: &Ref) -> bool {
+    pub fn is_promised(self, promise: &Ref) -> bool {
         self.contract.promise(&promise.value).is_none_or(|it| exists(&it.overlays, self.overlay_name))
+    }
+
+    /// The promises of this overlay that list one of these expectations.
+    pub fn promises_of(self, expectations: &[Expectation]) -> Vec<&'a str> {
+        let lists_one = |promise: &&Promise| {
+            promise.expectations.iter().any(|listed| expectations.iter().any(|it| it.id == listed.value))
+        };
+        self.promises().filter(lists_one).map(|promise| promise.id.as_str()).collect()
     }
 
     /// The migrations to this overlay.
@@ -179,5 +185,37 @@ impl<'a> Deployment<'a> {
     /// Where the document makes the promise. Empty for an unknown promise, which parsing rules out.
     pub fn reference(self, promise: &Ref) -> &'a str {
         self.contract.promise(&promise.value).map_or("", |promise| &promise.reference)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SHOP: &str = "
+name: shop
+overlays: {production: {path: deploy}}
+promises:
+  - {id: runs, says: it runs}
+  - {id: rights, says: tokens are checked, enforcedBy: shop/web}
+  - {id: policies, says: policies are kept, enforcedBy: Kyverno}
+  - {id: fast, says: the cache is fast, enforcedBy: shop/cache}
+prerequisites: {crds: [{path: crds.yaml, from: Kyverno}]}
+images:
+  - {name: shop/web, runs: {listener: [80]}}
+  - {name: shop/cache, runs: {image: registry.example/cache}}
+";
+
+    #[test]
+    fn a_program_is_absent_where_a_stand_in_runs_or_nothing() {
+        let contract = Contract::parse("system.yaml", SHOP).unwrap();
+        let absent = |id: &str| contract.absent_program(contract.promise(id).unwrap());
+        let expected = [("runs", None), ("rights", Some("shop/web")), ("policies", Some("Kyverno")), ("fast", None)];
+        for (id, program) in expected {
+            assert_eq!(absent(id), program, "{id}");
+        }
+        let dangling = SHOP.replace("enforcedBy: Kyverno", "enforcedBy: Kiverno");
+        let problems = Contract::parse("system.yaml", &dangling).unwrap_err().to_string();
+        assert!(problems.contains("no image or custom resource's program is called `Kiverno`"), "{problems}");
     }
 }

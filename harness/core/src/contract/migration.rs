@@ -6,8 +6,7 @@ use crate::duration::HumanDuration;
 use serde::Deserialize;
 
 /// The steps from one overlay to another. Afterwards, each store's data must be in the store of the same name.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Migration {
     /// The overlay that runs.

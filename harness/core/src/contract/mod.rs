@@ -3,32 +3,29 @@
 //! - [`model`]: the file as a whole, promises and overlays
 //! - [`prerequisites`]: what must exist before the overlay is applied
 //! - [`workload`]: workloads, their ports, probes, resources and security; images
-//! - [`access`]: what accounts may do with the Kubernetes API; [`volumes`]: what volumes do
 //! - [`tokens`]: requests that need a valid token
-//! - [`store`]: data stores, backups
-//! - [`migration`]: migrations from one overlay to another; [`canary`]: canary releases
+//! - [`store`]: data stores, and the steps of a restore
+//! - [`migration`]: migrations from one overlay to another
 //! - [`object`]: fields of single objects
 //! - [`policy`]: budgets, quorums, quota, autoscaling, ingress, monitoring
 //! - [`series`]: example time series for testing alerts
 //! - [`network`]: allowed connections, and the expectation for each cell of the network matrix
-//! - [`troubleshooting`]: symptoms and their causes; [`procedure`]: commands as they are printed
+//! - [`cause`]: a mistake in one object; [`command`]: commands as they are printed
 //! - [`objective`]: steady state, pipeline, budgets of time and loss
 //! - [`check`]: validation: dangling references and contradictions
 //! - `defaults`: what a contract may leave out because it follows from the rest
 //! - [`deployment`]: the contract as one overlay deploys it
 //! - [`accepted`]: known failures that do not affect the verdict
-//! - [`judged_by`]: which scenarios judge a promise
-//! - `schema`, `reference`: tests that generate the JSON schema and the reference page from the doc comments of the
-//!   types, which are therefore written for users
+//! - [`section`]: the keys that scenarios own
+//! - `schema`: the JSON schema of values that are parsed from text. The schema and the reference page are generated from the
+//!   doc comments of the types, which are therefore written for users
 
 pub mod accepted;
-pub mod access;
-pub mod canary;
+pub mod cause;
 pub mod check;
 pub mod command;
 mod defaults;
 pub mod deployment;
-pub mod judged_by;
 pub mod migration;
 pub mod model;
 pub mod network;
@@ -36,26 +33,24 @@ pub mod object;
 pub mod objective;
 pub mod policy;
 pub mod prerequisites;
-pub mod procedure;
-#[cfg(test)]
-mod reference;
-#[cfg(test)]
 mod schema;
+pub mod section;
 pub mod series;
 pub mod store;
 pub mod tokens;
-pub mod troubleshooting;
-pub mod volumes;
 pub mod workload;
 
 pub use deployment::Deployment;
 pub use model::Contract;
 
-use crate::problem::Problems;
-use crate::yaml;
+use crate::problem::{Problem, Problems};
+use crate::suggest;
+use crate::yaml::{self, Keys};
+use section::Section;
 
 impl Contract {
-    /// Parses and checks a contract. `file` is its name in messages.
+    /// Parses and checks the kernel of a contract: other top-level keys and the kinds of stores are not read. `file` is its name
+    /// in messages.
     ///
     /// ```
     /// use gauntlet_core::Contract;
@@ -78,9 +73,39 @@ impl Contract {
     /// # Errors
     /// The first syntax or schema error, or else every dangling reference and contradiction.
     pub fn parse(file: &str, text: &str) -> Result<Self, Problems> {
-        let mut contract: Self = yaml::parse(file, text).map_err(|problem| Problems(vec![*problem]))?;
-        contract.fill_defaults();
-        let problems = check::problems(file, &contract);
-        if problems.is_empty() { Ok(contract) } else { Err(Problems(problems)) }
+        let contract: Self = yaml::parse(file, text).map_err(only)?;
+        contract.validated(file, &[])
     }
+
+    /// Parses and checks a whole contract, which may have the keys of these sections.
+    ///
+    /// # Errors
+    /// As [`Self::parse`].
+    pub fn parse_with(file: &str, text: &str, sections: &[Section]) -> Result<Self, Problems> {
+        let Keys(keys) = yaml::parse(file, text).map_err(only)?;
+        let mut allowed = yaml::fields_of::<Self>().to_vec();
+        allowed.extend(
+            sections.iter().map(|section| section.key).filter(|key| !allowed.contains(key)).collect::<Vec<_>>(),
+        );
+        if let Some(key) = keys.iter().find(|key| !allowed.contains(&key.as_str())) {
+            let problem = key.problem(file, format!("unknown key `{}`", key.value));
+            return Err(Problems(vec![Problem { suggestion: Some(suggest::allowed(key, &allowed)), ..problem }]));
+        }
+        let mut contract: Self = yaml::parse(file, text).map_err(only)?;
+        for section in sections.iter().filter(|section| keys.iter().any(|key| key.value == section.key)) {
+            (section.read)(file, text, &mut contract).map_err(only)?;
+        }
+        contract.validated(file, sections)
+    }
+
+    fn validated(mut self, file: &str, sections: &[Section]) -> Result<Self, Problems> {
+        self.fill_defaults();
+        let problems = check::problems(file, &self, sections.iter().map(|section| section.validate));
+        if problems.is_empty() { Ok(self) } else { Err(Problems(problems)) }
+    }
+}
+
+#[expect(clippy::boxed_local, reason = "the parser's errors are boxed")]
+fn only(problem: Box<Problem>) -> Problems {
+    Problems(vec![*problem])
 }

@@ -1,19 +1,15 @@
 //! The contract as a whole: promises, overlays, and the tables that say what is promised.
 
 use super::accepted::AcceptedFailure;
-use super::access::AccountAccess;
-use super::canary::Canary;
 use super::migration::Migration;
 use super::network::Network;
 use super::object::ObjectFields;
 use super::objective::{Objectives, Pipeline, Serving, SteadyState};
 use super::policy::{Autoscaler, Budget, Ingress, Limits, Monitoring, Nodes, Quorum, Quota};
 use super::prerequisites::Prerequisites;
-use super::procedure::Procedure;
-use super::store::{Backup, Connections, Store};
+use super::section::Sections;
+use super::store::Store;
 use super::tokens::TokenCheck;
-use super::troubleshooting::Symptom;
-use super::volumes::VolumePromise;
 use super::workload::{Image, Security, Workload};
 use crate::yaml::Located;
 use serde::Deserialize;
@@ -26,9 +22,9 @@ pub type Ref = Located<String>;
 pub type Only = Vec<Ref>;
 
 /// A contract, the file `system.yaml`: what a system promises. Only `name`, `overlays` and `promises` are required.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(deny_unknown_fields)]
 pub struct Contract {
     /// The system's name in reports. For a bundled system it is also the name that `gauntlet run` takes.
     pub name: Located<String>,
@@ -58,9 +54,6 @@ pub struct Contract {
     /// Security contexts that pods must have.
     #[serde(default)]
     pub security: Vec<Security>,
-    /// The complete Kubernetes API permissions of service accounts.
-    #[serde(default)]
-    pub access: Vec<AccountAccess>,
     /// Paths that require a valid token.
     #[serde(default)]
     pub tokens: Vec<TokenCheck>,
@@ -70,9 +63,6 @@ pub struct Contract {
     /// Data stores that clients write to during faults.
     #[serde(default)]
     pub stores: Vec<Store>,
-    /// Connection pools that a PostgreSQL must have room for.
-    #[serde(default)]
-    pub connections: Vec<Connections>,
     /// How many pods of a workload must stay ready.
     #[serde(default)]
     pub quorums: Vec<Quorum>,
@@ -82,15 +72,9 @@ pub struct Contract {
     /// The connections that are allowed, and those that must be denied.
     #[serde(default)]
     pub network: Option<Network>,
-    /// Scheduled backups, and the steps that restore them.
-    #[serde(default)]
-    pub backups: Vec<Backup>,
     /// Migrations between overlays that preserve the data.
     #[serde(default)]
     pub migrations: Vec<Migration>,
-    /// What the volumes of claims must do.
-    #[serde(default)]
-    pub volumes: Vec<VolumePromise>,
     /// ResourceQuotas that the manifests must have.
     #[serde(default)]
     pub quotas: Vec<Quota>,
@@ -112,15 +96,6 @@ pub struct Contract {
     /// Fields that single objects of the manifests must have or lack.
     #[serde(default)]
     pub objects: Vec<ObjectFields>,
-    /// Documented symptoms, each with a mistake that must produce it.
-    #[serde(default)]
-    pub troubleshooting: Vec<Symptom>,
-    /// Documented `kubectl` commands and their effects, in the order in which they are run.
-    #[serde(default)]
-    pub procedures: Vec<Procedure>,
-    /// Canary releases of Argo Rollouts.
-    #[serde(default)]
-    pub canaries: Vec<Canary>,
     /// APIs that accept jobs, each of which must be done exactly once.
     #[serde(default)]
     pub pipelines: Vec<Pipeline>,
@@ -139,11 +114,12 @@ pub struct Contract {
     /// Known failures that do not affect the verdict.
     #[serde(default)]
     pub accepted: Vec<AcceptedFailure>,
+    #[serde(skip)]
+    pub(super) sections: Sections,
 }
 
 /// One way of deploying the system.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Overlay {
     /// A kustomization folder, a Helm chart or a file of manifests, relative to the contract.
@@ -174,8 +150,9 @@ pub struct Overlay {
 }
 
 /// Which files a kustomization may read, with the values of kustomize's `--load-restrictor`. The later allows more.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
-#[cfg_attr(test, derive(serde::Serialize, schemars::JsonSchema))]
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize, serde::Serialize, schemars::JsonSchema,
+)]
 pub enum LoadRestrictor {
     /// Files in or below its own folder, as with `kubectl apply -k`.
     #[default]
@@ -197,8 +174,7 @@ impl LoadRestrictor {
 }
 
 /// One guarantee that the system is tested against.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Promise {
     /// The name by which other entries and reports refer to the promise.

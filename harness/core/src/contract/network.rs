@@ -11,8 +11,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// The allowed connections between workloads and peers. A connection must be allowed at both of its ends.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Network {
     /// Workloads that only listed sources may reach. A peer without labels stands for every pod of its namespace.
@@ -48,8 +47,7 @@ pub struct Network {
 }
 
 /// Pods outside the system, identified by namespace and labels.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Peer {
     /// The name by which rows refer to it.
@@ -66,8 +64,7 @@ pub struct Peer {
 
 /// A row of connections. Its ends are workloads, peers, or one of `dns`, `api-server`, `nodes`, `outside` (external
 /// hosts), `metadata` (the cloud's metadata service) and `anywhere`.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Rule {
     /// The sources of the connections.
@@ -92,8 +89,7 @@ fn tcp() -> Vec<Protocol> {
     vec![Protocol::Tcp]
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Protocol {
     Tcp,
@@ -116,8 +112,7 @@ pub const BUILTIN_PEERS: [&str; 6] = ["dns", "api-server", "nodes", "outside", "
 const ANYWHERE: &str = "anywhere";
 
 /// What the contract says of one cell.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case", tag = "expected", content = "row")]
 pub enum Expected {
     /// By these rows.

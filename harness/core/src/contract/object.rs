@@ -9,8 +9,7 @@ use std::collections::BTreeMap;
 
 /// Expected fields of an object in the manifests, written as a partial object. In strings `*` is a wildcard, unless the
 /// string is just `*`. Quantities are compared by value.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ObjectFields {
     /// The kind of the object.

@@ -9,8 +9,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 
 /// The steady state. It always includes that all serving workloads of the overlay are ready.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "camelCase")]
 pub struct SteadyState {
     /// How long to wait for it after applying the overlay.
@@ -26,8 +25,7 @@ impl Default for SteadyState {
 }
 
 /// Jobs that clients submit and expect to be done exactly once.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Pipeline {
     /// The name by which other entries and reports refer to it.
@@ -68,8 +66,7 @@ pub struct Pipeline {
 }
 
 /// A stream of server-sent events on each pod that accepts jobs. An event contains the id of its job.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct EventStream {
     /// The port of the pods that serves the stream, and also the path of the pipeline's `submitUrl`.
@@ -83,8 +80,7 @@ pub struct EventStream {
 }
 
 /// The streams that must get the event of a job.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Reach {
     /// Those of the pod that accepted it.
@@ -94,8 +90,7 @@ pub enum Reach {
 }
 
 /// The limits that promises set to faults and to drains.
-#[derive(Debug, Clone, Default, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Default, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Objectives {
     /// Limits for stores that lose a primary.
@@ -117,8 +112,7 @@ pub struct Objectives {
 
 /// The requests that clients send to a Service, and the limits during disruptions. Without an entry, a Service with
 /// several replicas is held to each scenario's limits.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Serving {
     /// The name in reports. Without `service` and `url`, it is also the name of the Service.
@@ -170,8 +164,7 @@ pub struct Serving {
 }
 
 /// Limits on error rate and latency for one kind of disruption. Each replaces the endpoint's general limit.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "camelCase")]
 pub struct RequestLimits {
     /// The share of requests that may fail.
@@ -181,8 +174,7 @@ pub struct RequestLimits {
 }
 
 /// What is promised of a Service while its pods are replaced by a rolling update.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct RolloutLimit {
     /// The share of requests that may fail.
@@ -283,8 +275,7 @@ pub const WITH_PORT: [&str; 6] = ["grpc", "grpcs", "redis", "sentinel", "nats", 
 pub const REQUESTS_PER_SECOND_AT_MOST: u32 = 1000;
 
 /// How a store survives the loss of a primary.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Failover {
     /// The entry of `stores` that the limits are for.
@@ -306,8 +297,7 @@ pub struct Failover {
 
 /// The time for a failover. For a Redis Cluster it is `nodeTimeoutFactor` times the live node timeout, plus `plus`, and
 /// at most `atMost`. For other stores it is `atMost`.
-#[derive(Debug, Clone, Copy, PartialEq, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct FailoverBudget {
     /// The multiple of a Redis Cluster's node timeout.
@@ -330,8 +320,7 @@ impl FailoverBudget {
 }
 
 /// How a consensus-based store survives the loss of members.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Consensus {
     /// The entry of `stores` that the limits are for.
@@ -356,8 +345,7 @@ pub struct Consensus {
 }
 
 /// A time: `elections` times the longest election time, plus `plus`, and at most `atMost`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ElectionBudget {
     /// The number of elections that may be needed; at least 1.
@@ -376,8 +364,7 @@ impl ElectionBudget {
 }
 
 /// What clients may notice while nodes are drained one after the other.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Drain {
     /// The time limit for draining one node.
@@ -394,8 +381,7 @@ pub struct Drain {
 }
 
 /// How long clients may go without a successful operation.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Unavailability {
     /// The name of a store or a pipeline.
@@ -409,8 +395,7 @@ pub struct Unavailability {
 }
 
 /// How the cluster's own control plane survives the loss of its nodes, each of which has a member of its etcd.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ControlPlane {
     /// The longest time in which the API accepts no write after the etcd leader was lost.
@@ -425,8 +410,7 @@ pub struct ControlPlane {
 }
 
 /// The limits for jobs under any single disruption.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Jobs {
     /// How many accepted jobs may be lost.

@@ -9,8 +9,7 @@ use serde::Deserialize;
 use std::collections::BTreeMap;
 
 /// How many members a replicated workload needs to do its work.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Quorum {
     /// The workload whose pods are counted.
@@ -33,8 +32,7 @@ pub struct Quorum {
 }
 
 /// A PodDisruptionBudget.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Budget {
     /// The name of the PodDisruptionBudget.
@@ -51,8 +49,7 @@ pub struct Budget {
 }
 
 /// The limit that a PodDisruptionBudget sets, as a number of pods.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub enum Disruption {
     /// This many pods must stay available.
@@ -62,8 +59,7 @@ pub enum Disruption {
 }
 
 /// A ResourceQuota.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Quota {
     /// The name of the ResourceQuota.
@@ -81,8 +77,7 @@ pub struct Quota {
 }
 
 /// The defaults that a LimitRange sets for containers without requests or limits.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Limits {
     /// The namespace of the LimitRange.
@@ -98,8 +93,7 @@ pub struct Limits {
 }
 
 /// The nodes that everything has to fit on. Sizes are Kubernetes quantities.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Nodes {
     /// The number of nodes, for overlays without `nodes` of their own.
@@ -118,8 +112,7 @@ pub struct Nodes {
 }
 
 /// A HorizontalPodAutoscaler.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Autoscaler {
     /// The workload that it scales.
@@ -145,8 +138,7 @@ pub struct Autoscaler {
 }
 
 /// An Ingress and the routes that it has to have.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Ingress {
     /// The name of the Ingress.
@@ -171,8 +163,7 @@ pub struct Ingress {
 }
 
 /// A path of an Ingress, and the workload whose Service it leads to.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Route {
     /// The path, as the Ingress has it.
@@ -190,8 +181,7 @@ pub struct Route {
 }
 
 /// What Prometheus scrapes, and the alerts and metrics that people rely on.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Monitoring {
     /// The workload or `network` peer that is Prometheus. Defaults to any pod in the namespace `monitoring`.
@@ -214,8 +204,7 @@ pub struct Monitoring {
 }
 
 /// A port of a workload that serves metrics.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Target {
     /// The name by which alerts and reports refer to it. It is that of its ServiceMonitor, if it has one.
@@ -237,8 +226,7 @@ pub struct Target {
 }
 
 /// How Prometheus finds the pods of a target.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
-#[cfg_attr(test, derive(serde::Serialize, schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, serde::Serialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Discovery {
     /// By a ServiceMonitor.
@@ -251,8 +239,7 @@ pub enum Discovery {
 }
 
 /// A promised alert.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Alert {
     /// The name of the alert.
@@ -288,8 +275,7 @@ pub fn words(expression: &str) -> impl Iterator<Item = &str> {
 }
 
 /// A metric that a workload has to export.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Metric {
     /// The name of the metric.

@@ -6,8 +6,7 @@ use serde::Deserialize;
 use std::collections::BTreeMap;
 
 /// Everything that Gauntlet creates before the overlay.
-#[derive(Debug, Clone, Default, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Default, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Prerequisites {
     /// Namespaces to create, besides those of the contract's entries and of the manifests. A run refuses an existing
@@ -36,8 +35,7 @@ pub struct Prerequisites {
 }
 
 /// A file of CustomResourceDefinitions.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct CrdFile {
     /// The file, relative to the contract.
@@ -47,8 +45,7 @@ pub struct CrdFile {
 }
 
 /// A certificate authority.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Authority {
     /// The name by which certificates refer to it.
@@ -58,8 +55,7 @@ pub struct Authority {
 }
 
 /// A TLS secret with a certificate signed by an authority.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Certificate {
     /// The name of the Secret.
@@ -88,8 +84,7 @@ fn all_tls_keys() -> Vec<TlsKey> {
 }
 
 /// What a certificate may be used for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum KeyUsage {
     Server,
@@ -97,8 +92,7 @@ pub enum KeyUsage {
 }
 
 /// A key of a TLS secret.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[cfg_attr(test, derive(serde::Serialize, schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, serde::Serialize, schemars::JsonSchema)]
 pub enum TlsKey {
     #[serde(rename = "tls.crt")]
     Certificate,
@@ -119,8 +113,7 @@ impl TlsKey {
 }
 
 /// A Secret, with the values that it gets.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Secret {
     /// The name of the Secret.
@@ -138,8 +131,7 @@ pub struct Secret {
 }
 
 /// Where the value of a key comes from.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum SecretValue {
     /// This many random bytes in hexadecimal, as `openssl rand -hex N` gives them.
@@ -149,8 +141,7 @@ pub enum SecretValue {
 }
 
 /// A PersistentVolumeClaim.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Claim {
     /// The name of the claim.

@@ -16,8 +16,7 @@ pub const ECHO_HEADER: &str = "x-gauntlet-echo";
 pub const ECHOED_HEADER: &str = "x-gauntlet-echoed";
 
 /// A port of a workload that answers certain requests only with a valid token.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct TokenCheck {
     /// The name by which `endpoints` and `pipelines` refer to this token.
@@ -57,8 +56,7 @@ pub struct TokenCheck {
 }
 
 /// A request header that the program trusts. The proxy must set it to the token's subject, whatever the client sent.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Identity {
     /// The name of the header.

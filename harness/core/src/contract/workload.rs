@@ -6,8 +6,7 @@ use serde::{Deserialize, Deserializer};
 use std::collections::BTreeMap;
 
 /// A workload as the contract promises it.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Workload {
     /// The name of the object. Other entries refer to the workload by it.
@@ -79,8 +78,7 @@ fn default_namespace() -> Ref {
 }
 
 /// The kinds of Kubernetes objects that a contract knows as workloads.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
 pub enum WorkloadKind {
     Deployment,
     StatefulSet,
@@ -107,8 +105,7 @@ impl WorkloadKind {
 }
 
 /// A port of a container, by the name that Services use.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Port {
     /// The name of the port.
@@ -118,8 +115,7 @@ pub struct Port {
 }
 
 /// How a container is probed.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum Probe {
     /// The probe opens a TCP connection.
@@ -150,8 +146,7 @@ impl Probe {
 }
 
 /// Kubernetes resource quantities, compared by value, not as text.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Resources {
     /// The CPU that a container requests.
@@ -165,8 +160,7 @@ pub struct Resources {
 }
 
 /// A security context that all containers of a workload must have. Workloads refer to it by `security`.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Security {
     /// The name by which workloads refer to it.
@@ -210,8 +204,7 @@ pub struct Security {
 }
 
 /// What runs in place of an image that is not available.
-#[derive(Debug, Clone, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Image {
     /// The image's name as in the manifests, with its registry and without its tag; `*` stands for anything.
@@ -228,13 +221,12 @@ pub struct Image {
     /// The roles of a listener in processing jobs. Another stand-in may only have `migrate`: a listener then runs in
     /// its place in Jobs and init containers.
     #[serde(default, deserialize_with = "parts")]
-    #[cfg_attr(test, schemars(with = "Parts"))]
+    #[schemars(with = "Parts")]
     pub jobs: Vec<JobPart>,
 }
 
 /// Real programs of images. They are optional: deployments also run on machines that lack them.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum OwnProgram {
     /// The program of the image `envoyproxy/envoy`.
@@ -244,8 +236,7 @@ pub enum OwnProgram {
 }
 
 /// Programs that run in place of others whose protocol they speak.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum NearestProgram {
     /// Redis, with the options of Dragonfly.
@@ -294,8 +285,7 @@ impl JobPart {
 
 /// The roles of a listener in processing jobs, which it stores in the system's PostgreSQL. Each value is the name of an
 /// environment variable with a URL, or a URL with `{NAME}` for each variable that is a part of it.
-#[derive(Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Parts {
     /// It accepts jobs from clients, and stores them in the PostgreSQL at this URL.
@@ -321,8 +311,7 @@ fn parts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<JobPart>, D::
 }
 
 /// What runs in place of an image.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum ImageSource {
     /// The name of a stand-in that is built into Gauntlet for a bundled system.

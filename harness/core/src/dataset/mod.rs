@@ -1,50 +1,93 @@
 //! Test datasets: dumps of a store's contents as digests, and the differences between dumps from before a loss and
 //! after the restore.
 //!
-//! - [`redis`]: keys with type, value and expiry
-//! - [`nats`]: messages and consumers of streams
-//! - [`postgres`]: tables and sequences of a database
-//! - [`etcd`]: keys with their revisions
+//! - [`keys`]: keys with type, value and expiry
+//! - [`streams`]: messages and consumers of streams
+//! - [`tables`]: tables and sequences of a database
+//! - [`revisions`]: keys with their revisions
 //! - [`damage`]: kinds of damage to a backup file
 
 pub mod comparison;
 pub mod damage;
-pub mod etcd;
-pub mod nats;
-pub mod postgres;
-pub mod redis;
+pub mod keys;
+pub mod revisions;
+pub mod streams;
+pub mod tables;
 
 use crate::item::Item;
 use comparison::{DatasetComparison, DatasetItems};
-use etcd::EtcdDump;
-use nats::NatsDump;
-use postgres::PostgresDump;
-use redis::RedisDump;
+use keys::KeysDump;
+use revisions::RevisionsDump;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use streams::StreamsDump;
+use tables::TablesDump;
+
+/// A store's contents, as the agent prints them. Each kind of store uses the data model that fits it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Snapshot {
+    Keys(KeysDump),
+    Streams(StreamsDump),
+    Tables(TablesDump),
+    Revisions(RevisionsDump),
+}
+
+impl Snapshot {
+    /// Its size, as text.
+    pub fn summary(&self) -> String {
+        match self {
+            Self::Keys(dump) => dump.summary(),
+            Self::Streams(dump) => dump.summary(),
+            Self::Tables(dump) => dump.summary(),
+            Self::Revisions(dump) => dump.summary(),
+        }
+    }
+
+    /// Whether it has none of the test dataset. The system may have written data of its own.
+    pub fn is_empty(&self) -> bool {
+        match self {
+            Self::Keys(dump) => dump.keys.is_empty(),
+            Self::Streams(dump) => dump.dataset_len() == 0 && dump.consumers() == 0,
+            Self::Tables(dump) => dump.dataset_len() == 0,
+            Self::Revisions(dump) => dump.keys.is_empty(),
+        }
+    }
+
+    /// Pairs it with a later snapshot; `None` if that has another data model.
+    pub fn beside(&self, now: Self) -> Option<Compared> {
+        Some(match (self.clone(), now) {
+            (Self::Keys(before), Self::Keys(now)) => Compared::Keys { before, now, own: keys::OWN.to_owned() },
+            (Self::Streams(before), Self::Streams(now)) => Compared::Streams { before, now },
+            (Self::Tables(before), Self::Tables(now)) => Compared::Tables { before, now },
+            (Self::Revisions(before), Self::Revisions(now)) => Compared::Revisions { before, now },
+            _ => return None,
+        })
+    }
+}
 
 /// A store's earlier and current contents. Externally tagged, because serde cannot read numeric map keys inside an
 /// internally tagged enum.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Compared {
-    Redis {
-        before: RedisDump,
-        now: RedisDump,
+    Keys {
+        before: KeysDump,
+        now: KeysDump,
         /// The prefix of keys that only Gauntlet writes.
         own: String,
     },
-    Nats {
-        before: NatsDump,
-        now: NatsDump,
+    Streams {
+        before: StreamsDump,
+        now: StreamsDump,
     },
-    Postgres {
-        before: PostgresDump,
-        now: PostgresDump,
+    Tables {
+        before: TablesDump,
+        now: TablesDump,
     },
-    Etcd {
-        before: EtcdDump,
-        now: EtcdDump,
+    Revisions {
+        before: RevisionsDump,
+        now: RevisionsDump,
     },
 }
 
@@ -52,13 +95,13 @@ impl Compared {
     pub fn compare(&self) -> DatasetComparison {
         const EXAMPLES: usize = 3;
         let (items, total, differences) = match self {
-            Self::Redis { before, now, own } => (DatasetItems::Keys, before.keys.len(), before.against(now, own)),
-            Self::Nats { before, now } => {
+            Self::Keys { before, now, own } => (DatasetItems::Keys, before.keys.len(), before.against(now, own)),
+            Self::Streams { before, now } => {
                 let total = before.streams.len() + before.messages() + before.consumers();
                 (DatasetItems::MessagesAndConsumers, total, before.against(now))
             }
-            Self::Etcd { before, now } => (DatasetItems::Keys, before.keys.len(), before.against(now)),
-            Self::Postgres { before, now } => {
+            Self::Revisions { before, now } => (DatasetItems::Keys, before.keys.len(), before.against(now)),
+            Self::Tables { before, now } => {
                 (DatasetItems::TablesAndSequences, before.relations.len(), before.against(now))
             }
         };
@@ -162,10 +205,10 @@ impl Change {
 
 #[cfg(test)]
 mod tests {
-    use super::etcd::EtcdKey;
-    use super::nats::{Message, Stream};
-    use super::postgres::{Contents, Relation};
-    use super::redis::RedisKey;
+    use super::keys::Key;
+    use super::revisions::RevisedKey;
+    use super::streams::{Message, Stream};
+    use super::tables::{Contents, Relation};
     use super::*;
 
     /// Each name with the digest of its value.
@@ -177,11 +220,12 @@ mod tests {
 
     /// The same keys or tables in every store that counts them alike.
     fn compared(before: Items, now: Items) -> [Compared; 3] {
-        let etcd =
-            |items| EtcdDump { keys: map(items, |digest| EtcdKey { digest, created: 1, modified: 1, version: 1 }) };
+        let etcd = |items| RevisionsDump {
+            keys: map(items, |digest| RevisedKey { digest, created: 1, modified: 1, version: 1 }),
+        };
         let redis = |items| {
-            let key = |digest| RedisKey { shard: "a".into(), kind: "string".into(), digest, expires_ms: None };
-            RedisDump { taken_ms: 0, keys: map(items, key) }
+            let key = |digest| Key { shard: "a".into(), kind: "string".into(), digest, expires_ms: None };
+            KeysDump { taken_ms: 0, keys: map(items, key) }
         };
         let postgres = |items| {
             let relation = |digest| Relation {
@@ -190,12 +234,12 @@ mod tests {
                 definition: "d".into(),
                 contents: Contents::Rows { count: 1, digest },
             };
-            PostgresDump { relations: map(items, relation) }
+            TablesDump { relations: map(items, relation) }
         };
         [
-            Compared::Etcd { before: etcd(before), now: etcd(now) },
-            Compared::Redis { before: redis(before), now: redis(now), own: String::new() },
-            Compared::Postgres { before: postgres(before), now: postgres(now) },
+            Compared::Revisions { before: etcd(before), now: etcd(now) },
+            Compared::Keys { before: redis(before), now: redis(now), own: String::new() },
+            Compared::Tables { before: postgres(before), now: postgres(now) },
         ]
     }
 
@@ -227,9 +271,9 @@ mod tests {
             consumers: BTreeMap::new(),
         };
         let other = Stream { replicas: 1, subjects: vec![], ..stream.clone() };
-        let dump = |stream: &Stream| NatsDump { streams: [("S".to_owned(), stream.clone())].into() };
-        for (now, expected) in [(NatsDump::default(), (3, 0)), (dump(&other), (0, 1)), (dump(&stream), (0, 0))] {
-            let found = Compared::Nats { before: dump(&stream), now }.compare();
+        let dump = |stream: &Stream| StreamsDump { streams: [("S".to_owned(), stream.clone())].into() };
+        for (now, expected) in [(StreamsDump::default(), (3, 0)), (dump(&other), (0, 1)), (dump(&stream), (0, 0))] {
+            let found = Compared::Streams { before: dump(&stream), now }.compare();
             assert_eq!((found.missing, found.changed, found.total), (expected.0, expected.1, 3));
         }
     }

@@ -22,29 +22,19 @@ pub enum OperationGroup {
 }
 
 impl OperationGroup {
-    /// Rows and registers written to PostgreSQL, each by one statement.
-    pub fn postgres_writes() -> Self {
-        Self::Service("postgres".to_owned())
+    /// The writes to a store, each by one statement.
+    pub fn writes(store: &str) -> Self {
+        Self::Service(format!("{store} (writes)"))
     }
 
-    /// Reads of PostgreSQL.
-    pub fn postgres_reads() -> Self {
-        Self::Service("postgres (reads)".to_owned())
+    /// The reads of a store.
+    pub fn reads(store: &str) -> Self {
+        Self::Service(format!("{store} (reads)"))
     }
 
     /// Multi-statement transactions, and reads of the invariant that they must preserve.
-    pub fn postgres_transactions() -> Self {
-        Self::Service("postgres (transactions)".to_owned())
-    }
-
-    /// Writes to etcd.
-    pub fn etcd_writes() -> Self {
-        Self::Service("etcd (writes)".to_owned())
-    }
-
-    /// Linearizable reads of etcd.
-    pub fn etcd_reads() -> Self {
-        Self::Service("etcd (reads)".to_owned())
+    pub fn transactions(store: &str) -> Self {
+        Self::Service(format!("{store} (transactions)"))
     }
 
     /// What sentences call it.

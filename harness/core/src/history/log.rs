@@ -104,7 +104,7 @@ impl History {
     /// The highest sequence that a stream acknowledged; 0 where it acknowledged nothing.
     pub fn last_acknowledged(&self, stream: &str) -> u64 {
         let sequence = |attempt: &Attempt| match (&attempt.op, &attempt.reply) {
-            (Operation::NatsPublish { stream: to, .. }, Some(Reply::NatsPublish { sequence, .. })) if to == stream => {
+            (Operation::Publish { stream: to, .. }, Some(Reply::Publish { sequence, .. })) if to == stream => {
                 Some(*sequence)
             }
             _ => None,
@@ -202,21 +202,21 @@ mod tests {
 
     #[test]
     fn last_attempt_at_a_dump_decides() {
-        let complete = Observation::DumpComplete { dump: Dump::Redis, count: 0 };
-        let failed = Observation::DumpFailed { dump: Dump::Redis, error: "timeout".into() };
+        let complete = Observation::DumpComplete { dump: Dump::Values, count: 0 };
+        let failed = Observation::DumpFailed { dump: Dump::Values, error: "timeout".into() };
         let history = |observations| History { attempts: vec![], observations };
-        assert!(history(vec![complete.clone()]).is_complete(&Dump::Redis));
-        assert!(!history(vec![complete.clone(), failed.clone()]).is_complete(&Dump::Redis));
-        assert!(history(vec![failed, complete]).is_complete(&Dump::Redis));
-        assert!(!history(vec![]).is_complete(&Dump::Redis));
+        assert!(history(vec![complete.clone()]).is_complete(&Dump::Values));
+        assert!(!history(vec![complete.clone(), failed.clone()]).is_complete(&Dump::Values));
+        assert!(history(vec![failed, complete]).is_complete(&Dump::Values));
+        assert!(!history(vec![]).is_complete(&Dump::Values));
     }
 
     #[test]
     fn dump_that_announced_more_than_arrived_is_not_complete() {
-        let value = Observation::RedisValue { key: "k".into(), value: None };
-        let complete = |count| Observation::DumpComplete { dump: Dump::Redis, count };
+        let value = Observation::Value { key: "k".into(), value: None, revision: None };
+        let complete = |count| Observation::DumpComplete { dump: Dump::Values, count };
         let history = |observations| History { attempts: vec![], observations };
-        assert!(history(vec![value.clone(), complete(1)]).is_complete(&Dump::Redis));
-        assert!(!history(vec![value, complete(2)]).is_complete(&Dump::Redis));
+        assert!(history(vec![value.clone(), complete(1)]).is_complete(&Dump::Values));
+        assert!(!history(vec![value, complete(2)]).is_complete(&Dump::Values));
     }
 }

@@ -15,32 +15,28 @@ pub struct Stamp {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Operation {
-    /// `SET key value`, followed by `WAIT replicas` where `wait` is given.
-    RedisWrite { key: String, value: String, wait: Option<u32> },
-    /// One row, inserted in a transaction of its own.
-    PostgresInsert { key: String, value: String },
+    /// A value written to a key. With `wait`, the client then asks for that many replicas to confirm it.
+    Write { key: String, value: String, wait: Option<u32> },
     /// A register set to a version. Each register has one writer with increasing versions; a late write never lowers
     /// one.
-    PostgresWrite { register: String, version: u64 },
+    SetRegister { register: String, version: u64 },
     /// A read of a register.
-    PostgresRead { register: String },
+    ReadRegister { register: String },
     /// An amount moved between two accounts in one transaction.
-    PostgresTransfer { from: u32, to: u32, amount: i64 },
+    Transfer { from: u32, to: u32, amount: i64 },
     /// A read of all accounts at once, whose sum no transfer changes.
-    PostgresTotal { expected: i64 },
-    /// One key, written once.
-    EtcdPut { key: String, value: String },
+    Total { expected: i64 },
     /// A linearizable read of a key, from a different member than the one that accepted the write.
-    EtcdRead { key: String },
+    Read { key: String },
     /// A JetStream publish with `Nats-Msg-Id: msg_id`.
-    NatsPublish { stream: String, subject: String, msg_id: String },
+    Publish { stream: String, subject: String, msg_id: String },
     /// A fetch of a durable consumer's next messages.
-    NatsFetch { stream: String, consumer: String },
+    Fetch { stream: String, consumer: String },
     /// The acknowledgement of a message delivered to the consumer for the `delivery`th time. It is recorded when the
     /// message arrives, so the invocation marks the delivery.
-    NatsAck { stream: String, consumer: String, sequence: u64, delivery: u64 },
+    Ack { stream: String, consumer: String, sequence: u64, delivery: u64 },
     /// A query for the consumer's ack floor.
-    NatsFloor { stream: String, consumer: String },
+    Floor { stream: String, consumer: String },
     /// A job submitted to the pipeline under a client-chosen name.
     JobSubmit { name: String },
     /// One HTTP request.
@@ -61,42 +57,40 @@ pub enum Operation {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Reply {
-    /// `replicas` acknowledged within the `WAIT` timeout; absent if `WAIT` was not sent or not answered.
-    RedisWrite {
+    /// `replicas` confirmed the write in time; absent if that was not asked or not answered.
+    Write {
         replicas: Option<u32>,
     },
     /// The transaction is committed.
-    PostgresInsert,
-    PostgresWrite,
+    Committed,
     /// The register's version; `None` if the register does not exist.
-    PostgresRead {
+    Register {
         version: Option<u64>,
     },
-    PostgresTransfer,
     /// The sum of all accounts.
-    PostgresTotal {
+    Total {
         total: i64,
     },
     /// The store's revision after the write.
-    EtcdPut {
+    Revision {
         revision: u64,
     },
     /// The revision in which the key was last written; `None` if the key does not exist.
-    EtcdRead {
+    Read {
         revision: Option<u64>,
     },
-    NatsPublish {
+    Publish {
         sequence: u64,
         duplicate: bool,
     },
     /// The number of messages received.
-    NatsFetch {
+    Fetch {
         messages: u32,
     },
     /// The server confirmed the acknowledgement.
-    NatsAck,
+    Ack,
     /// Everything up to `floor` is acknowledged, as the consumer's leader sees it.
-    NatsFloor {
+    Floor {
         floor: u64,
     },
     /// The id under which the system accepted the job.
@@ -160,16 +154,17 @@ pub struct JobRun {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Observation {
-    /// The value of a key; `None` if the owner of its slot reports that it does not exist.
-    RedisValue { key: String, value: Option<String> },
-    /// The row of a key; `None` where the table has none.
-    PostgresRow { key: String, value: Option<String> },
-    /// A key with the revision in which it was last written; `None` for both where there is no such key.
-    EtcdValue { key: String, value: Option<String>, revision: Option<u64> },
+    /// The value of a key, or `None` if it does not exist. `revision` is that of its last write, where the store has any.
+    Value {
+        key: String,
+        value: Option<String>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        revision: Option<u64>,
+    },
     /// A message found in a stream.
-    NatsMessage { stream: String, sequence: u64, msg_id: String },
+    Message { stream: String, sequence: u64, msg_id: String },
     /// A durable consumer's final state: its ack floor, and its counts of undelivered and unacknowledged messages.
-    NatsConsumer { stream: String, consumer: String, floor: u64, undelivered: u64, unacknowledged: u64 },
+    Consumer { stream: String, consumer: String, floor: u64, undelivered: u64, unacknowledged: u64 },
     /// A job's state as the system reports it; `None` where the system does not know the job. `ends` counts the
     /// transitions into a final state that were seen. `runs` are those that the system reports; many systems report
     /// none.
@@ -193,14 +188,10 @@ impl Observation {
     /// The dump that this observation belongs to; `None` for the lines that end a dump.
     pub fn dump(&self) -> Option<Dump> {
         match self {
-            Self::RedisValue { .. } => Some(Dump::Redis),
-            Self::PostgresRow { .. } => Some(Dump::Postgres),
-            Self::EtcdValue { .. } => Some(Dump::Etcd),
-            Self::NatsMessage { stream, .. } => Some(Dump::Nats { stream: stream.clone() }),
+            Self::Value { .. } => Some(Dump::Values),
+            Self::Message { stream, .. } => Some(Dump::Stream { stream: stream.clone() }),
             Self::JobState { .. } => Some(Dump::Jobs),
-            Self::NatsConsumer { .. } | Self::Lookup { .. } | Self::DumpComplete { .. } | Self::DumpFailed { .. } => {
-                None
-            }
+            Self::Consumer { .. } | Self::Lookup { .. } | Self::DumpComplete { .. } | Self::DumpFailed { .. } => None,
         }
     }
 }
@@ -209,10 +200,8 @@ impl Observation {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "of", rename_all = "snake_case")]
 pub enum Dump {
-    Redis,
-    Postgres,
-    Etcd,
-    Nats { stream: String },
+    Values,
+    Stream { stream: String },
     Jobs,
 }
 

@@ -55,7 +55,7 @@ fn no_value_at_any_place_of_a_manifest_panics() {
             let manifests = Manifest::rendered(objects);
             lint::check(&manifests, &[]);
             propose(source, &manifests);
-            let _ = default_contract(source, &manifests, true);
+            let _ = default_contract(source, &manifests, true, &[]);
             apart::nodes_needed(objects);
             endpoint::endpoints(objects);
             Redactor::default().learn(objects);

@@ -4,7 +4,6 @@
 pub mod apart;
 pub mod autoscaler;
 pub mod certificate;
-pub mod connections;
 pub mod custom;
 pub mod endpoint;
 pub mod entrance;

@@ -5,6 +5,7 @@ use super::row::Row;
 use super::unasked::unasked;
 use super::{Source, invented, inventory, needs, startup_timeout, stores};
 use crate::contract::Contract;
+use crate::contract::section::Section;
 use crate::finding::Finding;
 use crate::findings;
 use crate::manifests::workload::Workload;
@@ -47,6 +48,7 @@ pub fn default_contract(
     source: Source<'_>,
     manifests: &[Manifest],
     is_simulated: bool,
+    sections: &[Section],
 ) -> Result<DefaultContract, Problems> {
     let known = Manifests::of(manifests);
     let entries = |rows: Vec<Row>| rows.into_iter().map(Row::into_value).collect::<Vec<Value>>();
@@ -88,7 +90,7 @@ pub fn default_contract(
         "steadyState": {"within": format!("{}s", startup_timeout::steady_within(&known))},
         "objectives": {},
     });
-    let contract = Contract::parse(source.path, &text.to_string())?;
+    let contract = Contract::parse_with(source.path, &text.to_string(), sections)?;
     let left_out: Vec<&Manifest> = known.undefined().collect();
     let is_left_out = |manifest: &&Manifest| left_out.iter().any(|other| std::ptr::eq(*other, *manifest));
     let mut objects: Vec<Value> =

@@ -32,9 +32,10 @@ pub use images::{
     ContainerId, add_stand_ins, answering_ports, is_at_hand, is_official, is_packaged, official_image_meant, short_name,
 };
 pub use row::LeftOut;
-pub(crate) use row::flow;
+pub use row::flow;
 pub use stores::services_of_stores;
-pub(crate) use stores::{NODE_TIMEOUT_MS, SYNC_INTERVAL, Settings, without_quorum};
+pub(crate) use stores::without_quorum;
+pub use stores::{NODE_TIMEOUT_MS, SYNC_INTERVAL, Settings};
 
 use crate::contract::model::LoadRestrictor;
 use crate::manifests::workload::Workload;

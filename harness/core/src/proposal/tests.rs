@@ -170,7 +170,7 @@ fn a_backup_is_pointed_out_and_promises_nothing() {
     let (text, contract) = proposed(SHOP);
     assert!(text.contains("# - {name: bus-backup"), "{text}");
     assert!(text.contains("schedule: \"0 * * * *\""), "{text}");
-    assert!(contract.backups.is_empty());
+    assert!(!text.contains("\nbackups:"), "{text}");
 }
 
 /// A StatefulSet and its Service, followed by the manifests in `further`.
@@ -313,7 +313,7 @@ fn namespaces_are_created_unless_externally_owned() {
 #[test]
 fn a_deployment_without_a_contract_promises_nothing_and_can_be_run() {
     let manifests = manifests(SHOP);
-    let run = default_contract(SOURCE, &manifests, true).unwrap();
+    let run = default_contract(SOURCE, &manifests, true, &[]).unwrap();
     assert!(run.contract.promises.is_empty());
     assert_eq!(run.contract.workloads.len(), 3);
     assert!(run.contract.images.is_empty());
@@ -336,7 +336,7 @@ fn with_stand_ins(text: &str) -> (Contract, Option<Finding>) {
     let known = crate::manifests::Manifests::of(&manifests);
     let names =
         known.workloads.iter().flat_map(|it| it.all_containers()).filter_map(|it| it["image"].as_str()).collect();
-    let mut run = default_contract(SOURCE, &manifests, true).unwrap();
+    let mut run = default_contract(SOURCE, &manifests, true, &[]).unwrap();
     let remark = add_stand_ins(&mut run.contract, &run.objects, &names);
     (run.contract, remark)
 }
@@ -356,7 +356,7 @@ fn missing_ingress_auth_secret_is_generated() {
     let secret = "{apiVersion: v1, kind: Secret, metadata: {name: users, namespace: shop}, stringData: {auth: 'a:b'}}";
     let shop = format!("{SHOP}\n---\n{ingress}\n");
     for (text, is_made) in [(shop.clone(), true), (format!("{shop}---\n{secret}\n"), false)] {
-        let contract = default_contract(SOURCE, &manifests(&text), true).unwrap().contract;
+        let contract = default_contract(SOURCE, &manifests(&text), true, &[]).unwrap().contract;
         let made = contract.prerequisites.secrets.iter().find(|secret| secret.name.value == "users");
         assert_eq!(made.is_some_and(|secret| secret.values.contains_key("auth")), is_made, "{text}");
     }
@@ -365,7 +365,7 @@ fn missing_ingress_auth_secret_is_generated() {
 #[test]
 fn externally_owned_namespace_is_created_without_a_contract() {
     let text = "{apiVersion: v1, kind: ConfigMap, metadata: {name: dashboards, namespace: monitoring}}";
-    let run = default_contract(SOURCE, &manifests(text), true).unwrap();
+    let run = default_contract(SOURCE, &manifests(text), true, &[]).unwrap();
     let namespaces = &run.contract.prerequisites.namespaces;
     assert_eq!(namespaces.iter().map(|name| name.value.as_str()).collect::<Vec<_>>(), ["monitoring"]);
 }
@@ -392,7 +392,7 @@ spec:
 ---
 {apiVersion: v1, kind: Service, metadata: {name: web, namespace: shop}, spec: {selector: {app: web}, ports: [{port: 443}]}}
 "#;
-    let contract = default_contract(SOURCE, &manifests(text), true).unwrap().contract;
+    let contract = default_contract(SOURCE, &manifests(text), true, &[]).unwrap().contract;
     let [certificate] = &contract.prerequisites.certificates[..] else { panic!("one certificate") };
     assert_eq!(certificate.secret.value, "web-tls");
     for name in ["web", "web.shop.svc", "*.web.shop.svc.cluster.local", "localhost"] {
@@ -404,17 +404,17 @@ spec:
 #[test]
 fn missing_storage_class_is_created_on_a_simulated_cluster() {
     let text = "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {storageClassName: gp3}}";
-    let run = default_contract(SOURCE, &manifests(text), true).unwrap();
+    let run = default_contract(SOURCE, &manifests(text), true, &[]).unwrap();
     assert_eq!(run.objects[1]["metadata"]["name"], "gp3");
     assert_eq!(run.remarks, [Finding::from(ClassesCreated { of: ClassKind::Storage, names: vec!["gp3".into()] })]);
-    assert_eq!(default_contract(SOURCE, &manifests(text), false).unwrap().objects.len(), 1);
+    assert_eq!(default_contract(SOURCE, &manifests(text), false, &[]).unwrap().objects.len(), 1);
     let pods = |class: &str| {
         format!(
             "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, spec: {{selector: {{matchLabels: {{a: b}}}}, \
              template: {{metadata: {{labels: {{a: b}}}}, spec: {{priorityClassName: {class}, containers: [{{name: c, image: i}}]}}}}}}}}"
         )
     };
-    let made = |class| default_contract(SOURCE, &manifests(&pods(class)), true).unwrap().objects.len() - 1;
+    let made = |class| default_contract(SOURCE, &manifests(&pods(class)), true, &[]).unwrap().objects.len() - 1;
     assert_eq!([made("important"), made("system-node-critical")], [1, 0]);
 }
 
@@ -425,7 +425,7 @@ fn missing_storage_class_of_an_ephemeral_volume_is_created() {
         "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, spec: {{selector: {{matchLabels: {{a: b}}}}, \
          template: {{metadata: {{labels: {{a: b}}}}, spec: {{volumes: [{volume}], containers: [{{name: c, image: i}}]}}}}}}}}"
     );
-    let run = default_contract(SOURCE, &manifests(&text), true).unwrap();
+    let run = default_contract(SOURCE, &manifests(&text), true, &[]).unwrap();
     assert_eq!(run.objects[1]["metadata"]["name"], "gp3");
     assert_eq!(run.objects[1]["allowVolumeExpansion"], true);
 }
@@ -439,7 +439,7 @@ fn missing_runtime_class_is_created_unless_the_manifests_define_others() {
         )
     };
     let made = |text: &str, is_simulated| {
-        let run = default_contract(SOURCE, &manifests(text), is_simulated).unwrap();
+        let run = default_contract(SOURCE, &manifests(text), is_simulated, &[]).unwrap();
         run.remarks.contains(&Finding::from(ClassesCreated { of: ClassKind::Runtime, names: vec!["gvisor".into()] }))
     };
     assert_eq!([made(pod, true), made(pod, false)], [true, false]);
@@ -464,7 +464,7 @@ fn cache_sidecar_does_not_make_a_service_a_store() {
 fn zero_replica_workloads_are_reported_and_not_expected_to_run() {
     let text = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: 0, selector: {matchLabels: {a: w}}, \
                 template: {metadata: {labels: {a: w}}, spec: {containers: [{name: x, image: redis}]}}}}\n";
-    let proposed = default_contract(SOURCE, &manifests(text), true).unwrap();
+    let proposed = default_contract(SOURCE, &manifests(text), true, &[]).unwrap();
     assert!(proposed.contract.workloads.is_empty());
     assert_eq!(proposed.remarks, [Finding::from(NoReplicas { workloads: vec!["web".into()] })]);
 }
@@ -546,7 +546,7 @@ fn a_missing_secret_that_postgres_reads_whole_gets_its_password() {
         "{apiVersion: apps/v1, kind: Deployment, metadata: {name: db}, spec: {selector: {matchLabels: {app: db}},
         template: {metadata: {labels: {app: db}},
         spec: {containers: [{name: db, image: 'postgres:16', envFrom: [{secretRef: {name: login}}]}]}}}}";
-    let contract = default_contract(SOURCE, &manifests(text), true).unwrap().contract;
+    let contract = default_contract(SOURCE, &manifests(text), true, &[]).unwrap().contract;
     let keys: Vec<&String> = contract.prerequisites.secrets.iter().flat_map(|secret| secret.values.keys()).collect();
     assert_eq!(keys, ["POSTGRES_PASSWORD"]);
 }

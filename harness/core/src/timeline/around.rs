@@ -72,19 +72,17 @@ fn ending(name: &str) -> String {
 
 fn what(operation: &Operation) -> String {
     match operation {
-        Operation::RedisWrite { key, wait: None, .. } => format!("SET {}", ending(key)),
-        Operation::RedisWrite { key, wait: Some(n), .. } => format!("SET {}, WAIT {n}", ending(key)),
-        Operation::PostgresInsert { key, .. } => format!("INSERT {}", ending(key)),
-        Operation::PostgresWrite { register, version } => format!("set {} to version {version}", ending(register)),
-        Operation::PostgresRead { register } => format!("read {}", ending(register)),
-        Operation::PostgresTransfer { from, to, amount } => format!("transfer {amount} from account {from} to {to}"),
-        Operation::PostgresTotal { .. } => "sum up all accounts".to_owned(),
-        Operation::EtcdPut { key, .. } => format!("put {}", ending(key)),
-        Operation::EtcdRead { key } => format!("read {}", ending(key)),
-        Operation::NatsPublish { subject, msg_id, .. } => format!("publish {} to {}", ending(msg_id), ending(subject)),
-        Operation::NatsFetch { consumer, .. } => format!("fetch for {}", ending(consumer)),
-        Operation::NatsAck { sequence, delivery, .. } => format!("acknowledge {sequence}, delivery {delivery}"),
-        Operation::NatsFloor { consumer, .. } => format!("get the ack floor of {}", ending(consumer)),
+        Operation::Write { key, wait: None, .. } => format!("write {}", ending(key)),
+        Operation::Write { key, wait: Some(n), .. } => format!("write {}, wait for {n}", ending(key)),
+        Operation::SetRegister { register, version } => format!("set {} to version {version}", ending(register)),
+        Operation::ReadRegister { register } => format!("read {}", ending(register)),
+        Operation::Transfer { from, to, amount } => format!("transfer {amount} from account {from} to {to}"),
+        Operation::Total { .. } => "sum up all accounts".to_owned(),
+        Operation::Read { key } => format!("read {}", ending(key)),
+        Operation::Publish { subject, msg_id, .. } => format!("publish {} to {}", ending(msg_id), ending(subject)),
+        Operation::Fetch { consumer, .. } => format!("fetch for {}", ending(consumer)),
+        Operation::Ack { sequence, delivery, .. } => format!("acknowledge {sequence}, delivery {delivery}"),
+        Operation::Floor { consumer, .. } => format!("get the ack floor of {}", ending(consumer)),
         Operation::JobSubmit { name } => format!("submit job {}", ending(name)),
         Operation::HttpProbe { target } => format!("GET {target}"),
         Operation::GrpcHealth { target } => format!("gRPC health check of {target}"),
@@ -97,20 +95,20 @@ fn what(operation: &Operation) -> String {
 
 fn describe_reply(reply: &Reply) -> String {
     match reply {
-        Reply::RedisWrite { replicas: None } => "OK".to_owned(),
-        Reply::RedisWrite { replicas: Some(n) } => format!("OK, on {n} replicas"),
-        Reply::PostgresInsert | Reply::PostgresWrite | Reply::PostgresTransfer => "committed".to_owned(),
-        Reply::PostgresRead { version: Some(version) } => format!("version {version}"),
-        Reply::PostgresRead { version: None } => "no such register".to_owned(),
-        Reply::PostgresTotal { total } => total.to_string(),
-        Reply::EtcdPut { revision } | Reply::EtcdRead { revision: Some(revision) } => format!("revision {revision}"),
-        Reply::EtcdRead { revision: None } => "no such key".to_owned(),
-        Reply::NatsPublish { sequence, duplicate } => {
+        Reply::Write { replicas: None } => "OK".to_owned(),
+        Reply::Write { replicas: Some(n) } => format!("OK, on {n} replicas"),
+        Reply::Committed => "committed".to_owned(),
+        Reply::Register { version: Some(version) } => format!("version {version}"),
+        Reply::Register { version: None } => "no such register".to_owned(),
+        Reply::Total { total } => total.to_string(),
+        Reply::Revision { revision } | Reply::Read { revision: Some(revision) } => format!("revision {revision}"),
+        Reply::Read { revision: None } => "no such key".to_owned(),
+        Reply::Publish { sequence, duplicate } => {
             format!("sequence {sequence}{}", if *duplicate { ", a duplicate" } else { "" })
         }
-        Reply::NatsFetch { messages } => format!("{messages} messages"),
-        Reply::NatsAck => "confirmed".to_owned(),
-        Reply::NatsFloor { floor } => format!("acknowledged up to {floor}"),
+        Reply::Fetch { messages } => format!("{messages} messages"),
+        Reply::Ack => "confirmed".to_owned(),
+        Reply::Floor { floor } => format!("acknowledged up to {floor}"),
         Reply::Cut => "the connection was cut".to_owned(),
         Reply::JobSubmit { job } => format!("job {}", ending(job)),
         Reply::HttpProbe { status } => status.to_string(),

@@ -11,13 +11,13 @@ use gauntlet_cluster::ownership;
 use gauntlet_cluster::provider::kubeconfig::{Kubeconfig, default_file};
 use gauntlet_cluster::{kubectl, render};
 use gauntlet_core::Error;
-use gauntlet_core::contract::procedure::Procedure;
 use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_engine::folder::RunRecord;
 use gauntlet_engine::plan::{self as engine_plan, Planned};
 use gauntlet_engine::retained;
 use gauntlet_engine::setup::System;
 use gauntlet_provider_embedded::default_state_dir;
+use scenarios::procedures::section::Procedure;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -54,7 +54,8 @@ impl CommandLineProvider for Kubeconfig {
                 ))
                 .hint(format!("then add --agent-image {name}")));
         }
-        let objects = all_objects(run.system, run.scenarios.iter().any(|planned| planned.scenario.migrates())).await?;
+        let objects =
+            all_objects(run.system, run.scenarios.iter().any(|planned| planned.scenario.info().migrates)).await?;
         let plan = plan(self, run, &objects);
         procedures(run).try_for_each(|procedure| check_confined(procedure, &plan.namespaces, run.system))?;
         consent::ask(plan, run.arguments.cluster.yes)
@@ -127,7 +128,7 @@ fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value])
 /// The procedures whose commands the run executes.
 fn procedures(run: PreparedRun<'_>) -> impl Iterator<Item = &Procedure> {
     let is_planned = run.scenarios.iter().any(|planned| planned.scenario.info().name == "procedures.printed");
-    run.system.deployment().filter(|_| is_planned).into_iter().flat_map(|deployment| deployment.procedures())
+    run.system.deployment().filter(|_| is_planned).into_iter().flat_map(|deployment| deployment.entries::<Procedure>())
 }
 
 /// Refuses commands whose text shows that they reach outside of the run. The others are confined when they run.

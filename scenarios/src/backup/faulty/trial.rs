@@ -2,7 +2,6 @@
 //! successful backup is restored, which must fail once a file is truncated.
 
 use super::checks;
-use super::outage::Outage;
 use super::room::{self, SmallVolume, VolumeSize};
 use crate::backup::cycle::is_restored;
 use crate::backup::damaged::{
@@ -14,12 +13,13 @@ use crate::backup::restore;
 use crate::backup::settling::settled;
 use crate::backup::take::{self, BACKUP_JOB, BackupFiles, Entry, Target};
 use crate::backup::wipe::Wipe;
-use async_trait::async_trait;
+use crate::driver::test_data::Outage;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use gauntlet_chaos::cut::CutFile;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::jobs::{self, Ended};
+use gauntlet_core::dataset::Snapshot;
 use gauntlet_core::dataset::comparison::DatasetCompared;
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::finding::AsExpected;
@@ -73,28 +73,18 @@ pub async fn attempt(
     Ok((ended, entries))
 }
 
-/// The steps of a trial, for any kind of store.
-#[async_trait]
-pub trait Trial: Send + Sync {
-    /// Fills the store and takes backups of it without any fault.
-    async fn control(&mut self) -> Result<(), Error>;
-
-    /// Injects the faults and checks the backups and restores.
-    async fn disturb(&self) -> Result<(), Error>;
-}
-
 /// A backup and its store.
-pub struct BackupTrial<'a, K: TestDataset> {
+pub struct BackupTrial<'a> {
     ctx: &'a ScenarioContext,
     target: Target<'a>,
-    dataset: K,
+    dataset: TestDataset<'a>,
     outages: Vec<Outage>,
-    healthy: Option<Healthy<K>>,
+    healthy: Option<Healthy>,
 }
 
 /// The data and its backup before any fault.
-struct Healthy<K: TestDataset> {
-    before: K::Dump,
+struct Healthy {
+    before: Snapshot,
     /// The time of the backup on the claim.
     time: String,
     /// Bytes that it took in a volume of its own.
@@ -102,8 +92,8 @@ struct Healthy<K: TestDataset> {
     control: Control,
 }
 
-impl<'a, K: TestDataset> BackupTrial<'a, K> {
-    pub fn new(ctx: &'a ScenarioContext, target: Target<'a>, dataset: K, outages: Vec<Outage>) -> Self {
+impl<'a> BackupTrial<'a> {
+    pub fn new(ctx: &'a ScenarioContext, target: Target<'a>, dataset: TestDataset<'a>, outages: Vec<Outage>) -> Self {
         Self { ctx, target, dataset, outages, healthy: None }
     }
 
@@ -143,7 +133,7 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         }))
     }
 
-    async fn full_volume(&self, healthy: &Healthy<K>) -> Result<(), Error> {
+    async fn full_volume(&self, healthy: &Healthy) -> Result<(), Error> {
         let (ctx, namespace, name) = (self.ctx, self.target.namespace(), self.job("full"));
         let room = VolumeSize { bytes: checks::too_small(healthy.need), tried: healthy.need };
         let job = room::job(ctx, self.target, &name, room).await?;
@@ -161,7 +151,7 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
     }
 
     /// Takes a backup during each outage, and waits until the store is as before.
-    async fn outages(&self, healthy: &Healthy<K>) -> Result<Vec<Taken<'_>>, Error> {
+    async fn outages(&self, healthy: &Healthy) -> Result<Vec<Taken<'_>>, Error> {
         let taken = self.go_down(&self.outages, 0, healthy.control.clone()).await?;
         let read = settled(self.ctx, &self.dataset, &healthy.before).await;
         match read.compare() {
@@ -232,7 +222,7 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         let what = format!("{} to fail a full read", self.target.store.name.value);
         let look = async || match self.dataset.dump().await {
             Err(why) => Ok(why),
-            Ok(dump) => Err(self.dataset.summary(&dump)),
+            Ok(dump) => Err(dump.summary()),
         };
         let unreadable = self.ctx.poll_until(&what, UNREADABLE_WITHIN, look).await;
         let (check, is_unreadable) = (self.check(DATA_UNREADABLE).when(outage.situation.clone()), unreadable.is_ok());
@@ -247,7 +237,7 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
     /// the control for the faults that damage its files.
     async fn complete(
         &self,
-        healthy: &Healthy<K>,
+        healthy: &Healthy,
         time: &str,
         (word, situation): (&str, Situation),
     ) -> Result<Option<Control>, Error> {
@@ -294,9 +284,9 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
     }
 }
 
-#[async_trait]
-impl<K: TestDataset> Trial for BackupTrial<'_, K> {
-    async fn control(&mut self) -> Result<(), Error> {
+impl BackupTrial<'_> {
+    /// Writes the test dataset, and takes a backup without a fault.
+    pub(super) async fn control(&mut self) -> Result<(), Error> {
         let filled = self.dataset.fill(1).await?;
         let before = self.dataset.dump().await;
         let before = before.map_err(|why| Error::harness(format!("cannot read the store's data: {why}")))?;
@@ -324,7 +314,8 @@ impl<K: TestDataset> Trial for BackupTrial<'_, K> {
         Ok(())
     }
 
-    async fn disturb(&self) -> Result<(), Error> {
+    /// Injects all faults, if the control succeeded.
+    pub(super) async fn disturb(&self) -> Result<(), Error> {
         let Some(healthy) = &self.healthy else { return Ok(()) };
         self.full_volume(healthy).await?;
         let taken = self.outages(healthy).await?;

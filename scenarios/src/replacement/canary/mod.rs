@@ -4,6 +4,7 @@
 //! The share is computed from the objects that route requests, as the controller has changed them, and from the ready
 //! pods ([`shares`]). No request is sent: the response of a real program does not show its version.
 
+mod section;
 mod shares;
 
 use crate::unimplemented;
@@ -12,17 +13,17 @@ use gauntlet_chaos::canary::CanaryRelease;
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::{apply, images};
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::canary::Canary;
+use gauntlet_core::contract::section::Section;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::list;
 use gauntlet_core::property::{Compared, PropertyDifference};
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckKind, CheckResult, Control, Error, Finding, Info, Subject, check_kinds, findings};
-use gauntlet_engine::{Scenario, ScenarioContext};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use kube::api::{Api, DynamicObject};
+use section::Canary;
 use serde_json::{Value, json};
 use shares::Routing;
 use std::collections::BTreeMap;
@@ -60,18 +61,27 @@ impl Scenario for ReleaseCanary {
         Info {
             name: "release.canary",
             summary: "a new version of an Argo Rollout is released: at each pause it gets the promised share of requests",
-            needs: &[],
-            cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(7200),
+            ..Info::USUAL
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Finding> {
-        deployment.canaries().next().map(drop).ok_or(Finding::from(NoCanariesPromised))
+    fn section(&self) -> Option<Section> {
+        Some(Section::of::<Canary>())
     }
 
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let promises = deployment.entries::<Canary>().map(|entry| &entry.promise);
+        if deployment.entries::<Canary>().next().is_none() {
+            return Err(NoCanariesPromised.into());
+        }
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(promises)])
+    }
+}
+
+impl ReleaseCanary {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        for canary in ctx.deployment().canaries() {
+        for canary in ctx.deployment().entries::<Canary>() {
             let is_it = |it: &Value| it["kind"] == "Rollout" && it["metadata"]["name"] == canary.rollout.as_str();
             if !ctx.deployed_objects().iter().chain(ctx.left_out()).any(is_it) {
                 let check = ctx.check(CANARY_COMPLETES, canary.promise.as_str());

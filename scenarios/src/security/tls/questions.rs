@@ -1,17 +1,11 @@
 //! Which TLS clients probe a pod of a store with mutual TLS, and on which ports.
 
 use super::{Promised, dialled};
+use crate::driver::{self, PeerPort};
 use gauntlet_cluster::mutual_tls::{Credentials, Protocol};
-use gauntlet_core::contract::store::StoreKind;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::Value;
-
-/// Offset of the Redis Cluster bus port from the client port, unless `cluster-port` is set.
-const REDIS_BUS: u16 = 10_000;
-
-/// The port that NATS's documentation uses between servers.
-const NATS_ROUTES: u16 = 6222;
 
 /// One probe: a client with certain credentials on one port.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -82,13 +76,7 @@ pub(super) fn encrypted_ports(promised: Promised<'_>, pod: &Pod) -> Vec<(u16, Pr
 /// The store's peer port: found by name in the contract or the pod, or else the default port, even if it is not
 /// declared.
 fn peer_port(promised: Promised<'_>, pod: &Pod) -> Option<(u16, Protocol)> {
-    let (protocol, name, usual) = match promised.store.kind {
-        StoreKind::RedisCluster { .. } => (Protocol::RedisBus, "bus", promised.store.port.value.checked_add(REDIS_BUS)),
-        StoreKind::NatsJetstream { servers, .. } => {
-            (Protocol::NatsRoute, "cluster", (servers > 1).then_some(NATS_ROUTES))
-        }
-        StoreKind::Redis { .. } | StoreKind::Postgres { .. } | StoreKind::Etcd => return None,
-    };
+    let PeerPort { protocol, name, usual } = driver::of(promised.store).mutual_tls(promised.store)?.peers?;
     let in_contract = promised.workload.ports.iter().map(|port| (port.name.as_str(), port.port.value));
     // Also `tcp-cluster` and the like.
     let named = in_contract.chain(tcp_ports(pod)).find(|(known, _)| known.split('-').any(|word| word == name));

@@ -1,42 +1,39 @@
 //! Finds invalid and contradictory values in a contract.
 
-use super::Findings;
+use super::Validation;
 use crate::conformance::quantity;
 use crate::contract::accepted::is_day;
 use crate::contract::model::{Contract, Ref};
 use crate::contract::network::BUILTIN_PEERS;
 use crate::contract::objective::{CLIENTS_WAIT, REQUESTS_PER_SECOND_AT_MOST, SCHEMES, WITH_PORT};
 use crate::contract::policy::Disruption;
-use crate::contract::store::{RestoreStep, Store, StoreKind};
+use crate::contract::store::RestoreStep;
 use crate::contract::workload::{ImageSource, JobPart, Workload};
 
-pub(super) fn check(findings: &mut Findings<'_>) {
-    document(findings);
-    budgets_against_replicas(findings);
-    quorums(findings);
-    stores(findings);
-    ports(findings);
-    autoscalers(findings);
-    pipelines(findings);
-    images(findings);
-    losses(findings);
-    failovers(findings);
-    endpoints(findings);
-    tokens(findings);
-    consensus(findings);
-    network(findings);
-    backups(findings);
-    migrations(findings);
-    volumes(findings);
-    canaries(findings);
-    accepted(findings);
-    nodes(findings);
-    promises_of_other_overlays(findings);
+pub(super) fn check(validation: &mut Validation<'_>) {
+    document(validation);
+    budgets_against_replicas(validation);
+    quorums(validation);
+    stores(validation);
+    ports(validation);
+    autoscalers(validation);
+    pipelines(validation);
+    images(validation);
+    losses(validation);
+    failovers(validation);
+    endpoints(validation);
+    tokens(validation);
+    consensus(validation);
+    network(validation);
+    migrations(validation);
+    accepted(validation);
+    nodes(validation);
+    promises_of_other_overlays(validation);
 }
 
 /// Entries are not compared on overlays that lack their promise, so naming such an overlay would silently do nothing.
-fn promises_of_other_overlays(findings: &mut Findings<'_>) {
-    let c = findings.contract;
+fn promises_of_other_overlays(validation: &mut Validation<'_>) {
+    let c = validation.contract;
     let entries = (c.objects.iter().map(|x| (Some(&x.promise), &x.overlays)))
         .chain(c.budgets.iter().map(|x| (Some(&x.promise), &x.overlays)))
         .chain(c.quotas.iter().map(|x| (x.promise.as_ref(), &x.overlays)))
@@ -47,7 +44,7 @@ fn promises_of_other_overlays(findings: &mut Findings<'_>) {
         let Some(promise) = promise else { continue };
         for overlay in overlays {
             if c.deployment(Some(overlay.as_str())).is_some_and(|deployment| !deployment.is_promised(promise)) {
-                findings.add_hinted(
+                validation.add_hinted(
                     overlay,
                     format!("the promise `{}` does not apply to the overlay `{}`", promise.value, overlay.value),
                     "add the overlay to the promise's `overlays`, or remove it here",
@@ -58,11 +55,11 @@ fn promises_of_other_overlays(findings: &mut Findings<'_>) {
 }
 
 /// Node sizes must be valid quantities.
-fn nodes(findings: &mut Findings<'_>) {
-    let Some(nodes) = &findings.contract.nodes else { return };
+fn nodes(validation: &mut Validation<'_>) {
+    let Some(nodes) = &validation.contract.nodes else { return };
     for amount in [&nodes.cpu, &nodes.memory, &nodes.storage] {
         if quantity::parse(&amount.value).is_none() {
-            findings.add_hinted(
+            validation.add_hinted(
                 amount,
                 format!("`{}` is not a valid quantity", amount.value),
                 "write it as 4, 8Gi or 100G",
@@ -78,70 +75,42 @@ fn sizes<'a>(contract: &'a Contract, name: &Ref) -> Vec<(&'a str, &'a Workload, 
 }
 
 /// Reports link to the document, so only HTTP(S) URLs and plain fragments are allowed.
-fn document(findings: &mut Findings<'_>) {
-    let url = findings.contract.document_url.as_ref();
+fn document(validation: &mut Validation<'_>) {
+    let url = validation.contract.document_url.as_ref();
     if let Some(url) = url.filter(|url| !["https://", "http://"].iter().any(|scheme| url.value.starts_with(scheme))) {
         let message = format!("`{}` is not a valid document URL", url.value);
-        findings.add_hinted(url, message, "it must begin with https:// or http://");
+        validation.add_hinted(url, message, "it must begin with https:// or http://");
     }
-    for at in findings.contract.promises.iter().filter_map(|promise| promise.at.as_ref()) {
+    for at in validation.contract.promises.iter().filter_map(|promise| promise.at.as_ref()) {
         if url.is_none() {
-            findings.add_hinted(at, "`at` requires a document URL", "add `documentUrl` to the contract");
+            validation.add_hinted(at, "`at` requires a document URL", "add `documentUrl` to the contract");
         } else if at.value.is_empty() || at.value.contains(|c: char| !c.is_ascii_graphic() || "<>\"".contains(c)) {
             let message = format!("`{}` is not a valid URL fragment", at.value);
-            findings.add_hinted(at, message, "copy what follows the # of a link to the passage");
-        }
-    }
-}
-
-/// An entry that promises nothing would hold whatever the volumes do.
-fn volumes(findings: &mut Findings<'_>) {
-    for entry in &findings.contract.volumes {
-        if !entry.shared && !entry.bound_to_node && !entry.retained && entry.closed.is_none() {
-            findings.add_hinted(
-                &entry.namespace,
-                "this entry promises nothing about its volumes",
-                "add `shared: true`, `boundToNode: true`, `retained: true` or `closed`",
-            );
-        }
-        if entry.shared && entry.bound_to_node {
-            findings.add(&entry.namespace, "a volume cannot be both `shared` by nodes and `boundToNode`");
-        }
-        if entry.claims.is_empty() {
-            findings.add(&entry.namespace, "these volumes have no claims");
-        }
-    }
-}
-
-fn canaries(findings: &mut Findings<'_>) {
-    for canary in &findings.contract.canaries {
-        if canary.weights.is_empty() || canary.weights.iter().any(|weight| *weight > 100) {
-            let hint = "list the share at each pause and at the end, such as `[10, 50, 100]`";
-            findings.add_hinted(&canary.rollout, "`weights` needs percentages from 0 to 100", hint);
+            validation.add_hinted(at, message, "copy what follows the # of a link to the passage");
         }
     }
 }
 
 /// An accepted failure needs a reason and a valid date, so that a typo does not accept it forever.
-fn accepted(findings: &mut Findings<'_>) {
-    for entry in &findings.contract.accepted {
+fn accepted(validation: &mut Validation<'_>) {
+    for entry in &validation.contract.accepted {
         if entry.reason.value.trim().is_empty() {
-            findings.add(&entry.reason, "an accepted failure needs a reason");
+            validation.add(&entry.reason, "an accepted failure needs a reason");
         }
         if let Some(until) = entry.until.as_ref().filter(|until| !is_day(&until.value)) {
             let message = format!("`{}` is not a valid date", until.value);
-            findings.add_hinted(until, message, "write it as 2027-03-31");
+            validation.add_hinted(until, message, "write it as 2027-03-31");
         }
     }
 }
 
-fn budgets_against_replicas(findings: &mut Findings<'_>) {
-    for budget in &findings.contract.budgets {
-        let overlays = findings.overlay_names(&budget.overlays);
-        for (overlay, _, replicas) in sizes(findings.contract, &budget.workload) {
+fn budgets_against_replicas(validation: &mut Validation<'_>) {
+    for budget in &validation.contract.budgets {
+        let overlays = validation.overlay_names(&budget.overlays);
+        for (overlay, _, replicas) in sizes(validation.contract, &budget.workload) {
             let Disruption::MinAvailable(min) = budget.allows else { continue };
             if overlays.contains(&overlay) && min > replicas {
-                findings.add_hinted(
+                validation.add_hinted(
                     &budget.name,
                     format!(
                         "budget `{}` requires {min} pods of `{}` available, but overlay `{overlay}` has {replicas}",
@@ -154,10 +123,10 @@ fn budgets_against_replicas(findings: &mut Findings<'_>) {
     }
 }
 
-fn quorums(findings: &mut Findings<'_>) {
-    let contract = findings.contract;
+fn quorums(validation: &mut Validation<'_>) {
+    let contract = validation.contract;
     for quorum in &contract.quorums {
-        let overlays = findings.overlay_names(&quorum.overlays);
+        let overlays = validation.overlay_names(&quorum.overlays);
         for (overlay, _, replicas) in sizes(contract, &quorum.workload) {
             if !overlays.contains(&overlay) {
                 continue;
@@ -165,7 +134,7 @@ fn quorums(findings: &mut Findings<'_>) {
             if quorum.min_ready.value > replicas {
                 let min = quorum.min_ready.value;
                 let name = &quorum.workload.value;
-                findings.add(
+                validation.add(
                     &quorum.min_ready,
                     format!("`{name}` needs {min} ready pods, but overlay `{overlay}` has {replicas}"),
                 );
@@ -177,7 +146,7 @@ fn quorums(findings: &mut Findings<'_>) {
                     Disruption::MaxUnavailable(max) => replicas.saturating_sub(max),
                 };
                 if floor < quorum.min_ready.value {
-                    findings.add(
+                    validation.add(
                         &budget.name,
                         format!(
                             "budget `{}` lets `{}` go down to {floor} pods, but its quorum is {}",
@@ -190,74 +159,33 @@ fn quorums(findings: &mut Findings<'_>) {
     }
 }
 
-fn stores(findings: &mut Findings<'_>) {
-    let contract = findings.contract;
+fn stores(validation: &mut Validation<'_>) {
+    let contract = validation.contract;
     for store in &contract.stores {
-        let overlays = findings.overlay_names(&store.overlays);
-        for (overlay, _, replicas) in sizes(contract, &store.workload) {
-            if overlays.contains(&overlay)
-                && let Some(message) = store_contradiction(&store.kind, replicas)
-            {
-                findings
-                    .add(&store.workload, format!("store `{}` in overlay `{overlay}`: {message}", store.name.value));
-            }
-        }
         for endpoint in &store.endpoints {
             let port = endpoint.rsplit_once(':').and_then(|(_, port)| port.parse::<u16>().ok());
             match port {
-                None => findings.add(endpoint, format!("`{}` is not host:port", endpoint.value)),
-                Some(port) if port != store.port.value => findings
+                None => validation.add(endpoint, format!("`{}` is not host:port", endpoint.value)),
+                Some(port) if port != store.port.value => validation
                     .add(endpoint, format!("`{}` is not on the store's port {}", endpoint.value, store.port.value)),
                 Some(_) => {}
             }
         }
         if store.endpoints.is_empty() {
-            findings.add(&store.name, format!("store `{}` has no endpoints", store.name.value));
-        }
-        let is_probed = store.client_tls.is_some() && !matches!(store.kind, StoreKind::Postgres { .. });
-        if store.certificate_days.is_some() && !is_probed {
-            findings.add(&store.name, "`certificateDays` needs a Redis or NATS store with `clientTls`");
-        }
-        if store.kind == StoreKind::Etcd && (store.client_tls.is_some() || store.password.is_some()) {
-            let message = "etcd clients use neither TLS nor authentication: remove `clientTls` and `password`";
-            findings.add(&store.name, message);
+            validation.add(&store.name, format!("store `{}` has no endpoints", store.name.value));
         }
     }
 }
 
-fn store_contradiction(kind: &StoreKind, members: u32) -> Option<String> {
-    match kind {
-        StoreKind::RedisCluster { primaries, replicas_per_primary, .. } => {
-            let wanted = u64::from(*primaries) * (1 + u64::from(*replicas_per_primary));
-            if *primaries < 3 {
-                return Some(format!(
-                    "{primaries} primaries cannot agree on a failover; a Redis Cluster has at least 3"
-                ));
-            }
-            (wanted != u64::from(members)).then(|| {
-                format!("{primaries} primaries with {replicas_per_primary} replicas each are {wanted} members, not {members}")
-            })
-        }
-        StoreKind::NatsJetstream { servers, stream_replicas, .. } => {
-            if stream_replicas > servers {
-                return Some(format!("streams with {stream_replicas} replicas do not fit on {servers} servers"));
-            }
-            (*servers != members).then(|| format!("{servers} servers are promised, but the workload has {members}"))
-        }
-        StoreKind::Postgres { .. } | StoreKind::Etcd => None,
-        StoreKind::Redis { .. } => (members != 1).then(|| format!("a single Redis has one member, not {members}")),
-    }
-}
-
-fn ports(findings: &mut Findings<'_>) {
-    let contract = findings.contract;
+fn ports(validation: &mut Validation<'_>) {
+    let contract = validation.contract;
     for workload in &contract.workloads {
         if let Some(probe) = &workload.probe
             && !has_port(workload, probe.port())
         {
             let message =
                 format!("`{}` is probed on port {}, which it does not list", workload.name.value, probe.port());
-            findings.add(&workload.name, message);
+            validation.add(&workload.name, message);
         }
     }
     let routes = contract.ingresses.iter().flat_map(|i| i.routes.iter().map(|r| (&r.workload, &r.port)));
@@ -266,7 +194,7 @@ fn ports(findings: &mut Findings<'_>) {
     for (name, port) in routes.chain(targets).chain(members) {
         let found: Vec<&Workload> = contract.workloads.iter().filter(|w| w.name.value == name.value).collect();
         if !found.is_empty() && !found.iter().any(|w| has_port(w, port.value)) {
-            findings.add(port, format!("workload `{}` has no port {}", name.value, port.value));
+            validation.add(port, format!("workload `{}` has no port {}", name.value, port.value));
         }
     }
 }
@@ -275,97 +203,91 @@ fn has_port(workload: &Workload, port: u16) -> bool {
     workload.ports.iter().any(|p| p.port.value == port)
 }
 
-fn autoscalers(findings: &mut Findings<'_>) {
-    for scaler in &findings.contract.autoscalers {
+fn autoscalers(validation: &mut Validation<'_>) {
+    for scaler in &validation.contract.autoscalers {
         let (Some(min), Some(max)) = (&scaler.min, scaler.max) else { continue };
         if min.value > max {
-            findings.add(min, format!("`{}` scales from {} up to {max}", scaler.workload.value, min.value));
+            validation.add(min, format!("`{}` scales from {} up to {max}", scaler.workload.value, min.value));
         }
     }
 }
 
-fn images(findings: &mut Findings<'_>) {
-    for image in &findings.contract.images {
+fn images(validation: &mut Validation<'_>) {
+    for image in &validation.contract.images {
         let fits = |part: &JobPart| match image.runs {
             ImageSource::Listener(_) => true,
             ImageSource::Standin(_) => part.ends(),
             _ => false,
         };
         if !image.jobs.iter().all(fits) {
-            findings.add(&image.name, "`jobs` is for images that run a listener; another stand-in may only `migrate`");
+            validation
+                .add(&image.name, "`jobs` is for images that run a listener; another stand-in may only `migrate`");
         }
         let has = |is_it: fn(&JobPart) -> bool| image.jobs.iter().any(is_it);
         if has(|part| matches!(part, JobPart::Announce(_))) && !has(|part| matches!(part, JobPart::Accept(_))) {
-            findings.add(&image.name, "`announce` is for images that `accept` jobs");
+            validation.add(&image.name, "`announce` is for images that `accept` jobs");
         }
     }
 }
 
-fn pipelines(findings: &mut Findings<'_>) {
-    for pipeline in &findings.contract.pipelines {
+fn pipelines(validation: &mut Validation<'_>) {
+    for pipeline in &validation.contract.pipelines {
         if !pipeline.status_url.contains("{id}") {
-            findings.add(&pipeline.name, "statusUrl must contain {id}, where the id of the job goes");
+            validation.add(&pipeline.name, "statusUrl must contain {id}, where the id of the job goes");
         }
         if pipeline.token.is_some() && (pipeline.key.is_some() || pipeline.key_header.is_some()) {
-            findings
+            validation
                 .add(&pipeline.name, "clients send either a token or a key: remove `token`, or `key` and `keyHeader`");
         }
         if pipeline.events.as_ref().is_some_and(|events| !events.path.starts_with('/')) {
-            findings.add(&pipeline.name, "the path of `events` does not begin with a slash");
+            validation.add(&pipeline.name, "the path of `events` does not begin with a slash");
         }
         if pipeline.events.is_some() && pipeline.key.is_some() {
-            findings
+            validation
                 .add(&pipeline.name, "`events` can be tested with a `token` or without credentials, not with a `key`");
         }
         if !pipeline.final_states.contains(&pipeline.done_state) {
             let message = format!("doneState `{}` is not among finalStates", pipeline.done_state);
-            findings.add(&pipeline.name, message);
+            validation.add(&pipeline.name, message);
         }
     }
-    let limits = findings.contract.objectives.drain.iter().flat_map(|drain| &drain.unavailable_at_most);
+    let limits = validation.contract.objectives.drain.iter().flat_map(|drain| &drain.unavailable_at_most);
     for limit in limits.filter(|limit| limit.cut_at_most.is_some()) {
-        if findings.contract.stores.iter().any(|store| store.name.value == limit.of.value) {
-            findings.add(&limit.of, format!("`cutAtMost` is for pipelines, and `{}` is a store", limit.of.value));
+        if validation.contract.stores.iter().any(|store| store.name.value == limit.of.value) {
+            validation.add(&limit.of, format!("`cutAtMost` is for pipelines, and `{}` is a store", limit.of.value));
         }
     }
 }
 
-fn losses(findings: &mut Findings<'_>) {
-    let objectives = &findings.contract.objectives;
+fn losses(validation: &mut Validation<'_>) {
+    let objectives = &validation.contract.objectives;
     let failovers = objectives.failover.iter().map(|f| (&f.promise, f.plain_loss_percent));
     let drains = objectives.drain.iter().map(|d| (&d.promise, d.plain_loss_percent));
     for (promise, percent) in failovers.chain(drains) {
         if !(0.0..=100.0).contains(&percent) {
-            findings.add(promise, format!("plainLossPercent {percent} is not between 0 and 100"));
+            validation.add(promise, format!("plainLossPercent {percent} is not between 0 and 100"));
         }
     }
 }
 
 /// A failover budget must not be zero.
-fn failovers(findings: &mut Findings<'_>) {
-    let contract = findings.contract;
+fn failovers(validation: &mut Validation<'_>) {
+    let contract = validation.contract;
     for objective in &contract.objectives.failover {
-        let budget = objective.budget;
-        for store in contract.stores.iter().filter(|store| store.name.value == objective.store.value) {
-            let follows_timeout = matches!(store.kind, StoreKind::RedisCluster { .. });
-            if follows_timeout && budget.for_node_timeout(std::time::Duration::from_secs(1)).is_zero() {
-                findings.add(&objective.store, "the budget of a Redis Cluster needs `nodeTimeoutFactor` or `plus`");
-            }
-            if budget.at_most.0.is_zero() {
-                findings.add(&objective.store, "`atMost` must be greater than 0");
-            }
+        if objective.budget.at_most.0.is_zero() {
+            validation.add(&objective.store, "`atMost` must be greater than 0");
         }
     }
 }
 
-fn endpoints(findings: &mut Findings<'_>) {
-    for serving in &findings.contract.endpoints {
+fn endpoints(validation: &mut Validation<'_>) {
+    for serving in &validation.contract.endpoints {
         let Some(place) = serving.place() else {
-            findings.add(&findings.contract.name, "an entry of `endpoints` has neither a `name` nor a `url`");
+            validation.add(&validation.contract.name, "an entry of `endpoints` has neither a `name` nor a `url`");
             continue;
         };
         if serving.service().is_none() {
-            findings.add_hinted(
+            validation.add_hinted(
                 place,
                 "cannot determine the Service from the endpoint's URL",
                 "add `service:` with the name of the Service behind that host",
@@ -374,28 +296,28 @@ fn endpoints(findings: &mut Findings<'_>) {
         if let Some(rate) = serving.requests_per_second.filter(|rate| !(1..=REQUESTS_PER_SECOND_AT_MOST).contains(rate))
         {
             let message = format!("requestsPerSecond {rate} is not between 1 and {REQUESTS_PER_SECOND_AT_MOST}");
-            findings.add(place, message);
+            validation.add(place, message);
         }
         if let Some(status) = serving.expect.filter(|status| !(100..600).contains(status)) {
-            findings.add(place, format!("expect: {status} is not an HTTP status code"));
+            validation.add(place, format!("expect: {status} is not an HTTP status code"));
         }
         let latencies = [serving.p99, serving.planned.p99, serving.unplanned.p99];
         if latencies.into_iter().flatten().any(|it| it.0.is_zero() || it >= CLIENTS_WAIT) {
             // Such a limit could never be exceeded.
-            findings.add(place, format!("p99 is not between 0 and {CLIENTS_WAIT}, the client timeout"));
+            validation.add(place, format!("p99 is not between 0 and {CLIENTS_WAIT}, the client timeout"));
         }
         let Some(url) = &serving.url else { continue };
         let scheme = url.value.split_once("://").filter(|(_, rest)| !rest.is_empty()).map(|(scheme, _)| scheme);
         match scheme.filter(|scheme| SCHEMES.contains(scheme)) {
-            None => findings.add(url, format!("the URL must begin with one of {}", SCHEMES.join("://, ") + "://")),
+            None => validation.add(url, format!("the URL must begin with one of {}", SCHEMES.join("://, ") + "://")),
             _ if !is_address(&url.value) => {
-                findings.add_hinted(url, "invalid endpoint URL", "write it as http://shop.web.svc:8080/cart");
+                validation.add_hinted(url, "invalid endpoint URL", "write it as http://shop.web.svc:8080/cart");
             }
             Some(scheme) if WITH_PORT.contains(&scheme) && serving.expect.is_some() => {
-                findings.add(url, "`expect` is an HTTP status code and does not apply to this URL scheme");
+                validation.add(url, "`expect` is an HTTP status code and does not apply to this URL scheme");
             }
             Some(scheme) if WITH_PORT.contains(&scheme) && serving.token.is_some() => {
-                findings.add(url, "`token` is for HTTP requests and does not apply to this URL scheme");
+                validation.add(url, "`token` is for HTTP requests and does not apply to this URL scheme");
             }
             Some(_) => {}
         }
@@ -403,19 +325,19 @@ fn endpoints(findings: &mut Findings<'_>) {
 }
 
 /// A token check without paths would check nothing.
-fn tokens(findings: &mut Findings<'_>) {
-    for check in &findings.contract.tokens {
+fn tokens(validation: &mut Validation<'_>) {
+    for check in &validation.contract.tokens {
         if check.paths.is_empty() {
-            findings.add(&check.name, format!("`{}` has no `paths` that need a token", check.name.value));
+            validation.add(&check.name, format!("`{}` has no `paths` that need a token", check.name.value));
         }
         if check.keys.is_some() == check.secret.is_some() {
-            findings
+            validation
                 .add(&check.name, "tokens are verified either with the issuer's `keys` or with a `secret`: give one");
         } else if check.gateway.is_some() && check.secret.is_some() {
-            findings.add(&check.name, "a Gateway verifies tokens with the issuer's `keys`, not with a `secret`");
+            validation.add(&check.name, "a Gateway verifies tokens with the issuer's `keys`, not with a `secret`");
         }
         for path in check.paths.iter().filter(|path| !path.starts_with('/')) {
-            findings.add(path, format!("the path `{}` does not begin with a slash", path.value));
+            validation.add(path, format!("the path `{}` does not begin with a slash", path.value));
         }
     }
 }
@@ -429,30 +351,25 @@ fn is_address(url: &str) -> bool {
     !host.is_empty() && has_port && !url.contains(char::is_whitespace)
 }
 
-fn consensus(findings: &mut Findings<'_>) {
-    let contract = findings.contract;
+fn consensus(validation: &mut Validation<'_>) {
+    let contract = validation.contract;
     for objective in &contract.objectives.consensus {
-        let stores = contract.stores.iter().filter(|store| store.name.value == objective.store.value);
-        let votes = |store: &&Store| matches!(store.kind, StoreKind::NatsJetstream { .. } | StoreKind::Etcd);
-        for store in stores.filter(|store| !votes(store)) {
-            findings.add(&objective.store, format!("store `{}` does not use consensus", store.name.value));
-        }
         if objective.resume.elections == 0 || objective.restore.elections == 0 {
-            findings.add(&objective.store, "`elections` must be at least 1");
+            validation.add(&objective.store, "`elections` must be at least 1");
         }
     }
 }
 
 /// Finds rules with a port that no destination has, and peers whose name is already taken.
-fn network(findings: &mut Findings<'_>) {
-    let contract = findings.contract;
+fn network(validation: &mut Validation<'_>) {
+    let contract = validation.contract;
     let Some(network) = &contract.network else { return };
     let named = |name: &str| -> Vec<&Workload> { contract.workloads.iter().filter(|w| w.name.value == name).collect() };
     for (n, peer) in network.peers.iter().enumerate() {
         let name = peer.name.value.as_str();
         let twice = network.peers[..n].iter().any(|other| other.name.value == name);
         if twice || BUILTIN_PEERS.contains(&name) || !named(name).is_empty() {
-            findings.add(&peer.name, format!("`{name}` is already the name of a workload or peer"));
+            validation.add(&peer.name, format!("`{name}` is already the name of a workload or peer"));
         }
     }
     for rule in network.rules() {
@@ -462,60 +379,27 @@ fn network(findings: &mut Findings<'_>) {
                 known.is_empty() || known.into_iter().any(|workload| has_port(workload, port.value))
             };
             if !rule.to.is_empty() && !rule.to.iter().any(listens) {
-                findings.add(port, format!("no destination of this row has a port {}", port.value));
+                validation.add(port, format!("no destination of this row has a port {}", port.value));
             }
         }
     }
 }
 
-fn backups(findings: &mut Findings<'_>) {
-    let contract = findings.contract;
-    for backup in &contract.backups {
-        if !backup.files.contains("{time}") {
-            let message = "files must contain {time}, which distinguishes backups";
-            findings.add(&backup.name, message);
-        }
-        let of_postgres =
-            |store: &Store| store.name.value == backup.store.value && matches!(store.kind, StoreKind::Postgres { .. });
-        if backup.is_to_moment() && !contract.stores.iter().any(of_postgres) {
-            findings.add(&backup.name, "only PostgreSQL supports point-in-time recovery ({until})");
-        }
-        for name in missing(contract, &backup.restore) {
-            findings.add(&backup.name, format!("its restore needs the workload `{name}`, which does not exist"));
-        }
-        if backup.retains_older && !backup.is_to_moment() {
-            findings.add(&backup.name, "`retainsOlder` needs a restore step with `{until}`");
-        }
-        if backup.restore.iter().any(|step| matches!(step, RestoreStep::ApplyOverlay { .. })) {
-            findings.add(&backup.name, "`apply-overlay` is only allowed in `migrations`, not in a restore");
-        }
-    }
-}
-
-/// Workloads that steps wait for or run again, and that the contract lacks.
-fn missing<'a>(contract: &Contract, steps: &'a [RestoreStep]) -> Vec<&'a str> {
-    let awaited = steps.iter().filter_map(|step| match step {
-        RestoreStep::AwaitReady { workload } | RestoreStep::RerunJob { job: workload } => Some(workload.as_str()),
-        _ => None,
-    });
-    awaited.filter(|name| !contract.workloads.iter().any(|workload| workload.name.value == *name)).collect()
-}
-
 /// A migration must lead to another overlay and apply it.
-fn migrations(findings: &mut Findings<'_>) {
-    let contract = findings.contract;
+fn migrations(validation: &mut Validation<'_>) {
+    let contract = validation.contract;
     for migration in &contract.migrations {
         if migration.from.value == migration.to.value {
-            findings.add(&migration.to, "a migration's `from` and `to` must be different overlays");
+            validation.add(&migration.to, "a migration's `from` and `to` must be different overlays");
         }
-        for name in missing(contract, &migration.steps) {
-            findings.add(&migration.to, format!("its steps need the workload `{name}`, which does not exist"));
+        for name in RestoreStep::missing_workloads(&migration.steps, contract) {
+            validation.add(&migration.to, format!("its steps need the workload `{name}`, which does not exist"));
         }
         let Some(to) = contract.overlays.get(&migration.to.value) else { continue };
         let arrives = |step: &RestoreStep| matches!(step, RestoreStep::ApplyOverlay { path } if *path == to.path.value);
         if !migration.steps.iter().any(arrives) {
             let message = format!("no step applies the overlay `{}`", migration.to.value);
-            findings.add_hinted(&migration.to, message, format!("- apply-overlay: {{path: {}}}", to.path.value));
+            validation.add_hinted(&migration.to, message, format!("- apply-overlay: {{path: {}}}", to.path.value));
         }
     }
 }

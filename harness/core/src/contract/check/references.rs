@@ -1,22 +1,22 @@
 //! Finds dangling references and duplicate names.
 
-use super::Findings;
+use super::Validation;
 use crate::contract::model::Ref;
 use crate::contract::network::BUILTIN_PEERS;
 use crate::yaml::Located;
 use crate::{expectation, suggest};
 use std::collections::BTreeSet;
 
-pub(super) fn check(findings: &mut Findings<'_>) {
-    unique(findings);
-    overlays(findings);
-    promises(findings);
-    programs(findings);
-    namespaces_and_prerequisites(findings);
-    workloads(findings);
-    scrape_targets(findings);
-    stores(findings);
-    secrets(findings);
+pub(super) fn check(validation: &mut Validation<'_>) {
+    unique(validation);
+    overlays(validation);
+    promises(validation);
+    programs(validation);
+    namespaces_and_prerequisites(validation);
+    workloads(validation);
+    scrape_targets(validation);
+    stores(validation);
+    secrets(validation);
 }
 
 fn names<'a>(items: impl IntoIterator<Item = &'a Located<String>>) -> Vec<&'a str> {
@@ -27,10 +27,10 @@ fn names<'a>(items: impl IntoIterator<Item = &'a Located<String>>) -> Vec<&'a st
 type Name = (Located<String>, Vec<Ref>);
 
 /// Names must be unique per table and overlay.
-fn unique(findings: &mut Findings<'_>) {
-    let contract = findings.contract;
+fn unique(validation: &mut Validation<'_>) {
+    let contract = validation.contract;
     let everywhere = |name: &Located<String>| (name.clone(), vec![]);
-    let tables: [(&str, Vec<Name>); 9] = [
+    let tables: [(&str, Vec<Name>); 8] = [
         ("promise", contract.promises.iter().map(|p| everywhere(&p.id)).collect()),
         ("workload", contract.workloads.iter().map(|w| (w.name.clone(), w.overlays.clone())).collect()),
         ("store", contract.stores.iter().map(|s| (s.name.clone(), s.overlays.clone())).collect()),
@@ -39,7 +39,6 @@ fn unique(findings: &mut Findings<'_>) {
         ("security context", contract.security.iter().map(|s| everywhere(&s.name)).collect()),
         ("budget", contract.budgets.iter().map(|b| (b.name.clone(), b.overlays.clone())).collect()),
         ("token", contract.tokens.iter().map(|t| (t.name.clone(), t.overlays.clone())).collect()),
-        ("symptom", contract.troubleshooting.iter().map(|x| (x.symptom.clone(), x.overlays.clone())).collect()),
     ];
     for (what, table) in tables {
         let mut taken: BTreeSet<(String, String)> = BTreeSet::new();
@@ -53,33 +52,26 @@ fn unique(findings: &mut Findings<'_>) {
                 is_duplicate |= !taken.insert((name.value.clone(), overlay));
             }
             if is_duplicate {
-                findings.add(name, format!("a second {what} is called `{}`", name.value));
+                validation.add(name, format!("a second {what} is called `{}`", name.value));
             }
         }
     }
 }
 
-fn overlays(findings: &mut Findings<'_>) {
-    let c = findings.contract;
+fn overlays(validation: &mut Validation<'_>) {
+    let c = validation.contract;
     let p = &c.prerequisites;
     let only = (c.workloads.iter().flat_map(|x| [&x.overlays, &x.spread_in]))
         .chain(c.stores.iter().map(|x| &x.overlays))
         .chain(c.quorums.iter().map(|x| &x.overlays))
         .chain(c.budgets.iter().map(|x| &x.overlays))
         .chain(c.network.iter().map(|x| &x.overlays))
-        .chain(c.backups.iter().map(|x| &x.overlays))
-        .chain(c.access.iter().map(|x| &x.overlays))
         .chain(c.tokens.iter().map(|x| &x.overlays))
-        .chain(c.volumes.iter().map(|x| &x.overlays))
-        .chain(c.connections.iter().map(|x| &x.overlays))
         .chain(c.quotas.iter().map(|x| &x.overlays))
         .chain(c.limits.iter().map(|x| &x.overlays))
         .chain(c.autoscalers.iter().map(|x| &x.overlays))
         .chain(c.ingresses.iter().map(|x| &x.overlays))
         .chain(c.objects.iter().map(|x| &x.overlays))
-        .chain(c.troubleshooting.iter().map(|x| &x.overlays))
-        .chain(c.procedures.iter().map(|x| &x.overlays))
-        .chain(c.canaries.iter().map(|x| &x.overlays))
         .chain(c.monitoring.iter().map(|x| &x.overlays))
         .chain(c.nodes.iter().map(|x| &x.overlays))
         .chain(c.pipelines.iter().map(|x| &x.overlays))
@@ -90,32 +82,32 @@ fn overlays(findings: &mut Findings<'_>) {
         .chain(p.secrets.iter().map(|x| &x.overlays))
         .chain(p.claims.iter().map(|x| &x.overlays));
     for list in only {
-        findings.overlays(list);
+        validation.overlays(list);
     }
     let known: Vec<&str> = c.overlays.keys().map(String::as_str).collect();
     for name in c.migrations.iter().flat_map(|migration| [&migration.from, &migration.to]) {
-        findings.known("overlay", name, &known);
+        validation.known("overlay", name, &known);
     }
     for workload in &c.workloads {
         for overlay in workload.replicas_in.keys().filter(|name| !c.overlays.contains_key(*name)) {
-            findings.add(&workload.replicas, format!("replicasIn names the overlay `{overlay}`, which does not exist"));
+            validation
+                .add(&workload.replicas, format!("replicasIn names the overlay `{overlay}`, which does not exist"));
         }
     }
     let defaults = c.overlays.values().filter(|overlay| overlay.default).count();
     if defaults != 1 {
-        findings.add(&c.name, format!("exactly one overlay must say `default: true`; {defaults} do"));
+        validation.add(&c.name, format!("exactly one overlay must say `default: true`; {defaults} do"));
     }
 }
 
-fn promises(findings: &mut Findings<'_>) {
-    let c = findings.contract;
+fn promises(validation: &mut Validation<'_>) {
+    let c = validation.contract;
     let known = names(c.promises.iter().map(|p| &p.id));
     let optional = (c.workloads.iter().filter_map(|x| x.promise.as_ref()))
         .chain(c.workloads.iter().filter_map(|x| x.replicas_promise.as_ref()))
         .chain(c.prerequisites.promise.as_ref())
         .chain(c.security.iter().filter_map(|x| x.promise.as_ref()))
         .chain(c.stores.iter().flat_map(|x| [&x.promise, &x.durability_promise]).flatten())
-        .chain(c.backups.iter().filter_map(|x| x.promise.as_ref()))
         .chain(c.quotas.iter().filter_map(|x| x.promise.as_ref()))
         .chain(c.limits.iter().filter_map(|x| x.promise.as_ref()))
         .chain(c.autoscalers.iter().filter_map(|x| x.promise.as_ref()))
@@ -125,17 +117,11 @@ fn promises(findings: &mut Findings<'_>) {
         .chain(c.endpoints.iter().filter_map(|x| x.promise.as_ref()));
     let required = (c.quorums.iter().map(|x| &x.promise))
         .chain(c.objects.iter().map(|x| &x.promise))
-        .chain(c.troubleshooting.iter().map(|x| &x.promise))
-        .chain(c.procedures.iter().map(|x| &x.promise))
-        .chain(c.canaries.iter().map(|x| &x.promise))
-        .chain(c.connections.iter().map(|x| &x.promise))
         .chain(c.budgets.iter().map(|x| &x.promise))
         .chain(c.migrations.iter().map(|x| &x.promise))
-        .chain(c.access.iter().map(|x| &x.promise))
         .chain(c.tokens.iter().map(|x| &x.promise))
         .chain(c.tokens.iter().filter_map(|x| x.identity.as_ref()).map(|x| &x.promise))
         .chain(c.pipelines.iter().filter_map(|x| x.events.as_ref()).map(|x| &x.promise))
-        .chain(c.volumes.iter().map(|x| &x.promise))
         .chain(c.network.iter().map(|x| &x.promise))
         .chain(c.nodes.iter().map(|x| &x.promise))
         .chain(c.endpoints.iter().filter_map(|x| x.rollouts.as_ref()).map(|x| &x.promise))
@@ -145,71 +131,69 @@ fn promises(findings: &mut Findings<'_>) {
         .chain(c.objectives.control_plane.iter().flat_map(|x| std::iter::once(&x.promise).chain(&x.restore_promise)))
         .chain(c.objectives.jobs.iter().map(|x| &x.promise));
     for reference in optional.chain(required) {
-        findings.known("promise", reference, &known);
+        validation.known("promise", reference, &known);
     }
     let expected = expectation::ALL.map(|expected| expected.id);
     let mut taken = BTreeSet::new();
     for id in c.promises.iter().flat_map(|promise| &promise.expectations) {
-        findings.known("expectation", id, &expected);
+        validation.known("expectation", id, &expected);
         if !taken.insert(id.as_str()) {
-            findings.add(id, format!("another promise has the expectation `{}` already", id.value));
+            validation.add(id, format!("another promise has the expectation `{}` already", id.value));
         }
     }
     for id in &c.disabled {
-        findings.known("expectation", id, &expected);
+        validation.known("expectation", id, &expected);
         if c.promise_of(id) != id.as_str() {
-            findings.add(id, format!("`{}` is promised by `{}`", id.value, c.promise_of(id)));
+            validation.add(id, format!("`{}` is promised by `{}`", id.value, c.promise_of(id)));
         }
     }
     let any: Vec<&str> = known.iter().copied().chain(expected).collect();
     for entry in &c.accepted {
-        findings.known("promise or expectation", &entry.promise, &any);
+        validation.known("promise or expectation", &entry.promise, &any);
         let (id, promise) = (entry.promise.as_str(), c.promise_of(&entry.promise));
         if promise != id {
             let message = format!("`{id}` is judged as the promise `{promise}`");
-            findings.add_hinted(&entry.promise, message, "accept that promise, or one `check` of it");
+            validation.add_hinted(&entry.promise, message, "accept that promise, or one `check` of it");
         }
     }
 }
 
 /// `enforcedBy` must name an image, or the source of a CRD file.
-fn programs(findings: &mut Findings<'_>) {
-    let c = findings.contract;
+fn programs(validation: &mut Validation<'_>) {
+    let c = validation.contract;
     let images = c.images.iter().map(|image| image.name.as_str());
     let known: Vec<&str> = images.chain(c.prerequisites.crds.iter().map(|file| file.from.as_str())).collect();
     for program in c.promises.iter().filter_map(|promise| promise.enforced_by.as_ref()) {
-        findings.known("image or custom resource's program", program, &known);
+        validation.known("image or custom resource's program", program, &known);
     }
 }
 
-fn namespaces_and_prerequisites(findings: &mut Findings<'_>) {
-    let c = findings.contract;
+fn namespaces_and_prerequisites(validation: &mut Validation<'_>) {
+    let c = validation.contract;
     let p = &c.prerequisites;
     let namespaces = names(&p.namespaces);
     for namespace in c.named_namespaces().filter(|name| !namespaces.contains(&name.as_str())) {
         let Some(meant) = suggest::misspelt(namespace, &namespaces) else { continue };
         let hint = format!("did you mean `{meant}`? if not, add it to `namespaces` under `prerequisites`");
-        findings.add_hinted(namespace, format!("no namespace is called `{}`", namespace.value), hint);
+        validation.add_hinted(namespace, format!("no namespace is called `{}`", namespace.value), hint);
     }
     let authorities = names(p.authorities.iter().map(|a| &a.name));
     for certificate in &p.certificates {
-        findings.known("authority", &certificate.authority, &authorities);
+        validation.known("authority", &certificate.authority, &authorities);
     }
     let contexts = names(c.security.iter().map(|s| &s.name));
     for context in c.workloads.iter().filter_map(|w| w.security.as_ref()) {
-        findings.known("security context", context, &contexts);
+        validation.known("security context", context, &contexts);
     }
 }
 
-fn workloads(findings: &mut Findings<'_>) {
-    let c = findings.contract;
+fn workloads(validation: &mut Validation<'_>) {
+    let c = validation.contract;
     let known = names(c.workloads.iter().map(|w| &w.name));
     let references = (c.stores.iter().map(|x| &x.workload))
         .chain(c.stores.iter().filter_map(|x| x.init_job.as_ref()))
-        .chain(c.connections.iter().flat_map(|x| x.pools.iter().map(|pool| &pool.workload)))
         .chain(c.quorums.iter().map(|x| &x.workload))
         .chain(c.budgets.iter().map(|x| &x.workload))
-        .chain(c.backups.iter().map(|x| &x.workload))
         .chain(c.tokens.iter().map(|x| &x.workload))
         .chain(c.autoscalers.iter().map(|x| &x.workload))
         .chain(c.ingresses.iter().flat_map(|x| x.routes.iter().map(|r| &r.workload)))
@@ -218,74 +202,71 @@ fn workloads(findings: &mut Findings<'_>) {
         .chain(c.pipelines.iter().flat_map(|x| std::iter::once(&x.workload).chain(&x.workers)))
         .chain(c.steady_state.completed_jobs.iter());
     for reference in references {
-        findings.known("workload", reference, &known);
+        validation.known("workload", reference, &known);
     }
     let peers = c.network.iter().flat_map(|network| &network.peers).map(|peer| peer.name.value.as_str());
     let parties: Vec<&str> = known.iter().copied().chain(peers).chain(BUILTIN_PEERS).collect();
     for from in c.monitoring.iter().filter_map(|monitoring| monitoring.from.as_ref()) {
-        findings.known("workload or peer", from, &parties);
+        validation.known("workload or peer", from, &parties);
     }
     for party in c.network.iter().flat_map(|x| x.restricted_ingress.iter().chain(&x.restricted_egress)) {
-        findings.known("workload or peer", party, &parties);
+        validation.known("workload or peer", party, &parties);
     }
     for party in c.network.iter().flat_map(|n| n.rules()).flat_map(|rule| rule.from.iter().chain(&rule.to)) {
-        findings.known("workload or peer", party, &parties);
+        validation.known("workload or peer", party, &parties);
     }
 }
 
-fn scrape_targets(findings: &mut Findings<'_>) {
-    let Some(monitoring) = &findings.contract.monitoring else { return };
+fn scrape_targets(validation: &mut Validation<'_>) {
+    let Some(monitoring) = &validation.contract.monitoring else { return };
     let known: Vec<&str> = monitoring.targets.iter().map(|target| target.name.as_str()).collect();
     for alert in &monitoring.alerts {
         let Some(target) = &alert.target else { continue };
-        findings.known("scrape target", target, &known);
+        validation.known("scrape target", target, &known);
         if !alert.is_about_targets() || !alert.fires_when.is_empty() || !alert.silent_when.is_empty() {
-            findings.add(target, "`target` needs an expression on `up`, and neither `firesWhen` nor `silentWhen`");
+            validation.add(target, "`target` needs an expression on `up`, and neither `firesWhen` nor `silentWhen`");
         }
     }
 }
 
-fn stores(findings: &mut Findings<'_>) {
-    let c = findings.contract;
+fn stores(validation: &mut Validation<'_>) {
+    let c = validation.contract;
     let known = names(c.stores.iter().map(|s| &s.name));
-    let named = (c.backups.iter().map(|b| &b.store))
-        .chain(c.connections.iter().map(|x| &x.store))
-        .chain(c.objectives.failover.iter().map(|f| &f.store))
-        .chain(c.objectives.consensus.iter().map(|x| &x.store));
+    let named = (c.objectives.failover.iter().map(|f| &f.store)).chain(c.objectives.consensus.iter().map(|x| &x.store));
     for reference in named {
-        findings.known("store", reference, &known);
+        validation.known("store", reference, &known);
     }
     let served: Vec<&str> = known.iter().copied().chain(names(c.pipelines.iter().map(|p| &p.name))).collect();
     let windows = (c.objectives.drain.iter().flat_map(|d| &d.unavailable_at_most))
         .chain(c.objectives.consensus.iter().flat_map(|x| &x.unavailable_at_most));
     for window in windows {
-        findings.known("store or pipeline", &window.of, &served);
+        validation.known("store or pipeline", &window.of, &served);
     }
 }
 
-fn secrets(findings: &mut Findings<'_>) {
-    let c = findings.contract;
+fn secrets(validation: &mut Validation<'_>) {
+    let c = validation.contract;
     let tokens = names(c.tokens.iter().map(|x| &x.name));
     let of_pipelines = c.pipelines.iter().filter_map(|x| x.token.as_ref());
     for reference in c.endpoints.iter().filter_map(|x| x.token.as_ref()).chain(of_pipelines) {
-        findings.known("token", reference, &tokens);
+        validation.known("token", reference, &tokens);
     }
     let tls = names(c.prerequisites.certificates.iter().map(|x| &x.secret));
     for reference in c.stores.iter().filter_map(|s| s.client_tls.as_ref()) {
-        findings.known("certificate's secret", reference, &tls);
+        validation.known("certificate's secret", reference, &tls);
     }
     for reference in c.ingresses.iter().filter_map(|i| i.tls.as_ref()) {
-        findings.known("certificate's secret", reference, &tls);
+        validation.known("certificate's secret", reference, &tls);
     }
     let secrets = names(c.prerequisites.secrets.iter().map(|x| &x.name));
     let used = (c.stores.iter().filter_map(|s| s.password.as_ref()))
         .chain(c.pipelines.iter().filter_map(|p| p.key.as_ref()))
         .chain(c.tokens.iter().filter_map(|t| t.secret.as_ref()));
     for used in used.filter(|used| !used.in_manifests) {
-        findings.known("secret", &used.secret, &secrets);
+        validation.known("secret", &used.secret, &secrets);
         if let Some(secret) = c.prerequisites.secrets.iter().find(|s| s.name.value == used.secret.value) {
             let keys: Vec<&str> = secret.values.keys().map(String::as_str).collect();
-            findings.known(&format!("key of the secret `{}`", secret.name.value), &used.key, &keys);
+            validation.known(&format!("key of the secret `{}`", secret.name.value), &used.key, &keys);
         }
     }
 }

@@ -96,7 +96,6 @@ fn a_single_server_promises_to_keep_data_only_where_it_can() {
 
 #[test]
 fn clients_log_in_to_a_database_as_the_manifests_say() {
-    use crate::contract::store::StoreKind;
     let of_secret = "{name: POSTGRES_PASSWORD, valueFrom: {secretKeyRef: {name: login, key: word}}}";
     let secret = "---\n{apiVersion: v1, kind: Secret, metadata: {name: login, namespace: db}, stringData: {word: x}}\n";
     let plain = "{name: POSTGRES_PASSWORD, value: x}";
@@ -114,7 +113,8 @@ fn clients_log_in_to_a_database_as_the_manifests_say() {
     ] {
         let (text, contract) = proposed(&format!("{}{further}", single("postgres:16.3", "[]", &env, true)));
         let [store] = &contract.stores[..] else { panic!("one store\n{text}") };
-        assert_eq!(store.kind, StoreKind::Postgres { database: database.into(), user: user.into() }, "{text}");
+        let written: serde_json::Value = crate::yaml::parse("system.yaml", &text).unwrap();
+        assert_eq!(written["stores"][0]["kind"], serde_json::json!({"postgres": {"database": database, "user": user}}));
         let password = store.password.as_ref().unwrap();
         let found = (password.secret.as_str(), password.key.as_str(), password.in_manifests);
         assert_eq!(found, (name, key, is_there), "{text}");
@@ -149,7 +149,7 @@ fn clients_of_a_replicated_database_connect_to_its_primary() {
     ] {
         let text = replicated(image, selector, pooled_host);
         let (proposal, contract) = proposed(&text);
-        let run = default_contract(SOURCE, &manifests(&text), true).unwrap().contract;
+        let run = default_contract(SOURCE, &manifests(&text), true, &[]).unwrap().contract;
         for contract in [&contract, &run] {
             let found = contract.stores.first().map(|store| store.endpoints[0].as_str());
             assert_eq!(found, endpoint, "{image}, {selector}, {pooled_host}\n{proposal}");

@@ -9,9 +9,9 @@ use async_nats::jetstream;
 use axum::Router;
 use axum::serve::ListenerExt;
 use gauntlet_agent::lifecycle::LastClient;
-use gauntlet_agent::nats_link::NatsSettings;
-use gauntlet_agent::redis_link::{Link, RedisSettings, Timeouts};
 use gauntlet_agent::settings::{env, millis};
+use gauntlet_agent::stores::nats::link::NatsSettings;
+use gauntlet_agent::stores::redis::link::{Link, RedisSettings, Timeouts};
 use gauntlet_agent::{http_server, lifecycle};
 use tokio_util::sync::CancellationToken;
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use gauntlet_agent::redis_link::Link;
+use gauntlet_agent::stores::redis::link::Link;
 use tokio_util::sync::CancellationToken;
 
 use crate::jobs::now_ms;

@@ -19,7 +19,7 @@ use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get, post};
 use axum::{Json, Router};
-use gauntlet_agent::nats_link::stored;
+use gauntlet_agent::stores::nats::link::stored;
 use gauntlet_agent::websocket;
 use serde::Deserialize;
 use serde_json::json;

@@ -9,7 +9,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, bail};
 use gauntlet_agent::jobs::JobRun;
-use gauntlet_agent::redis_link::Link;
+use gauntlet_agent::stores::redis::link::Link;
 use redis::{FromRedisValue, Value};
 use serde::{Deserialize, Serialize};
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use gauntlet_agent::redis_link::Link;
+use gauntlet_agent::stores::redis::link::Link;
 use tokio_util::sync::CancellationToken;
 
 use crate::jobs::{State, now_ms};

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use async_nats::jetstream::message::PublishMessage;
 use async_nats::jetstream::{self, AckKind};
-use gauntlet_agent::nats_link::stored;
+use gauntlet_agent::stores::nats::link::stored;
 use serde_json::json;
 
 use crate::config::Pools;

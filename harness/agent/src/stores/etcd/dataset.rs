@@ -1,0 +1,74 @@
+//! The test dataset for etcd: keys written once or several times, and some that are deleted again.
+
+use gauntlet_core::dataset::Snapshot;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use gauntlet_core::dataset::revisions::{OWN, RevisedKey, RevisionsDump};
+use tokio_util::sync::CancellationToken;
+
+use crate::dataset::bytes::{self, Summary};
+use crate::stores::etcd::link::{EtcdClient, KeyValue};
+use crate::{lifecycle, output};
+
+const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
+
+/// Time for NetworkPolicies to admit a new pod, and for restored members to elect a leader.
+const REACHED_WITHIN: Duration = Duration::from_secs(30);
+
+/// Keys of each kind.
+const KEYS: u32 = 60;
+
+/// A temporary key for the write probe.
+const PROBE: &str = "gauntlet-probe";
+
+async fn connect() -> Result<EtcdClient> {
+    let client = EtcdClient::from_env(ANSWERS_WITHIN)?;
+    lifecycle::reach("etcd", REACHED_WITHIN, &CancellationToken::new(), || client.list(PROBE)).await?;
+    Ok(client)
+}
+
+/// Replaces the previous cycle's data with this cycle's.
+pub async fn fill(cycle: u32) -> Result<()> {
+    let client = connect().await?;
+    client.delete(&format!("{OWN}of-cycle-")).await.context("keys of the previous cycle cannot be deleted")?;
+    for number in 0..KEYS {
+        for (key, writes) in [
+            (format!("{OWN}once/{number}"), 1),
+            (format!("{OWN}often/{number}"), 1 + number % 3),
+            (format!("{OWN}of-cycle-{cycle}/{number}"), 1),
+        ] {
+            for write in 0..writes {
+                let value = bytes::of(&format!("{key}/{cycle}/{write}"), 300);
+                client.put_any(&key, &value).await.context("the test dataset cannot be written")?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Prints the dataset's keys with their value digests and revisions.
+pub async fn dump() -> Result<()> {
+    let keys = connect().await?.list(OWN).await?.into_iter().map(described);
+    output::json(&Snapshot::Revisions(RevisionsDump { keys: keys.collect() }))
+}
+
+fn described(pair: KeyValue) -> (String, RevisedKey) {
+    let mut summary = Summary::default();
+    summary.add(&pair.value);
+    let KeyValue { key, created, modified, version, .. } = pair;
+    (key, RevisedKey { digest: summary.finish(), created, modified, version })
+}
+
+/// Deletes all keys, including those outside the dataset.
+pub async fn wipe() -> Result<()> {
+    connect().await?.delete_everything().await.context("the keys cannot be deleted")
+}
+
+/// Whether a key can be written and deleted.
+pub async fn probe() -> Result<()> {
+    let client = connect().await?;
+    client.put_any(PROBE, b"probe").await?;
+    client.delete(PROBE).await?;
+    output::line("a new key can be written")
+}

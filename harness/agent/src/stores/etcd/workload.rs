@@ -1,0 +1,128 @@
+//! The etcd workload: writes each key once, reads it immediately from another member, and reads all keys back at the
+//! end.
+//!
+//! Reads are linearizable, so neither writes nor reads succeed without a quorum.
+
+use crate::workload::read_back::{self, Values};
+use async_trait::async_trait;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Result;
+use gauntlet_core::history::{Operation, OperationGroup, Reply};
+use serde_json::Value;
+use tokio_util::sync::CancellationToken;
+
+use crate::lifecycle;
+use crate::stores::etcd::link::{EtcdClient, Failure, KeyValue};
+use crate::workload::config::Config;
+use crate::workload::recorder::{Completion, Recorder};
+use crate::workload::{Workers, Workload};
+
+/// Concurrent writes: one per worker.
+const WORKERS: u32 = 2;
+
+pub struct EtcdWorkload {
+    client: EtcdClient,
+    /// Prefix of all keys, the same across restarts of this client.
+    prefix: String,
+    pause: Duration,
+    verify_timeout: Duration,
+}
+
+impl EtcdWorkload {
+    /// # Errors
+    /// As [`EtcdClient::from_env`].
+    pub fn new(config: &Config) -> Result<Self> {
+        Ok(Self {
+            client: EtcdClient::from_env(config.op_timeout())?,
+            prefix: format!("{}-", config.client),
+            pause: config.pause(),
+            verify_timeout: config.verify_timeout(),
+        })
+    }
+
+    async fn values(&self) -> Result<Values> {
+        let value = |it: KeyValue| (it.key, (String::from_utf8_lossy(&it.value).into_owned(), Some(it.modified)));
+        Ok(self.client.list(&self.prefix).await?.into_iter().map(value).collect())
+    }
+}
+
+#[async_trait]
+impl Workload for EtcdWorkload {
+    /// Waits until the store can be read, then starts the workers.
+    async fn start(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        running: CancellationToken,
+        timeout: Duration,
+    ) -> Result<Workers> {
+        lifecycle::reach("etcd", timeout, &running, || self.client.list(&self.prefix)).await?;
+        let mut workers = Workers::new();
+        for process in 0..WORKERS {
+            let writer =
+                Writer { workload: self.clone(), recorder: recorder.clone(), process, member: process as usize };
+            workers.spawn(writer.run(running.clone()));
+        }
+        Ok(workers)
+    }
+
+    /// Reads back every key, and deletes them.
+    async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
+        read_back::values(recorder, self.verify_timeout, || self.values()).await?;
+        if let Err(failure) = self.client.delete(&self.prefix).await {
+            tracing::warn!("the keys could not be deleted: {failure}");
+        }
+        Ok(())
+    }
+
+    /// Each member's status and leader.
+    async fn peers(&self) -> Result<Value> {
+        Ok(self.client.members().await)
+    }
+}
+
+/// One sequential worker.
+struct Writer {
+    workload: Arc<EtcdWorkload>,
+    recorder: Arc<Recorder>,
+    process: u32,
+    /// The member that this worker writes to. It reads from the next one.
+    member: usize,
+}
+
+impl Writer {
+    async fn run(mut self, running: CancellationToken) -> Result<()> {
+        let (writes, reads) = (OperationGroup::writes("etcd"), OperationGroup::reads("etcd"));
+        let (client, mut written) = (self.workload.client.clone(), 0_u64);
+        while !running.is_cancelled() {
+            written += 1;
+            let key = format!("{}:{}:{written}", self.recorder.client(), self.process);
+            let value = format!("v:{key}");
+            let op = Operation::Write { key: key.clone(), value: value.clone(), wait: None };
+            let id = self.recorder.invoke(self.process, &writes, op)?;
+            let put = client.put(self.member, &key, value.as_bytes()).await;
+            let is_written = put.is_ok();
+            self.recorder.complete(id, completion(put, |revision| Reply::Revision { revision }))?;
+
+            let id = self.recorder.invoke(self.process, &reads, Operation::Read { key: key.clone() })?;
+            let read = client.revision(self.member + 1, &key).await;
+            let is_read = read.is_ok();
+            self.recorder.complete(id, completion(read, |revision| Reply::Read { revision }))?;
+            if !(is_written && is_read) {
+                // Try another member.
+                self.member += 1;
+            }
+            tokio::time::sleep(self.workload.pause).await;
+        }
+        Ok(())
+    }
+}
+
+fn completion<T>(answer: Result<T, Failure>, reply: impl FnOnce(T) -> Reply) -> Completion {
+    match answer {
+        Ok(answer) => Completion::ok(reply(answer)),
+        Err(Failure::Refused(why)) => Completion::failed(why),
+        Err(Failure::Unknown(why)) => Completion::unknown(why),
+    }
+}

@@ -1,0 +1,46 @@
+//! The clients of stores, a folder for each protocol.
+//!
+//! Each has a workload (`agent workload PROTOCOL`), and commands that print JSON (`agent store PROTOCOL COMMAND`). `fill`, `dump`,
+//! `wipe` and `probe` are those of the test dataset. Servers and credentials come from the variables that the store's own clients use.
+
+pub mod etcd;
+pub mod nats;
+pub mod postgres;
+pub mod redis;
+
+use std::sync::Arc;
+
+use anyhow::{Result, bail};
+use clap::Subcommand;
+
+use crate::workload::{Config, Workload};
+
+/// Each module has a `Workload`, a `Command` and a function that runs it.
+macro_rules! protocols {
+    ($($variant:ident: $module:ident,)*) => {
+        #[derive(Subcommand)]
+        pub(crate) enum Command {
+            $(#[command(subcommand)] $variant($module::Command),)*
+        }
+
+        pub(crate) async fn run(command: Command) -> Result<()> {
+            match command {
+                $(Command::$variant(command) => $module::run(command).await,)*
+            }
+        }
+
+        pub(crate) fn workload(protocol: &str, config: &Config) -> Result<Arc<dyn Workload>> {
+            match protocol {
+                $(stringify!($module) => Ok(Arc::new($module::Workload::new(config)?)),)*
+                _ => bail!("no workload is called {protocol}"),
+            }
+        }
+    };
+}
+
+protocols! {
+    Etcd: etcd,
+    Nats: nats,
+    Postgres: postgres,
+    Redis: redis,
+}

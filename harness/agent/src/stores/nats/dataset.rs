@@ -1,0 +1,171 @@
+//! The test dataset for NATS: messages with headers in existing streams, and consumers that have acknowledged some of
+//! them.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use async_nats::HeaderMap;
+use async_nats::jetstream::consumer::{AckPolicy, Consumer, pull};
+use async_nats::jetstream::context::GetStreamErrorKind;
+use async_nats::jetstream::stream::Stream;
+use async_nats::jetstream::{self, ErrorCode};
+use futures::StreamExt;
+use serde_json::json;
+use tokio_util::sync::CancellationToken;
+
+use crate::dataset::bytes;
+use crate::lifecycle;
+use crate::output;
+use crate::settings::env;
+use crate::stores::nats::link::{NatsSettings, stored};
+
+/// Messages of a cycle in each stream.
+const EACH: usize = 30;
+
+/// Number of messages delivered to a consumer. Some in the middle stay unacknowledged, so that the ack floor is below
+/// the last acknowledged message.
+const DELIVERED: usize = 10;
+
+/// Marks the dataset's messages. Its value is the cycle.
+pub const HEADER: &str = "Gauntlet-Kept";
+
+/// Name prefix of the dataset's consumers.
+pub const CONSUMER: &str = "gauntlet-kept";
+
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// NetworkPolicies admit a new pod shortly after it starts, and a server may be briefly down.
+const REACHED_WITHIN: Duration = Duration::from_secs(20);
+
+/// Retry interval after a "no responders" reply. Consumer leadership cannot be watched.
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+
+pub async fn connect() -> Result<(NatsSettings, jetstream::Context)> {
+    let settings = NatsSettings::from_env(env)?;
+    let never = CancellationToken::new();
+    let client = lifecycle::reach("NATS", REACHED_WITHIN, &never, || settings.connect("dataset")).await?;
+    Ok((settings, jetstream::ContextBuilder::new().timeout(REQUEST_TIMEOUT).ack_timeout(REQUEST_TIMEOUT).build(client)))
+}
+
+/// Publishes a cycle's messages to each stream, and has the stream's consumers fetch some.
+pub async fn fill(streams: &[String], cycle: u32) -> Result<()> {
+    let (_, js) = connect().await?;
+    let mut written = Vec::new();
+    for name in streams {
+        let stream = js.get_stream(name).await.with_context(|| format!("stream {name} does not answer"))?;
+        let subject = stream.cached_info().config.subjects.first().context("the stream has no subject")?;
+        let subject = concrete(subject);
+        for number in 0..EACH {
+            publish(&js, name, &subject, cycle, number).await?;
+        }
+        consume(&stream).await.with_context(|| format!("consumers of {name}"))?;
+        written.push(json!({"stream": name, "subject": subject, "messages": EACH}));
+    }
+    output::json(&written)
+}
+
+/// A subject that matches a stream's pattern.
+fn concrete(pattern: &str) -> String {
+    let words = pattern.split('.').map(|word| if matches!(word, "*" | ">") { "gauntlet-kept" } else { word });
+    words.collect::<Vec<&str>>().join(".")
+}
+
+async fn publish(js: &jetstream::Context, stream: &str, subject: &str, cycle: u32, number: usize) -> Result<()> {
+    let name = format!("{stream}/{cycle}/{number}");
+    let mut headers = HeaderMap::new();
+    headers.insert(HEADER, cycle.to_string());
+    headers.insert(async_nats::header::NATS_MESSAGE_ID, format!("kept:{name}"));
+    headers.append("Gauntlet-Twice", "one");
+    headers.append("Gauntlet-Twice", name.as_str());
+    let payload = bytes::of(&name, if number == 0 { 0 } else { 512 });
+    let sent = js.publish_with_headers(subject.to_owned(), headers, payload.into()).await;
+    let acknowledged = sent.with_context(|| format!("publishing to {subject} failed"))?.await;
+    let acknowledged = acknowledged.with_context(|| format!("a message to {subject} was not acknowledged"))?;
+    let acknowledged = stored(acknowledged)?;
+    ensure!(acknowledged.stream == stream, "{subject} went to stream {}, not {stream}", acknowledged.stream);
+    Ok(())
+}
+
+/// Creates two consumers: one fetches messages and acknowledges most, the other fetches none. Both inherit the stream's
+/// replica count.
+async fn consume(stream: &Stream) -> Result<()> {
+    let config = |name: &str| pull::Config {
+        durable_name: Some(format!("{CONSUMER}-{name}")),
+        ack_policy: AckPolicy::Explicit,
+        ack_wait: Duration::from_secs(3600),
+        ..pull::Config::default()
+    };
+    stream
+        .get_or_create_consumer(&format!("{CONSUMER}-fresh"), config("fresh"))
+        .await
+        .context("the consumer cannot be created")?;
+    let consumer = stream.get_or_create_consumer(&format!("{CONSUMER}-some"), config("some")).await?;
+    let until = Instant::now() + REQUEST_TIMEOUT;
+    let taken = loop {
+        match take(&consumer).await {
+            Err(error) if has_no_leader(&error) && Instant::now() < until => tokio::time::sleep(RETRY_INTERVAL).await,
+            taken => break taken?,
+        }
+    };
+    ensure!(taken == DELIVERED, "{taken} of {DELIVERED} messages were delivered");
+    Ok(())
+}
+
+async fn take(consumer: &Consumer<pull::Config>) -> Result<usize> {
+    let mut messages = consumer.fetch().max_messages(DELIVERED).expires(REQUEST_TIMEOUT).messages().await?;
+    let mut taken = 0;
+    while let Some(message) = messages.next().await {
+        let message = message.map_err(|error| anyhow::anyhow!("fetching a message failed: {error}"))?;
+        if taken % 4 != 2 {
+            message.double_ack().await.map_err(|error| anyhow::anyhow!("a message cannot be acknowledged: {error}"))?;
+        }
+        taken += 1;
+    }
+    Ok(taken)
+}
+
+/// A new consumer has no responders until its leader is elected. The client library exposes this only as status 503.
+fn has_no_leader(error: &anyhow::Error) -> bool {
+    error.to_string().contains("503")
+}
+
+/// Deletes streams. A missing stream is not an error.
+pub async fn wipe(streams: &[String]) -> Result<()> {
+    let (_, js) = connect().await?;
+    for name in streams {
+        match js.delete_stream(name).await {
+            Ok(_) => {}
+            Err(error) if is_missing(&error.kind()) => {}
+            Err(error) => return Err(error).with_context(|| format!("stream {name} cannot be deleted")),
+        }
+    }
+    output::line(format_args!("deleted {}", streams.join(", ")))
+}
+
+pub fn is_missing(kind: &GetStreamErrorKind) -> bool {
+    matches!(kind, GetStreamErrorKind::JetStream(error) if error.error_code() == ErrorCode::STREAM_NOT_FOUND)
+}
+
+/// Checks that a replicated stream can be created, accepts a message, and can be deleted.
+pub async fn probe() -> Result<()> {
+    let (settings, js) = connect().await?;
+    let name = "GAUNTLET_PROBE";
+    let made = js.get_or_create_stream(settings.stream(name, "gauntlet.probe")).await;
+    made.context("the stream cannot be created")?;
+    let sent = js.publish("gauntlet.probe", "probe".into()).await.context("a message cannot be published")?;
+    stored(sent.await.context("the message was not acknowledged")?)?;
+    js.delete_stream(name).await.context("the stream cannot be deleted")?;
+    output::line(format_args!("a stream with {} replicas accepts messages", settings.replicas))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_concrete_subject_has_no_wildcards() {
+        assert_eq!(concrete("job.>"), "job.gauntlet-kept");
+        assert_eq!(concrete("a.*.c"), "a.gauntlet-kept.c");
+        assert_eq!(concrete("plain"), "plain");
+    }
+}

@@ -1,0 +1,61 @@
+//! Reads a PostgreSQL database as digests. The server computes them, so no row leaves it.
+
+use gauntlet_core::dataset::Snapshot;
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result, bail};
+use gauntlet_core::dataset::tables::{Contents, OWN, Relation, TablesDump};
+use tokio_postgres::Client;
+
+use super::dataset::{connect, rows};
+use crate::output;
+use crate::stores::postgres::link::with_cause;
+
+/// All tables, materialized views and sequences that belong to no extension, each with a digest of its definition.
+const RELATIONS: &str = include_str!("relations.sql");
+
+/// One snapshot for all tables, with fixed output formats regardless of the database's settings.
+const BEGIN: &str = "SET datestyle = ISO; SET intervalstyle = postgres; SET timezone = 'UTC'; SET bytea_output = hex; \
+    SET extra_float_digits = 1; SET search_path = pg_catalog; BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
+
+/// Prints the digests of the dataset's relations, or of all relations if `everything` is set.
+pub async fn dump(everything: bool) -> Result<()> {
+    let client = connect().await?;
+    client.batch_execute(BEGIN).await.map_err(with_cause)?;
+    let mut relations = BTreeMap::new();
+    for row in rows(&client, RELATIONS).await? {
+        let column = |number: usize| row.get(number).context("a column is missing from the result");
+        let (schema, name, kind, path) = (column(0)?, column(1)?, column(2)?, column(3)?);
+        let in_dataset = schema == OWN || name == OWN;
+        if !in_dataset && !everything {
+            continue;
+        }
+        let contents = contents(&client, kind, path).await.with_context(|| format!("{path} cannot be read"))?;
+        let relation = Relation { schema: schema.to_owned(), in_dataset, definition: column(4)?.to_owned(), contents };
+        relations.insert(path.to_owned(), relation);
+    }
+    output::json(&Snapshot::Tables(TablesDump { relations }))
+}
+
+/// `path` is a quoted SQL identifier.
+async fn contents(client: &Client, kind: &str, path: &str) -> Result<Contents> {
+    let statement = match kind {
+        "S" => format!(
+            "SELECT CASE WHEN seqincrement < 0 THEN -last_value ELSE last_value END, is_called
+            FROM {path}, pg_sequence WHERE seqrelid = '{}'::regclass",
+            path.replace('\'', "''")
+        ),
+        _ => format!(
+            "SELECT count(*), encode(sha256(coalesce(string_agg(digest, ''::bytea ORDER BY digest), '')), 'hex')
+            FROM (SELECT sha256(convert_to(gauntlet_row::text, 'UTF8')) AS digest FROM ONLY {path} AS gauntlet_row) AS rows"
+        ),
+    };
+    let answer = rows(client, &statement).await?;
+    let Some((first, second)) = answer.first().and_then(|row| Some((row.get(0)?, row.get(1)?))) else {
+        bail!("the server returned no row");
+    };
+    Ok(match kind {
+        "S" => Contents::Sequence { last: first.parse()?, is_used: second == "t" },
+        _ => Contents::Rows { count: first.parse()?, digest: second.to_owned() },
+    })
+}

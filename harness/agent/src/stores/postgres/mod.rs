@@ -1,0 +1,54 @@
+//! The client of PostgreSQL, and its test dataset.
+
+mod connections;
+mod dataset;
+mod dump;
+pub mod link;
+mod workload;
+
+use crate::output;
+use anyhow::Result;
+use clap::Subcommand;
+use std::time::Duration;
+
+pub(super) use workload::PostgresWorkload as Workload;
+
+#[derive(Subcommand)]
+pub enum Command {
+    /// Write the test dataset, replacing that of the previous cycle.
+    Fill {
+        #[arg(long)]
+        cycle: u32,
+    },
+    /// Print digests of the dataset's tables and sequences.
+    Dump {
+        /// Include all others of the database.
+        #[arg(long)]
+        everything: bool,
+    },
+    /// Drop all tables, views and sequences of the database.
+    Wipe,
+    /// Check that a table can be created and accepts a row.
+    Probe,
+    /// Print the server's current time, once the write-ahead log up to that time is archived.
+    Moment {
+        #[arg(long)]
+        within_seconds: u64,
+    },
+    /// Open connections until the needed number is reached or one is refused, and print the count.
+    Connections {
+        #[arg(long)]
+        needed: u32,
+    },
+}
+
+pub(super) async fn run(command: Command) -> Result<()> {
+    match command {
+        Command::Fill { cycle } => dataset::fill(cycle).await,
+        Command::Dump { everything } => dump::dump(everything).await,
+        Command::Wipe => dataset::wipe().await,
+        Command::Probe => dataset::probe().await,
+        Command::Moment { within_seconds } => dataset::moment(Duration::from_secs(within_seconds)).await,
+        Command::Connections { needed } => output::json(&connections::open(needed).await?),
+    }
+}

@@ -1,0 +1,72 @@
+//! One worker's connection, reopened when it is lost or reaches a replica. Also maps responses to operation outcomes.
+
+use std::sync::Arc;
+
+use gauntlet_core::history::Reply;
+use tokio::time::error::Elapsed;
+use tokio::time::timeout;
+use tokio_postgres::error::SqlState;
+use tokio_postgres::{Client, Error};
+
+use super::PostgresWorkload;
+use crate::stores::postgres::link::with_cause;
+use crate::workload::recorder::Completion;
+
+pub struct Session {
+    workload: Arc<PostgresWorkload>,
+    client: Option<Client>,
+}
+
+impl Session {
+    pub fn new(workload: Arc<PostgresWorkload>) -> Self {
+        Self { workload, client: None }
+    }
+
+    /// The connection, for one operation.
+    ///
+    /// # Errors
+    /// No connection could be opened, so the operation was never sent. The error is its failed completion.
+    pub async fn take(&mut self) -> Result<Client, Completion> {
+        if let Some(client) = self.client.take().filter(|client| !client.is_closed()) {
+            return Ok(client);
+        }
+        match timeout(self.workload.op_timeout, self.workload.connect()).await {
+            Ok(Ok(client)) => Ok(client),
+            Ok(Err(error)) => Err(Completion::failed(with_cause(error).to_string())),
+            Err(_) => Err(Completion::failed("the server does not answer")),
+        }
+    }
+
+    /// Maps a response to the operation's completion. Keeps the connection if it is still usable.
+    pub async fn finish(&mut self, client: Client, answer: Result<Result<Reply, Error>, Elapsed>) -> Completion {
+        match answer {
+            Ok(Ok(reply)) => {
+                self.client = Some(client);
+                Completion::ok(reply)
+            }
+            Ok(Err(error)) if is_refusal(&error) => {
+                if error.code() == Some(&SqlState::UNDEFINED_TABLE) {
+                    // The final read will show the lost rows. Recreate the table to test whether new rows persist.
+                    let _ = timeout(self.workload.op_timeout, self.workload.create_tables(&client)).await;
+                }
+                // A replica rejects writes. A new connection may reach the primary.
+                if error.code() != Some(&SqlState::READ_ONLY_SQL_TRANSACTION) {
+                    self.client = Some(client);
+                }
+                Completion::failed(with_cause(error).to_string())
+            }
+            Ok(Err(error)) => Completion::unknown(with_cause(error).to_string()),
+            Err(_) => Completion::unknown("the server gave no answer in time"),
+        }
+    }
+
+    /// Makes the next operation use a new connection.
+    pub fn renew(&mut self) {
+        self.client = None;
+    }
+}
+
+/// Whether the server rejected the statement. A server that closes the connection may have committed first.
+fn is_refusal(error: &Error) -> bool {
+    error.as_db_error().is_some_and(|error| error.severity() == "ERROR")
+}

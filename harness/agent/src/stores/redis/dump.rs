@@ -1,0 +1,199 @@
+//! Reads keys back from the owners of their slots, as digests.
+
+use gauntlet_core::dataset::Snapshot;
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result, ensure};
+use gauntlet_core::dataset::keys::{Key, KeysDump};
+use gauntlet_core::history::SLOTS;
+use redis::aio::MultiplexedConnection;
+use redis::{Cmd, FromRedisValue, Value};
+
+use super::dataset::router;
+use crate::dataset::bytes::Summary;
+use crate::output;
+
+/// Number of keys per pipeline.
+const BATCH: usize = 200;
+
+/// Prints every key below the prefixes.
+pub async fn dump(prefixes: &[String]) -> Result<()> {
+    let router = router()?;
+    router.refresh().await?;
+    let map = router.map();
+    ensure!(map.covered() >= usize::from(SLOTS), "{} of {SLOTS} slots have an owner", map.covered());
+    let mut dump = KeysDump { taken_ms: now_ms(), keys: BTreeMap::new() };
+    for owner in map.shards().keys() {
+        let mut connection = router.connect(owner).await?;
+        for prefix in prefixes {
+            let keys =
+                scan(&mut connection, prefix).await.with_context(|| format!("scanning the keys of {owner} failed"))?;
+            for batch in keys.chunks(BATCH) {
+                let read = read(&mut connection, owner, batch).await;
+                dump.keys.extend(read.with_context(|| format!("reading values from {owner} failed"))?);
+            }
+        }
+    }
+    output::json(&Snapshot::Keys(dump))
+}
+
+fn now_ms() -> u64 {
+    let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
+    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
+}
+
+async fn scan(connection: &mut MultiplexedConnection, prefix: &str) -> Result<Vec<String>> {
+    let (mut cursor, mut found) = (0_u64, Vec::new());
+    loop {
+        let mut scan = redis::cmd("SCAN");
+        scan.arg(cursor).arg("MATCH").arg(format!("{prefix}*")).arg("COUNT").arg(1000);
+        let (next, keys): (u64, Vec<String>) = scan.query_async(connection).await?;
+        found.extend(keys);
+        cursor = next;
+        if cursor == 0 {
+            // SCAN may return a key more than once.
+            found.sort();
+            found.dedup();
+            return Ok(found);
+        }
+    }
+}
+
+/// Reads a batch of keys. A key that expires or is deleted between the two queries is omitted.
+async fn read(connection: &mut MultiplexedConnection, owner: &str, keys: &[String]) -> Result<Vec<(String, Key)>> {
+    let mut about = redis::pipe();
+    for key in keys {
+        about.cmd("TYPE").arg(key).cmd("PEXPIRETIME").arg(key);
+    }
+    let about: Vec<Value> = about.query_async(connection).await?;
+    let mut known = Vec::new();
+    let mut asking = redis::pipe();
+    for (key, about) in keys.iter().zip(about.chunks(2)) {
+        let kind = String::from_redis_value(about[0].clone())?;
+        let expires = i64::from_redis_value(about[1].clone())?;
+        if let Some(read_commands) = read_commands(&kind, key) {
+            known.push((key, kind, expires, read_commands.len()));
+            for question in read_commands {
+                asking.add_command(question);
+            }
+        }
+    }
+    if known.is_empty() {
+        return Ok(vec![]);
+    }
+    let mut answers = asking.query_async::<Vec<Value>>(connection).await?.into_iter();
+    let mut read = Vec::new();
+    for (key, kind, expires, count) in known {
+        let digest = digest(&kind, answers.by_ref().take(count));
+        let expires_ms = u64::try_from(expires).ok();
+        if let Some(digest) = digest {
+            read.push((key.clone(), Key { shard: owner.to_owned(), kind, digest, expires_ms }));
+        }
+    }
+    Ok(read)
+}
+
+/// The commands that read a key's whole value. `None` if the key no longer exists.
+fn read_commands(kind: &str, key: &str) -> Option<Vec<Cmd>> {
+    let ask = |words: &[&str]| {
+        let mut command = redis::cmd(words[0]);
+        for word in &words[1..] {
+            command.arg(*word);
+        }
+        command
+    };
+    match kind {
+        "string" => Some(vec![ask(&["GET", key])]),
+        "hash" => Some(vec![ask(&["HGETALL", key])]),
+        "list" => Some(vec![ask(&["LRANGE", key, "0", "-1"])]),
+        "set" => Some(vec![ask(&["SMEMBERS", key])]),
+        "zset" => Some(vec![ask(&["ZRANGE", key, "0", "-1", "WITHSCORES"])]),
+        "stream" => Some(vec![
+            ask(&["XRANGE", key, "-", "+"]),
+            ask(&["XINFO", "GROUPS", key]),
+            ask(&["XPENDING", key, "readers"]),
+        ]),
+        _ => None,
+    }
+}
+
+/// `None` if the key no longer exists.
+fn digest(kind: &str, answers: impl Iterator<Item = Value>) -> Option<String> {
+    let mut summary = Summary::default();
+    let mut gone = false;
+    for answer in answers {
+        gone |= matches!(answer, Value::Nil);
+        let mut parts = flat(answer);
+        match kind {
+            "set" => parts.sort(),
+            "stream" => parts = without_counts(parts),
+            "hash" => {
+                let mut pairs: Vec<Vec<Vec<u8>>> = parts.chunks(2).map(<[Vec<u8>]>::to_vec).collect();
+                pairs.sort();
+                parts = pairs.concat();
+            }
+            _ => {}
+        }
+        parts.iter().for_each(|part| summary.add(part));
+    }
+    (!gone).then(|| summary.finish())
+}
+
+/// Removes `entries-read` and `lag` from `XINFO GROUPS` output. Group reads reach replicas and the AOF as `XCLAIM`,
+/// which omits these counters, so they differ after a failover or restart.
+fn without_counts(parts: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
+    let mut kept = Vec::new();
+    let mut parts = parts.into_iter();
+    while let Some(part) = parts.next() {
+        if [&b"entries-read"[..], b"lag"].contains(&part.as_slice()) {
+            parts.next();
+        } else {
+            kept.push(part);
+        }
+    }
+    kept
+}
+
+/// Flattens a nested reply into its elements.
+fn flat(value: Value) -> Vec<Vec<u8>> {
+    match value {
+        Value::BulkString(bytes) => vec![bytes],
+        Value::SimpleString(text) => vec![text.into_bytes()],
+        Value::Int(number) => vec![number.to_string().into_bytes()],
+        Value::Array(values) | Value::Set(values) => values.into_iter().flat_map(flat).collect(),
+        Value::Map(pairs) => pairs.into_iter().flat_map(|(key, value)| [flat(key), flat(value)].concat()).collect(),
+        other => vec![format!("{other:?}").into_bytes()],
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn words(words: &[&str]) -> Value {
+        Value::Array(words.iter().map(|word| Value::BulkString(word.as_bytes().to_vec())).collect())
+    }
+
+    #[test]
+    fn order_counts_only_where_the_type_has_one() {
+        let digest = |kind: &str, words_: &[&str]| digest(kind, [words(words_)].into_iter());
+        assert_eq!(digest("set", &["a", "b"]), digest("set", &["b", "a"]));
+        assert_eq!(digest("hash", &["f", "1", "g", "2"]), digest("hash", &["g", "2", "f", "1"]));
+        assert_ne!(digest("hash", &["f", "1", "g", "2"]), digest("hash", &["f", "2", "g", "1"]));
+        assert_ne!(digest("list", &["a", "b"]), digest("list", &["b", "a"]));
+    }
+
+    #[test]
+    fn stream_digest_ignores_server_local_counters() {
+        let digest = |words_: &[&str]| digest("stream", [words(words_)].into_iter());
+        let group = ["name", "readers", "pending", "1", "entries-read", "1", "lag", "3"];
+        assert_eq!(digest(&group), digest(&["name", "readers", "pending", "1", "entries-read", "0", "lag", ""]));
+        assert_ne!(digest(&group), digest(&["name", "readers", "pending", "2", "entries-read", "1", "lag", "3"]));
+    }
+
+    #[test]
+    fn a_key_that_is_gone_has_no_digest() {
+        assert_eq!(digest("string", [Value::Nil].into_iter()), None);
+        assert!(read_commands("none", "k").is_none());
+    }
+}

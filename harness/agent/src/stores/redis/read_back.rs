@@ -1,0 +1,177 @@
+//! Reads back what was written to Redis, from the owners of the slots.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use gauntlet_core::history::{Dump, Observation, Operation, slot_of};
+use redis::aio::ConnectionLike;
+use redis::{FromRedisValue, Value};
+use tokio::time::Instant;
+
+use super::router::Router;
+use crate::workload::recorder::Recorder;
+
+/// Number of keys per pipeline.
+const BATCH: usize = 200;
+
+/// Reads every key in the history, and any other key that matches this client instance's pattern. Retries until
+/// `timeout`.
+///
+/// # Errors
+/// Some could not be read in time; the history then holds a failed dump.
+pub async fn dump(router: &Router, prefix: &str, recorder: &Recorder, timeout: Duration) -> Result<()> {
+    let deadline = Instant::now() + timeout;
+    match read_all(router, prefix, recorder, deadline).await {
+        Ok(count) => recorder.observe(Observation::DumpComplete { dump: Dump::Values, count }),
+        Err(error) => {
+            recorder.observe(Observation::DumpFailed { dump: Dump::Values, error: format!("{error:#}") })?;
+            Err(error)
+        }
+    }
+}
+
+async fn read_all(router: &Router, prefix: &str, recorder: &Recorder, deadline: Instant) -> Result<u64> {
+    let written = written_keys(recorder)?;
+    let mut left = written.clone();
+    let mut count = 0;
+    let mut last = String::from("no attempt was finished");
+    while !left.is_empty() {
+        check(deadline, || {
+            format!("{} of {} keys could not be read back; last seen: {last}", left.len(), written.len())
+        })?;
+        if let Err(error) = read_remaining(router, recorder, &mut left, &mut count).await {
+            last = format!("{error:#}");
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    }
+    // Only this instance's keys: an earlier instance's history may be gone.
+    let pattern = format!("{prefix}:{}:*", recorder.client());
+    loop {
+        match unexpected_keys(router, &pattern, &written).await {
+            Ok(unexpected_keys) => {
+                for (key, value) in unexpected_keys {
+                    recorder.observe(Observation::Value { key, value, revision: None })?;
+                    count += 1;
+                }
+                return Ok(count);
+            }
+            Err(error) => check(deadline, || format!("the keys could not be listed; last seen: {error:#}"))?,
+        }
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
+}
+
+fn check(deadline: Instant, problem: impl FnOnce() -> String) -> Result<()> {
+    if Instant::now() >= deadline {
+        bail!(problem());
+    }
+    Ok(())
+}
+
+fn written_keys(recorder: &Recorder) -> Result<BTreeSet<String>> {
+    let history = recorder.history().context("the history cannot be read")?;
+    Ok(history
+        .attempts
+        .into_iter()
+        .filter_map(|attempt| match attempt.op {
+            Operation::Write { key, .. } => Some(key),
+            _ => None,
+        })
+        .collect())
+}
+
+/// Reads the remaining keys from their current owners. Keys that cannot be read remain for the next attempt.
+async fn read_remaining(
+    router: &Router,
+    recorder: &Recorder,
+    left: &mut BTreeSet<String>,
+    count: &mut u64,
+) -> Result<()> {
+    router.refresh().await?;
+    let mut by_owner: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    let mut ownerless = None;
+    for key in left.iter() {
+        match router.owner(slot_of(key)) {
+            Some(owner) => by_owner.entry(owner).or_default().push(key.clone()),
+            None => ownerless = Some(slot_of(key)),
+        }
+    }
+    let mut last_error = ownerless.map(|slot| anyhow::anyhow!("no node owns slot {slot}"));
+    for (owner, keys) in by_owner {
+        if let Err(error) = read_from(router, recorder, &owner, &keys, left, count).await {
+            last_error = Some(error);
+        }
+    }
+    last_error.map_or(Ok(()), Err)
+}
+
+async fn read_from(
+    router: &Router,
+    recorder: &Recorder,
+    owner: &str,
+    keys: &[String],
+    left: &mut BTreeSet<String>,
+    count: &mut u64,
+) -> Result<()> {
+    let mut connection = router.connect(owner).await?;
+    let mut last_error = None;
+    for batch in keys.chunks(BATCH) {
+        let mut pipeline = redis::pipe();
+        pipeline.ignore_errors();
+        for key in batch {
+            // A replica answers MOVED, so that what is read is what the owner has.
+            pipeline.cmd("GET").arg(key);
+        }
+        let values = connection
+            .req_packed_commands(&pipeline, 0, batch.len())
+            .await
+            .with_context(|| format!("reading values from {owner} failed"))?;
+        for (key, value) in batch.iter().zip(values) {
+            match value.extract_error().and_then(|value| Ok(Option::<String>::from_redis_value(value)?)) {
+                Ok(value) => {
+                    recorder.observe(Observation::Value { key: key.clone(), value, revision: None })?;
+                    left.remove(key);
+                    *count += 1;
+                }
+                Err(error) => last_error = Some(error),
+            }
+        }
+    }
+    match last_error {
+        None => Ok(()),
+        Some(error) => Err(error).with_context(|| format!("reading some values from {owner} failed")),
+    }
+}
+
+/// Keys that fit the pattern and were never written.
+async fn unexpected_keys(
+    router: &Router,
+    pattern: &str,
+    written: &BTreeSet<String>,
+) -> Result<Vec<(String, Option<String>)>> {
+    router.refresh().await?;
+    let map = router.map();
+    let mut unexpected_keys = Vec::new();
+    for owner in map.shards().keys() {
+        let mut connection = router.connect(owner).await?;
+        let mut cursor = 0_u64;
+        loop {
+            let mut scan = redis::cmd("SCAN");
+            scan.arg(cursor).arg("MATCH").arg(pattern).arg("COUNT").arg(1000);
+            let (next, keys): (u64, Vec<String>) = scan
+                .query_async(&mut connection)
+                .await
+                .with_context(|| format!("scanning the keys of {owner} failed"))?;
+            for key in keys.into_iter().filter(|key| !written.contains(key)) {
+                let value: Value = redis::cmd("GET").arg(&key).query_async(&mut connection).await?;
+                unexpected_keys.push((key, Option::from_redis_value(value)?));
+            }
+            cursor = next;
+            if cursor == 0 {
+                break;
+            }
+        }
+    }
+    Ok(unexpected_keys)
+}

@@ -1,0 +1,243 @@
+//! The slot map of a Redis Cluster, kept current as nodes fail and return.
+//!
+//! The workload does its own routing over plain connections of the redis crate. It must know whether each attempt
+//! reached a node, and must send `WAIT` on the connection that wrote. A cluster client that retries and redirects
+//! internally guarantees neither.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail, ensure};
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use redis::aio::MultiplexedConnection;
+use redis::{AsyncConnectionConfig, ConnectionAddr, FromRedisValue, IntoConnectionInfo, Value};
+use tokio::sync::Notify;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use crate::stores::redis::link::{RedisSettings, Timeouts};
+
+/// How long to wait after the first response for nodes that may have a newer view.
+const STRAGGLERS: Duration = Duration::from_millis(300);
+
+/// Slots `from..=to` and the node that owns them, as `host:port`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Range {
+    pub from: u16,
+    pub to: u16,
+    pub owner: String,
+}
+
+/// One view of slot ownership. A newer configuration has a greater epoch.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SlotMap {
+    pub epoch: u64,
+    pub ranges: Vec<Range>,
+}
+
+impl SlotMap {
+    pub fn owner(&self, slot: u16) -> Option<&str> {
+        self.ranges.iter().find(|range| (range.from..=range.to).contains(&slot)).map(|range| range.owner.as_str())
+    }
+
+    /// The slots of each owner.
+    pub fn shards(&self) -> BTreeMap<&str, Vec<(u16, u16)>> {
+        let mut shards: BTreeMap<&str, Vec<(u16, u16)>> = BTreeMap::new();
+        for range in &self.ranges {
+            shards.entry(&range.owner).or_default().push((range.from, range.to));
+        }
+        shards
+    }
+
+    pub fn covered(&self) -> usize {
+        self.ranges.iter().map(|range| usize::from(range.to - range.from) + 1).sum()
+    }
+}
+
+/// Routes by slot. Cheap to clone.
+#[derive(Clone)]
+pub struct Router {
+    settings: RedisSettings,
+    timeouts: Timeouts,
+    map: Arc<Mutex<SlotMap>>,
+    stale: Arc<Notify>,
+    /// Cached connections for slot queries, to avoid a handshake with every node on each refresh.
+    query_connections: Arc<Mutex<HashMap<String, MultiplexedConnection>>>,
+}
+
+impl Router {
+    pub fn new(settings: RedisSettings, timeouts: Timeouts) -> Self {
+        Self { settings, timeouts, map: Arc::default(), stale: Arc::default(), query_connections: Arc::default() }
+    }
+
+    pub fn map(&self) -> SlotMap {
+        self.map.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub fn owner(&self, slot: u16) -> Option<String> {
+        self.map.lock().unwrap_or_else(PoisonError::into_inner).owner(slot).map(str::to_owned)
+    }
+
+    /// Marks the map as stale, which triggers a refresh.
+    pub fn mark_stale(&self) {
+        self.stale.notify_one();
+    }
+
+    /// Queries every known node and takes the view with the latest epoch.
+    ///
+    /// # Errors
+    /// No node returns a slot map.
+    pub async fn refresh(&self) -> Result<()> {
+        if !self.settings.is_cluster() {
+            let range = Range { from: 0, to: u16::MAX, owner: single_address(&self.settings.url)? };
+            *self.map.lock().unwrap_or_else(PoisonError::into_inner) = SlotMap { epoch: 0, ranges: vec![range] };
+            return Ok(());
+        }
+        let mut nodes = self.settings.cluster.clone();
+        nodes.extend(self.map().ranges.into_iter().map(|range| range.owner));
+        nodes.sort();
+        nodes.dedup();
+        let mut asked: FuturesUnordered<_> = nodes.iter().map(|node| self.query_slots(node)).collect();
+        let mut last = String::from("no node is known");
+        let mut best: Option<SlotMap> = None;
+        let mut until = Instant::now() + self.timeouts.connect + self.timeouts.response;
+        while let Ok(Some(answer)) = tokio::time::timeout_at(until, asked.next()).await {
+            match answer {
+                Ok(map) => {
+                    if best.is_none() {
+                        until = until.min(Instant::now() + STRAGGLERS);
+                    }
+                    if best.as_ref().is_none_or(|best| rank(best) < rank(&map)) {
+                        best = Some(map);
+                    }
+                }
+                Err(error) => last = format!("{error:#}"),
+            }
+        }
+        let Some(map) = best else { bail!("no node returned a slot map; last seen: {last}") };
+        let mut current = self.map.lock().unwrap_or_else(PoisonError::into_inner);
+        if rank(&map) >= (current.epoch, 0) {
+            *current = map;
+        }
+        Ok(())
+    }
+
+    /// Keeps the map current until `stop`.
+    pub async fn follow(self, stop: CancellationToken) {
+        loop {
+            tokio::select! {
+                () = self.stale.notified() => {}
+                () = tokio::time::sleep(Duration::from_secs(5)) => {}
+                () = stop.cancelled() => return,
+            }
+            if let Err(error) = self.refresh().await {
+                tracing::warn!("{error:#}");
+            }
+            // Many workers report the same change at once. One refresh serves them all.
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    }
+
+    /// Opens a dedicated connection to a node.
+    ///
+    /// # Errors
+    /// Connecting failed or timed out. Nothing was sent.
+    pub async fn connect(&self, node: &str) -> Result<MultiplexedConnection> {
+        let client = self.settings.client(self.settings.node(node)?)?;
+        let config = AsyncConnectionConfig::new()
+            .set_connection_timeout(Some(self.timeouts.connect))
+            .set_response_timeout(Some(self.timeouts.response));
+        let connecting = client.get_multiplexed_async_connection_with_config(&config);
+        // The crate's own timeout covers TCP only.
+        match tokio::time::timeout(self.timeouts.connect, connecting).await {
+            Ok(connection) => connection.with_context(|| format!("{node} cannot be connected to")),
+            Err(_) => bail!("{node} cannot be connected to within {:?}", self.timeouts.connect),
+        }
+    }
+
+    async fn query_slots(&self, node: &str) -> Result<SlotMap> {
+        let known = self.query_connections.lock().unwrap_or_else(PoisonError::into_inner).remove(node);
+        let mut connection = match known {
+            Some(connection) => connection,
+            None => self.connect(node).await?,
+        };
+        let mut pipeline = redis::pipe();
+        pipeline.cmd("CLUSTER").arg("SLOTS").cmd("CLUSTER").arg("INFO");
+        let (slots, info): (Value, String) = pipeline
+            .query_async(&mut connection)
+            .await
+            .with_context(|| format!("querying the slots of {node} failed"))?;
+        self.query_connections.lock().unwrap_or_else(PoisonError::into_inner).insert(node.to_owned(), connection);
+        let host = node.rsplit_once(':').map_or(node, |(host, _)| host);
+        Ok(SlotMap { epoch: epoch(&info), ranges: ranges(&slots, host)? })
+    }
+}
+
+/// Ranks views by epoch, then by the number of slots covered.
+fn rank(map: &SlotMap) -> (u64, usize) {
+    (map.epoch, map.covered())
+}
+
+fn epoch(info: &str) -> u64 {
+    let line = info.lines().find_map(|line| line.strip_prefix("cluster_current_epoch:"));
+    line.and_then(|text| text.trim().parse().ok()).unwrap_or(0)
+}
+
+fn single_address(url: &str) -> Result<String> {
+    match url.into_connection_info().context("the redis address is invalid")?.addr() {
+        ConnectionAddr::Tcp(host, port) | ConnectionAddr::TcpTls { host, port, .. } => Ok(format!("{host}:{port}")),
+        other => bail!("{other} is not reached over TCP"),
+    }
+}
+
+/// Parses the reply to `CLUSTER SLOTS`. A node that announces no endpoint gets the queried host.
+pub fn ranges(slots: &Value, asked: &str) -> Result<Vec<Range>> {
+    let Value::Array(entries) = slots else { bail!("CLUSTER SLOTS did not return a list") };
+    entries.iter().map(|entry| range(entry, asked)).collect()
+}
+
+fn range(entry: &Value, asked: &str) -> Result<Range> {
+    let Value::Array(parts) = entry else { bail!("CLUSTER SLOTS returned an entry that is not a list") };
+    ensure!(parts.len() >= 3, "CLUSTER SLOTS returned an entry without owner");
+    let Value::Array(owner) = &parts[2] else { bail!("CLUSTER SLOTS returned an owner that is not a list") };
+    ensure!(owner.len() >= 2, "CLUSTER SLOTS returned an owner without port");
+    let host = Option::<String>::from_redis_value_ref(&owner[0])?.filter(|host| !host.is_empty() && host != "?");
+    let port = u16::from_redis_value_ref(&owner[1])?;
+    Ok(Range {
+        from: u16::from_redis_value_ref(&parts[0])?,
+        to: u16::from_redis_value_ref(&parts[1])?,
+        owner: format!("{}:{port}", host.as_deref().unwrap_or(asked)),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn entry(from: i64, to: i64, host: Value, port: i64) -> Value {
+        let id = Value::BulkString(b"id".to_vec());
+        Value::Array(vec![Value::Int(from), Value::Int(to), Value::Array(vec![host, Value::Int(port), id])])
+    }
+
+    #[test]
+    fn owner_is_the_announced_endpoint_or_the_queried_host() {
+        let slots = Value::Array(vec![
+            entry(0, 99, Value::BulkString(b"a.svc".to_vec()), 1),
+            entry(100, 16_383, Value::Nil, 2),
+        ]);
+        let map = SlotMap { epoch: 1, ranges: ranges(&slots, "asked").unwrap() };
+        assert_eq!(map.owner(99), Some("a.svc:1"));
+        assert_eq!(map.owner(100), Some("asked:2"));
+        assert_eq!(map.covered(), 16_384);
+        assert_eq!(map.shards()["a.svc:1"], [(0, 99)]);
+    }
+
+    #[test]
+    fn view_of_the_later_epoch_ranks_above_the_fuller_one() {
+        let full = SlotMap { epoch: 1, ranges: vec![Range { from: 0, to: 16_383, owner: "a:1".into() }] };
+        let late = SlotMap { epoch: epoch("x:1\r\ncluster_current_epoch:7\r\n"), ranges: vec![] };
+        assert!(rank(&late) > rank(&full));
+    }
+}

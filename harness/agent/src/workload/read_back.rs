@@ -1,0 +1,50 @@
+//! Reads back the keys that a client wrote, for stores that can list them all at once.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use gauntlet_core::history::{Dump, Observation, Operation};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::recorder::Recorder;
+
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// Values by key, each with the revision of its last write if the store has revisions.
+pub type Values = BTreeMap<String, (String, Option<u64>)>;
+
+/// Tries to `read` until it succeeds, and records each key that was written or found.
+///
+/// # Errors
+/// No read succeeded `within` the time; the history then holds a failed dump.
+pub async fn values<F: Future<Output = Result<Values>>>(
+    recorder: &Recorder,
+    within: Duration,
+    read: impl Fn() -> F,
+) -> Result<()> {
+    let deadline = Instant::now() + within;
+    let mut found = loop {
+        match timeout(within, read()).await.context("there was no answer").flatten() {
+            Ok(found) => break found,
+            Err(why) if Instant::now() >= deadline => {
+                let error = format!("the keys could not be read back; last seen: {why:#}");
+                recorder.observe(Observation::DumpFailed { dump: Dump::Values, error: error.clone() })?;
+                bail!(error);
+            }
+            Err(_) => sleep(PAUSE).await,
+        }
+    };
+    let attempts = recorder.history().context("the history cannot be read")?.attempts;
+    let written = attempts.into_iter().filter_map(|attempt| match attempt.op {
+        Operation::Write { key, .. } => Some(key),
+        _ => None,
+    });
+    let keys: BTreeSet<String> = written.chain(found.keys().cloned()).collect();
+    let count = keys.len() as u64;
+    for key in keys {
+        let (value, revision) = found.remove(&key).unzip();
+        recorder.observe(Observation::Value { key, value, revision: revision.flatten() })?;
+    }
+    recorder.observe(Observation::DumpComplete { dump: Dump::Values, count })
+}

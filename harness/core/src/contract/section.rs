@@ -1,0 +1,192 @@
+//! Sections of the contract that a scenario owns: top-level keys that the kernel does not know.
+//!
+//! The owner implements [`Entry`] for the type of the key's entries, and names it with [`Section::of`].
+
+use super::check::Validation;
+use super::deployment::{Deployment, exists};
+use super::model::{Contract, Only, Ref};
+use crate::problem::Problem;
+use crate::yaml;
+use schemars::{JsonSchema, Schema, SchemaGenerator};
+use serde::de::{DeserializeOwned, IgnoredAny, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+use std::any::Any;
+use std::fmt;
+use std::marker::PhantomData;
+use std::sync::Arc;
+
+/// One entry of a list at the top level of `system.yaml`. Doc comments of its fields become the reference page.
+pub trait Entry: DeserializeOwned + JsonSchema + Send + Sync + 'static {
+    /// The top-level key.
+    const KEY: &'static str;
+    /// One sentence that says what the list holds.
+    const DESCRIPTION: &'static str;
+
+    /// The promise that the entry is checked for. It must exist.
+    fn promise(&self) -> Option<&Ref>;
+
+    /// The overlays to which the entry applies. They must exist.
+    fn overlays(&self) -> &Only;
+
+    /// The namespace of the system that the entry names, which a run then creates.
+    fn namespace(&self) -> Option<&Ref> {
+        None
+    }
+
+    /// Reports the entry's other dangling references and its contradictions.
+    fn validate(&self, _validation: &mut Validation<'_>) {}
+}
+
+/// How to read, validate and describe one top-level key.
+#[derive(Clone, Copy)]
+pub struct Section {
+    pub key: &'static str,
+    /// Parses the key from the text of the file, and adds it to the contract.
+    pub read: fn(file: &str, text: &str, &mut Contract) -> Result<(), Box<Problem>>,
+    pub validate: fn(&mut Validation<'_>),
+    /// The key's JSON schema; `None` if the section only adds definitions to a key of the kernel.
+    pub schema: fn(&mut SchemaGenerator) -> Option<Schema>,
+}
+
+impl Section {
+    /// The section whose entries have this type.
+    pub const fn of<T: Entry>() -> Self {
+        Self { key: T::KEY, read: read::<T>, validate: validate::<T>, schema: schema::<T> }
+    }
+}
+
+/// The entries of the sections that were read.
+#[derive(Debug, Clone, Default)]
+pub struct Sections {
+    lists: Vec<Arc<dyn Any + Send + Sync>>,
+    pub(super) namespaces: Vec<Ref>,
+}
+
+impl Contract {
+    /// The entries of a section, in all overlays.
+    pub fn entries<T: Entry>(&self) -> &[T] {
+        self.sections.lists.iter().find_map(|list| list.downcast_ref::<Vec<T>>()).map_or(&[], Vec::as_slice)
+    }
+}
+
+impl<'a> Deployment<'a> {
+    /// The entries of a section that apply to this overlay.
+    pub fn entries<T: Entry>(self) -> impl Iterator<Item = &'a T> + Send {
+        self.contract.entries::<T>().iter().filter(move |entry| exists(entry.overlays(), self.overlay_name))
+    }
+}
+
+fn read<T: Entry>(file: &str, text: &str, contract: &mut Contract) -> Result<(), Box<Problem>> {
+    let List::<T>(entries) = yaml::parse(file, text)?;
+    contract.sections.namespaces.extend(entries.iter().filter_map(T::namespace).cloned());
+    contract.sections.lists.push(Arc::new(entries));
+    Ok(())
+}
+
+fn validate<T: Entry>(validation: &mut Validation<'_>) {
+    for entry in validation.contract.entries::<T>() {
+        validation.overlays(entry.overlays());
+        if let Some(promise) = entry.promise() {
+            validation.promise(promise);
+        }
+        entry.validate(validation);
+    }
+}
+
+fn schema<T: Entry>(generator: &mut SchemaGenerator) -> Option<Schema> {
+    let mut schema = generator.subschema_for::<Vec<T>>();
+    schema.insert("description".to_owned(), T::DESCRIPTION.into());
+    Some(schema)
+}
+
+/// The list under `T::KEY`, parsed from a whole file, so that its errors have their position there.
+struct List<T>(Vec<T>);
+
+impl<'de, T: Entry> Deserialize<'de> for List<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_map(ListVisitor(PhantomData))
+    }
+}
+
+struct ListVisitor<T>(PhantomData<T>);
+
+impl<'de, T: Entry> Visitor<'de> for ListVisitor<T> {
+    type Value = List<T>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a contract")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<List<T>, A::Error> {
+        let mut entries = Vec::new();
+        while let Some(key) = map.next_key::<String>()? {
+            if key == T::KEY {
+                entries = map.next_value()?;
+            } else {
+                map.next_value::<IgnoredAny>()?;
+            }
+        }
+        Ok(List(entries))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[derive(Deserialize, JsonSchema)]
+    #[serde(deny_unknown_fields)]
+    struct Alarm {
+        namespace: Ref,
+        promise: Ref,
+        #[serde(default)]
+        overlays: Only,
+    }
+
+    impl Entry for Alarm {
+        const KEY: &'static str = "alarms";
+        const DESCRIPTION: &'static str = "Alarms.";
+
+        fn promise(&self) -> Option<&Ref> {
+            Some(&self.promise)
+        }
+
+        fn overlays(&self) -> &Only {
+            &self.overlays
+        }
+
+        fn namespace(&self) -> Option<&Ref> {
+            Some(&self.namespace)
+        }
+    }
+
+    fn parse(more: &str) -> Result<Contract, String> {
+        let text = format!(
+            "name: a\noverlays: {{b: {{path: b, default: true}}, c: {{path: c}}}}\npromises: [{{id: p, says: s}}]\n{more}"
+        );
+        Contract::parse_with("file", &text, &[Section::of::<Alarm>()]).map_err(|problems| problems.to_string())
+    }
+
+    #[test]
+    fn an_overlay_has_its_entries_and_a_run_creates_their_namespaces() {
+        let contract =
+            parse("alarms: [{namespace: x, promise: p, overlays: [c]}, {namespace: y, promise: p}]").unwrap();
+        let count = |overlay| contract.deployment(Some(overlay)).unwrap().entries::<Alarm>().count();
+        assert_eq!([count("b"), count("c")], [1, 2]);
+        assert_eq!(contract.prerequisites.namespaces.len(), 2);
+        assert!(parse("").unwrap().entries::<Alarm>().is_empty());
+    }
+
+    #[test]
+    fn mistakes_in_a_section_are_reported_with_their_position() {
+        for (more, expected) in [
+            ("alarm: []", ["file:4:1", "`alarms`"]),
+            ("alarms:\n  - {namespace: x, promise: q}", ["file:5:", "no promise is called `q`"]),
+            ("alarms:\n  - {namespace: x, promise: p, overlays: [d]}", ["file:5:", "no overlay is called `d`"]),
+            ("alarms:\n  - {namespace: x, promise: p, loud: true}", ["file:5:", "unknown key `loud`"]),
+        ] {
+            let problems = parse(more).unwrap_err();
+            assert!(expected.iter().all(|part| problems.contains(part)), "{problems}");
+        }
+    }
+}

@@ -1,0 +1,184 @@
+//! Tables and sequences of a database, with digests of their rows.
+
+use super::{Change, Difference, Property};
+use crate::finding::Finding;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The schema of the test dataset, and the name of its one table outside of that schema. Only Gauntlet uses them.
+pub const OWN: &str = "gauntlet_kept";
+
+/// Relations by schema-qualified name, as written in SQL.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TablesDump {
+    pub relations: BTreeMap<String, Relation>,
+}
+
+/// A table, a materialized view or a sequence.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Relation {
+    pub schema: String,
+    /// Whether the relation belongs to the test dataset, which only Gauntlet writes.
+    pub in_dataset: bool,
+    /// Digest of its owner, columns, constraints and indexes.
+    pub definition: String,
+    pub contents: Contents,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Contents {
+    /// The digest covers all rows, in a canonical order.
+    Rows { count: u64, digest: String },
+    /// The sequence's last value, negated for a descending sequence, and whether that value was handed out.
+    Sequence { last: i64, is_used: bool },
+}
+
+/// A target for point-in-time recovery.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecoveryMoment {
+    /// By the server's clock, as `recovery_target_time` takes it.
+    pub time: String,
+    /// Why the write-ahead log up to that time is not archived; `None` if it is.
+    pub unarchived: Option<Finding>,
+}
+
+impl TablesDump {
+    /// The relations that are missing or changed in `now`, and new relations of the test dataset. Other new tables are
+    /// ignored, and so is a sequence that advanced: it skips values after a crash. The deployment's programs keep
+    /// writing to their tables, so those only have to exist, and to have rows if they had any.
+    pub fn against(&self, now: &Self) -> Vec<Difference> {
+        let mut differences = Vec::new();
+        for (name, before) in &self.relations {
+            let change = match now.relations.get(name) {
+                None => Some(Change::Gone),
+                Some(after) => before.changed(after),
+            };
+            differences.extend(change.map(|change| Difference::of_relation(&before.schema, name, change)));
+        }
+        let added = now.relations.iter().filter(|(name, it)| it.in_dataset && !self.relations.contains_key(*name));
+        differences.extend(added.map(|(name, it)| Difference::of_relation(&it.schema, name, Change::New)));
+        differences
+    }
+
+    /// The relations that are unchanged in a later dump. Those that change by themselves cannot be compared.
+    #[must_use]
+    pub fn unchanged_in(&self, later: &Self) -> Self {
+        let same = self.relations.iter().filter(|(name, relation)| later.relations.get(*name) == Some(relation));
+        Self { relations: same.map(|(name, relation)| (name.clone(), relation.clone())).collect() }
+    }
+
+    /// The number of tables and sequences in the test dataset.
+    pub fn dataset_len(&self) -> usize {
+        self.relations.values().filter(|relation| relation.in_dataset).count()
+    }
+
+    /// The size of the dump, as text.
+    pub fn summary(&self) -> String {
+        let rows = |relation: &Relation| match relation.contents {
+            Contents::Rows { count, .. } => count,
+            Contents::Sequence { .. } => 0,
+        };
+        let rows: u64 = self.relations.values().map(rows).sum();
+        format!("{rows} rows in {} tables and sequences", self.relations.len())
+    }
+}
+
+impl Relation {
+    fn changed(&self, now: &Self) -> Option<Change> {
+        match (&self.contents, &now.contents) {
+            (Contents::Rows { count, .. }, Contents::Rows { count: counted, .. })
+                if !self.in_dataset && self.definition == now.definition && (*count == 0 || *counted > 0) =>
+            {
+                None
+            }
+            (Contents::Rows { count, .. }, Contents::Rows { count: counted, .. }) if count != counted => {
+                Some(Change::changed(Property::Rows, count, counted))
+            }
+            (Contents::Rows { digest, .. }, Contents::Rows { digest: found, .. }) if digest != found => {
+                Some(Change::Other { property: Property::Content })
+            }
+            (Contents::Sequence { last, is_used }, Contents::Sequence { last: at, is_used: used })
+                if (at, used) < (last, is_used) =>
+            {
+                Some(Change::changed(Property::Position, last, at))
+            }
+            (Contents::Rows { .. }, Contents::Sequence { .. }) | (Contents::Sequence { .. }, Contents::Rows { .. }) => {
+                Some(Change::Other { property: Property::Type })
+            }
+            _ if self.definition != now.definition => Some(Change::Other { property: Property::Definition }),
+            _ => None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn rows(count: u64, digest: &str) -> Contents {
+        Contents::Rows { count, digest: digest.into() }
+    }
+
+    fn at(last: i64, is_used: bool) -> Contents {
+        Contents::Sequence { last, is_used }
+    }
+
+    fn dump(relations: &[(&str, bool, &str, Contents)]) -> TablesDump {
+        let relation = |(name, in_dataset, definition, contents): &(&str, bool, &str, Contents)| {
+            let (schema, definition) = ("s".to_owned(), (*definition).to_owned());
+            ((*name).to_owned(), Relation { schema, in_dataset: *in_dataset, definition, contents: contents.clone() })
+        };
+        TablesDump { relations: relations.iter().map(relation).collect() }
+    }
+
+    #[test]
+    fn tables_of_others_may_be_written_to_but_not_be_empty() {
+        let before = dump(&[("orders", false, "d", rows(20, "a"))]);
+        for (after, expected) in [
+            (rows(20, "a"), None),
+            (rows(21, "b"), None),
+            (rows(19, "c"), None),
+            (rows(0, ""), Some(Change::changed(Property::Rows, 20, 0))),
+        ] {
+            let found = before.against(&dump(&[("orders", false, "d", after.clone())]));
+            assert_eq!(found.into_iter().map(|it| it.change).next(), expected, "{after:?}");
+        }
+    }
+
+    #[test]
+    fn rows_definitions_and_sequences_count_and_a_sequence_may_go_on() {
+        for (before, after, expected) in [
+            (("d", rows(2, "a")), ("d", rows(2, "a")), None),
+            (("d", rows(2, "a")), ("d", rows(1, "b")), Some(Change::changed(Property::Rows, 2, 1))),
+            (("d", rows(2, "a")), ("d", rows(2, "b")), Some(Change::Other { property: Property::Content })),
+            (("d", rows(2, "a")), ("e", rows(2, "a")), Some(Change::Other { property: Property::Definition })),
+            (("d", rows(2, "a")), ("d", at(1, true)), Some(Change::Other { property: Property::Type })),
+            (("d", at(7, true)), ("d", at(7, true)), None),
+            (("d", at(7, true)), ("d", at(39, true)), None),
+            (("d", at(7, true)), ("d", at(1, false)), Some(Change::changed(Property::Position, 7, 1))),
+            (("d", at(1, true)), ("d", at(1, false)), Some(Change::changed(Property::Position, 1, 1))),
+        ] {
+            let of = |(definition, contents): &(&str, Contents)| dump(&[("s.t", true, *definition, contents.clone())]);
+            let found = of(&before).against(&of(&after));
+            let found: Vec<Change> = found.into_iter().map(|difference| difference.change).collect();
+            assert_eq!(found, expected.into_iter().collect::<Vec<_>>(), "{before:?} {after:?}");
+        }
+    }
+
+    #[test]
+    fn missing_tables_and_new_dataset_tables_are_differences() {
+        let before = dump(&[("s.a", false, "d", rows(1, "a"))]);
+        let now = dump(&[("s.own", true, "d", rows(1, "a")), ("s.other", false, "d", rows(1, "a"))]);
+        let expected =
+            [Difference::of_relation("s", "s.a", Change::Gone), Difference::of_relation("s", "s.own", Change::New)];
+        assert_eq!(before.against(&now), expected);
+    }
+
+    #[test]
+    fn relations_that_change_between_dumps_are_excluded() {
+        let first = dump(&[("s.still", true, "d", rows(1, "a")), ("s.busy", false, "d", rows(1, "a"))]);
+        let later = dump(&[("s.still", true, "d", rows(1, "a")), ("s.busy", false, "d", rows(2, "b"))]);
+        assert_eq!(first.unchanged_in(&later), dump(&[("s.still", true, "d", rows(1, "a"))]));
+    }
+}

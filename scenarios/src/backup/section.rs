@@ -1,0 +1,135 @@
+//! Scheduled backups, and the steps that restore them.
+
+use crate::driver;
+use gauntlet_core::contract::check::Validation;
+use gauntlet_core::contract::model::{Only, Ref};
+use gauntlet_core::contract::section::Entry;
+use gauntlet_core::contract::store::{RestoreStep, Store, five_minutes};
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::yaml::Located;
+use serde::Deserialize;
+
+/// A scheduled backup and its restore procedure.
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Backup {
+    /// The name in reports.
+    pub name: Located<String>,
+    /// The entry of `stores` that is backed up.
+    pub store: Ref,
+    /// The workload, a CronJob, that takes the backup.
+    pub workload: Ref,
+    /// The schedule that the CronJob must have, in the notation of cron.
+    pub schedule: String,
+    /// The PersistentVolumeClaim that the backup is written to.
+    pub claim: String,
+    /// Paths of the files that one backup run writes, relative to the claim: `{time}` stands for the time in UTC as
+    /// `YYYYMMDDTHHMMSSZ`, `{stream}` for each of the store's streams in turn.
+    pub files: String,
+    /// The `successfulJobsHistoryLimit` that the CronJob must have.
+    #[serde(default)]
+    pub keep_successful: Option<u32>,
+    /// The `failedJobsHistoryLimit` that the CronJob must have.
+    #[serde(default)]
+    pub keep_failed: Option<u32>,
+    /// A backup can still be restored after a newer one was taken. Only for point-in-time recovery.
+    #[serde(default)]
+    pub retains_older: bool,
+    /// The restore steps, in order.
+    pub restore: Vec<RestoreStep>,
+    /// The time limit for the backup and for each restore step.
+    #[serde(default = "five_minutes")]
+    pub within: HumanDuration,
+    /// The id of the promise that checks of the backup count for.
+    #[serde(default)]
+    pub promise: Option<Ref>,
+    /// The overlays to which this entry applies; empty means all.
+    #[serde(default)]
+    pub overlays: Only,
+}
+
+/// The placeholder for the target time of a point-in-time recovery.
+const MOMENT: &str = "{until}";
+
+impl Backup {
+    /// Whether the restore is a point-in-time recovery, which requires the store to archive its write-ahead log.
+    pub fn is_to_moment(&self) -> bool {
+        self.restore.iter().any(|step| match step {
+            RestoreStep::Exec { command, .. } => command.iter().any(|word| word.contains(MOMENT)),
+            RestoreStep::RunJob { env, .. } => env.values().any(|value| value.contains(MOMENT)),
+            _ => false,
+        })
+    }
+
+    /// A copy whose restore recovers to this time, such as `2026-02-13 12:00:00.123456+00`.
+    #[must_use]
+    pub fn to_moment(&self, moment: &str) -> Self {
+        let mut backup = self.clone();
+        for step in &mut backup.restore {
+            match step {
+                RestoreStep::Exec { command, .. } => {
+                    command.iter_mut().for_each(|word| *word = word.replace(MOMENT, moment));
+                }
+                RestoreStep::RunJob { env, .. } => {
+                    env.values_mut().for_each(|value| *value = value.replace(MOMENT, moment));
+                }
+                _ => {}
+            }
+        }
+        backup
+    }
+}
+
+impl Entry for Backup {
+    const KEY: &'static str = "backups";
+    const DESCRIPTION: &'static str = "Scheduled backups, and the steps that restore them.";
+
+    fn promise(&self) -> Option<&Ref> {
+        self.promise.as_ref()
+    }
+
+    fn overlays(&self) -> &Only {
+        &self.overlays
+    }
+
+    fn validate(&self, validation: &mut Validation<'_>) {
+        let contract = validation.contract;
+        validation.not_empty(&self.name);
+        validation.store(&self.store);
+        validation.workload(&self.workload);
+        if !self.files.contains("{time}") {
+            validation.add(&self.name, "files must contain {time}, which distinguishes backups");
+        }
+        let can_recover =
+            |store: &Store| store.name.value == self.store.value && driver::of(store).test_data().recovers_to_moment();
+        if self.is_to_moment() && !contract.stores.iter().any(can_recover) {
+            validation.add(&self.name, "this kind of store has no point-in-time recovery ({until})");
+        }
+        for name in RestoreStep::missing_workloads(&self.restore, contract) {
+            validation.add(&self.name, format!("its restore needs the workload `{name}`, which does not exist"));
+        }
+        if self.retains_older && !self.is_to_moment() {
+            validation.add(&self.name, "`retainsOlder` needs a restore step with `{until}`");
+        }
+        if self.restore.iter().any(|step| matches!(step, RestoreStep::ApplyOverlay { .. })) {
+            validation.add(&self.name, "`apply-overlay` is only allowed in `migrations`, not in a restore");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::systems;
+
+    #[test]
+    fn only_a_restore_with_until_promises_point_in_time_recovery() {
+        let mut backup = systems::load("cordum").unwrap().contract.entries::<Backup>()[0].clone();
+        assert!(!backup.is_to_moment());
+        let command = |moment: &str| vec!["recover".to_owned(), format!("--until={moment}")];
+        backup.restore = vec![RestoreStep::Exec { pod: "p".into(), command: command("{until}") }];
+        assert!(backup.is_to_moment());
+        let restore = backup.to_moment("2026-02-13 12:00:00+00").restore;
+        assert_eq!(restore, [RestoreStep::Exec { pod: "p".into(), command: command("2026-02-13 12:00:00+00") }]);
+    }
+}

@@ -1,0 +1,95 @@
+//! Compares the settings of stores in the manifests with the contract. A running server reports its own.
+
+use crate::driver;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::property::{Compared, PropertyDifference};
+use gauntlet_core::proposal::{self, Settings};
+use gauntlet_core::{Check, CheckResult, Situation, Subject};
+use serde_json::Value;
+
+/// One result of that scenario for each promised setting whose value the manifests determine.
+pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value]) -> Vec<CheckResult> {
+    let all = Manifest::rendered(objects);
+    let manifests = Manifests::of(&all);
+    let results = deployment.stores().filter_map(|store| {
+        let promised = deployment.workload(&store.workload.value)?;
+        let place = (promised.namespace.as_str(), promised.name.as_str());
+        let found = manifests.workloads.iter().find(|it| (it.namespace, it.name) == place)?;
+        Some(of_store(scenario, deployment, store, found, &Settings::of(&manifests, found)))
+    });
+    results.flatten().collect()
+}
+
+fn of_store(
+    scenario: &str,
+    deployment: Deployment<'_>,
+    store: &Store,
+    found: &Workload<'_>,
+    configured: &Settings,
+) -> Vec<CheckResult> {
+    let is_on = |name| configured.directive(name).is_some_and(|value| value.eq_ignore_ascii_case("yes"));
+    let settings =
+        driver::of(store).settings(deployment, store).into_iter().filter(|it| it.enabled_by.is_none_or(is_on));
+    let results = settings.filter_map(|setting| {
+        let promise = setting.promise.filter(|promise| deployment.is_promised(promise))?;
+        // A setting that the manifests lack may be in a Secret or a custom image.
+        let default = || is_known(found, configured).then_some(setting.default.as_str());
+        let value = (setting.read)(configured, setting.name).or_else(default)?;
+        let check = Check::new(scenario, setting.check, promise.as_str()).about(Subject::workload(found.name));
+        let compared = |differences| Compared { properties: vec![setting.name.to_owned()], differences };
+        let difference = PropertyDifference::new(setting.name, setting.expected.as_str(), value);
+        let check = check.when(Situation::NoFault);
+        Some(if setting.is_met_by(value) {
+            check.held(compared(vec![]))
+        } else {
+            check.broken(compared(vec![difference]))
+        })
+    });
+    results.collect()
+}
+
+/// Whether the documented server defaults apply to settings that the manifests lack.
+fn is_known(workload: &Workload<'_>, configured: &Settings) -> bool {
+    let mut images = workload.containers().filter_map(|container| container["image"].as_str());
+    configured.are_whole() && images.all(proposal::is_at_hand)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::systems;
+    use gauntlet_core::yaml;
+
+    #[test]
+    fn a_setting_that_differs_breaks_its_promise() {
+        let system = systems::load("cordum").unwrap();
+        let text = std::fs::read_to_string(system.folder.join("rendered/production.yaml")).unwrap();
+        let rendered = yaml::parse_all("production", &text).unwrap();
+        let (redis, nats) = (("cordum-redis-config", "redis.conf"), ("cordum-nats-cluster-config", "nats.conf"));
+        for ((name, key), text, expected) in [
+            (redis, "appendonly yes\nappendfsync always\ncluster-node-timeout 5000\n", &[][..]),
+            (redis, "appendonly no\ncluster-node-timeout 5000\n", &["redis.cluster appendonly: no, promised yes"]),
+            (
+                redis,
+                "appendonly yes\ncluster-node-timeout 10000\n",
+                &["redis.failover cluster-node-timeout: 10000, promised 5000"],
+            ),
+            (
+                redis,
+                "appendonly yes\nappendfsync no\ncluster-node-timeout 5000\n",
+                &["redis.cluster appendfsync: no, promised everysec"],
+            ),
+            (nats, "jetstream {store_dir: /data}\n", &["nats.durability sync_interval: 2m, promised 1s"]),
+        ] {
+            let mut objects = rendered.clone();
+            objects.iter_mut().find(|it| it["metadata"]["name"] == name).unwrap()["data"][key] = text.into();
+            let results = check("s", system.contract.deployment(None).unwrap(), &objects);
+            let broken = results.iter().filter(|result| result.is_broken());
+            let broken: Vec<String> = broken.map(|it| format!("{} {}", it.check.promise, it.finding)).collect();
+            assert!(results.len() >= 3 && broken == expected, "{text}: {broken:?}");
+        }
+    }
+}

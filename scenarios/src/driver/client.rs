@@ -1,0 +1,45 @@
+//! How the agent's client of a store is configured.
+
+use gauntlet_core::Seed;
+use gauntlet_core::contract::store::Store;
+use serde_json::Value;
+
+/// The durable consumer of a fleet's stream.
+pub const CONSUMER: &str = "gauntlet";
+
+/// One client of a store.
+pub struct Connection<'a> {
+    pub store: &'a Store,
+    /// `host:port` of the members that it may use; at least one.
+    pub endpoints: Vec<&'a str>,
+    /// The name of its pod, unique within the run.
+    pub pod: String,
+    /// The name of its fleet.
+    pub fleet: &'a str,
+    /// The fleet's name as an identifier in upper case, for its stream or table.
+    pub identifier: String,
+    /// Whether it also consumes what it publishes.
+    pub consumes: bool,
+    pub seed: Seed,
+}
+
+impl Connection<'_> {
+    /// The host and port of the first endpoint.
+    pub fn host_and_port(&self) -> (String, String) {
+        let first = self.endpoints.first().and_then(|endpoint| endpoint.rsplit_once(':'));
+        first.map(|(host, port)| (host.to_owned(), port.to_owned())).unwrap_or_default()
+    }
+}
+
+/// The configuration of a client.
+#[derive(Default)]
+pub struct ClientSpec {
+    /// Environment variables with their values.
+    pub variables: Vec<(&'static str, String)>,
+    /// The variable that gets the store's password.
+    pub password: Option<&'static str>,
+    /// The prefix of the variables `_TLS_CA`, `_TLS_CERT` and `_TLS_KEY`, which name the files of the store's `clientTls`.
+    pub tls: Option<&'static str>,
+    /// The settings of its workload, under `store`.
+    pub settings: Option<Value>,
+}

@@ -1,0 +1,174 @@
+//! What scenarios know of a kind of store: the [`Driver`] trait, which each folder of `stores` implements.
+//!
+//! - [`members`]: the pods of a store
+//! - [`client`]: how a client connects
+//! - [`test_data`]: the test dataset of backups and migrations
+//! - [`replication`]: an optional ability: whether replicas can take over
+//! - [`setting`]: server settings that the contract specifies
+//! - [`checks`]: checks and findings that several kinds share
+
+pub mod checks;
+pub mod client;
+pub mod members;
+pub mod replication;
+pub mod setting;
+pub mod test_data;
+
+pub use members::Members;
+
+use client::{ClientSpec, Connection};
+use gauntlet_cluster::mutual_tls::Protocol;
+use gauntlet_core::checks::input::{Allowance, Model};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::check::Validation;
+use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::expectation;
+use replication::Replication;
+use setting::Setting;
+use std::any::Any;
+use std::sync::Arc;
+use std::time::Duration;
+use test_data::TestData;
+
+/// No acknowledged write may be lost.
+pub const NO_LOSS: Allowance = Allowance { plain_percent: 0.0, replicated: 0 };
+
+/// One kind of store, with the settings that the contract gives under `kind`.
+pub trait Driver: Any + Send + Sync {
+    /// The name of its folder in the agent's `stores`.
+    fn protocol(&self) -> &'static str;
+
+    /// The operations of its client.
+    fn model(&self) -> Model;
+
+    /// Its image, and what diagnostics ask its members.
+    fn kind(&self) -> StoreKind;
+
+    /// The configuration of a client.
+    fn client(&self, connection: &Connection<'_>) -> ClientSpec;
+
+    fn test_data(&self) -> &dyn TestData;
+
+    /// The longest time between acknowledging a write and syncing it to disk. Zero if writes are synced before they are
+    /// acknowledged; `None` if no sync is promised.
+    fn synced_within(&self) -> Option<Duration> {
+        Some(Duration::ZERO)
+    }
+
+    /// How many acknowledged writes may be lost with a pod or a node, and the promise that says so. `None` if the contract
+    /// does not say.
+    fn allowance<'a>(&self, _deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
+        Some((NO_LOSS, durability(store)))
+    }
+
+    /// The time whose writes may be lost with the power of one node, in addition to the allowance.
+    fn unsynced_on_node_loss(&self, _deployment: Deployment<'_>, _store: &Store) -> Option<Duration> {
+        None
+    }
+
+    /// Whether its client asks replicas to confirm some of the writes.
+    fn confirms_by_replica(&self) -> bool {
+        false
+    }
+
+    /// Whether its members vote, so that an objective under `consensus` applies to it.
+    fn votes(&self) -> bool {
+        false
+    }
+
+    /// Why a workload with this many replicas cannot be such a store.
+    fn size_problem(&self, _members: u32) -> Option<String> {
+        None
+    }
+
+    /// Reports other contradictions between the store's entry and its kind.
+    fn validate(&self, _store: &Store, _validation: &mut Validation<'_>) {}
+
+    /// The settings that its servers must have.
+    fn settings<'a>(&self, _deployment: Deployment<'a>, _store: &'a Store) -> Vec<Setting<'a>> {
+        vec![]
+    }
+
+    /// How its ports are probed for mutual TLS; `None` if they cannot be.
+    fn mutual_tls(&self, _store: &Store) -> Option<MutualTls> {
+        None
+    }
+
+    fn replication(&self) -> Option<&dyn Replication> {
+        None
+    }
+}
+
+/// The protocols of a store that requires client certificates.
+#[derive(Debug, Clone, Copy)]
+pub struct MutualTls {
+    pub clients: Protocol,
+    pub peers: Option<PeerPort>,
+}
+
+/// The port on which members talk to each other.
+#[derive(Debug, Clone, Copy)]
+pub struct PeerPort {
+    pub protocol: Protocol,
+    /// A word of its name in the contract or the pod.
+    pub name: &'static str,
+    /// Its number if no port has that name.
+    pub usual: Option<u16>,
+}
+
+/// The kind of a store that has this driver.
+pub fn bind(driver: impl Driver) -> StoreKind {
+    let kind = driver.kind();
+    let driver: Box<dyn Driver> = Box::new(driver);
+    StoreKind { driver: Some(Arc::new(driver)), ..kind }
+}
+
+/// The driver of a store.
+///
+/// # Panics
+/// The contract was not read with [`registry::sections`](crate::registry::sections), which is a bug.
+pub fn of(store: &Store) -> &dyn Driver {
+    let driver = store.kind.driver.as_ref().and_then(|driver| driver.downcast_ref::<Box<dyn Driver>>());
+    driver.expect("contracts are read with the section of the drivers").as_ref()
+}
+
+/// The driver of a store, if it is of this kind.
+pub fn of_kind<D: Driver>(store: &Store) -> Option<&D> {
+    (of(store) as &dyn Any).downcast_ref()
+}
+
+/// Whether a store is of this kind.
+pub fn is<D: Driver>(store: &Store) -> bool {
+    of_kind::<D>(store).is_some()
+}
+
+/// The stores of one kind, each with its driver.
+pub fn each<D: Driver>(deployment: Deployment<'_>) -> impl Iterator<Item = (&Store, &D)> {
+    deployment.stores().filter_map(|store| Some((store, of_kind(store)?)))
+}
+
+/// The id of the promise that the store keeps its data, or else that of the expectation.
+pub fn durability(store: &Store) -> &str {
+    store.durability().map_or(expectation::KEEPS_DATA.id, |promise| promise.as_str())
+}
+
+/// The promises that the store's own entry names.
+pub fn promises(store: &Store) -> impl Iterator<Item = &str> {
+    store.promise.iter().chain(&store.durability_promise).map(|promise| promise.as_str())
+}
+
+/// The loss that the store's objective under `failover` allows, and its promise.
+pub fn failover_allowance<'a>(deployment: Deployment<'a>, store: &Store) -> Option<(Allowance, &'a str)> {
+    let objective = deployment.failover(&store.name.value)?;
+    let allowance = Allowance { plain_percent: objective.plain_loss_percent, replicated: objective.replicated_loss };
+    Some((allowance, objective.promise.as_str()))
+}
+
+/// The allowance of a database with one primary. A single server keeps what it has committed. Replicas may lack writes at a
+/// failover, unless the contract promises otherwise.
+pub fn allowance_of_primary<'a>(deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
+    let workload = deployment.workload(&store.workload.value);
+    let is_alone = workload.is_none_or(|workload| deployment.replicas(workload) == 1);
+    let keeps_all = (is_alone || store.durability().is_some()).then(|| (NO_LOSS, durability(store)));
+    failover_allowance(deployment, store).or(keeps_all)
+}

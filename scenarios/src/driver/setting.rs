@@ -1,0 +1,53 @@
+//! Server settings that the contract specifies for a store: when data is synced to disk, and when a member counts as failed.
+
+use gauntlet_core::contract::model::Ref;
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::proposal::Settings;
+use gauntlet_core::{CheckKind, check_kinds};
+
+check_kinds! {
+    pub SYNC_INTERVAL = "sync-interval", "sync interval of {subject} as promised",
+        "{subject} is not deployed as promised: {finding}";
+}
+
+#[derive(Debug, Clone)]
+pub struct Setting<'a> {
+    pub check: CheckKind,
+    /// The server's name for the setting.
+    pub name: &'static str,
+    pub expected: String,
+    pub promise: Option<&'a Ref>,
+    /// The server's value where its configuration has none.
+    pub default: String,
+    /// Another value that keeps the promise.
+    pub stricter: Option<&'static str>,
+    /// A directive that must be `yes` for the setting to have an effect.
+    pub enabled_by: Option<&'static str>,
+    /// Finds the value of the setting with this name in a workload's manifests.
+    pub read: for<'s> fn(&'s Settings, &str) -> Option<&'s str>,
+}
+
+impl<'a> Setting<'a> {
+    /// A directive of a configuration file or a command line.
+    pub fn new(check: CheckKind, name: &'static str, expected: &str, default: &str, promise: Option<&'a Ref>) -> Self {
+        let (expected, default) = (expected.to_owned(), default.to_owned());
+        Self {
+            check,
+            name,
+            expected,
+            promise,
+            default,
+            stricter: None,
+            enabled_by: None,
+            read: |all, name| all.directive(name),
+        }
+    }
+
+    /// Whether a value from the server or its configuration equals the expected one, or is stricter.
+    pub fn is_met_by(&self, found: &str) -> bool {
+        let same_time =
+            || HumanDuration::parse(found).is_some_and(|it| Some(it) == HumanDuration::parse(&self.expected));
+        let is_stricter = self.stricter.is_some_and(|value| found.eq_ignore_ascii_case(value));
+        found.eq_ignore_ascii_case(&self.expected) || same_time() || is_stricter
+    }
+}

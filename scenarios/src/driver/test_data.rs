@@ -1,0 +1,119 @@
+//! What a kind of store adds to the agent's commands `fill`, `dump`, `wipe` and `probe` of the test dataset.
+
+use super::members::Members;
+use async_trait::async_trait;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::dataset::Snapshot;
+use gauntlet_core::dataset::damage::Damage;
+use gauntlet_core::{Error, Finding, Situation};
+
+/// A pod from which a store is reached as its clients reach it.
+#[async_trait]
+pub trait Agent: Sync {
+    fn members(&self) -> Members<'_>;
+
+    /// Runs a command of the store's protocol once, with the driver's [arguments](TestData::arguments), and returns its output.
+    async fn run(&self, command: &str) -> Result<String, String>;
+
+    /// The store's view of its voting peers.
+    async fn peers(&self) -> Result<String, String>;
+}
+
+/// The test dataset in one kind of store. Errors are what the store or its client reported.
+#[async_trait]
+pub trait TestData: Sync {
+    /// Why the dataset cannot be used in this store.
+    fn obstacle(&self, _store: &Store) -> Option<Finding> {
+        None
+    }
+
+    /// Further arguments of an agent's command. The names of the scenario's clients begin with `load`.
+    fn arguments(&self, _command: &str, _load: &str) -> Vec<String> {
+        vec![]
+    }
+
+    /// What the store lacks right after the dataset was written, so that a comparison would show too little.
+    fn gap(&self, _filled: &Snapshot) -> Option<String> {
+        None
+    }
+
+    /// Deletes everything through the store itself.
+    async fn wipe(&self, agent: &dyn Agent) -> Result<(), String> {
+        agent.run("wipe").await.map(drop)
+    }
+
+    /// Checks that every part of the store accepts writes.
+    async fn takes_data(&self, agent: &dyn Agent) -> Result<(), String> {
+        agent.run("probe").await.map(drop)
+    }
+
+    /// Checks that the store has settled after a restore: no member is loading, replaying a log or catching up.
+    async fn is_at_rest(&self, agent: &dyn Agent) -> Result<(), String> {
+        self.takes_data(agent).await
+    }
+
+    /// Adapts the contents of an older store to what this one must hold after a migration.
+    fn after_migration(&self, _before: &mut Snapshot) {}
+
+    /// What `{stream}` stands for in the files of a backup.
+    fn streams(&self) -> &[String] {
+        &[]
+    }
+
+    /// Whether it has point-in-time recovery, and the agent the command `moment`.
+    fn recovers_to_moment(&self) -> bool {
+        false
+    }
+
+    /// The ability to lose some of its members during a backup.
+    fn partial_outages(&self) -> Option<&dyn PartialOutages> {
+        None
+    }
+
+    /// Its own programs, for a store whose contract names no backup.
+    fn dump_programs(&self) -> Option<DumpPrograms<'_>> {
+        None
+    }
+}
+
+#[async_trait]
+pub trait PartialOutages: Sync {
+    /// The members that go down, in order.
+    async fn choose(&self, members: Members<'_>) -> Result<Vec<Outage>, Error>;
+}
+
+/// Members that go down, on top of those that went down before.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Outage {
+    pub situation: Situation,
+    /// The form used in object names.
+    pub word: &'static str,
+    /// In the order in which they are stopped; they are restarted in reverse.
+    pub pods: Vec<String>,
+    /// Whether clients can read all data nevertheless.
+    pub readable: bool,
+    /// Whether the remaining members together hold a copy of all data. Then a backup may be complete even if clients
+    /// cannot read: a leader that has lost its quorum still serves snapshots until it notices.
+    pub copied: bool,
+}
+
+/// Shell scripts that run a store's programs in a server's container. `$1` is the user and `$2` the database.
+#[derive(Debug, Clone, Copy)]
+pub struct DumpPrograms<'a> {
+    pub user: &'a str,
+    pub database: &'a str,
+    /// The names of the two programs in messages.
+    pub names: [&'static str; 2],
+    /// Runs before each of the other scripts.
+    pub login: &'static str,
+    /// Fails with a message unless this server can be backed up and restored.
+    pub check: &'static str,
+    /// Prints the backup.
+    pub dump: &'static str,
+    /// Restores the file `$backup`.
+    pub restore: &'static str,
+    /// The kinds of damage that the restore must refuse.
+    pub refuses: &'static [Damage],
+    /// The distance from the end of a backup to the last byte that a checksum covers.
+    pub checksum_from_end: u64,
+}

@@ -1,0 +1,17 @@
+//! Whether a deployment has pods that a fault can hit.
+
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::{Finding, findings};
+
+findings! {
+    NoServingWorkload = "no-serving-workload" => "it only has jobs";
+}
+
+/// Checks that the deployment has long-running pods.
+///
+/// # Errors
+/// There are none.
+pub(crate) fn has_lasting_pods(deployment: Deployment<'_>) -> Result<(), Finding> {
+    let mut workloads = deployment.workloads();
+    workloads.any(|workload| workload.kind.is_serving()).then_some(()).ok_or(Finding::from(NoServingWorkload))
+}

@@ -1,0 +1,105 @@
+//! The members that no fault was injected into must keep running, also when their probes depend on a quorum.
+
+use crate::driver::Members;
+use crate::running::{self, Instance, Restarted, Running};
+use crate::workload::now_us;
+use gauntlet_cluster::ready;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::{Check, Finding};
+use k8s_openapi::api::core::v1::Probe;
+use kube::ResourceExt;
+use std::time::Duration;
+
+/// The longest that a leader may go on without a majority. That of NATS checks every 10 s whether it heard from one in the last
+/// 10 s, and steps down if not (nats-server, `raft.go`, `lostQuorumCheck` and `lostQuorumInterval`). Until then it keeps confirming,
+/// and its health check shows nothing.
+pub const LOST_QUORUM: Duration = Duration::from_secs(20);
+
+/// How long to observe a server that has no liveness probe.
+const WITHOUT_PROBE: Duration = Duration::from_secs(30);
+
+/// How long the node may take to act on a probe's last failure.
+const ACTS_WITHIN: Duration = Duration::from_secs(10);
+
+/// The containers of all members but the lost ones, as they were before a fault.
+pub struct Survivors<'a> {
+    members: Members<'a>,
+    pods: Vec<String>,
+    before: Running,
+}
+
+impl<'a> Survivors<'a> {
+    pub fn of(members: Members<'a>, lost: &[String]) -> Self {
+        let pods = members.names().into_iter().filter(|pod| !lost.contains(pod)).collect();
+        let mut survivors = Self { members, pods, before: Running::default() };
+        survivors.before = survivors.running(&members.ctx.view().snapshot());
+        survivors
+    }
+
+    fn running(&self, snapshot: &Snapshot) -> Running {
+        let container = self.members.workload.main_container();
+        let instances = ready::pods_of(self.members.workload, snapshot).into_iter().filter_map(|pod| {
+            let status = pod.status.as_ref()?.container_statuses.as_ref()?.iter().find(|it| it.name == container)?;
+            Some((pod.name_any(), Instance::of(status)))
+        });
+        instances.filter(|(pod, _)| self.pods.contains(pod)).collect()
+    }
+
+    /// How long a server must be without quorum for a liveness probe that depends on quorum to kill it.
+    pub fn patience(&self) -> Duration {
+        let (pods, name) = (self.members.pods(), self.members.workload.main_container());
+        let containers = pods.iter().flat_map(|pod| &pod.spec).flat_map(|spec| &spec.containers);
+        let probes = containers.filter(|container| container.name == name).flat_map(|it| &it.liveness_probe);
+        probes.map(time_to_fail).max().map_or(WITHOUT_PROBE, |longest| longest + LOST_QUORUM + ACTS_WITHIN)
+    }
+
+    /// Waits until one is restarted, which is a failure, or until no probe could still restart one.
+    pub async fn await_restart(&self) {
+        let ctx = self.members.ctx;
+        let restarted = |snapshot: &Snapshot| {
+            let restarts = running::restarts(&self.before, &self.running(snapshot));
+            let pods: Vec<String> = restarts.into_iter().map(|restart| restart.pod).collect();
+            if pods.is_empty() { Err("the survivors are still running".to_owned()) } else { Ok(pods) }
+        };
+        let what = "the liveness probes' failure threshold to pass";
+        if let Ok(pods) = ctx.view().until(what, self.patience(), ctx.progress(), restarted).await {
+            ctx.suspect(format!("restarted, though no fault was injected there: {}", pods.join(", ")));
+        }
+    }
+
+    /// Records whether they are still the same containers.
+    pub fn check(&self, check: &Check) {
+        let now = self.running(&self.members.ctx.view().snapshot());
+        let restarted = running::restarts(&self.before, &now);
+        let at_ms = running::first_ms(&restarted, &now).unwrap_or_else(|| now_us() / 1000);
+        let is_kept = restarted.is_empty();
+        let finding = Finding::from(Restarted { pods: self.before.keys().cloned().collect(), restarted });
+        self.members.ctx.record(if is_kept { check.held(finding) } else { check.broken(finding).at(at_ms) });
+    }
+}
+
+/// The longest time from the start of a failure until the probe reaches its failure threshold.
+fn time_to_fail(probe: &Probe) -> Duration {
+    let seconds = |value: Option<i32>, default: u64| value.and_then(|v| u64::try_from(v).ok()).unwrap_or(default);
+    let period = seconds(probe.period_seconds, 10);
+    let failures = seconds(probe.failure_threshold, 3);
+    // The fault may begin just after a probe.
+    Duration::from_secs(period * (failures + 1) + seconds(probe.timeout_seconds, 1))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn time_to_fail_covers_the_failure_threshold_and_one_more_period() {
+        let probe = |period, failures, timeout| Probe {
+            period_seconds: period,
+            failure_threshold: failures,
+            timeout_seconds: timeout,
+            ..Probe::default()
+        };
+        assert_eq!(time_to_fail(&probe(Some(10), Some(6), Some(3))), Duration::from_secs(73));
+        assert_eq!(time_to_fail(&probe(None, None, None)), Duration::from_secs(41));
+    }
+}

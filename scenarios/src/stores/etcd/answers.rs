@@ -1,0 +1,180 @@
+//! Parses and evaluates the status that etcd members report about themselves and their leader. Pure.
+
+use gauntlet_cluster::EtcdMember;
+use gauntlet_core::Error;
+use serde::Deserialize;
+use std::collections::BTreeSet;
+use std::sync::{Mutex, PoisonError};
+
+#[derive(Debug, Clone, Deserialize)]
+pub struct EtcdStatus {
+    members: Vec<Member>,
+}
+
+/// One member's status; ids are empty if it did not respond.
+#[derive(Debug, Clone, Default, Deserialize)]
+struct Member {
+    endpoint: String,
+    #[serde(default)]
+    cluster: String,
+    #[serde(default)]
+    id: String,
+    #[serde(default)]
+    leader: String,
+    /// The last revision that it has.
+    #[serde(default)]
+    revision: u64,
+    #[serde(default)]
+    error: Option<String>,
+}
+
+impl Member {
+    /// The name of its pod, which its endpoint begins with.
+    fn pod(&self) -> &str {
+        let address = self.endpoint.rsplit("//").next().unwrap_or_default();
+        address.split(['.', ':']).next().unwrap_or_default()
+    }
+}
+
+impl EtcdStatus {
+    /// # Errors
+    /// The text is not a member status.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        serde_json::from_str(text).map_err(|error| format!("cannot parse the member status: {error}"))
+    }
+
+    /// The status of the control plane's members. Their nodes take the place of pods.
+    pub fn of_nodes(answers: impl Iterator<Item = (String, Result<Option<EtcdMember>, Error>)>) -> Self {
+        let member = |(endpoint, answer): (String, Result<Option<EtcdMember>, Error>)| match answer {
+            Ok(Some(it)) => {
+                let [cluster, id, leader] = [it.cluster, it.id, it.leader].map(|id| id.to_string());
+                Member { endpoint, cluster, id, leader, revision: it.revision, error: None }
+            }
+            Ok(None) => Member { endpoint, error: Some("etcd does not run".to_owned()), ..Member::default() },
+            Err(error) => Member { endpoint, error: Some(error.message), ..Member::default() },
+        };
+        Self { members: answers.map(member).collect() }
+    }
+
+    /// The pod of the leader that all `members` follow.
+    ///
+    /// # Errors
+    /// Why they are not one cluster with a leader.
+    pub fn leader(&self, members: u32) -> Result<String, String> {
+        if let Some((member, why)) = self.members.iter().find_map(|it| Some((it, it.error.as_ref()?))) {
+            return Err(format!("{} does not answer: {why}", member.pod()));
+        }
+        let distinct = |of: fn(&Member) -> &str| self.members.iter().map(of).collect::<BTreeSet<&str>>();
+        let (clusters, ids, leaders) = (distinct(|it| &it.cluster), distinct(|it| &it.id), distinct(|it| &it.leader));
+        if clusters.len() > 1 {
+            return Err(format!("they are {} clusters", clusters.len()));
+        }
+        if ids.len() != members as usize {
+            return Err(format!("{} members answer, promised {members}", ids.len()));
+        }
+        let led = leaders.first().filter(|_| leaders.len() == 1);
+        let leader = led.and_then(|leader| self.members.iter().find(|member| member.id == **leader));
+        leader.map(|leader| leader.pod().to_owned()).ok_or_else(|| "they follow no common leader".to_owned())
+    }
+
+    /// The last revision that any member has.
+    pub fn newest(&self) -> u64 {
+        self.members.iter().map(|member| member.revision).max().unwrap_or_default()
+    }
+
+    /// The pods whose revision is lower than `revision`.
+    pub fn behind(&self, revision: u64) -> Vec<&str> {
+        self.members.iter().filter(|member| member.revision < revision).map(Member::pod).collect()
+    }
+}
+
+/// Follows members that catch up while writes go on.
+#[derive(Default)]
+pub struct CatchUp {
+    /// The last revision that any member had in the previous status.
+    newest: Mutex<Option<u64>>,
+}
+
+impl CatchUp {
+    /// Checks that all `members` follow one leader, and that each has what any had in the previous status.
+    ///
+    /// # Errors
+    /// What is still missing.
+    pub fn check(&self, status: &EtcdStatus, members: u32) -> Result<(), String> {
+        let before = self.newest.lock().unwrap_or_else(PoisonError::into_inner).replace(status.newest());
+        status.leader(members)?;
+        let before = before.ok_or("only one status sample so far")?;
+        match &status.behind(before)[..] {
+            [] => Ok(()),
+            behind => Err(format!("{} lack revisions up to {before}", behind.join(", "))),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Members `etcd-0` and so on, each with its cluster, its id, its leader and its revision.
+    fn answer(members: &[(&str, &str, &str, u64)]) -> EtcdStatus {
+        let member = |(number, (cluster, id, leader, revision)): (usize, &(&str, &str, &str, u64))| Member {
+            endpoint: format!("http://etcd-{number}.etcd.shop.svc:2379"),
+            cluster: (*cluster).to_owned(),
+            id: (*id).to_owned(),
+            leader: (*leader).to_owned(),
+            revision: *revision,
+            error: None,
+        };
+        EtcdStatus { members: members.iter().enumerate().map(member).collect() }
+    }
+
+    #[test]
+    fn members_are_one_cluster_where_all_follow_one_of_them() {
+        for (members, expected) in [
+            (&[("c", "1", "2", 7), ("c", "2", "2", 7), ("c", "3", "2", 7)][..], Ok("etcd-1".to_owned())),
+            (&[("c", "1", "1", 7), ("d", "2", "2", 7), ("e", "3", "3", 7)], Err("they are 3 clusters".to_owned())),
+            (&[("c", "1", "2", 7), ("c", "2", "2", 7)], Err("2 members answer, promised 3".to_owned())),
+            (
+                &[("c", "1", "2", 7), ("c", "2", "2", 7), ("c", "3", "0", 7)],
+                Err("they follow no common leader".to_owned()),
+            ),
+            (
+                &[("c", "1", "0", 7), ("c", "2", "0", 7), ("c", "3", "0", 7)],
+                Err("they follow no common leader".to_owned()),
+            ),
+        ] {
+            assert_eq!(answer(members).leader(3), expected);
+        }
+        let text = r#"{"members": [{"endpoint": "http://etcd-0.etcd:2379", "error": "refused"}]}"#;
+        assert_eq!(EtcdStatus::parse(text).unwrap().leader(1), Err("etcd-0 does not answer: refused".to_owned()));
+    }
+
+    #[test]
+    fn members_below_a_revision_are_behind() {
+        let answer = answer(&[("c", "1", "1", 7), ("c", "2", "1", 5), ("c", "3", "1", 9)]);
+        assert_eq!(answer.newest(), 9);
+        assert_eq!(answer.behind(7), ["etcd-1"]);
+        assert!(answer.behind(5).is_empty());
+    }
+
+    #[test]
+    fn members_have_caught_up_once_all_have_what_the_newest_had() {
+        let status = |revisions: [Option<u64>; 3]| {
+            let member = |id, revision| EtcdMember { cluster: 9, id, leader: 1, revision };
+            let answers = (1..).zip(revisions).map(|(id, it)| (format!("node-{id}"), Ok(it.map(|it| member(id, it)))));
+            EtcdStatus::of_nodes(answers)
+        };
+        let catch_up = CatchUp::default();
+        for (revisions, expected) in [
+            ([Some(1), Some(1), Some(1)], Err("only one status sample so far")),
+            ([Some(5), Some(5), None], Err("node-3 does not answer: etcd does not run")),
+            ([Some(20), Some(20), Some(4)], Err("node-3 lack revisions up to 5")),
+            ([Some(31), Some(30), Some(19)], Err("node-3 lack revisions up to 20")),
+            // A member that advances and still falls behind.
+            ([Some(42), Some(41), Some(25)], Err("node-3 lack revisions up to 31")),
+            ([Some(53), Some(52), Some(51)], Ok(())),
+        ] {
+            assert_eq!(catch_up.check(&status(revisions), 3), expected.map_err(str::to_owned));
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! The driver of JetStream.
+
+use super::JetStream;
+use crate::driver::client::{CONSUMER, ClientSpec, Connection};
+use crate::driver::setting::{SYNC_INTERVAL, Setting};
+use crate::driver::test_data::TestData;
+use crate::driver::{Driver, MutualTls, PeerPort};
+use gauntlet_cluster::mutual_tls::Protocol;
+use gauntlet_core::checks::input::Model;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::proposal;
+use serde_json::json;
+use std::time::Duration;
+
+/// The usual port of routes between servers.
+const ROUTES: u16 = 6222;
+
+const STATUS: &[StatusQuery] = &[
+    StatusQuery::Http("/varz"),
+    StatusQuery::Http("/jsz?streams=true&consumers=true&config=true"),
+    StatusQuery::Http("/routez"),
+    StatusQuery::Http("/healthz"),
+];
+
+impl Driver for JetStream {
+    fn protocol(&self) -> &'static str {
+        "nats"
+    }
+
+    fn model(&self) -> Model {
+        Model::Messages
+    }
+
+    fn kind(&self) -> StoreKind {
+        StoreKind { image: "nats", status: STATUS, ..StoreKind::default() }
+    }
+
+    fn client(&self, connection: &Connection<'_>) -> ClientSpec {
+        let scheme = if connection.store.client_tls.is_some() { "tls" } else { "nats" };
+        let mut endpoints = connection.endpoints.clone();
+        endpoints.sort_by_key(|endpoint| connection.seed.derive(endpoint).0);
+        let servers: Vec<String> = endpoints.iter().map(|endpoint| format!("{scheme}://{endpoint}")).collect();
+        let (subject, consumer) =
+            (format!("gauntlet.{}.data", connection.fleet), connection.consumes.then_some(CONSUMER));
+        ClientSpec {
+            variables: vec![("NATS_URL", servers.join(",")), ("NATS_JS_REPLICAS", self.stream_replicas.to_string())],
+            password: None,
+            tls: Some("NATS"),
+            settings: Some(json!({"stream": connection.identifier, "subject": subject, "consumer": consumer})),
+        }
+    }
+
+    fn test_data(&self) -> &dyn TestData {
+        self
+    }
+
+    fn synced_within(&self) -> Option<Duration> {
+        match self.sync_interval.as_deref().unwrap_or(proposal::SYNC_INTERVAL) {
+            "always" => Some(Duration::ZERO),
+            interval => HumanDuration::parse(interval).map(|interval| interval.0),
+        }
+    }
+
+    fn votes(&self) -> bool {
+        true
+    }
+
+    fn size_problem(&self, members: u32) -> Option<String> {
+        let Self { servers, stream_replicas, .. } = *self;
+        if stream_replicas > servers {
+            return Some(format!("streams with {stream_replicas} replicas do not fit on {servers} servers"));
+        }
+        (servers != members).then(|| format!("{servers} servers are promised, but the workload has {members}"))
+    }
+
+    fn settings<'a>(&self, _: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
+        let setting = |expected: &String| Setting {
+            read: |all, _| all.sync_interval(),
+            ..Setting::new(SYNC_INTERVAL, "sync_interval", expected, proposal::SYNC_INTERVAL, store.durability())
+        };
+        self.sync_interval.iter().map(setting).collect()
+    }
+
+    fn mutual_tls(&self, _: &Store) -> Option<MutualTls> {
+        let routes =
+            PeerPort { protocol: Protocol::NatsRoute, name: "cluster", usual: (self.servers > 1).then_some(ROUTES) };
+        Some(MutualTls { clients: Protocol::Nats, peers: Some(routes) })
+    }
+}

@@ -1,0 +1,45 @@
+//! NATS with JetStream.
+//!
+//! - `driver`, `test_data`: the kind
+//! - `peers`: replica state as reported by stream leaders
+//! - `voters`: the checks of its scenarios; `losses`: the scenarios
+
+mod driver;
+mod losses;
+mod peers;
+mod test_data;
+mod voters;
+
+use crate::backup::RoundTrip;
+use gauntlet_engine::Scenario;
+use serde::Deserialize;
+
+/// NATS servers with JetStream.
+#[derive(Debug, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct JetStream {
+    /// The number of servers.
+    servers: u32,
+    /// The number of replicas of every stream.
+    stream_replicas: u32,
+    /// The names of the system's streams.
+    streams: Vec<String>,
+    /// How often the servers sync to disk: a duration, or `always`. Without it, JetStream's default of two minutes
+    /// is assumed.
+    #[serde(default)]
+    sync_interval: Option<String>,
+}
+
+pub const SCENARIOS: &[&dyn Scenario] = &[
+    &losses::PEER_LOSS,
+    &losses::QUORUM_LOSS,
+    &losses::PARTITION,
+    &RoundTrip {
+        name: "backup.nats",
+        summary: "every stream is backed up under load, lost, and restored: messages and consumers are as they were",
+        kind: "JetStream cluster",
+        is_meant: crate::driver::is::<JetStream>,
+        tries_outage: false,
+        refuses: |_| vec![],
+    },
+];

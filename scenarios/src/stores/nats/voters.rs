@@ -1,0 +1,270 @@
+//! What must hold while a JetStream cluster loses peers: publishers and consumers are served again within a budget that follows
+//! from NATS's election timeouts, no acknowledged message is lost or duplicated, and all replicas become current again.
+
+use super::JetStream;
+use super::peers::{self, CaughtUp, NatsStatus};
+use crate::certificate_names::{NAMES_COVERED, NamesNotCovered};
+use crate::driver::{Members, NO_LOSS};
+use crate::experiment::Stage;
+use crate::stores::consensus::{LOST_QUORUM, Limits, Loss, Voters, Window};
+use crate::workload::checks::{self, SERVED_AGAIN, Served};
+use crate::workload::{Client, Histories, now_us};
+use gauntlet_cluster::poll::TimedOut;
+use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::load::NOTHING_ACKNOWLEDGED;
+use gauntlet_core::contract::objective::Consensus;
+use gauntlet_core::duration::micros;
+use gauntlet_core::history::OperationGroup;
+use gauntlet_core::words::list;
+use gauntlet_core::{Check, CheckKind, Error, Finding, Metric, Situation, Subject, check_kinds, findings, names};
+use gauntlet_engine::ScenarioContext;
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+check_kinds! {
+    MAJORITY_SERVED = "majority-served", "clients of {subject} are served{during}";
+    REPLICAS_CURRENT = "replicas-current", "all replicas of all streams are current again{after}",
+        "not every replica of every stream was current{after}: {finding}";
+    STREAM_REPLICAS = "stream-replicas", "every stream has its replicas";
+}
+
+findings! {
+    StreamReplicas { expected: u32, streams: BTreeMap<String, Option<u32>> } = "stream-replicas"
+        => {
+            let wrong = streams.iter().filter(|(_, replicas)| **replicas != Some(*expected));
+            let wrong = wrong.map(|(stream, replicas)| match replicas {
+                Some(replicas) => format!("{stream} has {replicas} replicas, not {expected}"),
+                None => format!("there is no stream {stream}"),
+            });
+            let wrong: Vec<String> = wrong.collect();
+            let names: Vec<String> = streams.keys().cloned().collect();
+            if wrong.is_empty() { format!("{} with {expected} each", list(&names)) } else { wrong.join("; ") }
+        }
+        => "{finding}";
+}
+
+/// The slowest election: followers become candidates 4 to 9 s after the last heartbeat (nats-server, `raft.go`).
+const SLOWEST_ELECTION: Duration = Duration::from_secs(9);
+
+/// The time for a cluster without a fault to report a healthy state.
+const HEALTHY_WITHIN: Duration = Duration::from_secs(60);
+
+/// A JetStream cluster, and what it promises.
+pub struct Peers<'a> {
+    pub members: Members<'a>,
+    pub jetstream: &'a JetStream,
+    pub objective: &'a Consensus,
+}
+
+impl Voters for Peers<'_> {
+    fn limits(&self) -> Limits {
+        let [resume, restore] =
+            [self.objective.resume, self.objective.restore].map(|it| it.for_election(SLOWEST_ELECTION));
+        // Long enough to notice a client that exceeds the longest limit.
+        let others = self.objective.unavailable_at_most.iter().map(|other| other.window.0);
+        let longest = others.fold(resume.max(restore), Duration::max);
+        Limits { resume, restore, margin: longest + SLOWEST_ELECTION - resume.min(restore), successes: 20 }
+    }
+
+    fn check(&self, ctx: &ScenarioContext, kind: CheckKind) -> Check {
+        ctx.check(kind, &self.objective.promise)
+    }
+
+    /// The leader of the stream under load.
+    async fn leader(&self, on: &Stage<'_>) -> Result<Option<String>, Error> {
+        let Some(pods) = self.pods_by_server(on).await? else { return Ok(None) };
+        let (status, stream) = (self.check_stream_replicas(on).await?, on.fleet.stream());
+        let leader = status.leader_of(&stream).and_then(|server| Some((server, pods.get(server)?)));
+        let (server, pod) = leader.ok_or_else(|| Error::harness(format!("no pod is the leader of {stream}")))?;
+        on.ctx.note(format!("{pod} leads {:?}", status.led_by(server)));
+        Ok(Some(pod.clone()))
+    }
+
+    async fn check_return(&self, on: &Stage<'_>, situation: &Situation) -> bool {
+        let (within, started) = (self.objective.whole_within.0, Instant::now());
+        let current = self.await_current(on, within).await;
+        let took = started.elapsed();
+        let check = self.check(on.ctx, REPLICAS_CURRENT).when(situation.clone());
+        on.ctx.record(match &current {
+            Ok(_) => {
+                let metric = Metric::seconds(names::REPLICAS_CURRENT_TIME, took.as_secs_f64());
+                check.held(Finding::took(took, Some(within))).with(metric.limit(within.as_secs_f64()))
+            }
+            Err(late) => check.broken(late.finding(None)).at(now_us() / 1000),
+        });
+        on.ctx.check_steady_state(&check, within).await && current.is_ok()
+    }
+
+    fn judge(&self, ctx: &ScenarioContext, histories: &Histories, windows: &[Window]) {
+        for window in windows {
+            self.check_minority(ctx, histories, window);
+            self.check_served(ctx, histories, window);
+        }
+        for client in self.pinned(histories) {
+            checks::messages(ctx, histories, client, self.durability());
+        }
+        let unsure: Vec<TimeWindow> = windows.iter().filter_map(|window| self.unsure(window)).collect();
+        checks::consumer(ctx, histories, self.name(), &unsure, self.durability());
+        // No fault was injected into the other stores, so they may lose nothing.
+        checks::acknowledged_data(ctx, histories, NO_LOSS, &self.objective.promise);
+    }
+}
+
+impl<'a> Peers<'a> {
+    fn name(&self) -> &'a str {
+        &self.members.store.name.value
+    }
+
+    /// The id of the promise that covers acknowledged messages.
+    fn durability(&self) -> &'a str {
+        self.members.store.durability().unwrap_or(&self.objective.promise)
+    }
+
+    /// The clients that ran and are pinned to one server. Each is named after that server's pod.
+    fn pinned(&self, histories: &Histories) -> Vec<&'a str> {
+        let store = self.members.store;
+        let names = store.endpoints.iter().map(|endpoint| Client::Pinned(store, endpoint).name());
+        names.filter(|name| histories.load.pinned && histories.of(name).is_some()).collect()
+    }
+
+    async fn ask(&self, on: &Stage<'_>) -> Result<NatsStatus, String> {
+        NatsStatus::parse(&on.fleet.ask(self.name(), "peers").await?)
+    }
+
+    /// Queries every member until all have reported their names. Returns `None` and records a broken check if a member's
+    /// certificate lacks the name that clients use.
+    async fn pods_by_server(&self, on: &Stage<'_>) -> Result<Option<BTreeMap<String, String>>, Error> {
+        let look = async || {
+            let answer = self.ask(on).await?;
+            let certificates = answer.not_covered();
+            // Retrying cannot fix a certificate.
+            if certificates.is_empty() { named(&answer, &self.members.names()).map(Ok) } else { Ok(Err(certificates)) }
+        };
+        let pods = on.ctx.poll_until("every peer to report its name", HEALTHY_WITHIN, look).await;
+        let record = |certificates| {
+            let membership = self.members.store.promise.as_ref().unwrap_or(&self.objective.promise);
+            let check = on.ctx.check(NAMES_COVERED, membership).about(Subject::store(self.name()));
+            on.ctx.record(check.when(Situation::NoFault).broken(NamesNotCovered { certificates }));
+        };
+        Ok(pods.map_err(|late| Error::harness(late.to_string()))?.map_err(record).ok())
+    }
+
+    /// Waits until all replicas are current, and checks that each of the contract's streams has as many as are promised.
+    async fn check_stream_replicas(&self, on: &Stage<'_>) -> Result<NatsStatus, Error> {
+        let answer = self.await_current(on, HEALTHY_WITHIN).await;
+        let answer =
+            answer.map_err(|late| Error::harness(format!("the streams are not healthy before the fault: {late}")))?;
+        let (expected, streams) = (self.jetstream.stream_replicas, answer.replicas(&self.jetstream.streams));
+        let is_kept = streams.values().all(|replicas| *replicas == Some(expected));
+        let check = on.ctx.check(STREAM_REPLICAS, self.durability()).about(Subject::store(self.name()));
+        let finding = Finding::from(StreamReplicas { expected, streams });
+        on.ctx.record(if is_kept { check.held(finding) } else { check.broken(finding) });
+        Ok(answer)
+    }
+
+    /// Waits until every stream and consumer has a live leader and all replicas have caught up.
+    async fn await_current(&self, on: &Stage<'_>, within: Duration) -> Result<NatsStatus, TimedOut<String>> {
+        let own = on.fleet.stream();
+        let streams: Vec<&str> = self.jetstream.streams.iter().map(String::as_str).chain([own.as_str()]).collect();
+        let caught_up = Mutex::new(CaughtUp::default());
+        let look = async || {
+            let mut answer = self.ask(on).await?;
+            caught_up.lock().unwrap_or_else(PoisonError::into_inner).apply(&mut answer);
+            let lacking = answer.not_current(&streams);
+            if lacking.is_empty() { Ok(answer) } else { Err(lacking.join("; ")) }
+        };
+        on.ctx.poll_until("every replica of every stream to be current", within, look).await
+    }
+
+    /// Checks that clients without a quorum got no acknowledgement, and that those of the majority were served meanwhile.
+    fn check_minority(&self, ctx: &ScenarioContext, histories: &Histories, window: &Window) {
+        let check = |kind| self.check(ctx, kind).when(window.loss.situation());
+        let minority = match &window.loss {
+            Loss::Member(_) => return,
+            Loss::Quorum(_) => self.name(),
+            Loss::FromPeers(pod) | Loss::FromClients(pod) => pod,
+        };
+        checks::refusals(ctx, histories, minority, check(NOTHING_ACKNOWLEDGED), window.during);
+        for client in self.pinned(histories).into_iter().filter(|client| *client != minority) {
+            let served =
+                Served { client, groups: None, window: window.during, limit: self.limits().resume, metric: None };
+            checks::served(ctx, histories, check(MAJORITY_SERVED).about(Subject::pod(client)), served);
+        }
+    }
+
+    /// Checks that publishers, the consumer and all other clients that depend on the store were served again in time.
+    fn check_served(&self, ctx: &ScenarioContext, histories: &Histories, window: &Window) {
+        let stream = &histories.stream;
+        let own = [
+            (Subject::Publishers, OperationGroup::Stream(stream.clone())),
+            (Subject::Consumer, OperationGroup::Consumer(stream.clone())),
+        ];
+        let own = own.map(|(subject, group)| (self.name(), subject, Some(vec![group]), window.limit));
+        let present: Vec<&str> = Client::all(ctx.deployment()).iter().map(Client::name).collect();
+        let others = self.objective.unavailable_at_most.iter().filter(|other| present.contains(&other.of.as_str()));
+        let others = others.map(|other| (other.of.as_str(), Subject::client(other.of.as_str()), None, other.window.0));
+        for (client, subject, groups, limit) in own.into_iter().chain(others) {
+            let served =
+                Served { client, groups, window: window.served, limit, metric: Some(names::LONGEST_UNAVAILABILITY) };
+            checks::served(
+                ctx,
+                histories,
+                self.check(ctx, SERVED_AGAIN).about(subject).when(window.loss.situation()),
+                served,
+            );
+        }
+    }
+
+    /// When the consumer's leader may have confirmed acks that it never replicated.
+    fn unsure(&self, window: &Window) -> Option<TimeWindow> {
+        let alone_for = match window.loss {
+            Loss::Member(_) => Duration::ZERO,
+            Loss::Quorum(_) | Loss::FromPeers(_) => LOST_QUORUM,
+            // It stays connected to its peers, so everything it confirms is replicated.
+            Loss::FromClients(_) => return None,
+        };
+        let from_us = window.injected_us.saturating_sub(micros(self.objective.forgotten_acks_within.0));
+        Some(TimeWindow { from_us, to_us: window.during.from_us + micros(alone_for) })
+    }
+}
+
+/// Each member's pod, by the name of its endpoint's host.
+fn named(answer: &NatsStatus, live: &[String]) -> Result<BTreeMap<String, String>, String> {
+    let mut pods = BTreeMap::new();
+    for server in &answer.servers {
+        let label = peers::label(server.host());
+        let name = server.name.clone().ok_or_else(|| format!("{} does not report its name", server.endpoint))?;
+        if !live.iter().any(|pod| pod == label) {
+            return Err(format!("the endpoint {} matches no pod", server.endpoint));
+        }
+        pods.insert(name, label.to_owned());
+    }
+    if pods.len() < live.len() {
+        return Err(format!("{} pods report {} distinct names", live.len(), pods.len()));
+    }
+    Ok(pods)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn answer(servers: &str) -> NatsStatus {
+        NatsStatus::parse(&format!(r#"{{"servers": {servers}, "streams": []}}"#)).unwrap()
+    }
+
+    #[test]
+    fn servers_are_the_pods_that_their_endpoints_name() {
+        let two =
+            r#"[{"endpoint": "tls://n-0.n.ns.svc:4222", "name": "zero"}, {"endpoint": "n-1.n:4222", "name": "one"}]"#;
+        let pods = named(&answer(two), &["n-0".to_owned(), "n-1".to_owned()]).unwrap();
+        assert_eq!(pods.get("zero").map(String::as_str), Some("n-0"));
+        assert_eq!(pods.get("one").map(String::as_str), Some("n-1"));
+        assert!(named(&answer(two), &["n-0".to_owned()]).is_err());
+        let silent = r#"[{"endpoint": "tls://n-0.n:4222", "error": "dead"}]"#;
+        assert!(named(&answer(silent), &["n-0".to_owned()]).unwrap_err().contains("does not report"));
+        let one = r#"[{"endpoint": "tls://n-0.n:4222", "name": "zero"}]"#;
+        assert!(named(&answer(one), &["n-0".to_owned(), "n-1".to_owned()]).is_err());
+    }
+}

@@ -1,0 +1,314 @@
+//! `postgres.failover` and `postgres.node-failover`: the primary of a replicated PostgreSQL is killed and kept down, alone or with its
+//! node. A replica must take over in time, nothing acknowledged may be lost, there must never be two primaries, and the old one must
+//! come back as a replica.
+
+use super::Postgres;
+use super::roles::{self, Disorder, State};
+use super::servers::{Answers, Servers};
+use crate::driver::checks::{NoFailover, NoMemberAnswered, REPLICA_TAKEOVER, REPLICAS_IN_SYNC, TakenOver};
+use crate::driver::{self, Members};
+use crate::experiment::{self, Stage};
+use crate::stores::failover::{AT_WORK, Failover, Loss, Roles};
+use crate::workload::checks::{self, Allowance, SERVED_AGAIN, Served};
+use crate::workload::{Histories, Load};
+use gauntlet_chaos::hold::HoldContainer;
+use gauntlet_chaos::outage::NodeOutage;
+use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::words::{list, plural};
+use gauntlet_core::{
+    Capability, Check, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings, names,
+};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use std::time::Duration;
+
+check_kinds! {
+    COMMITS_CONFIRMED = "commits-confirmed",
+        "a replica of {subject} confirms each commit before it is acknowledged to clients",
+        "losing the primary of {subject} may lose acknowledged writes: {finding}";
+    ONE_PRIMARY = "one-primary", "{subject} has one primary at a time",
+        "{subject} had several primaries, which accept different writes: {finding}";
+}
+
+findings! {
+    Primaries { members: Vec<String> } = "primaries" => match &members[..] {
+        [one] => format!("{one} alone"),
+        all => format!("{} at the same time", list(all)),
+    };
+    Confirmations { replicas: u32, are_awaited: bool } = "confirmations" => match (replicas, are_awaited) {
+        (0, _) => "no replica confirms what is committed".to_owned(),
+        (_, false) => "the primary waits for no replica".to_owned(),
+        _ => format!("by {}", plural(*replicas as usize, "replica")),
+    };
+}
+
+/// The default if no time is promised. By default, Patroni gives a primary a 30 s lease and checks every 10 s.
+const TAKEN_OVER_WITHIN: Duration = Duration::from_secs(60);
+
+/// Longer than the initial sync of a small database, and than Patroni needs to choose a synchronous standby.
+const IN_SYNC_WITHIN: Duration = Duration::from_secs(60);
+
+pub struct PostgresFailover {
+    name: &'static str,
+    summary: &'static str,
+    needs: &'static [Capability],
+    loss: Loss,
+}
+
+pub const SERVER: PostgresFailover = PostgresFailover {
+    name: "postgres.failover",
+    summary: "the primary of a database is killed and kept down: a replica takes over in time with all that was committed",
+    needs: &[HoldContainer::NEEDS],
+    loss: Loss::Server,
+};
+
+pub const NODE: PostgresFailover = PostgresFailover {
+    name: "postgres.node-failover",
+    summary: "the node of a database's primary is stopped: a replica takes over in time with all that was committed",
+    needs: &[NodeOutage::NEEDS],
+    loss: Loss::Node,
+};
+
+/// The requirements for a store that loses its primary.
+struct Terms<'a> {
+    store: &'a Store,
+    promise: &'a str,
+    /// The time until clients can write again.
+    within: Duration,
+    /// The time for the old primary to rejoin as a replica once it can start.
+    rejoins_within: Duration,
+    /// The allowed loss of acknowledged writes; `None` if unspecified.
+    allowance: Option<Allowance>,
+}
+
+/// The failover requirements of each database. A contract with promises must promise failover explicitly. Without a contract, a
+/// replicated database is only a store if something manages its failover.
+fn terms(deployment: Deployment<'_>) -> Vec<Terms<'_>> {
+    let has_replicas = |store: &&Store| {
+        let workload = deployment.workload(&store.workload.value);
+        let is_replicated = workload.is_some_and(|workload| deployment.replicas(workload) > 1);
+        driver::is::<Postgres>(store) && is_replicated
+    };
+    let terms =
+        deployment.stores().filter(has_replicas).filter_map(|store| match deployment.failover(&store.name.value) {
+            Some(objective) => Some(Terms {
+                store,
+                promise: objective.promise.as_str(),
+                within: objective.budget.at_most.0,
+                rejoins_within: objective.rejoin_within.0,
+                allowance: Some(Allowance {
+                    plain_percent: objective.plain_loss_percent,
+                    replicated: objective.replicated_loss,
+                }),
+            }),
+            None if deployment.contract.promises.is_empty() => Some(Terms {
+                store,
+                promise: expectation::SERVES.id,
+                within: TAKEN_OVER_WITHIN,
+                rejoins_within: deployment.contract.steady_state.within.0,
+                allowance: None,
+            }),
+            None => None,
+        });
+    terms.collect()
+}
+
+impl Scenario for PostgresFailover {
+    fn info(&self) -> Info {
+        // `postgres.failover` alone covers most of what the two find.
+        let takes_long = self.loss == Loss::Node;
+        Info {
+            name: self.name,
+            summary: self.summary,
+            needs: self.needs,
+            needs_contract: false,
+            takes_long,
+            ..Info::USUAL
+        }
+    }
+
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let plans = terms(deployment).into_iter().map(|terms| {
+            let (subject, promise) = (Subject::store(&terms.store.name.value), terms.promise);
+            Plan::new(move |ctx| run(ctx, terms, self.loss)).about(subject).judges([promise])
+        });
+        any_of(plans, NoFailover { store_type: "PostgreSQL" })
+    }
+
+    fn needs_second_node(&self, _: Deployment<'_>) -> bool {
+        self.loss == Loss::Node
+    }
+}
+
+async fn run(ctx: &ScenarioContext, terms: Terms<'_>, loss: Loss) -> Result<(), Error> {
+    let members = Members::of(ctx, terms.store)?;
+    let (servers, answers) = (Servers(members), Answers::default());
+    let Some(primary) = await_primary(ctx, &servers, &terms).await else { return Ok(()) };
+    if terms.allowance.is_some_and(|allowance| allowance.plain_percent == 0.0) {
+        check_confirmations(ctx, &servers, &terms, &primary).await;
+    }
+    let failover = Failover {
+        members,
+        roles: Watched { terms: &terms, servers, primary: &primary, answers: &answers },
+        primary: &primary,
+        loss,
+        load: Load::every_ms(20),
+        check: ctx.check(REPLICA_TAKEOVER, terms.promise).about(Subject::pod(&primary)).when(loss.situation(&primary)),
+        rejoins_within: terms.rejoins_within,
+        began_us: 0,
+    };
+    tokio::select! {
+        ended = experiment::run(ctx, failover) => ended,
+        never = servers.watch(&answers) => match never {},
+    }
+}
+
+/// Waits until there is one primary and every other server replicates from it. Failover needs a replica, and pods are
+/// ready without replicating if their probes only check for a response.
+async fn await_primary(ctx: &ScenarioContext, members: &Servers<'_>, terms: &Terms<'_>) -> Option<String> {
+    let look = async || roles::primary(&members.states().await);
+    let late = match ctx.poll_until("one primary and its replicas", IN_SYNC_WITHIN, look).await {
+        Ok(primary) => return Some(primary),
+        Err(late) => late,
+    };
+    let subject = Subject::store(&terms.store.name.value);
+    let check = |name| ctx.check(name, terms.promise).about(subject).when(Situation::NoFault);
+    ctx.record(match &late.last_seen {
+        Disorder::Primaries(pods) => check(ONE_PRIMARY).broken(Primaries { members: pods.clone() }),
+        Disorder::Other(_) => check(REPLICAS_IN_SYNC).broken(late.finding(None)),
+    });
+    None
+}
+
+/// If no loss is allowed, commits must be confirmed by a synchronous replica: otherwise the last writes survive the
+/// primary only by luck.
+async fn check_confirmations(ctx: &ScenarioContext, members: &Servers<'_>, terms: &Terms<'_>, primary: &str) {
+    let look = async || match members.state(primary).await {
+        Ok(state) if state.is_confirmed() => Ok(state),
+        Ok(_) => Err("commits do not wait for a synchronous replica".to_owned()),
+        Err(why) => Err(why),
+    };
+    let state = match ctx.poll_until("a replica to confirm commits", IN_SYNC_WITHIN, look).await {
+        Ok(state) => Ok(state),
+        Err(late) => {
+            ctx.note(late.to_string());
+            members.state(primary).await
+        }
+    };
+    let subject = Subject::store(&terms.store.name.value);
+    let check = ctx.check(COMMITS_CONFIRMED, terms.promise).about(subject).when(Situation::NoFault);
+    let finding = |state: &State| Finding::from(Confirmations { replicas: state.confirming, are_awaited: state.waits });
+    ctx.record(match state {
+        Ok(state) if state.is_confirmed() => check.held(finding(&state)),
+        Ok(state) => check.broken(finding(&state)),
+        Err(why) => check.unknown(Finding::quote(why)),
+    });
+}
+
+/// The servers, each of which is asked for its role throughout the experiment.
+struct Watched<'a> {
+    terms: &'a Terms<'a>,
+    servers: Servers<'a>,
+    /// The pod of the primary that is lost.
+    primary: &'a str,
+    answers: &'a Answers,
+}
+
+impl Roles for Watched<'_> {
+    async fn check_takeover(&self, on: &Stage<'_>, check: &Check, began_us: u64) -> Result<bool, Error> {
+        let within = self.terms.within;
+        let look = async || {
+            let successor = self.answers.read(|seen| roles::successor(seen, self.primary, began_us));
+            successor.ok_or("no other server accepts writes")
+        };
+        let found = on.ctx.poll_until("a replica to take over", within * 2, look).await;
+        let is_replaced = found.is_ok();
+        let deadline_ms = began_us / 1000 + u64::try_from(within.as_millis()).unwrap_or(u64::MAX);
+        on.ctx.record(match found {
+            Ok((by, at_us)) => match Duration::from_micros(at_us.saturating_sub(began_us)) {
+                took if took > within => check.broken(Finding::took(took, Some(within))).at(deadline_ms),
+                _ => check.held(TakenOver { by }),
+            },
+            Err(late) => check.broken(late.finding(Some(within))).at(deadline_ms),
+        });
+        on.fleet.await_service(AT_WORK, within).await?;
+        Ok(is_replaced)
+    }
+
+    async fn is_replica(&self, pod: &str) -> Result<(), String> {
+        match self.servers.state(pod).await? {
+            state if state.is_streaming => Ok(()),
+            state if state.is_primary => Err("it is a primary".to_owned()),
+            _ => Err("it is not replicating".to_owned()),
+        }
+    }
+
+    fn judge(&self, ctx: &ScenarioContext, histories: &Histories, check: &Check, window: TimeWindow) {
+        let Terms { store, promise, within, allowance, .. } = *self.terms;
+        let client = store.name.as_str();
+        self.check_one_primary(ctx, check);
+        let served = Served { client, groups: None, window, limit: within, metric: Some(names::FAILOVER_TIME) };
+        checks::served(ctx, histories, check.named(SERVED_AGAIN).about(Subject::client(client)), served);
+        match allowance {
+            Some(allowance) => checks::rows(ctx, histories, store, allowance, promise),
+            None => {
+                ctx.note(format!("{client}: the allowed data loss on failover is not specified"));
+                checks::transactions(ctx, histories, store, ctx.check("transactions", promise), true);
+            }
+        }
+    }
+}
+
+impl Watched<'_> {
+    /// Checks for split brain: two primaries accept different writes, and one's will be discarded.
+    fn check_one_primary(&self, ctx: &ScenarioContext, check: &Check) {
+        let check = check.named(ONE_PRIMARY).about(Subject::store(&self.terms.store.name.value));
+        let members = self.answers.read(roles::at_once);
+        let is_seen = self.answers.read(|seen| seen.iter().any(|seen| seen.state.is_primary));
+        ctx.record(match is_seen {
+            _ if !members.is_empty() => check.broken(Primaries { members }),
+            true => check.held(AsExpected),
+            false => check.unknown(NoMemberAnswered),
+        });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::Contract;
+
+    /// A contract with a PostgreSQL of so many servers.
+    fn contract(replicas: u32, promises: &str, objectives: &str) -> Contract {
+        let text = format!(
+            "{{name: shop, title: A shop, document: none, overlays: {{all: {{path: deploy, default: true}}}}, \
+             promises: [{promises}], prerequisites: {{namespaces: [shop]}}, steadyState: {{within: 5m}}, \
+             workloads: [{{name: db, kind: StatefulSet, namespace: shop, labels: {{app: db}}, replicas: {replicas}, \
+             ports: [{{name: sql, port: 5432}}]}}], objectives: {{{objectives}}}, \
+             stores: [{{name: db, kind: {{postgres: {{database: a, user: a}}}}, workload: db, port: 5432, \
+             endpoints: ['db.shop.svc:5432']}}]}}"
+        );
+        crate::registry::parse("system.yaml", &text).unwrap_or_else(|problems| panic!("{problems}"))
+    }
+
+    #[test]
+    fn failover_is_required_if_promised_or_without_a_contract() {
+        let promise = "{id: ha, says: It goes on, reference: README}";
+        let objective = "failover: [{store: db, budget: {atMost: 40s}, plainLossPercent: 0, replicatedLoss: 0, \
+                         rejoinWithin: 2m, promise: ha}]";
+        for (replicas, promises, objectives, expected) in [
+            (3, promise, objective, Some(("ha", 40, true))),
+            (3, promise, "", None),
+            (3, "", "", Some((expectation::SERVES.id, 60, false))),
+            (1, "", "", None),
+            (1, promise, objective, None),
+        ] {
+            let contract = contract(replicas, promises, objectives);
+            let terms = terms(contract.deployment(None).unwrap()).pop();
+            let found = terms.map(|terms| (terms.promise, terms.within.as_secs(), terms.allowance.is_some()));
+            assert_eq!(found, expected, "{replicas} servers, {promises}, {objectives}");
+        }
+    }
+}

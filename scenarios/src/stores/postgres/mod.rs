@@ -1,0 +1,115 @@
+//! PostgreSQL: one server, or a primary with replicas.
+//!
+//! - `roles`: the state that servers report, and which of them is the primary
+//! - `servers`: querying the servers
+//! - `failover`, `connections`: its own scenarios
+
+mod connections;
+mod failover;
+mod roles;
+mod servers;
+
+use super::restart::Restart;
+use crate::backup::{self, RoundTrip};
+use crate::driver::client::{ClientSpec, Connection};
+use crate::driver::test_data::{DumpPrograms, TestData};
+use crate::driver::{self, Driver};
+use gauntlet_core::checks::input::{Allowance, Model};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::dataset::damage::Damage;
+use gauntlet_engine::Scenario;
+use serde::Deserialize;
+use serde_json::json;
+
+pub const SCENARIOS: &[&dyn Scenario] = &[
+    &Restart { name: "postgres.restart", kind: "PostgreSQL", is_meant: driver::is::<Postgres> },
+    &failover::SERVER,
+    &connections::PostgresConnections,
+    &failover::NODE,
+    &RoundTrip {
+        name: "backup.postgres",
+        summary: "a database is backed up, its data deleted, and restored: every table has the same rows again",
+        kind: "PostgreSQL",
+        is_meant: driver::is::<Postgres>,
+        tries_outage: true,
+        refuses: backup::detectable,
+    },
+];
+
+/// A PostgreSQL database.
+#[derive(Debug, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Postgres {
+    /// The database that clients write to.
+    database: String,
+    /// The user that clients log in as.
+    user: String,
+}
+
+impl Driver for Postgres {
+    fn protocol(&self) -> &'static str {
+        "postgres"
+    }
+
+    fn model(&self) -> Model {
+        Model::Transactions
+    }
+
+    /// The servers' logs are sufficient, and are collected with those of all pods.
+    fn kind(&self) -> StoreKind {
+        StoreKind { image: "postgres", ..StoreKind::default() }
+    }
+
+    fn client(&self, connection: &Connection<'_>) -> ClientSpec {
+        let (host, port) = connection.host_and_port();
+        ClientSpec {
+            variables: vec![
+                ("PGHOST", host),
+                ("PGPORT", port),
+                ("PGDATABASE", self.database.clone()),
+                ("PGUSER", self.user.clone()),
+            ],
+            password: Some("PGPASSWORD"),
+            tls: None,
+            settings: Some(json!({"table": connection.identifier.to_lowercase()})),
+        }
+    }
+
+    fn test_data(&self) -> &dyn TestData {
+        self
+    }
+
+    fn allowance<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
+        driver::allowance_of_primary(deployment, store)
+    }
+}
+
+const IS_PRIMARY: &str = r#"
+command -v pg_dump > /dev/null && command -v pg_restore > /dev/null || { echo "it has no pg_dump or no pg_restore" >&2; exit 1; }
+is_standby=$(psql --no-psqlrc --no-password --tuples-only --no-align --username="$1" --dbname="$2" \
+  --command='SELECT pg_is_in_recovery()') || exit
+[ "$is_standby" = f ] || { echo "it is a standby" >&2; exit 1; }
+"#;
+
+impl TestData for Postgres {
+    fn recovers_to_moment(&self) -> bool {
+        true
+    }
+
+    fn dump_programs(&self) -> Option<DumpPrograms<'_>> {
+        Some(DumpPrograms {
+            user: &self.user,
+            database: &self.database,
+            names: ["pg_dump", "pg_restore"],
+            // The official image has the password of its first user in that variable.
+            login: r#"export PGPASSWORD="${PGPASSWORD:-${POSTGRES_PASSWORD:-}}""#,
+            check: IS_PRIMARY,
+            dump: r#"pg_dump --no-password --format=custom --username="$1" --dbname="$2""#,
+            restore: r#"pg_restore --no-password --single-transaction --clean --if-exists --username="$1" --dbname="$2" "$backup""#,
+            refuses: &Damage::ALL,
+            // The compressed data ends with a zlib checksum, and a terminator of five bytes follows it. The table of contents has none.
+            checksum_from_end: 6,
+        })
+    }
+}

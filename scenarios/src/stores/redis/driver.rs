@@ -1,0 +1,197 @@
+//! The drivers of a Redis Cluster and of a single Redis.
+
+use super::live::Nodes;
+use super::placement::PlacedCluster;
+use super::{Cluster, Single, replication, settings};
+use crate::driver::client::{ClientSpec, Connection};
+use crate::driver::replication::{Placement, Replication};
+use crate::driver::setting::Setting;
+use crate::driver::test_data::TestData;
+use crate::driver::{self, Driver, Members, MutualTls, NO_LOSS, PeerPort};
+use async_trait::async_trait;
+use gauntlet_cluster::mutual_tls::Protocol;
+use gauntlet_core::Error;
+use gauntlet_core::checks::input::{Allowance, Model};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::check::Validation;
+use gauntlet_core::contract::objective::Drain;
+use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
+use serde_json::json;
+use std::time::Duration;
+
+/// The bus of a cluster listens this far above the port for clients.
+const BUS_OFFSET: u16 = 10_000;
+
+/// That of `appendfsync everysec`, the default.
+const SYNC_INTERVAL: Duration = Duration::from_secs(1);
+
+const STATUS: &[StatusQuery] =
+    &[StatusQuery::Cli(&["CLUSTER", "NODES"]), StatusQuery::Cli(&["CLUSTER", "INFO"]), StatusQuery::Cli(&["INFO"])];
+
+impl Driver for Cluster {
+    fn protocol(&self) -> &'static str {
+        "redis"
+    }
+
+    fn model(&self) -> Model {
+        Model::Writes
+    }
+
+    fn kind(&self) -> StoreKind {
+        StoreKind { image: "redis", exporter: Some("oliver006/redis_exporter"), status: STATUS, driver: None }
+    }
+
+    fn client(&self, connection: &Connection<'_>) -> ClientSpec {
+        let mut spec = client(connection);
+        spec.variables.push(("REDIS_CLUSTER_ADDRESSES", connection.endpoints.join(",")));
+        spec
+    }
+
+    fn test_data(&self) -> &dyn TestData {
+        self
+    }
+
+    fn synced_within(&self) -> Option<Duration> {
+        self.append_only.then_some(SYNC_INTERVAL)
+    }
+
+    fn allowance<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
+        objective(deployment, store, |_| true)
+    }
+
+    fn unsynced_on_node_loss(&self, deployment: Deployment<'_>, store: &Store) -> Option<Duration> {
+        self.synced_within().filter(|_| self.allowance(deployment, store).is_none())
+    }
+
+    fn confirms_by_replica(&self) -> bool {
+        self.replicas_per_primary > 0
+    }
+
+    fn size_problem(&self, members: u32) -> Option<String> {
+        let Self { primaries, replicas_per_primary: replicas, .. } = *self;
+        if primaries < 3 {
+            return Some(format!("{primaries} primaries cannot agree on a failover; a Redis Cluster has at least 3"));
+        }
+        let wanted = u64::from(primaries) * (1 + u64::from(replicas));
+        (wanted != u64::from(members))
+            .then(|| format!("{primaries} primaries with {replicas} replicas each are {wanted} members, not {members}"))
+    }
+
+    fn validate(&self, store: &Store, validation: &mut Validation<'_>) {
+        let objectives = validation.contract.objectives.failover.iter().filter(|it| it.store.value == store.name.value);
+        for objective in objectives.filter(|it| it.budget.for_node_timeout(Duration::from_secs(1)).is_zero()) {
+            validation.add(&objective.store, "the budget of a Redis Cluster needs `nodeTimeoutFactor` or `plus`");
+        }
+    }
+
+    fn settings<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
+        let mut all = settings::of_log(self.append_only, store);
+        all.push(settings::node_timeout(self.node_timeout_ms, deployment, store));
+        all
+    }
+
+    fn mutual_tls(&self, store: &Store) -> Option<MutualTls> {
+        let bus =
+            PeerPort { protocol: Protocol::RedisBus, name: "bus", usual: store.port.value.checked_add(BUS_OFFSET) };
+        Some(MutualTls { clients: Protocol::Redis, peers: Some(bus) })
+    }
+
+    fn replication(&self) -> Option<&dyn Replication> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl Replication for Cluster {
+    async fn check_in_sync(&self, members: Members<'_>, promise: &str) -> bool {
+        replication::check(&Nodes(members), self.replicas_per_primary, promise).await
+    }
+
+    async fn placement<'a>(&self, members: Members<'a>) -> Result<Option<Box<dyn Placement + 'a>>, Error> {
+        let placed = PlacedCluster::find(Nodes(members), self.replicas_per_primary).await?;
+        Ok(placed.map(|placed| Box::new(placed) as Box<dyn Placement>))
+    }
+}
+
+impl Driver for Single {
+    fn protocol(&self) -> &'static str {
+        "redis"
+    }
+
+    fn model(&self) -> Model {
+        Model::Writes
+    }
+
+    fn kind(&self) -> StoreKind {
+        StoreKind { image: "redis", status: STATUS, ..StoreKind::default() }
+    }
+
+    fn client(&self, connection: &Connection<'_>) -> ClientSpec {
+        client(connection)
+    }
+
+    fn test_data(&self) -> &dyn TestData {
+        self
+    }
+
+    fn synced_within(&self) -> Option<Duration> {
+        self.append_only.then_some(SYNC_INTERVAL)
+    }
+
+    /// Without an append-only file it keeps nothing. With one and no objective, its promise of durability allows no loss but
+    /// that of unsynced writes.
+    fn allowance<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
+        let durability = store.durability().filter(|_| self.append_only);
+        self.objective(deployment, store).or(durability.map(|promise| (NO_LOSS, promise.as_str())))
+    }
+
+    fn unsynced_on_node_loss(&self, deployment: Deployment<'_>, store: &Store) -> Option<Duration> {
+        self.synced_within().filter(|_| self.objective(deployment, store).is_none())
+    }
+
+    fn size_problem(&self, members: u32) -> Option<String> {
+        (members != 1).then(|| format!("a single Redis has one member, not {members}"))
+    }
+
+    fn settings<'a>(&self, _: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
+        settings::of_log(self.append_only, store)
+    }
+
+    fn mutual_tls(&self, _: &Store) -> Option<MutualTls> {
+        Some(MutualTls { clients: Protocol::Redis, peers: None })
+    }
+}
+
+impl Single {
+    /// The drain's limit does not cover a single server that has another promise.
+    fn objective<'a>(&self, deployment: Deployment<'a>, store: &Store) -> Option<(Allowance, &'a str)> {
+        objective(deployment, store, |drain| {
+            self.append_only && store.durability().is_none_or(|own| own.value == drain.promise.value)
+        })
+    }
+}
+
+/// Redis replicates asynchronously, so some writes are lost by design: as many as the objective for a failover allows, or else
+/// that for drains if it `covers` the store.
+fn objective<'a>(
+    deployment: Deployment<'a>,
+    store: &Store,
+    covers: impl Fn(&Drain) -> bool,
+) -> Option<(Allowance, &'a str)> {
+    let drain =
+        deployment.contract.objectives.drain.as_ref().filter(|it| deployment.is_promised(&it.promise) && covers(it));
+    let of_drain =
+        drain.map(|it| (Allowance { plain_percent: it.plain_loss_percent, replicated: 0 }, it.promise.as_str()));
+    driver::failover_allowance(deployment, store).or(of_drain)
+}
+
+fn client(connection: &Connection<'_>) -> ClientSpec {
+    let scheme = if connection.store.client_tls.is_some() { "rediss" } else { "redis" };
+    let (host, port) = connection.host_and_port();
+    ClientSpec {
+        variables: vec![("REDIS_URL", format!("{scheme}://{host}:{port}"))],
+        password: Some("REDIS_PASSWORD"),
+        tls: Some("REDIS"),
+        settings: Some(json!({"prefix": connection.pod})),
+    }
+}

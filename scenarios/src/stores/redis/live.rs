@@ -1,0 +1,154 @@
+//! Queries each node of a Redis Cluster individually, since each has only its own view of the cluster.
+
+use super::topology::{Node, Topology, prevailing};
+use crate::driver::Members;
+use futures::future::join_all;
+use gauntlet_core::Error;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use std::sync::Arc;
+use std::time::Duration;
+
+const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
+
+/// The nodes of one cluster.
+#[derive(Clone, Copy)]
+pub struct Nodes<'a>(pub Members<'a>);
+
+impl Nodes<'_> {
+    /// Runs a read-only command on one node. `redis-cli` exits with 0 even on an error reply, so the caller must check
+    /// the output.
+    ///
+    /// # Errors
+    /// The node does not respond.
+    pub async fn ask(&self, pod: &str, question: &[&str]) -> Result<String, String> {
+        self.0.query(pod, &self.command(question), ANSWERS_WITHIN).await
+    }
+
+    /// Runs a command that changes state on one node, without retries. The output is as for [`Nodes::ask`].
+    ///
+    /// # Errors
+    /// The node does not respond; the command may have been executed.
+    pub async fn tell(&self, pod: &str, order: &[&str]) -> Result<String, String> {
+        self.0.execute(pod, &self.command(order), ANSWERS_WITHIN).await
+    }
+
+    fn command<'b>(&'b self, words: &[&'b str]) -> Vec<&'b str> {
+        self.0.store.cli.iter().map(String::as_str).chain(words.iter().copied()).collect()
+    }
+
+    /// The views of all nodes that answer, except `but`.
+    pub async fn views(&self, but: Option<&str>) -> Vec<Topology> {
+        let names: Vec<String> =
+            self.0.pods().iter().map(|pod| pod.name_any()).filter(|name| Some(name.as_str()) != but).collect();
+        self.views_of(&names).await
+    }
+
+    /// The views of those of these pods that answer.
+    pub async fn views_of(&self, pods: &[String]) -> Vec<Topology> {
+        let answers = join_all(pods.iter().map(async |name| self.ask(name, &["CLUSTER", "NODES"]).await)).await;
+        answers.into_iter().filter_map(|answer| Topology::parse(&answer.ok()?).ok()).collect()
+    }
+
+    /// The view that most nodes share.
+    ///
+    /// # Errors
+    /// No node answers.
+    pub async fn topology(&self) -> Result<Topology, Error> {
+        let views = self.views(None).await;
+        prevailing(&views).cloned().ok_or_else(|| Error::harness("no node of the Redis Cluster answers"))
+    }
+
+    /// The pod of a node, found by its address.
+    pub fn pod_of(&self, node: &Node) -> Option<String> {
+        let has_address =
+            |pod: &&Arc<Pod>| pod.status.as_ref().and_then(|s| s.pod_ip.as_deref()) == Some(&node.address);
+        self.0.pods().iter().find(has_address).map(|pod| pod.name_any())
+    }
+
+    /// As [`Nodes::pod_of`].
+    ///
+    /// # Errors
+    /// No pod has the node's address.
+    pub fn existing_pod_of(&self, node: &Node) -> Result<String, Error> {
+        self.pod_of(node).ok_or_else(|| Error::harness(format!("no pod has the address {}", node.address)))
+    }
+
+    /// The live value of a setting.
+    ///
+    /// # Errors
+    /// The node did not return the value.
+    pub async fn setting(&self, pod: &str, name: &str) -> Result<String, Error> {
+        let answer = self.ask(pod, &["CONFIG", "GET", name]).await;
+        let answer = answer.map_err(|why| Error::harness(format!("cannot read the configuration of {pod}: {why}")))?;
+        let value = value_of(&answer, name).map(str::to_owned);
+        value.ok_or_else(|| Error::harness(format!("{pod} did not return its {name}: {}", answer.trim())))
+    }
+
+    /// The live `cluster-node-timeout`.
+    ///
+    /// # Errors
+    /// The node did not return a valid value.
+    pub async fn node_timeout(&self, pod: &str) -> Result<Duration, Error> {
+        let value = self.setting(pod, "cluster-node-timeout").await?;
+        let millis = value.parse().map(Duration::from_millis);
+        millis.map_err(|_| Error::harness(format!("{pod} returned an invalid timeout: {value}")))
+    }
+
+    /// Why a node is not a replica in sync; `None` if it is one.
+    pub async fn not_in_sync(&self, pod: &str) -> Option<String> {
+        let answer = match self.ask(pod, &["INFO", "replication"]).await {
+            Ok(answer) => answer,
+            Err(why) => return Some(format!("{pod} does not answer: {why}")),
+        };
+        sync_problem(&answer).map(|why| format!("{pod}: {why}"))
+    }
+}
+
+/// Reads the answer to `CONFIG GET`: the name and its value, a line each.
+fn value_of<'a>(answer: &'a str, name: &str) -> Option<&'a str> {
+    let mut words = answer.split_whitespace();
+    words.next().filter(|word| *word == name)?;
+    words.next()
+}
+
+/// Why `INFO replication` does not show a replica in sync; `None` if it does.
+fn sync_problem(info: &str) -> Option<String> {
+    let field = |name: &str| info.lines().find_map(|line| line.trim().strip_prefix(name)?.strip_prefix(':'));
+    match (field("role"), field("master_link_status"), field("master_sync_in_progress")) {
+        (Some("slave"), Some("up"), Some("0")) => None,
+        (Some("slave"), link, sync) => {
+            Some(format!("link {}, sync in progress {}", link.unwrap_or("?"), sync.unwrap_or("?")))
+        }
+        (Some(role), ..) => Some(format!("its role is {role}")),
+        (None, ..) => Some(format!("no answer to INFO: {}", info.trim())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_error_reply_has_no_value() {
+        for (answer, expected) in [
+            ("appendonly\nyes\n", Some("yes")),
+            ("ERR unknown command 'CONFIG'\n", None),
+            ("NOAUTH Authentication required.\n", None),
+            ("", None),
+        ] {
+            assert_eq!(value_of(answer, "appendonly"), expected, "{answer}");
+        }
+    }
+
+    #[test]
+    fn only_a_replica_with_its_link_up_is_in_sync() {
+        let info = |role: &str, link: &str| {
+            format!("# Replication\r\nrole:{role}\r\nmaster_link_status:{link}\r\nmaster_sync_in_progress:0\r\n")
+        };
+        assert_eq!(sync_problem(&info("slave", "up")), None);
+        assert!(sync_problem(&info("slave", "down")).is_some());
+        assert_eq!(sync_problem(&info("master", "up")).as_deref(), Some("its role is master"));
+        assert!(sync_problem("NOAUTH Authentication required.").is_some());
+    }
+}

@@ -1,0 +1,95 @@
+//! Reads the `kind` of each store of a contract, and validates the store against it.
+
+use super::Kind;
+use crate::driver;
+use gauntlet_core::Contract;
+use gauntlet_core::contract::check::Validation;
+use gauntlet_core::contract::section::Section;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::problem::Problem;
+use gauntlet_core::yaml;
+use schemars::{Schema, SchemaGenerator};
+use serde::Deserialize;
+
+/// Gives each store its driver.
+pub const SECTION: Section = Section { key: "stores", read, validate, schema };
+
+#[derive(Deserialize)]
+struct File {
+    stores: Vec<Entry>,
+}
+
+#[derive(Deserialize)]
+struct Entry {
+    kind: Kind,
+}
+
+fn read(file: &str, text: &str, contract: &mut Contract) -> Result<(), Box<Problem>> {
+    let File { stores } = yaml::parse(file, text)?;
+    contract.stores.iter_mut().zip(stores).for_each(|(store, entry)| store.kind = entry.kind.into());
+    Ok(())
+}
+
+fn schema(generator: &mut SchemaGenerator) -> Option<Schema> {
+    generator.subschema_for::<Kind>();
+    None
+}
+
+fn validate(validation: &mut Validation<'_>) {
+    let contract = validation.contract;
+    for store in &contract.stores {
+        let (driver, name) = (driver::of(store), &store.name.value);
+        sizes(store, validation);
+        driver.validate(store, validation);
+        if store.certificate_days.is_some() && (store.client_tls.is_none() || driver.mutual_tls(store).is_none()) {
+            validation
+                .add(&store.name, "`certificateDays` needs `clientTls`, and a kind of store whose clients use TLS");
+        }
+        for objective in contract.objectives.consensus.iter().filter(|it| it.store.value == *name && !driver.votes()) {
+            validation.add(&objective.store, format!("store `{name}` does not use consensus"));
+        }
+    }
+}
+
+/// The store's workload must have a fitting number of replicas in each of its overlays.
+fn sizes(store: &Store, validation: &mut Validation<'_>) {
+    let contract = validation.contract;
+    let deployments =
+        validation.overlay_names(&store.overlays).into_iter().filter_map(|it| contract.deployment(Some(it)));
+    for deployment in deployments {
+        let members = deployment.workload(&store.workload.value).map(|workload| deployment.replicas(workload));
+        if let Some(problem) = members.and_then(|members| driver::of(store).size_problem(members)) {
+            let (name, overlay) = (&store.name.value, deployment.overlay_name);
+            validation.add(&store.workload, format!("store `{name}` in overlay `{overlay}`: {problem}"));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::contract::store::StoreKind;
+    use std::time::Duration;
+
+    #[test]
+    fn a_store_writes_to_disk_as_often_as_its_settings_say() {
+        let nats = |interval: &str| {
+            format!("nats-jetstream: {{servers: 1, streamReplicas: 1, streams: [], syncInterval: {interval}}}")
+        };
+        let mut store: Store =
+            yaml::parse("store", "{name: s, kind: etcd, workload: w, port: 1, endpoints: []}").unwrap();
+        let second = Duration::from_secs(1);
+        for (kind, expected) in [
+            ("redis: {appendOnly: true}".to_owned(), Some(second)),
+            ("redis: {appendOnly: false}".to_owned(), None),
+            ("postgres: {database: d, user: u}".to_owned(), Some(Duration::ZERO)),
+            (nats("2m"), Some(second * 120)),
+            (nats("null"), Some(second * 120)),
+            (nats("always"), Some(Duration::ZERO)),
+            (nats("sometimes"), None),
+        ] {
+            store.kind = StoreKind::from(yaml::parse::<Kind>("kind", &kind).unwrap());
+            assert_eq!(driver::of(&store).synced_within(), expected, "{kind}");
+        }
+    }
+}
