@@ -8,6 +8,7 @@
 mod consensus;
 pub mod etcd;
 mod failover;
+pub mod mysql;
 pub mod nats;
 pub mod postgres;
 pub mod redis;
@@ -37,6 +38,8 @@ enum Kind {
     NatsJetstream(nats::JetStream),
     /// etcd. Each endpoint is a member, which is queried for its leader. Clients use neither TLS nor authentication.
     Etcd,
+    /// MySQL or MariaDB. `endpoints` lead to the server that accepts writes. Clients connect without TLS.
+    Mysql(mysql::Mysql),
 }
 
 impl From<Kind> for StoreKind {
@@ -47,11 +50,12 @@ impl From<Kind> for StoreKind {
             Kind::Postgres(driver) => bind(driver),
             Kind::NatsJetstream(driver) => bind(driver),
             Kind::Etcd => bind(etcd::Etcd),
+            Kind::Mysql(driver) => bind(driver),
         }
     }
 }
 
 /// The scenarios of all kinds.
 pub fn scenarios() -> Vec<&'static dyn Scenario> {
-    [redis::SCENARIOS, nats::SCENARIOS, etcd::SCENARIOS, postgres::SCENARIOS].concat()
+    [redis::SCENARIOS, nats::SCENARIOS, etcd::SCENARIOS, postgres::SCENARIOS, mysql::SCENARIOS].concat()
 }

@@ -4,6 +4,7 @@
 //! `wipe` and `probe` are those of the test dataset. Servers and credentials come from the variables that the store's own clients use.
 
 pub mod etcd;
+pub mod mysql;
 pub mod nats;
 pub mod postgres;
 pub mod redis;
@@ -40,6 +41,7 @@ macro_rules! protocols {
 
 protocols! {
     Etcd: etcd,
+    Mysql: mysql,
     Nats: nats,
     Postgres: postgres,
     Redis: redis,

@@ -1,0 +1,139 @@
+//! The test dataset for MySQL: rows of many types in tables with keys and references, and digests of all tables.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use gauntlet_core::dataset::Snapshot;
+use gauntlet_core::dataset::tables::{Contents, OWN, Relation, TablesDump};
+use mysql_async::prelude::Queryable;
+use mysql_async::{Conn, Row, Value};
+use tokio_util::sync::CancellationToken;
+
+use super::link::Server;
+use crate::dataset::bytes::Summary;
+use crate::{lifecycle, output};
+
+const CONNECTS_WITHIN: Duration = Duration::from_secs(5);
+
+/// Time for NetworkPolicies to admit a new pod, and for a restored server to start.
+const REACHED_WITHIN: Duration = Duration::from_secs(30);
+
+/// Rows of each table.
+const ROWS: u32 = 200;
+
+/// The session has fixed formats regardless of the server's settings, and may drop tables in any order.
+async fn connect() -> Result<Conn> {
+    let server = Server::from_env(CONNECTS_WITHIN)?;
+    let mut connection =
+        lifecycle::reach("MySQL", REACHED_WITHIN, &CancellationToken::new(), || server.connect()).await?;
+    connection.query_drop("SET NAMES utf8mb4, time_zone = '+00:00', foreign_key_checks = 0").await?;
+    Ok(connection)
+}
+
+/// The name of each table and view of the database, with whether it is a view.
+async fn tables(connection: &mut Conn) -> Result<Vec<(String, bool)>> {
+    let select =
+        "SELECT table_name, table_type = 'VIEW' FROM information_schema.tables WHERE table_schema = DATABASE()";
+    Ok(connection.query(select).await?)
+}
+
+fn quoted(name: &str) -> String {
+    format!("`{}`", name.replace('`', "``"))
+}
+
+async fn drop_all(connection: &mut Conn, prefix: &str) -> Result<()> {
+    for (name, is_view) in tables(connection).await?.into_iter().filter(|(name, _)| name.starts_with(prefix)) {
+        let drop = format!("DROP {} IF EXISTS {}", if is_view { "VIEW" } else { "TABLE" }, quoted(&name));
+        connection.query_drop(drop).await.with_context(|| format!("{name} cannot be dropped"))?;
+    }
+    Ok(())
+}
+
+/// Replaces the previous cycle's data with this cycle's.
+pub async fn fill(cycle: u32) -> Result<()> {
+    let mut connection = connect().await?;
+    drop_all(&mut connection, OWN).await?;
+    for statement in statements(cycle) {
+        connection.query_drop(statement).await.context("the test dataset cannot be written")?;
+    }
+    Ok(())
+}
+
+/// Has what dumps get wrong: quotes, characters of four bytes, binary data, fractions of seconds and NULL.
+fn statements(cycle: u32) -> [String; 5] {
+    let rows = |row: &dyn Fn(u32) -> String| (1..=ROWS).map(row).collect::<Vec<String>>().join(", ");
+    let owners = rows(&|n| format!("({n}, '''\"\u{1f9e4}\t{n}', FROM_UNIXTIME({cycle} * 3600 + {n}.000001))"));
+    let things = rows(&|n| format!("({n}, UNHEX(SHA2('{cycle}:{n}', 256)), NULLIF({n} % 7, 0) / 8)"));
+    [
+        format!("CREATE TABLE {OWN}_of_cycle_{cycle} (id int PRIMARY KEY)"),
+        format!(
+            "CREATE TABLE {OWN}_owners (id int PRIMARY KEY, name varchar(50) UNIQUE, seen timestamp(6) NULL) CHARSET utf8mb4"
+        ),
+        format!(
+            "CREATE TABLE {OWN}_things (id bigint AUTO_INCREMENT PRIMARY KEY, owner int NOT NULL, bytes varbinary(32),
+                price decimal(12, 4), FOREIGN KEY (owner) REFERENCES {OWN}_owners (id))"
+        ),
+        format!("INSERT INTO {OWN}_owners VALUES {owners}"),
+        format!("INSERT INTO {OWN}_things (owner, bytes, price) VALUES {things}"),
+    ]
+}
+
+/// Prints the digests of the dataset's tables, or of all tables if `everything` is set.
+pub async fn dump(everything: bool) -> Result<()> {
+    let mut connection = connect().await?;
+    let schema: String = connection.query_first("SELECT DATABASE()").await?.context("no database is selected")?;
+    connection.query_drop("START TRANSACTION WITH CONSISTENT SNAPSHOT").await?;
+    let mut relations = BTreeMap::new();
+    for (name, is_view) in tables(&mut connection).await? {
+        let in_dataset = name.starts_with(OWN);
+        if !is_view && (in_dataset || everything) {
+            let (definition, contents) =
+                read(&mut connection, &name).await.with_context(|| format!("{name} cannot be read"))?;
+            relations.insert(name, Relation { schema: schema.clone(), in_dataset, definition, contents });
+        }
+    }
+    output::json(&Snapshot::Tables(TablesDump { relations }))
+}
+
+/// The digests of a table's definition and rows.
+async fn read(connection: &mut Conn, table: &str) -> Result<(String, Contents)> {
+    let shown: Option<(String, String)> =
+        connection.query_first(format!("SHOW CREATE TABLE {}", quoted(table))).await?;
+    let (_, definition) = shown.context("it has no definition")?;
+    // The next value of a counter is no part of the definition.
+    let words = definition.split_whitespace().filter(|word| !word.starts_with("AUTO_INCREMENT="));
+    // Over the text protocol, every value but NULL comes as bytes.
+    let bytes = |value: Option<Value>| match value {
+        Some(Value::Bytes(bytes)) => [&[1], &bytes[..]].concat(),
+        _ => vec![],
+    };
+    let of_row = |row: Row| digest(row.unwrap_raw().into_iter().map(bytes));
+    let mut rows = connection.query_map(format!("SELECT * FROM {}", quoted(table)), of_row).await?;
+    rows.sort();
+    Ok((digest(words), Contents::Rows { count: rows.len() as u64, digest: digest(rows) }))
+}
+
+fn digest(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> String {
+    let mut summary = Summary::default();
+    parts.into_iter().for_each(|part| summary.add(part.as_ref()));
+    summary.finish()
+}
+
+/// Deletes all data in the database, including data outside the dataset.
+pub async fn wipe() -> Result<()> {
+    drop_all(&mut connect().await?, "").await
+}
+
+/// Checks that a table can be created and accepts a row.
+pub async fn probe() -> Result<()> {
+    let mut connection = connect().await?;
+    for statement in [
+        "CREATE TABLE IF NOT EXISTS gauntlet_probe (id int PRIMARY KEY)",
+        "REPLACE INTO gauntlet_probe VALUES (1)",
+        "DROP TABLE gauntlet_probe",
+    ] {
+        connection.query_drop(statement).await?;
+    }
+    output::line("a new table accepts a row")
+}

@@ -1,0 +1,116 @@
+//! MySQL and MariaDB.
+
+use super::restart::Restart;
+use crate::backup::{self, RoundTrip};
+use crate::driver::client::{ClientSpec, Connection};
+use crate::driver::test_data::{DumpPrograms, TestData};
+use crate::driver::{self, Driver};
+use gauntlet_core::checks::input::{Allowance, Model};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::check::Validation;
+use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_engine::Scenario;
+use serde::Deserialize;
+use serde_json::json;
+
+const KIND: &str = "MySQL or MariaDB";
+
+pub const SCENARIOS: &[&dyn Scenario] = &[
+    &Restart { name: "mysql.restart", kind: KIND, is_meant: driver::is::<Mysql> },
+    &RoundTrip {
+        name: "backup.mysql",
+        summary: "a database is dumped, its data deleted, and restored: every table has the same rows again",
+        kind: KIND,
+        is_meant: driver::is::<Mysql>,
+        tries_outage: true,
+        refuses: backup::detectable,
+    },
+];
+
+/// A database of MySQL or MariaDB.
+#[derive(Debug, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Mysql {
+    /// The database that clients write to.
+    database: String,
+    /// The user that clients log in as. It must be allowed to create and drop tables there.
+    user: String,
+}
+
+impl Driver for Mysql {
+    fn protocol(&self) -> &'static str {
+        "mysql"
+    }
+
+    fn model(&self) -> Model {
+        Model::Writes
+    }
+
+    fn kind(&self) -> StoreKind {
+        StoreKind { image: "mariadb", ..StoreKind::default() }
+    }
+
+    fn client(&self, connection: &Connection<'_>) -> ClientSpec {
+        let ((host, port), database, user) = (connection.host_and_port(), self.database.clone(), self.user.clone());
+        ClientSpec {
+            variables: vec![
+                ("MYSQL_HOST", host),
+                ("MYSQL_TCP_PORT", port),
+                ("MYSQL_DATABASE", database),
+                ("MYSQL_USER", user),
+            ],
+            password: Some("MYSQL_PWD"),
+            tls: None,
+            settings: Some(json!({"table": connection.identifier.to_lowercase()})),
+        }
+    }
+
+    fn test_data(&self) -> &dyn TestData {
+        self
+    }
+
+    fn allowance<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
+        driver::allowance_of_primary(deployment, store)
+    }
+
+    fn validate(&self, store: &Store, validation: &mut Validation<'_>) {
+        if store.client_tls.is_some() {
+            validation.add(&store.name, "MySQL clients connect without TLS: remove `clientTls`");
+        }
+        for objective in validation.contract.objectives.failover.iter().filter(|it| it.store.value == store.name.value)
+        {
+            validation.add(&objective.store, "no scenario tests the failover of a MySQL");
+        }
+    }
+}
+
+/// The official images have the passwords in these variables, and name their programs after themselves.
+const LOGIN: &str = r#"
+if [ "$1" = root ]; then password=${MARIADB_ROOT_PASSWORD:-${MYSQL_ROOT_PASSWORD:-}}; else password=${MARIADB_PASSWORD:-${MYSQL_PASSWORD:-}}; fi
+export MYSQL_PWD="${MYSQL_PWD:-$password}"
+client=$(command -v mariadb || command -v mysql)
+dump=$(command -v mariadb-dump || command -v mysqldump)
+"#;
+
+const IS_PRIMARY: &str = r#"
+[ -n "$client" ] && [ -n "$dump" ] || { echo "it has no client or no dump program" >&2; exit 1; }
+is_read_only=$("$client" --host=127.0.0.1 --user="$1" --skip-column-names --execute='SELECT @@read_only') || exit
+case $is_read_only in 0 | OFF) ;; *) echo "it is read-only" >&2; exit 1 ;; esac
+"#;
+
+impl TestData for Mysql {
+    fn dump_programs(&self) -> Option<DumpPrograms<'_>> {
+        Some(DumpPrograms {
+            user: &self.user,
+            database: &self.database,
+            names: ["mysqldump", "mysql"],
+            login: LOGIN,
+            check: IS_PRIMARY,
+            dump: r#""$dump" --host=127.0.0.1 --user="$1" --single-transaction --no-tablespaces "$2""#,
+            restore: r#""$client" --host=127.0.0.1 --user="$1" "$2" < "$backup""#,
+            // A dump is plain SQL without a checksum, and the client runs whatever it has.
+            refuses: &[],
+            checksum_from_end: 0,
+        })
+    }
+}
