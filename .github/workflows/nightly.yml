@@ -32,6 +32,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
+          - {system: catalog, overlay: production}
           - {system: cordum, overlay: base}
           - {system: cordum, overlay: helm}
           - {system: cordum, overlay: local}
@@ -73,7 +74,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [cordum, gorax, kosmos, nexus, volundr]
+        system: [catalog, cordum, gorax, kosmos, nexus, volundr]
     steps:
       - uses: actions/checkout@v5
       - run: cargo build --locked --package gauntlet
@@ -116,7 +117,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, volundr, voting]
+        system: [catalog, cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, volundr, voting]
     steps:
       - uses: actions/checkout@v5
       - name: Install the Kyverno CLI, which mutants of policies need

@@ -64,5 +64,6 @@ pub const ALL: &[Part] = &[
     part("kosmos-control-plane", "etcd", &["etcd.member-loss", "backup.etcd"]),
     part("ledger", "failover", &["postgres.failover", "postgres.node-failover"]),
     Part { overlay: Some("canary-standin"), ..part("kosmos", "canary", &["release.canary"]) },
+    part("catalog", "database", &["mysql.restart", "store.power-loss", "backup.mysql"]),
     part("voting", "ready", &["deployment.ready"]),
 ];

@@ -49,6 +49,10 @@ const PATRONI: [Program; 2] = [Program::new("patroni", "patroni"), POSTGRES[0]];
 /// Programs for etcd.
 pub const ETCD: [Program; 2] = [Program::new("etcd", "etcd-server"), Program::new("etcdctl", "etcd-client")];
 
+/// Programs for MariaDB. The package of the server alone sets up no service.
+pub const MARIADB: [Program; 2] =
+    [Program::new("mariadbd", "mariadb-server-core"), Program::new("mariadb-dump", "mariadb-client")];
+
 /// The connection pooler for PostgreSQL.
 const PGBOUNCER: [Program; 1] = [Program::new("pgbouncer", "pgbouncer")];
 
@@ -143,6 +147,7 @@ fn of_image(image: &str) -> Vec<Program> {
         "oliver006/redis_exporter" => REDIS_EXPORTER.to_vec(),
         "nats" => NATS.to_vec(),
         "postgres" => POSTGRES.to_vec(),
+        "mariadb" => MARIADB.to_vec(),
         "patroni" => PATRONI.to_vec(),
         "quay.io/coreos/etcd" | "gcr.io/etcd-development/etcd" | "registry.k8s.io/etcd" => ETCD.to_vec(),
         "edoburu/pgbouncer" => PGBOUNCER.to_vec(),

@@ -1,4 +1,4 @@
-//! Images for PostgreSQL clusters: Patroni, the etcd in which it keeps its leases, and PgBouncer.
+//! Images of databases: MariaDB, and for PostgreSQL clusters Patroni, the etcd in which it keeps its leases, and PgBouncer.
 
 use std::path::PathBuf;
 
@@ -31,7 +31,13 @@ pub fn recipes() -> Vec<ImageSpec> {
         requires: vec!["pgbouncer".into()],
         ..image(&["edoburu/pgbouncer:*"])
     };
-    vec![patroni, etcd, pgbouncer]
+    // Only the programs: no entrypoint initialises a database.
+    let mariadb = ImageSpec {
+        cmd: vec!["mariadbd".into()],
+        requires: vec!["mariadbd".into(), "mariadb-dump".into()],
+        ..image(&["mariadb:*"])
+    };
+    vec![patroni, etcd, pgbouncer, mariadb]
 }
 
 #[cfg(test)]
