@@ -130,7 +130,7 @@ fn log(failures: &[String]) -> Vec<String> {
             at: None,
             quote: None,
             unconfirmed: false,
-            judged_by: None,
+            judged_by: std::collections::BTreeSet::new(),
             judged_in: None,
             absent_program: None,
         })

@@ -159,9 +159,9 @@ pub struct Promised {
     /// Not confirmed by a person, so it does not affect the verdict.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unconfirmed: bool,
-    /// The scenarios that judge the promise; empty if no contract entry refers to it, absent if unknown.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub judged_by: Option<BTreeSet<String>>,
+    /// The scenarios that judge the promise; empty if no contract entry refers to it.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub judged_by: BTreeSet<String>,
     /// The bundled system whose contract judges the promise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub judged_in: Option<String>,

@@ -1,6 +1,7 @@
 //! Expectations that apply to every deployment. Reports show them beside the promises of a contract.
 
 use crate::event::Promised;
+use std::collections::BTreeSet;
 
 /// Behaviour that users can expect, based on the documentation of Kubernetes or of a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -227,7 +228,7 @@ impl Expectation {
             at: Some(self.url()),
             quote: None,
             unconfirmed: false,
-            judged_by: None,
+            judged_by: BTreeSet::new(),
             judged_in: None,
             absent_program: None,
         }
@@ -237,7 +238,6 @@ impl Expectation {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::collections::BTreeSet;
 
     #[test]
     fn every_expectation_has_an_id_and_a_reason_of_its_own() {

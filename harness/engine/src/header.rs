@@ -122,7 +122,7 @@ fn promised(system: &System, scenarios: &[&'static dyn Scenario]) -> Vec<Promise
         at: promise.at.as_ref().map(|at| at.value.clone()),
         quote: promise.quote.clone(),
         unconfirmed: contract.is_unconfirmed(promise.id.as_str()),
-        judged_by: Some(judges.get(promise.id.as_str()).cloned().unwrap_or_default()),
+        judged_by: judges.get(promise.id.as_str()).cloned().unwrap_or_default(),
         judged_in: promise.judged_in.clone(),
         absent_program: contract.absent_program(promise).map(str::to_owned),
     };

@@ -24,7 +24,7 @@ pub(crate) fn header(scenarios: &[&str]) -> Event {
             at: None,
             quote: None,
             unconfirmed: false,
-            judged_by: None,
+            judged_by: std::collections::BTreeSet::new(),
             judged_in: None,
             absent_program: None,
         }],

@@ -80,8 +80,6 @@ pub enum NotJudged<'a> {
     NothingFound {
         scenarios: BTreeSet<&'a str>,
     },
-    /// An older run, which did not record the scenarios that judge it.
-    NotLookedAt,
 }
 
 impl JudgedPromise<'_> {
@@ -174,7 +172,7 @@ fn missing_judges<'a>(run: &'a RunModel, id: &str) -> BTreeSet<&'a str> {
         _ => is_proven(outcome) && outcome.observations.checks.iter().any(|result| result.check.promise == id),
     };
     let done: BTreeSet<&str> = run.outcomes.iter().filter(has_judged).map(|it| unnumbered(&it.scenario)).collect();
-    let judges = run.promise(id).into_iter().flat_map(|promised| &promised.judged_by).flatten();
+    let judges = run.promise(id).into_iter().flat_map(|promised| &promised.judged_by);
     judges.map(String::as_str).filter(|name| !done.contains(name)).collect()
 }
 
@@ -191,11 +189,11 @@ fn is_proven(outcome: &ScenarioOutcome) -> bool {
 
 /// Why no scenario checked the promise. Reasons that another command or cluster can fix take precedence.
 fn without_check<'a>(run: &'a RunModel, id: &str) -> NotJudged<'a> {
-    let (Some(header), Some(promised)) = (&run.header, run.promise(id)) else { return NotJudged::NotLookedAt };
+    let (Some(header), Some(promised)) = (&run.header, run.promise(id)) else { return NotJudged::NoEntry };
     if let Some(system) = &promised.judged_in {
         return NotJudged::OtherSystem { system };
     }
-    let Some(judges) = &promised.judged_by else { return NotJudged::NotLookedAt };
+    let judges = &promised.judged_by;
     if judges.is_empty() {
         return NotJudged::NoEntry;
     }

@@ -11,7 +11,7 @@ use gauntlet_core::{Finding, Observations};
 /// A run of one promise, which `a` judges.
 fn run(scenarios: &[&str], change: impl Fn(&mut Promised), events: Vec<Event>) -> RunModel {
     let Event::RunStarted(mut header) = header(scenarios) else { unreachable!("a header") };
-    header.promises[0].judged_by = Some(BTreeSet::from(["a".to_owned()]));
+    header.promises[0].judged_by = BTreeSet::from(["a".to_owned()]);
     change(&mut header.promises[0]);
     let stand_in = header.promises[0].absent_program.clone().map(|program| (program, "a stand-in".to_owned()));
     header.stand_ins.extend(stand_in);
@@ -57,10 +57,9 @@ fn a_promise_is_held_broken_or_not_judged_with_a_reason() {
         (run(&["a"], same, empty.clone()), ("not judged", "the run ended before a")),
         (run(&["b"], same, empty.clone()), ("not judged", "not selected: a")),
         (
-            run(&["b"], |it| it.judged_by = Some(BTreeSet::new()), empty.clone()),
+            run(&["b"], |it| it.judged_by = BTreeSet::new(), empty),
             ("not judged", "no entry of the contract refers to it"),
         ),
-        (run(&["b"], |it| it.judged_by = None, empty), ("not judged", "no scenario of this run checked it")),
     ] {
         let (word, why) = word_and_reason(&run);
         assert_eq!((word, why.as_str()), expected);
@@ -93,7 +92,7 @@ fn a_promise_of_which_something_was_not_judged_has_held_in_part() {
 
 #[test]
 fn a_promise_is_partly_judged_until_all_of_its_scenarios_have_a_result() {
-    let both = |it: &mut Promised| it.judged_by = Some(["a", "b"].map(str::to_owned).into());
+    let both = |it: &mut Promised| it.judged_by = ["a", "b"].map(str::to_owned).into();
     let (held, nothing) = (observations(Outcome::Held), Observations::default);
     let partly = ("partly judged", "what was judged held; no result from b");
     for (of_b, expected) in [
@@ -159,7 +158,7 @@ fn every_promise_is_in_every_report_with_its_reason() {
     let also = |id: &str, reference: &str| Promised {
         id: id.into(),
         reference: reference.into(),
-        judged_by: Some(BTreeSet::new()),
+        judged_by: BTreeSet::new(),
         ..header.promises[0].clone()
     };
     let promises = vec![

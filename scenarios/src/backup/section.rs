@@ -26,12 +26,6 @@ pub struct Backup {
     /// Paths of the files that one backup run writes, relative to the claim: `{time}` stands for the time in UTC as
     /// `YYYYMMDDTHHMMSSZ`, `{stream}` for each of the store's streams in turn.
     pub files: String,
-    /// The `successfulJobsHistoryLimit` that the CronJob must have.
-    #[serde(default)]
-    pub keep_successful: Option<u32>,
-    /// The `failedJobsHistoryLimit` that the CronJob must have.
-    #[serde(default)]
-    pub keep_failed: Option<u32>,
     /// A backup can still be restored after a newer one was taken. Only for point-in-time recovery.
     #[serde(default)]
     pub retains_older: bool,

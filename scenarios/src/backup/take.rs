@@ -23,14 +23,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 check_kinds! {
-    BACKUP_FAILED_JOBS_KEPT = "backup-failed-jobs-kept", "as many failed backup jobs are kept as promised",
-        "for the backup of {subject}, it is not true that {title}: {finding}";
     pub BACKUP_JOB = "backup-job", "the backup job succeeds{during}", "the backup of {subject} failed: {finding}";
     BACKUP_NOT_SUSPENDED = "backup-not-suspended", "the backup schedule is not suspended",
         "for the backup of {subject}, it is not true that {title}: {finding}";
     BACKUP_SCHEDULE = "backup-schedule", "the backup schedule is the promised one",
-        "for the backup of {subject}, it is not true that {title}: {finding}";
-    BACKUP_SUCCESSFUL_JOBS_KEPT = "backup-successful-jobs-kept", "as many successful backup jobs are kept as promised",
         "for the backup of {subject}, it is not true that {title}: {finding}";
 }
 
@@ -129,15 +125,8 @@ pub fn compare(check: &Check, backup: &Backup, cron_job: &CronJob) -> Vec<CheckR
         if is_kept { check.held(finding) } else { check.broken(finding) }
     };
     let is_suspended = json!(spec["suspend"].as_bool().unwrap_or(false));
-    let limits = [
-        (BACKUP_SUCCESSFUL_JOBS_KEPT, backup.keep_successful, "successfulJobsHistoryLimit"),
-        (BACKUP_FAILED_JOBS_KEPT, backup.keep_failed, "failedJobsHistoryLimit"),
-    ];
-    let limits = limits.into_iter().filter_map(|(name, expected, field)| {
-        expected.map(|expected| compare(name, json!(expected), spec[field].clone()))
-    });
     let schedule = compare(BACKUP_SCHEDULE, json!(backup.schedule), spec["schedule"].clone());
-    [schedule, compare(BACKUP_NOT_SUSPENDED, json!(false), is_suspended)].into_iter().chain(limits).collect()
+    vec![schedule, compare(BACKUP_NOT_SUSPENDED, json!(false), is_suspended)]
 }
 
 /// The backup's Job, to be run under a name.
@@ -270,7 +259,7 @@ mod tests {
     fn every_promise_about_the_cron_job_is_compared() {
         let contract = crate::systems::load("cordum").unwrap().contract;
         let backup = contract.deployment(None).unwrap().entries::<Backup>().next().unwrap();
-        let promised = json!({"schedule": "0 * * * *", "successfulJobsHistoryLimit": 2, "failedJobsHistoryLimit": 2, "jobTemplate": {}});
+        let promised = json!({"schedule": "0 * * * *", "jobTemplate": {}});
         let broken = |change: Value| {
             let mut spec = promised.clone();
             spec.as_object_mut().unwrap().extend(change.as_object().unwrap().clone());
@@ -282,12 +271,7 @@ mod tests {
             results.iter().filter(|result| result.is_broken()).count()
         };
         assert_eq!(broken(json!({})), 0);
-        for change in [
-            json!({"schedule": "0 0 * * *"}),
-            json!({"suspend": true}),
-            json!({"successfulJobsHistoryLimit": 1}),
-            json!({"failedJobsHistoryLimit": null}),
-        ] {
+        for change in [json!({"schedule": "0 0 * * *"}), json!({"suspend": true})] {
             assert_eq!(broken(change.clone()), 1, "{change}");
         }
     }

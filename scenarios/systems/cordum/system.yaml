@@ -331,8 +331,6 @@ workloads:
     replicas: 1
     ports:
       - {name: client, port: 4222}
-    probe: {tcp: {port: 4222}}
-    resources: {cpuRequest: 100m, cpuLimit: 500m, memoryRequest: 128Mi, memoryLimit: 512Mi}
     security: unprivileged
     service: nats
     promise: inventory
@@ -344,8 +342,6 @@ workloads:
     replicas: 1
     ports:
       - {name: redis, port: 6379}
-    probe: {tcp: {port: 6379}}
-    resources: {cpuRequest: 100m, cpuLimit: 500m, memoryRequest: 256Mi, memoryLimit: 512Mi}
     security: unprivileged
     service: redis
     promise: inventory
@@ -356,8 +352,6 @@ workloads:
     replicas: 1
     ports:
       - {name: grpc, port: 50070}
-    probe: {grpc: {port: 50070}}
-    resources: {cpuRequest: 100m, cpuLimit: 500m, memoryRequest: 128Mi, memoryLimit: 512Mi}
     security: hardened
     service: cordum-context-engine
     spread: true
@@ -373,8 +367,6 @@ workloads:
     replicasPromise: replicas
     ports:
       - {name: grpc, port: 50051}
-    probe: {grpc: {port: 50051}}
-    resources: {cpuRequest: 100m, cpuLimit: 500m, memoryRequest: 128Mi, memoryLimit: 512Mi}
     security: hardened
     service: cordum-safety-kernel
     spread: true
@@ -390,8 +382,6 @@ workloads:
     replicasPromise: replicas
     ports:
       - {name: metrics, port: 9090}
-    probe: {http: {port: 9090, path: /metrics}}
-    resources: {cpuRequest: 150m, cpuLimit: 750m, memoryRequest: 256Mi, memoryLimit: 768Mi}
     security: hardened
     service: cordum-scheduler
     spread: true
@@ -409,8 +399,6 @@ workloads:
       - {name: grpc, port: 8080}
       - {name: http, port: 8081}
       - {name: metrics, port: 9092}
-    probe: {http: {port: 8081, path: /health}}
-    resources: {cpuRequest: 200m, cpuLimit: 1000m, memoryRequest: 256Mi, memoryLimit: 1Gi}
     security: hardened
     service: cordum-api-gateway
     spread: true
@@ -424,8 +412,6 @@ workloads:
     replicas: 1
     ports:
       - {name: http, port: 9093}
-    probe: {http: {port: 9093, path: /health}}
-    resources: {cpuRequest: 150m, cpuLimit: 750m, memoryRequest: 256Mi, memoryLimit: 768Mi}
     security: hardened
     service: cordum-workflow-engine
     spread: true
@@ -439,8 +425,6 @@ workloads:
     replicas: 1
     ports:
       - {name: http, port: 8080}
-    probe: {http: {port: 8080, path: /}}
-    resources: {cpuRequest: 100m, cpuLimit: 500m, memoryRequest: 128Mi, memoryLimit: 512Mi}
     security: hardened
     service: cordum-dashboard
     spread: true
@@ -458,10 +442,8 @@ workloads:
       - {name: client, port: 4222}
       - {name: cluster, port: 6222}
       - {name: monitor, port: 8222}
-    probe: {http: {port: 8222, path: /healthz}}
     security: unprivileged
     service: cordum-nats
-    storage: 20Gi
     spread: true
     promise: nats.cluster
   - name: cordum-redis
@@ -477,7 +459,6 @@ workloads:
       - {name: metrics, port: 9121}
     security: unprivileged
     service: cordum-redis
-    storage: 20Gi
     spread: true
     promise: redis.cluster
   - name: cordum-redis-cluster-init
@@ -815,8 +796,6 @@ backups:
     schedule: 0 * * * *
     claim: cordum-backups
     files: redis-{time}.rdb
-    keepSuccessful: 2
-    keepFailed: 2
     # The guide's own steps restore nothing (finding 24); these steps work.
     restore:
       - await-ready: {workload: cordum-redis}
@@ -864,20 +843,6 @@ migrations:
       - run-job: {from: cordum-migrate-load-nats}
       - apply-overlay: {path: deploy/k8s/production}
     promise: migration
-
-quotas:
-  - name: cordum-quota
-    namespace: cordum
-    hard:
-      requests.cpu: "8"
-      limits.cpu: "16"
-      requests.memory: 8Gi
-      limits.memory: 16Gi
-      pods: "50"
-      services: "20"
-      persistentvolumeclaims: "10"
-    promise: quota
-    overlays: [base, local, production]
 
 limits:
   - namespace: cordum
@@ -1311,6 +1276,57 @@ objects:
     has: {spec: {ingressClassName: nginx}}
     promise: helm.ingress
     overlays: [helm]
+  # The readiness probes and sizes of the workloads.
+  - {kind: Deployment, name: nats, namespace: cordum, promise: inventory, overlays: [base, local],
+     has: {spec: {template: {spec: {containers: [{name: nats, readinessProbe: {tcpSocket: {port: client}}, ports: [{name: client, containerPort: 4222}],
+       resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {cpu: 500m, memory: 512Mi}}}]}}}}}
+  - {kind: Deployment, name: redis, namespace: cordum, promise: inventory, overlays: [base, local],
+     has: {spec: {template: {spec: {containers: [{name: redis, readinessProbe: {tcpSocket: {port: redis}}, ports: [{name: redis, containerPort: 6379}],
+       resources: {requests: {cpu: 100m, memory: 256Mi}, limits: {cpu: 500m, memory: 512Mi}}}]}}}}}
+  - {kind: Deployment, name: cordum-context-engine, namespace: cordum, promise: inventory, overlays: [base, local, production],
+     has: {spec: {template: {spec: {containers: [{name: context-engine, readinessProbe: {grpc: {port: 50070}},
+       resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {cpu: 500m, memory: 512Mi}}}]}}}}}
+  - {kind: Deployment, name: cordum-safety-kernel, namespace: cordum, promise: inventory, overlays: [base, local, production],
+     has: {spec: {template: {spec: {containers: [{name: safety-kernel, readinessProbe: {grpc: {port: 50051}},
+       resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {cpu: 500m, memory: 512Mi}}}]}}}}}
+  - {kind: Deployment, name: cordum-scheduler, namespace: cordum, promise: inventory, overlays: [base, local, production],
+     has: {spec: {template: {spec: {containers: [{name: scheduler, readinessProbe: {httpGet: {port: metrics, path: /metrics}}, ports: [{name: metrics, containerPort: 9090}],
+       resources: {requests: {cpu: 150m, memory: 256Mi}, limits: {cpu: 750m, memory: 768Mi}}}]}}}}}
+  - {kind: Deployment, name: cordum-api-gateway, namespace: cordum, promise: inventory, overlays: [base, local, production],
+     has: {spec: {template: {spec: {containers: [{name: api-gateway, readinessProbe: {httpGet: {port: http, path: /health}}, ports: [{name: http, containerPort: 8081}],
+       resources: {requests: {cpu: 200m, memory: 256Mi}, limits: {cpu: 1000m, memory: 1Gi}}}]}}}}}
+  - {kind: Deployment, name: cordum-workflow-engine, namespace: cordum, promise: inventory, overlays: [base, local, production],
+     has: {spec: {template: {spec: {containers: [{name: workflow-engine, readinessProbe: {httpGet: {port: http, path: /health}}, ports: [{name: http, containerPort: 9093}],
+       resources: {requests: {cpu: 150m, memory: 256Mi}, limits: {cpu: 750m, memory: 768Mi}}}]}}}}}
+  - {kind: Deployment, name: cordum-dashboard, namespace: cordum, promise: inventory, overlays: [base, local, production],
+     has: {spec: {template: {spec: {containers: [{name: dashboard, readinessProbe: {httpGet: {port: http, path: /}}, ports: [{name: http, containerPort: 8080}],
+       resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {cpu: 500m, memory: 512Mi}}}]}}}}}
+  - {kind: StatefulSet, name: cordum-nats, namespace: cordum, promise: nats.cluster, overlays: [production],
+     has: {spec: {template: {spec: {containers: [{name: nats, readinessProbe: {httpGet: {port: monitor, path: /healthz}}, ports: [{name: monitor, containerPort: 8222}]}]}},
+       volumeClaimTemplates: [{metadata: {name: data}, spec: {resources: {requests: {storage: 20Gi}}}}]}}}
+  - {kind: StatefulSet, name: cordum-redis, namespace: cordum, promise: redis.cluster, overlays: [production],
+     has: {spec: {volumeClaimTemplates: [{metadata: {name: data}, spec: {resources: {requests: {storage: 20Gi}}}}]}}}
+  - kind: CronJob
+    name: cordum-redis-backup
+    namespace: cordum
+    has: {spec: {successfulJobsHistoryLimit: 2, failedJobsHistoryLimit: 2}}
+    promise: redis.backup
+    overlays: [production]
+  - kind: ResourceQuota
+    name: cordum-quota
+    namespace: cordum
+    has:
+      spec:
+        hard:
+          requests.cpu: "8"
+          limits.cpu: "16"
+          requests.memory: 8Gi
+          limits.memory: 16Gi
+          pods: "50"
+          services: "20"
+          persistentvolumeclaims: "10"
+    promise: quota
+    overlays: [base, local, production]
 
 monitoring:
   from: prometheus

@@ -244,8 +244,6 @@ workloads:
     replicas: 1
     ports:
       - {name: http, port: 8080}
-    probe: {http: {port: 8080, path: /health/ready}}
-    resources: {cpuRequest: 100m, cpuLimit: 250m, memoryRequest: 128Mi, memoryLimit: 256Mi}
     service: dev-gorax-api
     promise: development
   - name: dev-gorax-worker
@@ -257,8 +255,6 @@ workloads:
     replicas: 1
     ports:
       - {name: metrics, port: 8081}
-    probe: {http: {port: 8081, path: /health/ready}}
-    resources: {cpuRequest: 100m, cpuLimit: 250m, memoryRequest: 128Mi, memoryLimit: 256Mi}
     promise: development
   - name: staging-gorax-api
     kind: Deployment
@@ -269,8 +265,6 @@ workloads:
     replicas: 2
     ports:
       - {name: http, port: 8080}
-    probe: {http: {port: 8080, path: /health/ready}}
-    resources: {cpuRequest: 200m, cpuLimit: 400m, memoryRequest: 192Mi, memoryLimit: 384Mi}
     service: staging-gorax-api
     promise: staging
   - name: staging-gorax-worker
@@ -282,8 +276,6 @@ workloads:
     replicas: 2
     ports:
       - {name: metrics, port: 8081}
-    probe: {http: {port: 8081, path: /health/ready}}
-    resources: {cpuRequest: 200m, cpuLimit: 400m, memoryRequest: 192Mi, memoryLimit: 384Mi}
     promise: staging
   - name: prod-gorax-api
     kind: Deployment
@@ -294,7 +286,6 @@ workloads:
     replicas: 3
     ports:
       - {name: http, port: 8080}
-    probe: {http: {port: 8080, path: /health/ready}}
     security: restricted
     service: prod-gorax-api
     promise: production
@@ -307,7 +298,6 @@ workloads:
     replicas: 3
     ports:
       - {name: metrics, port: 8081}
-    probe: {http: {port: 8081, path: /health/ready}}
     security: restricted
     promise: production
   - name: gorax-migration
@@ -733,6 +723,23 @@ objects:
       roleRef: {kind: Role, name: gorax-role}
     promise: rbac
     overlays: [production]
+  # The readiness probes and sizes of the workloads.
+  - {kind: Deployment, name: dev-gorax-api, namespace: gorax-dev, promise: development, overlays: [development],
+     has: {spec: {template: {spec: {containers: [{name: api, readinessProbe: {httpGet: {port: http, path: /health/ready}}, ports: [{name: http, containerPort: 8080}],
+       resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {cpu: 250m, memory: 256Mi}}}]}}}}}
+  - {kind: Deployment, name: dev-gorax-worker, namespace: gorax-dev, promise: development, overlays: [development],
+     has: {spec: {template: {spec: {containers: [{name: worker, readinessProbe: {httpGet: {port: metrics, path: /health/ready}}, ports: [{name: metrics, containerPort: 8081}],
+       resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {cpu: 250m, memory: 256Mi}}}]}}}}}
+  - {kind: Deployment, name: staging-gorax-api, namespace: gorax-staging, promise: staging, overlays: [staging],
+     has: {spec: {template: {spec: {containers: [{name: api, readinessProbe: {httpGet: {port: http, path: /health/ready}}, ports: [{name: http, containerPort: 8080}],
+       resources: {requests: {cpu: 200m, memory: 192Mi}, limits: {cpu: 400m, memory: 384Mi}}}]}}}}}
+  - {kind: Deployment, name: staging-gorax-worker, namespace: gorax-staging, promise: staging, overlays: [staging],
+     has: {spec: {template: {spec: {containers: [{name: worker, readinessProbe: {httpGet: {port: metrics, path: /health/ready}}, ports: [{name: metrics, containerPort: 8081}],
+       resources: {requests: {cpu: 200m, memory: 192Mi}, limits: {cpu: 400m, memory: 384Mi}}}]}}}}}
+  - {kind: Deployment, name: prod-gorax-api, namespace: gorax-prod, promise: production, overlays: [production, printed],
+     has: {spec: {template: {spec: {containers: [{name: api, readinessProbe: {httpGet: {port: http, path: /health/ready}}, ports: [{name: http, containerPort: 8080}]}]}}}}}
+  - {kind: Deployment, name: prod-gorax-worker, namespace: gorax-prod, promise: production, overlays: [production, printed],
+     has: {spec: {template: {spec: {containers: [{name: worker, readinessProbe: {httpGet: {port: metrics, path: /health/ready}}, ports: [{name: metrics, containerPort: 8081}]}]}}}}}
 
 autoscalers:
   - {workload: staging-gorax-api, min: 2, max: 6, cpuPercent: 70, memoryPercent: 80, promise: scaling.staging, overlays: [staging]}

@@ -224,8 +224,6 @@ workloads:
     replicas: 3
     ports:
       - {name: http, port: 8000}
-    probe: {http: {port: 8000, path: /ready}}
-    resources: {cpuRequest: 200m, cpuLimit: "1", memoryRequest: 512Mi, memoryLimit: 2Gi}
     security: agent
     service: zeus-orchestrator
     promise: zeus
@@ -236,7 +234,6 @@ workloads:
     replicas: 1
     ports:
       - {name: http, port: 8000}
-    probe: {http: {port: 8000, path: /ready}}
     service: athena-knowledge
     promise: health
   - name: hermes
@@ -262,7 +259,6 @@ workloads:
     replicas: 1
     ports:
       - {name: postgres, port: 5432}
-    probe: {tcp: {port: 5432}}
     promise: health
   - name: dragonfly
     kind: StatefulSet
@@ -271,7 +267,6 @@ workloads:
     replicas: 1
     ports:
       - {name: redis, port: 6379}
-    probe: {tcp: {port: 6379}}
     promise: health
   - name: nats
     kind: StatefulSet
@@ -282,7 +277,6 @@ workloads:
     ports:
       - {name: client, port: 4222}
       - {name: monitor, port: 8222}
-    probe: {http: {port: 8222, path: /healthz}}
     promise: health
   - name: minio
     kind: StatefulSet
@@ -746,31 +740,47 @@ objects:
           scaleUp: {stabilizationWindowSeconds: 0, policies: [{type: Percent, value: 100, periodSeconds: 15}]}
     promise: scaling.pace
     overlays: [production, printed]
-
-quotas:
-  - name: kosmos-core-quota
+  # The readiness probes and sizes of the workloads.
+  - {kind: Deployment, name: zeus-orchestrator, namespace: kosmos-core, promise: zeus, overlays: [production, printed, staging],
+     has: {spec: {template: {spec: {containers: [{name: zeus, readinessProbe: {httpGet: {port: 8000, path: /ready}},
+       resources: {requests: {cpu: 200m, memory: 512Mi}, limits: {cpu: "1", memory: 2Gi}}}]}}}}}
+  - {kind: Deployment, name: athena-knowledge, namespace: kosmos-core, promise: health,
+     has: {spec: {template: {spec: {containers: [{name: athena, readinessProbe: {httpGet: {port: 8000, path: /ready}}}]}}}}}
+  - {kind: StatefulSet, name: postgres, namespace: kosmos-db, promise: health,
+     has: {spec: {template: {spec: {containers: [{name: postgres, readinessProbe: {tcpSocket: {port: 5432}}}]}}}}}
+  - {kind: StatefulSet, name: dragonfly, namespace: kosmos-db, promise: health,
+     has: {spec: {template: {spec: {containers: [{name: dragonfly, readinessProbe: {tcpSocket: {port: 6379}}}]}}}}}
+  - {kind: StatefulSet, name: nats, namespace: kosmos-db, promise: health,
+     has: {spec: {template: {spec: {containers: [{name: nats, readinessProbe: {httpGet: {port: monitor, path: /healthz}}, ports: [{name: monitor, containerPort: 8222}]}]}}}}}
+  - kind: ResourceQuota
+    name: kosmos-core-quota
     namespace: kosmos-core
-    hard:
-      requests.cpu: "6"
-      requests.memory: 12Gi
-      limits.cpu: "8"
-      limits.memory: 16Gi
-      pods: "50"
-      services: "20"
-      persistentvolumeclaims: "10"
+    has:
+      spec:
+        hard:
+          requests.cpu: "6"
+          requests.memory: 12Gi
+          limits.cpu: "8"
+          limits.memory: 16Gi
+          pods: "50"
+          services: "20"
+          persistentvolumeclaims: "10"
     promise: quota.core
   # The table gives two values for each namespace; for kosmos-core they are the limits. The names were chosen here.
-  - name: kosmos-db-quota
+  - kind: ResourceQuota
+    name: kosmos-db-quota
     namespace: kosmos-db
-    hard: {limits.cpu: "4", limits.memory: 12Gi}
+    has: {spec: {hard: {limits.cpu: "4", limits.memory: 12Gi}}}
     promise: quota.others
-  - name: kosmos-observability-quota
+  - kind: ResourceQuota
+    name: kosmos-observability-quota
     namespace: kosmos-observability
-    hard: {limits.cpu: "2", limits.memory: 4Gi}
+    has: {spec: {hard: {limits.cpu: "2", limits.memory: 4Gi}}}
     promise: quota.others
-  - name: kosmos-ingress-quota
+  - kind: ResourceQuota
+    name: kosmos-ingress-quota
     namespace: kosmos-ingress
-    hard: {limits.cpu: "1", limits.memory: 2Gi}
+    has: {spec: {hard: {limits.cpu: "1", limits.memory: 2Gi}}}
     promise: quota.others
 
 limits:

@@ -119,7 +119,6 @@ workloads:
     ports:
       - {name: http, port: 3000}
       - {name: websocket, port: 3001}
-    probe: {http: {port: 3000, path: /health}}
     security: hardened
     service: nexus-runtime
     spread: true
@@ -702,6 +701,8 @@ objects:
     namespace: nexus-runtime
     lacks: {spec: {template: {spec: {hostNetwork: true}}}}
     promise: network
+  - {kind: Deployment, name: nexus-runtime, namespace: nexus-runtime, promise: inventory,
+     has: {spec: {template: {spec: {containers: [{name: nexus-runtime, readinessProbe: {httpGet: {port: http, path: /health}}, ports: [{name: http, containerPort: 3000}]}]}}}}}
 
 # The guide lists what to check. Each cause here is one of these checks, made to fail.
 troubleshooting:

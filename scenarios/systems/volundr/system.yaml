@@ -272,7 +272,6 @@ workloads:
     replicas: 1
     ports:
       - {name: http, port: 8080}
-    probe: {http: {port: 8080, path: /health}}
     service: volundr
     promise: api
   - name: volundr
@@ -285,7 +284,6 @@ workloads:
     ports:
       - {name: http, port: 8080}
       - {name: envoy, port: 8000}
-    probe: {http: {port: 8080, path: /health}}
     security: api
     service: volundr
     promise: api
@@ -297,7 +295,6 @@ workloads:
     replicas: 1
     ports:
       - {name: http, port: 8080}
-    probe: {http: {port: 8080, path: /health}}
     security: api
     service: volundr
     promise: api
@@ -691,6 +688,8 @@ objects:
     has: {spec: {policyTypes: [Ingress]}}
     promise: network
     overlays: [development]
+  - {kind: Deployment, name: volundr, namespace: volundr, promise: api, overlays: [required, production, alternatives, development],
+     has: {spec: {template: {spec: {containers: [{name: volundr, readinessProbe: {httpGet: {port: http, path: /health}}, ports: [{name: http, containerPort: 8080}]}]}}}}}
 
 # Lines of the checklist that an installation for development does not meet, each by the group that it stands in.
 accepted:

@@ -2,7 +2,7 @@
 //!
 //! `UPDATE_SCHEMA=1 cargo test -p scenarios --test contract` regenerates it, and the reference page too.
 
-use gauntlet_core::contract::policy::Quota;
+use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::proposal::SCHEMA_FILE;
 use gauntlet_core::{Contract, yaml};
@@ -107,10 +107,10 @@ fn every_part_of_the_schema_refuses_unknown_keys() {
 
 #[test]
 fn text_may_be_written_as_a_number_or_a_boolean() {
-    let quota = "{name: 7, namespace: shop, hard: {pods: 20, cpu: 1.5, other: true}}";
-    let quota: Quota = yaml::parse("quota", quota).unwrap();
-    assert_eq!(quota.hard.values().collect::<Vec<&String>>(), ["1.5", "true", "20"]);
-    let keys = &schema()["definitions"]["Quota"]["properties"];
+    let ingress = "{name: 7, routes: [], annotations: {rate: 20, factor: 1.5, other: true}}";
+    let ingress: Ingress = yaml::parse("ingress", ingress).unwrap();
+    assert_eq!(ingress.annotations.values().collect::<Vec<&String>>(), ["1.5", "true", "20"]);
+    let keys = &schema()["definitions"]["Ingress"]["properties"];
     assert_eq!(keys["name"]["type"], json!(["string", "number"]));
-    assert_eq!(keys["hard"]["additionalProperties"]["type"], json!(["string", "number", "boolean"]));
+    assert_eq!(keys["annotations"]["additionalProperties"]["type"], json!(["string", "number", "boolean"]));
 }

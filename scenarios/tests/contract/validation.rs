@@ -91,7 +91,6 @@ fn mistakes_are_located_and_explained() {
             "no certificate's secret is called `cordum-client`",
         ),
         ("key: REDIS_PASSWORD}", "key: PASSWORD}", "no key of the secret `cordum-redis-secret` is called `PASSWORD`"),
-        ("probe: {tcp: {port: 4222}}", "probe: {tcp: {port: 4223}}", "is probed on port 4223, which it does not list"),
         ("promise: quota", "promise: qouta", "no promise is called `qouta`"),
         (
             "promise: updates\n    overlays: [base, local, production]",
@@ -199,7 +198,7 @@ fn an_unknown_key_or_value_is_reported_with_all_that_are_allowed_there() {
     for (from, to, expected) in [
         ("document:", "zzz:", &["hint: allowed here: name, title, document, ", ", disabled, accepted"][..]),
         ("{elections: 2", "{election: 2", &["hint: did you mean `elections`? allowed here: elections, plus, atMost"]),
-        ("probe: {tcp:", "probe: {zzz:", &["hint: allowed here: tcp, http, grpc"]),
+        ("allows: {minAvailable:", "allows: {zzz:", &["hint: allowed here: minAvailable, maxUnavailable"]),
     ] {
         let errors = mistakes(from, to);
         assert!(expected.iter().all(|part| errors.contains(part)), "{errors}");

@@ -2,7 +2,7 @@
 //! workloads. Uses only the rendered objects, so it needs no cluster. Other scenarios check runtime behaviour.
 //!
 //! - [`workload`]: workloads, their pods' security, and the Services and claims that belong to them
-//! - [`rules`]: disruption budgets, autoscalers, quotas and default limits
+//! - [`rules`]: disruption budgets, autoscalers, room in quotas, and default limits
 //! - [`nodes`]: whether everything fits on the documented nodes
 //! - [`access`]: ingresses and monitoring
 //! - [`objects`]: fields of single objects

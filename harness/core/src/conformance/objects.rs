@@ -24,10 +24,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
 }
 
 fn of_objects(context: &Context<'_>, promised: &ObjectFields) -> Comparison {
-    let is_meant = |manifest: &&Manifest| {
-        promised.name.as_deref().is_none_or(|name| manifest.name() == name)
-            && promised.namespace.as_ref().is_none_or(|namespace| manifest.namespace() == namespace.value)
-    };
+    let is_meant = |it: &&Manifest| promised.means(it.kind(), it.namespace(), it.name());
     let found: Vec<&Manifest> = context.manifests.of_kind(&promised.kind.value).filter(is_meant).collect();
     let some = Lists { complete: false, ordered: promised.in_order };
     if promised.absent {

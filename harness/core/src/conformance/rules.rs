@@ -1,11 +1,10 @@
-//! Rules around the workloads: disruption budgets, autoscalers, quotas and default limits.
+//! Rules around the workloads: disruption budgets, autoscalers, room in quotas, and default limits.
 
 use super::{Comparison, Context};
 use crate::check::{Check, CheckResult, Subject};
-use crate::contract::policy::{Autoscaler, Budget, Disruption, Limits, Quota};
-use crate::contract::workload::Resources;
+use crate::contract::policy::{Autoscaler, Budget, Disruption, Limits, Resources};
 use crate::lint::{RoomAtMaximum, default_of, room_at_maximum};
-use crate::manifests::list;
+use crate::manifests::{Manifest, list};
 use crate::property::or_absent;
 use crate::proposal::pods;
 use crate::{check_kinds, findings};
@@ -18,7 +17,6 @@ check_kinds! {
         "{subject} is not deployed as promised: {finding}";
     DISRUPTION_BUDGET = "disruption-budget", "disruption budget of {subject} as promised",
         "{subject} is not deployed as promised: {finding}";
-    QUOTA = "quota", "quota of {subject} as promised", "{subject} is not deployed as promised: {finding}";
     QUOTA_AT_MAXIMUM = "quota-at-maximum", "quota at maximum of {subject} as promised",
         "{subject} is not deployed as promised: {finding}";
 }
@@ -39,16 +37,16 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
         let subject = Subject::workload(&scaler.workload.value);
         context.result(AUTOSCALER, subject, scaler.promise.as_ref(), of_autoscaler(context, scaler))
     });
-    let quotas = deployment.quotas().filter_map(|quota| {
-        let subject = Subject::object(&quota.name.value);
-        context.result(QUOTA, subject, quota.promise.as_ref(), of_quota(context, quota))
-    });
     let limits = deployment.limits().filter_map(|limits| {
         let subject = Subject::object(&limits.namespace.value);
         context.result(DEFAULT_LIMITS, subject, limits.promise.as_ref(), of_limits(context, limits))
     });
-    let room = deployment.quotas().flat_map(|quota| at_maximum(context, quota));
-    budgets.chain(autoscalers).chain(quotas).chain(room).chain(limits).collect()
+    let is_promised = |quota: &&Manifest| {
+        deployment.objects().any(|it| !it.absent && it.means(quota.kind(), quota.namespace(), quota.name()))
+    };
+    let quotas = context.manifests.of_kind("ResourceQuota").filter(is_promised);
+    let room = quotas.flat_map(|quota| at_maximum(context, quota));
+    budgets.chain(autoscalers).chain(room).chain(limits).collect()
 }
 
 fn of_budget(context: &Context<'_>, promised: &Budget) -> Comparison {
@@ -109,28 +107,15 @@ fn of_autoscaler(context: &Context<'_>, promised: &Autoscaler) -> Comparison {
     comparison
 }
 
-fn of_quota(context: &Context<'_>, promised: &Quota) -> Comparison {
-    let Some(found) = context.object("ResourceQuota", &promised.namespace.value, &promised.name.value) else {
-        return Comparison::missing("ResourceQuota");
-    };
-    let mut comparison = Comparison::default();
-    for (resource, amount) in &promised.hard {
-        comparison.quantity(resource, amount, &found["spec"]["hard"][resource]);
-    }
-    comparison
-}
-
 /// Whether a quota has room for the maximum of all autoscalers in its namespace at once: one result for each counted
 /// resource, under the promise of the first such autoscaler.
-fn at_maximum(context: &Context<'_>, promised: &Quota) -> Vec<CheckResult> {
-    let (deployment, namespace, name) = (context.deployment, promised.namespace.as_str(), promised.name.as_str());
+fn at_maximum(context: &Context<'_>, quota: &Manifest) -> Vec<CheckResult> {
+    let (deployment, namespace, name) = (context.deployment, quota.namespace(), quota.name());
     let is_here = |scaler: &&Autoscaler| {
         deployment.workload(scaler.workload.as_str()).is_some_and(|workload| workload.namespace.value == namespace)
     };
     let promise = deployment.autoscalers().filter(is_here).find_map(|scaler| scaler.promise.as_ref());
-    let quota = context.manifests.of_kind("ResourceQuota").find(|it| (it.namespace(), it.name()) == (namespace, name));
-    let rooms = quota.into_iter().flat_map(|quota| room_at_maximum(context.manifests, quota));
-    let results = rooms.filter_map(|(counted, room)| {
+    let results = room_at_maximum(context.manifests, quota).into_iter().filter_map(|(counted, room)| {
         let check = context.check(QUOTA_AT_MAXIMUM, Subject::entry(format!("{counted} of {name}")), promise)?;
         let RoomAtMaximum::Known { fits, wanted, allowed } = room else {
             return Some(check.not_judged(QuotaUseUnknown));

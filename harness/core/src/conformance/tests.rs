@@ -107,18 +107,24 @@ fn every_kind_of_difference_is_found_for_its_promise() {
             json!("API_KEY: opensesame\n"),
             "secrets secret-values ConfigMap cordum-pools: entry pools.yaml is PlainText",
         ),
+        (
+            "CronJob/cordum-redis-backup",
+            "/spec/failedJobsHistoryLimit",
+            json!(0),
+            "redis.backup fields CronJob cordum-redis-backup: spec.failedJobsHistoryLimit is 0, promised 2",
+        ),
         (gateway, "/spec/replicas", json!(1), "replicas replicas cordum-api-gateway: replicas is"),
         (
             gateway,
             &format!("{container}/resources/limits/memory"),
             json!("2Gi"),
-            "inventory workload cordum-api-gateway: memory limit is 2Gi, promised 1Gi",
+            "inventory fields Deployment cordum-api-gateway: spec.template.spec.containers is",
         ),
         (
             gateway,
             &format!("{container}/readinessProbe/httpGet/path"),
             json!("/"),
-            "inventory workload cordum-api-gateway: readiness probe",
+            "inventory fields Deployment cordum-api-gateway: spec.template.spec.containers is",
         ),
         (
             gateway,
@@ -136,7 +142,7 @@ fn every_kind_of_difference_is_found_for_its_promise() {
             "ResourceQuota/cordum-quota",
             "/spec/hard/pods",
             json!("500"),
-            "quota quota cordum-quota: pods is 500, promised 50",
+            "quota fields ResourceQuota cordum-quota: spec.hard.pods is 500, promised 50",
         ),
         (
             "ResourceQuota/cordum-quota",

@@ -3,11 +3,11 @@
 use super::{Comparison, Context, rights};
 use crate::check::{Check, CheckResult, Situation, Subject};
 use crate::contract::Deployment;
-use crate::contract::workload::{Probe, Security, Workload};
+use crate::contract::workload::{Security, Workload};
 use crate::manifests::{list, workload::Workload as Found};
 use crate::property::{ABSENT, Compared, PropertyDifference, or_absent};
 use crate::{check_kinds, expectation};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 check_kinds! {
     REPLICAS = "replicas", "replicas of {subject} as promised", "{subject} is not deployed as promised: {finding}";
@@ -181,46 +181,15 @@ fn inventory(context: &Context<'_>, promised: &Workload, found: &Found<'_>) -> C
             "nothing uses it",
         );
     }
-    let main = main_container(promised, found);
-    if let Some(probe) = &promised.probe {
-        let promised = match probe {
-            Probe::Tcp { port } => json!({"tcp": {"port": port}}),
-            Probe::Http { port, path } => json!({"http": {"port": port, "path": path}}),
-            Probe::Grpc { port } => json!({"grpc": {"port": port}}),
-        };
-        let found = found.readiness(main);
-        comparison.expect("readiness probe", found == promised, promised.to_string(), found.to_string());
-    }
-    if let Some(resources) = &promised.resources {
-        let found = &main["resources"];
-        for (property, expected, found) in [
-            ("CPU request", &resources.cpu_request, &found["requests"]["cpu"]),
-            ("CPU limit", &resources.cpu_limit, &found["limits"]["cpu"]),
-            ("memory request", &resources.memory_request, &found["requests"]["memory"]),
-            ("memory limit", &resources.memory_limit, &found["limits"]["memory"]),
-        ] {
-            comparison.quantity(property, expected, found);
-        }
-    }
     if let Some(service) = &promised.service {
         let leads_here = context.manifests.services(found).any(|manifest| manifest.name() == service);
         let expected = format!("to select pods of {}", found.name);
         comparison.expect(format!("Service {service}"), leads_here, expected, "no match");
     }
-    if let Some(storage) = &promised.storage {
-        let claims = &found.manifest.object["spec"]["volumeClaimTemplates"];
-        comparison.quantity("storage", storage, &claims[0]["spec"]["resources"]["requests"]["storage"]);
-    }
     if context.deployment.is_spread(promised) {
         comparison.expect("spread over nodes", is_spread(found), "anti-affinity by node", ABSENT);
     }
     comparison
-}
-
-/// The container that the contract means: by its name, or else the first.
-fn main_container<'a>(promised: &Workload, found: &Found<'a>) -> &'a Value {
-    let named = promised.container.as_deref().and_then(|name| found.containers().find(|it| it["name"] == name));
-    named.or_else(|| found.containers().next()).unwrap_or(&Value::Null)
 }
 
 /// Whether pod anti-affinity or a topology spread constraint spreads the workload's own pods over nodes.

@@ -5,7 +5,7 @@ use super::migration::Migration;
 use super::model::{Contract, Only, Overlay, Promise, Ref};
 use super::object::ObjectFields;
 use super::objective::{Consensus, ControlPlane, Failover, Pipeline, Serving};
-use super::policy::{Autoscaler, Budget, Ingress, Limits, Monitoring, Nodes, Quorum, Quota};
+use super::policy::{Autoscaler, Budget, Ingress, Limits, Monitoring, Nodes, Quorum};
 use super::prerequisites::{Certificate, Claim, Secret};
 use super::store::Store;
 use super::tokens::TokenCheck;
@@ -100,7 +100,6 @@ impl<'a> Deployment<'a> {
         claims: |c| &c.prerequisites.claims => Claim;
         autoscalers: |c| &c.autoscalers => Autoscaler;
         limits: |c| &c.limits => Limits;
-        quotas: |c| &c.quotas => Quota;
         ingresses: |c| &c.ingresses => Ingress;
         objects: |c| &c.objects => ObjectFields;
         promises: |c| &c.promises => Promise;

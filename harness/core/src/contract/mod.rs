@@ -2,12 +2,12 @@
 //!
 //! - [`model`]: the file as a whole, promises and overlays
 //! - [`prerequisites`]: what must exist before the overlay is applied
-//! - [`workload`]: workloads, their ports, probes, resources and security; images
+//! - [`workload`]: workloads, their ports and security; images
 //! - [`tokens`]: requests that need a valid token
 //! - [`store`]: data stores, and the steps of a restore
 //! - [`migration`]: migrations from one overlay to another
 //! - [`object`]: fields of single objects
-//! - [`policy`]: budgets, quorums, quota, autoscaling, ingress, monitoring
+//! - [`policy`]: budgets, quorums, default limits, autoscaling, ingress, monitoring
 //! - [`series`]: example time series for testing alerts
 //! - [`network`]: allowed connections, and the expectation for each cell of the network matrix
 //! - [`cause`]: a mistake in one object; [`command`]: commands as they are printed

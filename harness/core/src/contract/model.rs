@@ -5,7 +5,7 @@ use super::migration::Migration;
 use super::network::Network;
 use super::object::ObjectFields;
 use super::objective::{Objectives, Pipeline, Serving, SteadyState};
-use super::policy::{Autoscaler, Budget, Ingress, Limits, Monitoring, Nodes, Quorum, Quota};
+use super::policy::{Autoscaler, Budget, Ingress, Limits, Monitoring, Nodes, Quorum};
 use super::prerequisites::Prerequisites;
 use super::section::Sections;
 use super::store::Store;
@@ -75,9 +75,6 @@ pub struct Contract {
     /// Migrations between overlays that preserve the data.
     #[serde(default)]
     pub migrations: Vec<Migration>,
-    /// ResourceQuotas that the manifests must have.
-    #[serde(default)]
-    pub quotas: Vec<Quota>,
     /// Default requests and limits that a LimitRange must set.
     #[serde(default)]
     pub limits: Vec<Limits>,

@@ -1,5 +1,5 @@
-//! Promises about fields of individual objects that no other table covers: settings, images, storage classes,
-//! permissions.
+//! Promises about fields of individual objects that no other table covers: settings, images, probes, resources,
+//! quotas, storage classes, permissions.
 
 use super::model::{Only, Ref};
 use crate::yaml::Located;
@@ -50,6 +50,13 @@ pub struct ObjectFields {
 }
 
 impl ObjectFields {
+    /// Whether this entry is about that object.
+    pub fn means(&self, kind: &str, namespace: &str, name: &str) -> bool {
+        self.kind.value == kind
+            && self.name.as_deref().is_none_or(|own| own == name)
+            && self.namespace.as_ref().is_none_or(|own| own.value == namespace)
+    }
+
     /// The `scaleUp` or `scaleDown` rules of `spec.behavior`, if this entry promises them of an autoscaler.
     pub fn scaling_rules(&self, direction: &str) -> Option<&Value> {
         let is_autoscaler = self.kind.value == "HorizontalPodAutoscaler" && !self.absent;

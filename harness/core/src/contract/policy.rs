@@ -1,8 +1,7 @@
-//! Rules around the workloads: budgets, quorums, quota, autoscaling, ingress, monitoring.
+//! Rules around the workloads: budgets, quorums, default limits, autoscaling, ingress, monitoring.
 
 use super::model::{Only, Ref};
 use super::series::Series;
-use super::workload::Resources;
 use crate::duration::HumanDuration;
 use crate::yaml::Located;
 use serde::Deserialize;
@@ -58,24 +57,6 @@ pub enum Disruption {
     MaxUnavailable(u32),
 }
 
-/// A ResourceQuota.
-#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Quota {
-    /// The name of the ResourceQuota.
-    pub name: Located<String>,
-    /// The namespace of the ResourceQuota.
-    pub namespace: Ref,
-    /// The limits that it must have under `spec.hard`, as Kubernetes quantities.
-    pub hard: BTreeMap<String, String>,
-    /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
-    #[serde(default)]
-    pub promise: Option<Ref>,
-    /// The overlays to which this entry applies; empty means all.
-    #[serde(default)]
-    pub overlays: Only,
-}
-
 /// The defaults that a LimitRange sets for containers without requests or limits.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -90,6 +71,20 @@ pub struct Limits {
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
+}
+
+/// Kubernetes resource quantities, compared by value, not as text.
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Resources {
+    /// The CPU that a container requests.
+    pub cpu_request: String,
+    /// The most CPU that it may use.
+    pub cpu_limit: String,
+    /// The memory that a container requests.
+    pub memory_request: String,
+    /// The most memory that it may use.
+    pub memory_limit: String,
 }
 
 /// The nodes that everything has to fit on. Sizes are Kubernetes quantities.

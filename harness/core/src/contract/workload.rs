@@ -1,4 +1,4 @@
-//! Workloads as the inventory lists them: kind, replicas, ports, probes, resources, security; and their images.
+//! Workloads as the inventory lists them: kind, replicas, ports, security; and their images.
 
 use super::model::{Labels, Only, Ref};
 use crate::yaml::Located;
@@ -33,21 +33,12 @@ pub struct Workload {
     /// The ports of its pods. With a `promise`, each must accept connections from another pod.
     #[serde(default)]
     pub ports: Vec<Port>,
-    /// The readiness probe that its main container must have, on one of `ports`.
-    #[serde(default)]
-    pub probe: Option<Probe>,
-    /// The requests and limits that its main container must have.
-    #[serde(default)]
-    pub resources: Option<Resources>,
     /// The entry of `security` that its pods must meet.
     #[serde(default)]
     pub security: Option<Ref>,
     /// The name of a Service that must select its pods.
     #[serde(default)]
     pub service: Option<String>,
-    /// The size that the first volume claim template of a StatefulSet must request, as a Kubernetes quantity.
-    #[serde(default)]
-    pub storage: Option<String>,
     /// Its pods must prefer different nodes, by anti-affinity or a topology spread constraint.
     #[serde(default)]
     pub spread: bool,
@@ -112,51 +103,6 @@ pub struct Port {
     pub name: String,
     /// The port number in the pod.
     pub port: Located<u16>,
-}
-
-/// How a container is probed.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
-#[serde(rename_all = "kebab-case", rename_all_fields = "camelCase", deny_unknown_fields)]
-pub enum Probe {
-    /// The probe opens a TCP connection.
-    Tcp {
-        /// The port number in the pod.
-        port: u16,
-    },
-    /// The probe sends an HTTP request.
-    Http {
-        /// The port number in the pod.
-        port: u16,
-        /// The path of the request.
-        path: String,
-    },
-    /// The probe uses the gRPC health protocol.
-    Grpc {
-        /// The port number in the pod.
-        port: u16,
-    },
-}
-
-impl Probe {
-    pub fn port(&self) -> u16 {
-        match self {
-            Self::Tcp { port } | Self::Http { port, .. } | Self::Grpc { port } => *port,
-        }
-    }
-}
-
-/// Kubernetes resource quantities, compared by value, not as text.
-#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Resources {
-    /// The CPU that a container requests.
-    pub cpu_request: String,
-    /// The most CPU that it may use.
-    pub cpu_limit: String,
-    /// The memory that a container requests.
-    pub memory_request: String,
-    /// The most memory that it may use.
-    pub memory_limit: String,
 }
 
 /// A security context that all containers of a workload must have. Workloads refer to it by `security`.

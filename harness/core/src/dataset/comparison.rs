@@ -21,7 +21,6 @@ pub struct DatasetComparison {
     /// Number of changed items.
     pub changed: usize,
     /// Number of items that did not exist before.
-    #[serde(default)]
     pub added: usize,
     /// How many differ in each shard, stream or schema.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]

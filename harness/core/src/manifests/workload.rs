@@ -2,7 +2,7 @@
 
 use super::autoscaler::scaling;
 use super::{Manifest, count, is_tcp, list};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::collections::BTreeMap;
 
 const KINDS: [&str; 5] = ["Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob"];
@@ -139,13 +139,7 @@ impl<'a> Workload<'a> {
 
     pub fn probed_ports(&self) -> impl Iterator<Item = u16> {
         let probes = self.containers().flat_map(|container| PROBES.map(|kind| &container[kind]));
-        probes.filter_map(|probe| self.probe_of(probe)).map(|(port, _)| port)
-    }
-
-    /// The first network probe of a container, in contract format.
-    pub fn probe(&self, main: &Value) -> Value {
-        let probes = PROBES.iter().filter_map(|kind| self.probe_of(&main[*kind]));
-        probes.map(|(_, probe)| probe).next().unwrap_or_default()
+        probes.filter_map(|probe| self.port_of_probe(probe))
     }
 
     /// The path of the plain HTTP probe on a port.
@@ -169,22 +163,9 @@ impl<'a> Workload<'a> {
         probes.any(|grpc| self.port(&grpc["port"]) == Some(port))
     }
 
-    /// A container's readiness probe, in contract format.
-    pub fn readiness(&self, container: &Value) -> Value {
-        self.probe_of(&container["readinessProbe"]).map(|(_, probe)| probe).unwrap_or_default()
-    }
-
-    /// A probe's port, and the probe in contract format; `None` for an exec probe.
-    fn probe_of(&self, probe: &Value) -> Option<(u16, Value)> {
-        let port = |action: &Value| self.port(&action["port"]);
-        if let Some(port) = port(&probe["httpGet"]) {
-            let path = probe["httpGet"]["path"].as_str().unwrap_or("/");
-            return Some((port, json!({"http": {"port": port, "path": path}})));
-        }
-        if let Some(port) = port(&probe["tcpSocket"]) {
-            return Some((port, json!({"tcp": {"port": port}})));
-        }
-        port(&probe["grpc"]).map(|port| (port, json!({"grpc": {"port": port}})))
+    /// The port of a probe; `None` for an exec probe.
+    fn port_of_probe(&self, probe: &Value) -> Option<u16> {
+        ["httpGet", "tcpSocket", "grpc"].into_iter().find_map(|action| self.port(&probe[action]["port"]))
     }
 
     /// The command and arguments of each container, one line per container.

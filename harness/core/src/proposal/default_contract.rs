@@ -59,7 +59,7 @@ pub fn default_contract(
     // Workloads with zero replicas have no pods to check.
     let (started, without_pods): (Vec<&Workload<'_>>, Vec<&Workload<'_>>) =
         known.workloads.iter().partition(|workload| workload.initial_replicas() > 0);
-    let workloads = started.into_iter().map(|workload| inventory::row(workload, &known)).collect();
+    let workloads = started.into_iter().map(|workload| inventory::row(workload, &known, true)).collect();
     let without_pods: BTreeSet<&str> = without_pods.into_iter().map(|workload| workload.name).collect();
     let not_started = (!without_pods.is_empty()).then(|| Finding::from(NoReplicas { workloads: list(&without_pods) }));
     let mut namespaces = known.namespaces();

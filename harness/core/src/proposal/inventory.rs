@@ -8,17 +8,8 @@ use serde_json::{Value, json};
 
 const SCALED: &str = "The autoscaler's minimum replica count.";
 
-/// A workload's full entry, with everything that the manifests specify.
-pub fn row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>) -> Row {
-    let main = stores::main(manifests, workload).unwrap_or(&Value::Null);
-    let claims = &workload.manifest.object["spec"]["volumeClaimTemplates"];
-    reached(named(workload, manifests), workload, manifests)
-        .with("probe", workload.probe(main))
-        .with("storage", claims[0]["spec"]["resources"]["requests"]["storage"].clone())
-}
-
-/// A minimal entry: enough for scenarios to find the pods and, if `is_reached`, to connect to them.
-pub fn short_row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>, is_reached: bool) -> Row {
+/// An entry with enough for scenarios to find the pods and, if `is_reached`, to connect to them.
+pub fn row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>, is_reached: bool) -> Row {
     let row = named(workload, manifests);
     if is_reached { reached(row, workload, manifests) } else { row }
 }

@@ -179,7 +179,7 @@ fn needed(mut budgets: Vec<Row>, quorums: &[Row]) -> Vec<Row> {
 fn workload_rows<'a>(manifests: &Manifests<'a>, has_network: bool) -> Vec<Row> {
     let row = |workload: &Workload<'a>| {
         let is_reached = has_network || stores::known(manifests, workload).is_some();
-        inventory::short_row(workload, manifests, is_reached)
+        inventory::row(workload, manifests, is_reached)
     };
     let usable = manifests.workloads.iter().map(row);
     let others = manifests.unusable.iter().map(|(workload, why)| row(workload).off(why.clone()));

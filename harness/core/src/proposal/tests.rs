@@ -157,7 +157,7 @@ fn a_proposal_is_short_and_leaves_out_what_every_run_judges() {
     let (text, _) = proposed(&(0..8).map(|n| served(format!("web-{n}"))).collect::<String>());
     assert!(text.lines().count() <= 30, "{} lines for 16 objects\n{text}", text.lines().count());
     let (text, contract) = proposed(SHOP);
-    assert!(contract.workloads.iter().all(|workload| workload.promise.is_none() && workload.probe.is_none()));
+    assert!(contract.workloads.iter().all(|workload| workload.promise.is_none()));
     assert!(contract.budgets.is_empty(), "drains show whether budgets let pods go\n{text}");
     assert!(contract.promises.iter().all(|promise| promise.reference == "../deploy"), "{text}");
     let (text, contract) = proposed(&deployment("web", ""));
@@ -167,7 +167,7 @@ fn a_proposal_is_short_and_leaves_out_what_every_run_judges() {
 
 #[test]
 fn a_backup_is_pointed_out_and_promises_nothing() {
-    let (text, contract) = proposed(SHOP);
+    let (text, _) = proposed(SHOP);
     assert!(text.contains("# - {name: bus-backup"), "{text}");
     assert!(text.contains("schedule: \"0 * * * *\""), "{text}");
     assert!(!text.contains("\nbackups:"), "{text}");

@@ -77,7 +77,6 @@ fn reason_of(reason: &NotJudged<'_>) -> String {
         NotJudged::Unconfirmed => "no person has confirmed it".to_owned(),
         NotJudged::Ended { scenarios } => format!("the run ended before {}", names(scenarios)),
         NotJudged::NothingFound { scenarios } => format!("{} found nothing to check for it", names(scenarios)),
-        NotJudged::NotLookedAt => "no scenario of this run checked it".to_owned(),
     }
 }
 
@@ -134,6 +133,6 @@ fn short(reason: &NotJudged<'_>) -> &'static str {
         NotJudged::Open { .. } => "only the real program or more time could tell",
         NotJudged::Unconfirmed => "unconfirmed",
         NotJudged::Ended { .. } => "not reached",
-        NotJudged::NothingFound { .. } | NotJudged::NotLookedAt => "not checked",
+        NotJudged::NothingFound { .. } => "not checked",
     }
 }

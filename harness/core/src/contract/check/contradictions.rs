@@ -36,7 +36,6 @@ fn promises_of_other_overlays(validation: &mut Validation<'_>) {
     let c = validation.contract;
     let entries = (c.objects.iter().map(|x| (Some(&x.promise), &x.overlays)))
         .chain(c.budgets.iter().map(|x| (Some(&x.promise), &x.overlays)))
-        .chain(c.quotas.iter().map(|x| (x.promise.as_ref(), &x.overlays)))
         .chain(c.limits.iter().map(|x| (x.promise.as_ref(), &x.overlays)))
         .chain(c.autoscalers.iter().map(|x| (x.promise.as_ref(), &x.overlays)))
         .chain(c.ingresses.iter().map(|x| (x.promise.as_ref(), &x.overlays)));
@@ -179,15 +178,6 @@ fn stores(validation: &mut Validation<'_>) {
 
 fn ports(validation: &mut Validation<'_>) {
     let contract = validation.contract;
-    for workload in &contract.workloads {
-        if let Some(probe) = &workload.probe
-            && !has_port(workload, probe.port())
-        {
-            let message =
-                format!("`{}` is probed on port {}, which it does not list", workload.name.value, probe.port());
-            validation.add(&workload.name, message);
-        }
-    }
     let routes = contract.ingresses.iter().flat_map(|i| i.routes.iter().map(|r| (&r.workload, &r.port)));
     let targets = contract.monitoring.iter().flat_map(|m| m.targets.iter().map(|t| (&t.workload, &t.port)));
     let members = contract.stores.iter().map(|s| (&s.workload, &s.port));

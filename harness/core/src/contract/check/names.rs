@@ -26,7 +26,6 @@ fn not_empty(validation: &mut Validation<'_>) {
         .chain(c.stores.iter().map(|x| &x.name))
         .chain(c.budgets.iter().map(|x| &x.name))
         .chain(c.network.iter().flat_map(|x| &x.peers).map(|x| &x.name))
-        .chain(c.quotas.iter().map(|x| &x.name))
         .chain(c.ingresses.iter().map(|x| &x.name))
         .chain(c.pipelines.iter().map(|x| &x.name));
     names.for_each(|name| validation.not_empty(name));

@@ -5,7 +5,7 @@ metadata:
   name: context-engine-ready-once-it-listens
   annotations:
     gauntlet.test/breaks: inventory
-    gauntlet.test/check: deployment.conformance/workload
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: development-redis-in-megabytes
   annotations:
     gauntlet.test/breaks: inventory
-    gauntlet.test/check: deployment.conformance/workload
+    gauntlet.test/check: deployment.conformance/fields
     gauntlet.test/overlay: base
     gauntlet.test/load-restrictor: LoadRestrictionsNone
 resources:

@@ -5,7 +5,7 @@ metadata:
   name: quota-of-requests-doubled
   annotations:
     gauntlet.test/breaks: quota
-    gauntlet.test/check: deployment.conformance/quota
+    gauntlet.test/check: deployment.conformance/fields
     gauntlet.test/overlay: base
     gauntlet.test/load-restrictor: LoadRestrictionsNone
 resources:

@@ -5,7 +5,7 @@ metadata:
   name: development-with-memory-of-staging
   annotations:
     gauntlet.test/breaks: development
-    gauntlet.test/check: deployment.conformance/workload
+    gauntlet.test/check: deployment.conformance/fields
     gauntlet.test/overlay: development
 resources:
   - ../../../deploy/development

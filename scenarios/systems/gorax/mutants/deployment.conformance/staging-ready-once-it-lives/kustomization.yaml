@@ -5,7 +5,7 @@ metadata:
   name: staging-ready-once-it-lives
   annotations:
     gauntlet.test/breaks: staging
-    gauntlet.test/check: deployment.conformance/workload
+    gauntlet.test/check: deployment.conformance/fields
     gauntlet.test/overlay: staging
 resources:
   - ../../../deploy/staging

@@ -5,7 +5,7 @@ metadata:
   name: quota-in-the-smaller-unit
   annotations:
     gauntlet.test/breaks: quota.core
-    gauntlet.test/check: deployment.conformance/quota
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: quota-of-requests-for-databases
   annotations:
     gauntlet.test/breaks: quota.others
-    gauntlet.test/check: deployment.conformance/quota
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

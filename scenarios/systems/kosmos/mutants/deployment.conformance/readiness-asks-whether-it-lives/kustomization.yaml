@@ -5,7 +5,7 @@ metadata:
   name: readiness-asks-whether-it-lives
   annotations:
     gauntlet.test/breaks: zeus
-    gauntlet.test/check: deployment.conformance/workload
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

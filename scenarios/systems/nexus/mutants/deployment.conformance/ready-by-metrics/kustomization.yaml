@@ -5,7 +5,7 @@ metadata:
   name: ready-by-metrics
   annotations:
     gauntlet.test/breaks: inventory
-    gauntlet.test/check: deployment.conformance/workload
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

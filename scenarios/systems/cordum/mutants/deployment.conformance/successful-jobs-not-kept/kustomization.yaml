@@ -1,16 +1,16 @@
-# A failed job is deleted at once, which hides that there is no backup.
+# A job that has succeeded is deleted at once, and its log with it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: failed-jobs-not-kept
+  name: successful-jobs-not-kept
   annotations:
     gauntlet.test/breaks: redis.backup
-    gauntlet.test/check: backup.redis/backup-failed-jobs-kept
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/k8s/production
 patches:
   - target: {kind: CronJob, name: cordum-redis-backup}
     patch: |
       - op: replace
-        path: /spec/failedJobsHistoryLimit
+        path: /spec/successfulJobsHistoryLimit
         value: 0
