@@ -2,7 +2,7 @@
 //! reachable, the base image is built from Debian's packages.
 
 use gauntlet_cluster::host;
-use gauntlet_cluster::provider::kind::load;
+use gauntlet_provider_kind::load;
 use std::path::Path;
 use std::process::{Command, Output};
 

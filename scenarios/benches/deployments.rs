@@ -11,7 +11,7 @@
 use gauntlet_cluster::diagnostics::Bounds;
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::provider::ClusterSpec;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::{Workload, unmet_conditions};
 use gauntlet_cluster::{nodes, ready};
 use gauntlet_core::event::{Consumer, Event, Record, Stage};
 use gauntlet_core::{Contract, Redactor};
@@ -152,14 +152,11 @@ fn kubectl_drain(kubeconfig: &Path, node: &str) -> Result<()> {
 
 async fn steady(contract: &Contract, workloads: &[Workload], deployed: &Deployed) -> Result<()> {
     let within = contract.steady_state.within.0;
-    let condition = |snapshot: &gauntlet_cluster::view::Snapshot| match ready::unmet_conditions(
-        workloads,
-        snapshot,
-        ready::now(),
-    ) {
-        lacking if lacking.is_empty() => Ok(()),
-        lacking => Err(lacking.join("; ")),
-    };
+    let condition =
+        |snapshot: &gauntlet_cluster::view::Snapshot| match unmet_conditions(workloads, snapshot, ready::now()) {
+            lacking if lacking.is_empty() => Ok(()),
+            lacking => Err(lacking.join("; ")),
+        };
     Ok(deployed.view.until("the steady state", within, &Quiet, condition).await?)
 }
 

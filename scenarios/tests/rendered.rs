@@ -1,7 +1,7 @@
 //! The rendered copies of overlays are what the overlays render to. `GAUNTLET_BLESS=1` writes them anew.
 
-use gauntlet_cluster::host;
 use gauntlet_cluster::render::{self, Renderer};
+use gauntlet_cluster::{host, overlay};
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::yaml;
 use gauntlet_systems as systems;
@@ -19,7 +19,7 @@ async fn rendered_copies_are_current() {
                 assert!(is_file, "{name} of {system} has no `rendered` copy, and runs only where kustomize is");
                 continue;
             };
-            let rendered = render::overlay(&found.folder, overlay, LoadRestrictor::RootOnly)
+            let rendered = overlay::render(&found.folder, overlay, LoadRestrictor::RootOnly)
                 .await
                 .unwrap_or_else(|failure| panic!("{failure}"));
             assert!(!matches!(rendered.by, Renderer::File(_)), "{name} needs no copy: it is a file");

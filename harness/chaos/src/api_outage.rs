@@ -10,11 +10,15 @@ use crate::fault::{Fault, FaultContext};
 use crate::replace::{KillPods, PodId};
 use async_trait::async_trait;
 use futures::future::try_join_all;
-use gauntlet_cluster::Access;
 use gauntlet_cluster::access::Readiness;
 use gauntlet_cluster::nodes::{self, Heartbeat};
 use gauntlet_cluster::poll::poll_until;
+use gauntlet_cluster::{Access, Cluster};
 use gauntlet_core::{Capability, Error, Proof, findings};
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 use std::time::Duration;
 
 findings! {
@@ -83,8 +87,8 @@ async fn heartbeats(fault_context: &FaultContext) -> Result<Vec<Heartbeat>, Erro
 
 #[async_trait]
 impl Fault for ApiOutage {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::ApiOutage { pods: self.pods.iter().map(|pod| pod.name.clone()).collect() }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(ApiServerStopped { pods: self.pods.iter().map(|pod| pod.name.clone()).collect() })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -122,6 +126,38 @@ impl Fault for ApiOutage {
             Ok(()) => Proof::Shown(ApiBack.into()),
             Err(late) => Proof::Missing(late.into()),
         }
+    }
+}
+
+/// The API server is stopped. `pods` were force-deleted just before, which needs no healing.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ApiServerStopped {
+    pub pods: Vec<String>,
+}
+
+#[async_trait]
+impl Disturbance for ApiServerStopped {
+    fn name() -> &'static str {
+        "api-outage"
+    }
+
+    fn description(&self) -> String {
+        if self.pods.is_empty() {
+            return "stop the API server".to_owned();
+        }
+        format!("force-delete {} and stop the API server", self.pods.join(", "))
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        cluster.api_lifecycle()?.start_api().await
+    }
+
+    fn stops_control_plane(&self) -> bool {
+        true
+    }
+
+    fn may_end(&self, pod: &Pod) -> bool {
+        self.pods.contains(&pod.name_any())
     }
 }
 

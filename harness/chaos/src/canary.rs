@@ -4,6 +4,7 @@
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use crate::replace::{NothingToHeal, RolloutBegun, SHOWS_WITHIN};
+use crate::upgrade::WorkloadsUpgraded;
 use async_trait::async_trait;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::poll::poll_until;
@@ -11,6 +12,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, Proof};
 use kube::api::{Api, DynamicObject, Patch, PatchParams};
 use serde_json::{Value, json};
+use std::sync::Arc;
 
 /// A new version of a Rollout.
 pub struct CanaryRelease {
@@ -30,8 +32,8 @@ impl CanaryRelease {
 
 #[async_trait]
 impl Fault for CanaryRelease {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::Upgrade { workloads: vec![self.name.clone()] }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(WorkloadsUpgraded { workloads: vec![self.name.clone()] })
     }
 
     async fn act(&mut self, _: &FaultContext) -> Result<(), Error> {

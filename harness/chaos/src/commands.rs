@@ -1,9 +1,11 @@
 //! Saves the cluster state that documented commands may change, so that it can be restored whether or not they succeed.
 
+use crate::disturbance::Disturbance;
 use crate::mistake::Changed;
+use async_trait::async_trait;
 use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::access::Access;
-use gauntlet_cluster::{jobs, nodes};
+use gauntlet_cluster::{Cluster, jobs, nodes};
 use gauntlet_core::Error;
 use gauntlet_core::contract::cause::CauseKind;
 use k8s_openapi::api::apps::v1::Deployment;
@@ -73,6 +75,28 @@ fn images(deployment: &Deployment) -> Changed {
         before: json!({"spec": {"template": {"spec": spec}}}),
         created: vec![],
         restarts: None,
+    }
+}
+
+/// Documented commands were run; `before` is the state to restore.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct CommandsRun {
+    pub headings: Vec<String>,
+    pub before: Before,
+}
+
+#[async_trait]
+impl Disturbance for CommandsRun {
+    fn name() -> &'static str {
+        "commands"
+    }
+
+    fn description(&self) -> String {
+        format!("run the documented commands of {}", self.headings.join(", "))
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        self.before.restore(cluster.access()).await
     }
 }
 

@@ -7,10 +7,14 @@
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
+use futures::future::join_all;
+use gauntlet_cluster::Cluster;
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::provider::beyond_api::ControlPlane;
 use gauntlet_core::words::list;
 use gauntlet_core::{Capability, Error, Finding, Proof, findings};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 use std::time::Duration;
 
 findings! {
@@ -38,8 +42,8 @@ impl ControlPlaneOutage {
 
 #[async_trait]
 impl Fault for ControlPlaneOutage {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::ControlPlaneOutage { nodes: self.nodes.clone() }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(ControlPlaneKilled { nodes: self.nodes.clone() })
     }
 
     async fn check(&self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -73,8 +77,8 @@ pub struct LoseControlPlaneData;
 
 #[async_trait]
 impl Fault for LoseControlPlaneData {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::LoseControlPlaneData
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(ControlPlaneDataLost {})
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -124,6 +128,55 @@ async fn await_start(fault_context: &FaultContext, nodes: &[String]) -> Proof {
     match poll_until(fault_context.progress.as_ref(), "etcd to start", STARTED_WITHIN, look).await {
         Ok(()) => Proof::Shown(ControlPlaneMembers { nodes: nodes.to_vec(), are_running: true }.into()),
         Err(late) => Proof::Missing(late.into()),
+    }
+}
+
+/// The control plane is killed on these nodes, and kept from starting.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ControlPlaneKilled {
+    pub nodes: Vec<String>,
+}
+
+#[async_trait]
+impl Disturbance for ControlPlaneKilled {
+    fn name() -> &'static str {
+        "control-plane-outage"
+    }
+
+    fn description(&self) -> String {
+        format!("kill etcd and the control plane on {}", self.nodes.join(" and "))
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        let control_plane = cluster.control_plane()?;
+        join_all(self.nodes.iter().map(|node| control_plane.start(node))).await.into_iter().collect()
+    }
+
+    fn stops_control_plane(&self) -> bool {
+        true
+    }
+}
+
+/// The control plane is killed on all its nodes, and the data of its etcd is deleted. Healing restores the snapshot.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ControlPlaneDataLost {}
+
+#[async_trait]
+impl Disturbance for ControlPlaneDataLost {
+    fn name() -> &'static str {
+        "lose-control-plane-data"
+    }
+
+    fn description(&self) -> String {
+        "kill the whole control plane and delete the data of its etcd".to_owned()
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        cluster.control_plane()?.restore().await
+    }
+
+    fn stops_control_plane(&self) -> bool {
+        true
     }
 }
 

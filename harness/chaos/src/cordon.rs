@@ -3,8 +3,11 @@
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
-use gauntlet_cluster::nodes;
+use gauntlet_cluster::{Cluster, nodes};
 use gauntlet_core::{Error, Proof, findings};
+use k8s_openapi::api::core::v1::Pod;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 findings! {
     Unschedulable { node: String, is_set: bool } = "unschedulable" => format!("{node} has unschedulable={is_set}");
@@ -32,8 +35,8 @@ impl Cordon {
 
 #[async_trait]
 impl Fault for Cordon {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::Cordon { node: self.node.clone() }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(NodeCordoned { node: self.node.clone() })
     }
 
     async fn check(&self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -53,5 +56,30 @@ impl Fault for Cordon {
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         self.shows(fault_context, false).await
+    }
+}
+
+/// The node takes no new pods.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct NodeCordoned {
+    pub node: String,
+}
+
+#[async_trait]
+impl Disturbance for NodeCordoned {
+    fn name() -> &'static str {
+        "cordon"
+    }
+
+    fn description(&self) -> String {
+        format!("cordon {}", self.node)
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        nodes::uncordon(cluster.access(), &self.node).await
+    }
+
+    fn may_end(&self, _: &Pod) -> bool {
+        false
     }
 }

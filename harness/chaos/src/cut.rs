@@ -4,13 +4,15 @@
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
+use gauntlet_cluster::Cluster;
 use gauntlet_cluster::claims::{Claim, MOUNT};
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::proof::NotRecorded;
 use gauntlet_core::words::count;
 use gauntlet_core::{Error, Finding, Proof, findings};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 findings! {
     FileTruncated { file: String, size: u64, of: u64 } = "file-truncated"
@@ -74,8 +76,8 @@ impl CutFile {
 
 #[async_trait]
 impl Fault for CutFile {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::CutFile { claim: Box::new(self.claim.clone()), path: self.path.clone(), damage: self.damage }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(FileDamaged { claim: self.claim.clone(), path: self.path.clone(), damage: self.damage })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -124,6 +126,40 @@ fn unexpected(whole: &Content, now: &Content) -> Finding {
         original_size: whole.size,
         is_same_content: now.digest == whole.digest,
     })
+}
+
+/// A file on a claim is damaged.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct FileDamaged {
+    pub claim: Claim,
+    pub path: String,
+    #[serde(default)]
+    pub damage: Damage,
+}
+
+#[async_trait]
+impl Disturbance for FileDamaged {
+    fn name() -> &'static str {
+        "cut-file"
+    }
+
+    fn description(&self) -> String {
+        let place = format!("{} on {}/{}", self.path, self.claim.namespace, self.claim.claim);
+        match self.damage {
+            Damage::Half => format!("cut {place} in half"),
+            Damage::Empty => format!("empty {place}"),
+            Damage::LastByte => format!("change the last byte of {place}"),
+        }
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        self.claim.run_dataset_command(cluster.access(), &["mend", MOUNT, &self.path]).await.map(drop)
+    }
+
+    async fn heal_abandoned(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        self.claim.remove_abandoned_pods(cluster.access()).await?;
+        self.heal(cluster).await
+    }
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
+use gauntlet_cluster::Cluster;
 use gauntlet_cluster::access::{RUN_LABEL, error_message};
 use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::poll::{Pace, poll_with};
@@ -14,7 +15,8 @@ use gauntlet_core::matrix::judge::Enforcement;
 use gauntlet_core::{Error, Finding, Proof, findings};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::Api;
-use kube::api::PostParams;
+use kube::api::{DeleteParams, PostParams};
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -184,8 +186,8 @@ fn is_denied(seen: Seen) -> bool {
 
 #[async_trait]
 impl Fault for DenyIngress {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::Policy { namespace: self.canary.namespace.clone(), policy: self.policy.clone() }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(PolicyCreated { namespace: self.canary.namespace.clone(), policy: self.policy.clone() })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -218,6 +220,36 @@ fn results(seen: &[Seen]) -> String {
             format!("{first} ({} times)", seen.len())
         }
         _ => seen.iter().map(Seen::to_string).collect::<Vec<String>>().join(", then "),
+    }
+}
+
+/// A NetworkPolicy created by Gauntlet.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct PolicyCreated {
+    pub namespace: String,
+    pub policy: String,
+}
+
+#[async_trait]
+impl Disturbance for PolicyCreated {
+    fn name() -> &'static str {
+        "policy"
+    }
+
+    fn description(&self) -> String {
+        format!("deny traffic with NetworkPolicy {}/{}", self.namespace, self.policy)
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        let Self { namespace, policy } = self;
+        let api: Api<NetworkPolicy> = Api::namespaced(cluster.access().client.clone(), namespace);
+        match api.delete(policy, &DeleteParams::default()).await {
+            Ok(_) => Ok(()),
+            Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
+            Err(error) => {
+                Err(Error::harness(format!("cannot remove policy {namespace}/{policy}: {}", error_message(&error))))
+            }
+        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Injecting a fault, proving that it took effect, healing it, proving that it is healed.
 
 use crate::disturbance::Disturbance;
-use crate::journal::{Journal, Open};
+use crate::journal::Journal;
 use async_trait::async_trait;
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -23,7 +23,7 @@ pub struct FaultContext {
 #[async_trait]
 pub trait Fault: Send + Sync {
     /// The data that another process needs to heal the fault.
-    fn disturbance(&self) -> Disturbance;
+    fn disturbance(&self) -> Arc<dyn Disturbance>;
 
     /// Checks that the fault may be injected. If its condition already exists, Gauntlet did not cause it and must not
     /// revert it.
@@ -61,7 +61,7 @@ fn begin<'a>(fault_context: &'a FaultContext, fault: &'a mut dyn Fault) -> BoxFu
     let work = async move {
         let disturbance = fault.disturbance();
         fault.check(fault_context).await.map_err(|error| error.doing(format!("cannot inject `{disturbance}`")))?;
-        let id = fault_context.journal.begin(fault_context.cluster.id(), &disturbance)?;
+        let id = fault_context.journal.begin(fault_context.cluster.id(), disturbance.as_ref())?;
         if let Err(error) = fault.act(fault_context).await {
             if disturbance.heal(fault_context.cluster.as_ref()).await.is_ok() {
                 fault_context.journal.healed(id)?;
@@ -111,31 +111,10 @@ impl<F: Fault> Injected<F> {
     }
 }
 
-/// Heals all of one cluster's open faults in the journal, continuing past errors.
-pub async fn heal_all(journal: &Journal, cluster: &dyn Cluster) -> Vec<Error> {
-    match journal.still_open() {
-        Ok(open) => heal_listed(journal, &open, cluster).await,
-        Err(error) => vec![error],
-    }
-}
-
-/// Heals those of the listed faults that are in this cluster, continuing past errors.
-pub async fn heal_listed(journal: &Journal, listed: &[Open], cluster: &dyn Cluster) -> Vec<Error> {
-    let mut errors = Vec::new();
-    for open in listed.iter().filter(|open| open.cluster == cluster.id()) {
-        let healed = match open.disturbance.heal_abandoned(cluster).await {
-            Ok(()) => journal.healed(open.id),
-            Err(error) => Err(error.doing(format!("cannot heal `{}`", open.disturbance))),
-        };
-        errors.extend(healed.err());
-    }
-    errors
-}
-
 /// For experiments with faults of several types.
 #[async_trait]
 impl Fault for Box<dyn Fault> {
-    fn disturbance(&self) -> Disturbance {
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
         self.as_ref().disturbance()
     }
 

@@ -3,11 +3,13 @@
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
+use gauntlet_cluster::Cluster;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::proof::NotRecorded;
 use gauntlet_core::{Capability, Error, Finding, Proof, findings};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -105,12 +107,12 @@ impl HoldContainer {
 
 #[async_trait]
 impl Fault for HoldContainer {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::HoldContainer {
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(ContainerHeld {
             namespace: self.namespace.clone(),
             pod: self.pod.clone(),
             container: self.container.clone(),
-        }
+        })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -168,6 +170,33 @@ fn return_of(victim: &ContainerStatus, now: &ContainerStatus) -> Result<i32, Str
         return Err("it never stopped".to_owned());
     }
     Ok(now.restart_count)
+}
+
+/// The container's process is killed and kept from starting.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ContainerHeld {
+    pub namespace: String,
+    pub pod: String,
+    pub container: String,
+}
+
+#[async_trait]
+impl Disturbance for ContainerHeld {
+    fn name() -> &'static str {
+        "hold-container"
+    }
+
+    fn description(&self) -> String {
+        format!("kill {}/{} {} and keep it down", self.namespace, self.pod, self.container)
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        cluster.containers()?.release(&self.namespace, &self.pod, &self.container).await
+    }
+
+    fn may_end(&self, pod: &Pod) -> bool {
+        pod.namespace().as_ref() == Some(&self.namespace) && pod.name_any() == self.pod
+    }
 }
 
 #[cfg(test)]

@@ -1,16 +1,17 @@
 //! Faults: how each is injected, proven and healed.
 //!
-//! - [`disturbance`]: serializable descriptions of faults, which another process can heal
-//! - [`journal`]: the fault journal, written before injection
+//! - [`disturbance`]: what a fault does, as data with which another process can heal it; `catalog`: the list of them
+//! - [`journal`]: the fault journal, written before injection; [`open_faults`]: reading it, and healing what is left
 //! - [`fault`]: injecting, proving and healing
 //! - [`hold`], [`cordon`], [`outage`], [`api_outage`], [`shape`], [`traffic`], [`volumes`], [`deny`], [`cut`], [`replace`], [`release`],
 //!   [`mistake`], [`upgrade`], [`canary`], [`load`], [`database_migration`], [`control_plane`]: the faults
-//! - [`commands`]: the state that documented commands may change
+//! - [`commands`], [`small_volume`], [`wipe`]: the disturbances of faults that scenarios implement
 //! - [`rollout_history`]: the revisions that Deployments can roll back to
 //! - `paths`, `dialling`: the connections used to prove network faults
 
 pub mod api_outage;
 pub mod canary;
+mod catalog;
 pub mod commands;
 pub mod control_plane;
 pub mod cordon;
@@ -24,15 +25,18 @@ pub mod hold;
 pub mod journal;
 pub mod load;
 pub mod mistake;
+pub mod open_faults;
 pub mod outage;
 pub mod paths;
 pub mod release;
 pub mod replace;
 pub mod rollout_history;
 pub mod shape;
+pub mod small_volume;
 pub mod traffic;
 pub mod upgrade;
 pub mod volumes;
+pub mod wipe;
 
 pub use disturbance::Disturbance;
 pub use fault::{Fault, Injected, inject};

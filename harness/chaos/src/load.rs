@@ -3,6 +3,7 @@
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
+use gauntlet_cluster::Cluster;
 use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::startup::Workload;
@@ -17,6 +18,7 @@ use kube::api::{Patch, PatchParams};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 findings! {
@@ -145,8 +147,8 @@ fn cpu_percent(metric: &MetricStatus) -> Option<i32> {
 
 #[async_trait]
 impl Fault for LoadPods {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::LoadPods { scaled: self.scaled.clone(), percent: self.percent }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(PodsLoaded { scaled: self.scaled.clone(), percent: self.percent })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -184,5 +186,27 @@ impl Fault for LoadPods {
             Ok(()) => Proof::Shown(ReplicasRestored { workload: name.clone(), replicas: *replicas }.into()),
             Err(late) => Proof::Missing(late.into()),
         }
+    }
+}
+
+/// Pods report high CPU usage, so their autoscaler adds replicas.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct PodsLoaded {
+    pub scaled: Scaled,
+    pub percent: u32,
+}
+
+#[async_trait]
+impl Disturbance for PodsLoaded {
+    fn name() -> &'static str {
+        "load-pods"
+    }
+
+    fn description(&self) -> String {
+        format!("simulate that pods of {} use {} % of their CPU requests", self.scaled.name, self.percent)
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        self.scaled.restore(cluster).await
     }
 }

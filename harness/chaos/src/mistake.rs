@@ -10,7 +10,7 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::access::{Access, error_message};
-use gauntlet_cluster::{apply, jobs};
+use gauntlet_cluster::{Cluster, apply, jobs};
 use gauntlet_core::contract::cause::{Cause, CauseKind};
 use gauntlet_core::{Error, Proof, findings};
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
@@ -22,6 +22,7 @@ use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams};
 use patch::{merged, values};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use std::sync::Arc;
 
 findings! {
     FieldsChanged = "fields-changed" => "the object's fields have changed";
@@ -198,8 +199,8 @@ impl Mistake {
 
 #[async_trait]
 impl Fault for Mistake {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::Mistake { changed: self.changed.clone() }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(MistakeMade { changed: self.changed.clone() })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -232,5 +233,27 @@ impl Fault for Mistake {
             Ok(_) => Proof::Missing(FieldsUnexpected { are_as_before: false }.into()),
             Err(error) => Proof::Missing(error.into()),
         }
+    }
+}
+
+/// Fields of an object have wrong values.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct MistakeMade {
+    pub changed: Changed,
+}
+
+#[async_trait]
+impl Disturbance for MistakeMade {
+    fn name() -> &'static str {
+        "mistake"
+    }
+
+    fn description(&self) -> String {
+        let Changed { kind, namespace, name, .. } = &self.changed;
+        format!("give fields of {} {namespace}/{name} wrong values", kind.as_str())
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        self.changed.correct(cluster.access()).await
     }
 }

@@ -10,6 +10,7 @@ use crate::fault::{Fault, FaultContext};
 use crate::paths::{Connections, Path, Target, address, connections, paths, unanswered};
 use async_trait::async_trait;
 use futures::future::{join_all, try_join_all};
+use gauntlet_cluster::Cluster;
 use gauntlet_cluster::nodes::{self, Heartbeat};
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::traffic::{Dialled, Effect, Party, TrafficFault};
@@ -23,6 +24,7 @@ use kube::ResourceExt;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -191,8 +193,8 @@ impl NodeOutage {
 
 #[async_trait]
 impl Fault for NodeOutage {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::NodeOutage { nodes: self.nodes.clone(), outage: self.outage }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(NodesDown { nodes: self.nodes.clone(), outage: self.outage })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -318,6 +320,41 @@ pub struct NodeContainers {
 fn node_containers(containers: NodeContainers) -> String {
     let NodeContainers { before, kept, pods_gone } = containers;
     format!("containers restarted: {} of {before}, pods that left: {pods_gone}", before.saturating_sub(kept))
+}
+
+/// The nodes are powered off, frozen, or disconnected from the network.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct NodesDown {
+    pub nodes: Vec<String>,
+    pub outage: Outage,
+}
+
+#[async_trait]
+impl Disturbance for NodesDown {
+    fn name() -> &'static str {
+        "node-outage"
+    }
+
+    fn description(&self) -> String {
+        let verb = match self.outage {
+            Outage::Stop => "stop",
+            Outage::Freeze => "freeze",
+            Outage::Disconnect => "disconnect",
+        };
+        format!("{verb} {}", self.nodes.join(" and "))
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        let lifecycle = cluster.node_lifecycle()?;
+        // A node that fails to come back must not block the others.
+        let all = join_all(self.nodes.iter().map(|node| lifecycle.bring_back(node))).await;
+        all.into_iter().collect()
+    }
+
+    fn may_end(&self, pod: &Pod) -> bool {
+        let node = pod.spec.as_ref().and_then(|spec| spec.node_name.as_ref());
+        node.is_none_or(|node| self.nodes.contains(node))
+    }
 }
 
 #[cfg(test)]

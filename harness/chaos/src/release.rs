@@ -8,6 +8,7 @@ use crate::fault::{Fault, FaultContext};
 use crate::rollout_history;
 use async_trait::async_trait;
 use futures::future::try_join_all;
+use gauntlet_cluster::Cluster;
 use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::Workload;
@@ -233,8 +234,8 @@ impl FailingRelease {
 
 #[async_trait]
 impl Fault for FailingRelease {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::FailingRelease { releases: self.releases.clone() }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(ReleasesBroken { releases: self.releases.clone() })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -293,6 +294,34 @@ pub enum Defect {
 impl Defect {
     /// All defects, the most informative first.
     pub const ALL: [Self; 4] = [Self::Image, Self::Program, Self::Settings, Self::Unnoticed];
+}
+
+/// Each of these Deployments has a bad release, all for the same reason.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ReleasesBroken {
+    pub releases: Vec<Release>,
+}
+
+#[async_trait]
+impl Disturbance for ReleasesBroken {
+    fn name() -> &'static str {
+        "failing-release"
+    }
+
+    fn description(&self) -> String {
+        let deployments: Vec<&str> = self.releases.iter().map(|release| release.deployment.as_str()).collect();
+        let what = match self.releases.first().map(|release| release.defect).unwrap_or_default() {
+            Defect::Image => "whose image cannot be pulled",
+            Defect::Program => "without a program",
+            Defect::Settings => "without its settings",
+            Defect::Unnoticed => "that starts but is faulty",
+        };
+        format!("roll out a release of {} {what}", deployments.join(", "))
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        try_join_all(self.releases.iter().map(|release| release.restore(cluster.access()))).await.map(drop)
+    }
 }
 
 #[cfg(test)]

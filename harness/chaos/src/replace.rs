@@ -5,6 +5,7 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use futures::future::try_join_all;
+use gauntlet_cluster::Cluster;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::startup::Workload;
@@ -15,6 +16,8 @@ use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, Preconditions};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 use std::time::Duration;
 
 findings! {
@@ -67,8 +70,10 @@ pub(crate) fn generation(workload: &Workload, snapshot: &Snapshot) -> Option<(i6
 
 #[async_trait]
 impl Fault for RollingRestart {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::RollingRestart { workloads: self.workloads.iter().map(|workload| workload.name.clone()).collect() }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(WorkloadsRestarted {
+            workloads: self.workloads.iter().map(|workload| workload.name.clone()).collect(),
+        })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -158,8 +163,8 @@ impl KillPods {
 
 #[async_trait]
 impl Fault for KillPods {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::KillPods { pods: self.pods.iter().map(|pod| pod.name.clone()).collect() }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(PodsForceDeleted { pods: self.pods.iter().map(|pod| pod.name.clone()).collect() })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -187,5 +192,56 @@ impl Fault for KillPods {
 
     async fn is_healed(&self, _: &FaultContext) -> Proof {
         Proof::Shown(NothingToHeal.into())
+    }
+}
+
+/// Every pod of these workloads is replaced according to their update strategies. There is nothing to heal.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct WorkloadsRestarted {
+    pub workloads: Vec<String>,
+}
+
+#[async_trait]
+impl Disturbance for WorkloadsRestarted {
+    fn name() -> &'static str {
+        "rolling-restart"
+    }
+
+    fn description(&self) -> String {
+        format!("restart {}", self.workloads.join(", "))
+    }
+
+    async fn heal(&self, _: &dyn Cluster) -> Result<(), Error> {
+        Ok(())
+    }
+
+    /// Pods that are not replaced are not affected.
+    fn may_end(&self, _: &Pod) -> bool {
+        false
+    }
+}
+
+/// These pods were force-deleted. There is nothing to heal.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct PodsForceDeleted {
+    pub pods: Vec<String>,
+}
+
+#[async_trait]
+impl Disturbance for PodsForceDeleted {
+    fn name() -> &'static str {
+        "kill-pods"
+    }
+
+    fn description(&self) -> String {
+        format!("force-delete {}", self.pods.join(", "))
+    }
+
+    async fn heal(&self, _: &dyn Cluster) -> Result<(), Error> {
+        Ok(())
+    }
+
+    fn may_end(&self, pod: &Pod) -> bool {
+        self.pods.contains(&pod.name_any())
     }
 }

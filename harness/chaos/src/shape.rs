@@ -11,12 +11,16 @@ use crate::outage::from_others;
 use crate::paths::{
     AnsweredAgain, ConnectionsDelayed, NoAnswerBefore, NothingDelayed, PacketsDropped, Path, connections, paths,
 };
+use crate::traffic::describe_effect;
 use async_trait::async_trait;
+use gauntlet_cluster::Cluster;
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::progress::Logged;
 use gauntlet_cluster::traffic::{Counters, Effect};
 use gauntlet_core::duration::micros;
 use gauntlet_core::{Capability, Error, Finding, Proof, findings};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -116,8 +120,8 @@ impl ShapeNode {
 
 #[async_trait]
 impl Fault for ShapeNode {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::ShapeNode { node: self.node.clone(), effect: self.effect }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(NodeShaped { node: self.node.clone(), effect: self.effect })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -142,5 +146,27 @@ impl Fault for ShapeNode {
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         self.flows(fault_context).await.map_or_else(Proof::Missing, Proof::Shown)
+    }
+}
+
+/// The node's outgoing traffic is delayed, dropped or rate-limited.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct NodeShaped {
+    pub node: String,
+    pub effect: Effect,
+}
+
+#[async_trait]
+impl Disturbance for NodeShaped {
+    fn name() -> &'static str {
+        "shape-node"
+    }
+
+    fn description(&self) -> String {
+        describe_effect(&format!("the egress traffic of {}", self.node), self.effect)
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        cluster.node_network()?.unshape(&self.node).await
     }
 }

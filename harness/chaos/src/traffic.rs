@@ -12,10 +12,13 @@ use crate::paths::{
     unanswered,
 };
 use async_trait::async_trait;
+use gauntlet_cluster::Cluster;
 use gauntlet_cluster::traffic::{Counters, Effect, Party, TrafficFault};
 use gauntlet_core::duration::micros;
 use gauntlet_core::words::count;
 use gauntlet_core::{Capability, Error, Finding, Proof, findings};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 findings! {
@@ -138,8 +141,8 @@ impl DisturbTraffic {
 
 #[async_trait]
 impl Fault for DisturbTraffic {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::Traffic { id: self.id.clone(), fault: self.fault.clone() }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(TrafficDisturbed { id: self.id.clone(), fault: self.fault.clone() })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -155,5 +158,53 @@ impl Fault for DisturbTraffic {
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         self.flows(fault_context).await.map_or_else(Proof::Missing, Proof::Shown)
+    }
+}
+
+/// Some or all traffic between the parties is dropped.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct TrafficDisturbed {
+    pub id: String,
+    pub fault: TrafficFault,
+}
+
+#[async_trait]
+impl Disturbance for TrafficDisturbed {
+    fn name() -> &'static str {
+        "traffic"
+    }
+
+    fn description(&self) -> String {
+        let TrafficFault { from, to, both_ways, ports, effect } = &self.fault;
+        let (from, to) = (parties(from), parties(to));
+        let ends = if *both_ways { format!("between {from} and {to}") } else { format!("from {from} to {to}") };
+        describe_effect(&format!("the traffic {ends}{}", on_ports(ports)), *effect)
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        cluster.traffic()?.restore(&self.id).await
+    }
+}
+
+/// What the effect does to the traffic, as in `cut the traffic from a to b`.
+pub(crate) fn describe_effect(traffic: &str, effect: Effect) -> String {
+    match effect {
+        Effect::Cut => format!("cut {traffic}"),
+        Effect::Loss { percent } => format!("drop {percent} % of {traffic}"),
+        Effect::Rate { kilobytes_per_second } => format!("limit {traffic} to {kilobytes_per_second} kB/s"),
+        Effect::Delay { ms, jitter_ms: 0 } => format!("delay {traffic} by {ms} ms"),
+        Effect::Delay { ms, jitter_ms } => format!("delay {traffic} by {ms} ± {jitter_ms} ms"),
+    }
+}
+
+fn parties(parties: &[Party]) -> String {
+    parties.iter().map(Party::to_string).collect::<Vec<_>>().join(", ")
+}
+
+fn on_ports(ports: &[u16]) -> String {
+    match ports {
+        [] => String::new(),
+        [port] => format!(" on port {port}"),
+        _ => format!(" on ports {}", ports.iter().map(u16::to_string).collect::<Vec<_>>().join(", ")),
     }
 }

@@ -7,14 +7,16 @@ use crate::replace::{NothingToHeal, RolloutBegun, SHOWS_WITHIN, generation};
 use async_trait::async_trait;
 use futures::future::try_join_all;
 use gauntlet_cluster::access::{Access, error_message};
-use gauntlet_cluster::apply;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::{Cluster, apply};
 use gauntlet_core::{Error, Proof, findings};
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use kube::Api;
 use kube::core::PartialObjectMeta;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use std::sync::Arc;
 
 findings! {
     NoWorkloadChanged = "no-workload-changed" => "the release changes no workload";
@@ -62,8 +64,8 @@ fn of<K>(found: Option<PartialObjectMeta<K>>) -> Option<i64> {
 
 #[async_trait]
 impl Fault for Upgrade {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::Upgrade { workloads: self.workloads.iter().map(|workload| workload.name.clone()).collect() }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(WorkloadsUpgraded { workloads: self.workloads.iter().map(|workload| workload.name.clone()).collect() })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -97,5 +99,26 @@ impl Fault for Upgrade {
 
     async fn is_healed(&self, _: &FaultContext) -> Proof {
         Proof::Shown(NothingToHeal.into())
+    }
+}
+
+/// These workloads were upgraded to another release. There is nothing to heal.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct WorkloadsUpgraded {
+    pub workloads: Vec<String>,
+}
+
+#[async_trait]
+impl Disturbance for WorkloadsUpgraded {
+    fn name() -> &'static str {
+        "upgrade"
+    }
+
+    fn description(&self) -> String {
+        format!("roll out the release of {}", self.workloads.join(", "))
+    }
+
+    async fn heal(&self, _: &dyn Cluster) -> Result<(), Error> {
+        Ok(())
     }
 }

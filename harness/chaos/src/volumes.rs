@@ -6,11 +6,12 @@ use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::volumes;
+use gauntlet_cluster::{Cluster, volumes};
 use gauntlet_core::words::{is, plural};
 use gauntlet_core::{Error, Finding, Proof, findings};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -92,12 +93,12 @@ fn own_claims(pod: &Pod) -> Vec<String> {
 
 #[async_trait]
 impl Fault for LoseVolumes {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::LoseVolumes {
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(VolumesDeleted {
             namespace: self.namespace.clone(),
             stateful_set: self.stateful_set.clone(),
             replicas: self.replicas,
-        }
+        })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -150,4 +151,27 @@ impl Fault for LoseVolumes {
 fn runs(pod: &Pod) -> bool {
     let phase = pod.status.as_ref().and_then(|status| status.phase.as_deref());
     pod.metadata.deletion_timestamp.is_none() && phase == Some("Running")
+}
+
+/// The StatefulSet's pods are stopped and their volumes deleted.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct VolumesDeleted {
+    pub namespace: String,
+    pub stateful_set: String,
+    pub replicas: i32,
+}
+
+#[async_trait]
+impl Disturbance for VolumesDeleted {
+    fn name() -> &'static str {
+        "lose-volumes"
+    }
+
+    fn description(&self) -> String {
+        format!("delete the volumes of {}/{}", self.namespace, self.stateful_set)
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        volumes::scale(cluster.access(), &self.namespace, &self.stateful_set, self.replicas).await
+    }
 }

@@ -1,15 +1,19 @@
 //! The Kubernetes API client for one cluster.
+//!
+//! - [`retry`]: the layer of the client that retries requests
+//! - `explain`: why an API server cannot be used
 
 mod explain;
+pub mod retry;
 
-use crate::retry::{RetryPolicy, RetryStats};
 use crate::tls::Signers;
 use crate::warnings::WarningService;
 use gauntlet_core::{Error, suggest};
-use kube::Client;
 use kube::client::{AuthError, ClientBuilder};
 use kube::config::{AuthInfo, KubeConfigOptions, Kubeconfig};
 use kube::discovery::Discovery;
+use kube::{Client, Resource};
+use retry::{RetryPolicy, RetryStats};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -21,6 +25,11 @@ use x509_parser::time::ASN1Time;
 
 /// The label that every object we create carries; its value is the id of the run.
 pub const RUN_LABEL: &str = "gauntlet.test/run";
+
+/// The run that an object belongs to; `None` if it has no run label.
+pub fn run_of<K: Resource>(object: &K) -> Option<&str> {
+    object.meta().labels.as_ref()?.get(RUN_LABEL).map(String::as_str)
+}
 
 /// The field manager of everything we apply.
 pub const MANAGER: &str = "gauntlet";

@@ -1,7 +1,7 @@
 //! Runs commands in pods and reads container logs.
 
+use crate::access::retry::{self, Interrupted};
 use crate::access::{Access, error_message};
-use crate::retry::{self, Interrupted};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use k8s_openapi::api::core::v1::Pod;

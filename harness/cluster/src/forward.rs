@@ -2,7 +2,7 @@
 //! applies and the pod needs no HTTP client.
 
 use crate::access::Access;
-use crate::retry::{self, Interrupted};
+use crate::access::retry::{self, Interrupted};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use http::{HeaderMap, Request, header};

@@ -192,7 +192,7 @@ pub fn ended(snapshot: &Snapshot, namespace: &str, name: &str) -> Result<Ended, 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::retry::RetryStats;
+    use crate::access::retry::RetryStats;
     use crate::tls::Signers;
     use http::{Request, Response};
     use kube::client::Body;

@@ -1,15 +1,14 @@
-//! Cluster providers, and the Kubernetes operations that the harness needs.
+//! What a cluster provider supplies, and the Kubernetes operations that the harness needs.
 //!
-//! - [`provider`]: cluster providers and their capabilities
-//! - [`access`]: the API client and connection details
-//! - [`retry`]: retries of API requests
+//! - [`provider`]: the traits of providers and of their clusters; [`remote`]: a cluster reached through a kubeconfig
+//! - [`access`]: the API client, its retries and connection details
 //! - [`progress`]: progress reporting for waits; [`poll`]: polling for state that cannot be watched
-//! - [`render`], [`chart`], [`apply_order`], [`apply`]: from an overlay or a chart to objects in the cluster
+//! - [`overlay`], [`render`], [`chart`], [`apply_order`], [`apply`]: from an overlay or a chart to objects in the cluster
 //! - [`images`]: replacing a system's images with stand-ins; [`agent_pod`]: harness pods
 //! - [`ownership`]: which objects belong to the run on a shared cluster; [`retained_volumes`]: those without its label
 //! - [`prerequisites`], [`tls`]: objects that must exist before the overlay is applied
-//! - [`view`], [`ready`]: the live state of the cluster, and whether it is what the contract promises
-//! - [`startup`]: why a deployment does not come up
+//! - [`view`], [`ready`]: the live state of the cluster, and which pods are ready
+//! - [`startup`]: whether a deployment is in its steady state, and why it does not come up
 //! - [`validation`]: which objects an API server refuses
 //! - [`notice`]: messages for the user outside of a run's events
 //! - [`timeline`]: run events derived from pods and Event objects
@@ -47,6 +46,7 @@ pub mod namespaces;
 pub mod node_agent;
 pub mod node_loss;
 pub mod nodes;
+pub mod overlay;
 pub mod own_pods;
 pub mod ownership;
 pub mod poll;
@@ -55,9 +55,9 @@ pub mod probe;
 pub mod progress;
 pub mod provider;
 pub mod ready;
+pub mod remote;
 pub mod render;
 pub mod retained_volumes;
-pub mod retry;
 pub mod startup;
 pub mod timeline;
 pub mod tls;

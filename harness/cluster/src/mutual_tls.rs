@@ -7,9 +7,9 @@ mod protocol;
 
 pub use protocol::Protocol;
 
-use crate::access::Access;
+use crate::access::{Access, retry};
 use crate::forward::{self, Port};
-use crate::{retry, tls};
+use crate::tls;
 use gauntlet_core::Error;
 use gauntlet_core::contract::prerequisites::TlsKey;
 use gauntlet_core::error::WithContext;

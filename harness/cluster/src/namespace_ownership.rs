@@ -43,7 +43,7 @@ impl RunNamespaces {
 mod tests {
     use super::*;
     use crate::access::RUN_LABEL;
-    use crate::retry::RetryStats;
+    use crate::access::retry::RetryStats;
     use crate::tls::Signers;
     use http::{Request, Response};
     use kube::client::Body;

@@ -1,7 +1,6 @@
 //! Cordon, uncordon, evict and drain, as `kubectl` does them; and node heartbeats.
 
-use crate::access::{Access, error_message};
-use crate::ownership;
+use crate::access::{Access, error_message, run_of};
 use crate::progress::{Progress, Waiting};
 use crate::ready::is_finished;
 use crate::view::{Snapshot, View};
@@ -241,7 +240,7 @@ pub fn is_controlled(pod: &Pod) -> bool {
 }
 
 fn check_recreatable(pods: &[std::sync::Arc<Pod>], node: &str) -> Result<(), Error> {
-    let is_harness_pod = |pod: &Pod| ownership::run_of(pod).is_some();
+    let is_harness_pod = |pod: &Pod| run_of(pod).is_some();
     let lost = pods.iter().filter(|pod| !is_controlled(pod) && !is_harness_pod(pod));
     let lost: Vec<String> =
         lost.map(|pod| format!("{}/{}", pod.namespace().unwrap_or_default(), pod.name_any())).collect();

@@ -1,24 +1,19 @@
 //! Object ownership on a shared cluster: Gauntlet owns only objects that carry a run label, and the
 //! [volumes](crate::retained_volumes) that were provisioned for its claims.
 
-use crate::access::{Access, RUN_LABEL, error_message};
+use crate::access::{Access, RUN_LABEL, error_message, run_of};
 use crate::retained_volumes;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, Seed};
 use k8s_openapi::api::core::v1::Namespace;
+use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Preconditions};
 use kube::discovery::verbs;
 use kube::runtime::conditions::is_deleted;
 use kube::runtime::wait::await_condition;
-use kube::{Resource, ResourceExt};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::time::Duration;
-
-/// The run that an object belongs to; `None` if it has no run label.
-pub fn run_of<K: Resource>(object: &K) -> Option<&str> {
-    object.meta().labels.as_ref()?.get(RUN_LABEL).map(String::as_str)
-}
 
 /// A namespace name that is unique to the run and within the length limit.
 pub fn name(run: &str, what: &str) -> String {

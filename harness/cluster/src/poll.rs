@@ -18,8 +18,15 @@ pub struct TimedOut<E> {
     pub after: Duration,
     /// The last observed state.
     pub last_seen: E,
-    pub(crate) awaited: String,
-    pub(crate) message: String,
+    awaited: String,
+    message: String,
+}
+
+impl<E> TimedOut<E> {
+    /// The end of a wait whose deadline has passed.
+    pub(crate) fn new(waiting: &Waiting<'_>, last_seen: E) -> Self {
+        Self { after: waiting.deadline(), last_seen, awaited: waiting.what().to_owned(), message: waiting.gave_up() }
+    }
 }
 
 impl<E: Display> TimedOut<E> {
@@ -105,7 +112,7 @@ where
         };
         waiting.seen(&last_seen.to_string());
         if Instant::now() >= waiting.until() {
-            return Err(waiting.timed_out(last_seen));
+            return Err(TimedOut::new(&waiting, last_seen));
         }
         sleep(match pace {
             Pace::BackOff => pause(began.elapsed(), waiting.until().saturating_duration_since(Instant::now())),

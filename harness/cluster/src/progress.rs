@@ -1,6 +1,5 @@
 //! Progress reporting for waits. This crate's operations report through it and do not depend on the report format.
 
-use crate::poll::TimedOut;
 use gauntlet_core::timeline::Action;
 use std::time::{Duration, Instant};
 
@@ -76,10 +75,14 @@ impl<'a> Waiting<'a> {
         self.reported.as_ref().map_or("nothing yet", |(reported, _)| reported)
     }
 
-    /// Ends the wait as timed out.
-    pub(crate) fn timed_out<E>(self, last_seen: E) -> TimedOut<E> {
-        let message = self.gave_up();
-        TimedOut { after: self.deadline, last_seen, awaited: self.what, message }
+    /// What is awaited.
+    pub(crate) fn what(&self) -> &str {
+        &self.what
+    }
+
+    /// How long the wait may last.
+    pub(crate) fn deadline(&self) -> Duration {
+        self.deadline
     }
 
     /// The timeout message: what was awaited, for how long, and the last status.

@@ -1,48 +1,16 @@
-//! Decides from a snapshot whether all deployed workloads are ready, and describes what is missing.
+//! Reads from a snapshot which pods a workload has, whether they are ready, and why not.
 
-use crate::startup::Workload;
 use crate::view::Snapshot;
 use gauntlet_core::contract;
 use k8s_openapi::api::batch::v1::{Job, JobCondition};
-use k8s_openapi::api::core::v1::{Container, ContainerState, ContainerStateTerminated, ContainerStatus, Pod};
+use k8s_openapi::api::core::v1::{ContainerState, ContainerStateTerminated, ContainerStatus, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use std::sync::Arc;
-use std::time::Duration;
-
-/// How long a container without a readiness probe has to run: Kubernetes counts it as ready at once, even if it is
-/// about to exit.
-const RUNS_FOR: Duration = Duration::from_secs(5);
 
 /// The time by the clock of this machine.
 pub fn now() -> Timestamp {
     Timestamp::now()
-}
-
-/// Everything that keeps these workloads from their steady state; empty when they are in order. `now` is compared with the
-/// times that the cluster reports.
-pub fn unmet_conditions(workloads: &[Workload], snapshot: &Snapshot, now: Timestamp) -> Vec<String> {
-    let unready = workloads.iter().filter(|workload| workload.is_unready(snapshot));
-    let lacks: Vec<String> = unready.map(|workload| lacking_workload(workload, snapshot)).collect();
-    if !lacks.is_empty() {
-        return lacks;
-    }
-    let staying = workloads.iter().filter(|workload| workload.is_serving() || workload.is_undecided(snapshot));
-    staying.flat_map(|workload| workload.pods(snapshot)).filter_map(|pod| just_started(pod, now)).collect()
-}
-
-/// Names a container without a readiness probe that has run for too short a time to say anything.
-fn just_started(pod: &Pod, now: Timestamp) -> Option<String> {
-    let statuses = pod.status.as_ref()?.container_statuses.as_ref()?;
-    let is_young = |container: &&Container| {
-        let status = statuses.iter().find(|status| status.name == container.name);
-        let started = status.and_then(|status| status.state.as_ref()?.running.as_ref()?.started_at.as_ref());
-        // With clock skew the start time may be in the future; then the age is unknown.
-        let age = started.and_then(|started| Duration::try_from(now.duration_since(started.0)).ok());
-        container.readiness_probe.is_none() && age.is_some_and(|age| age < RUNS_FOR)
-    };
-    let young = pod.spec.as_ref()?.containers.iter().find(is_young)?;
-    Some(format!("{}: {} has just started and has no readiness probe", pod.name_any(), young.name))
 }
 
 /// The condition of that type, where it is true.
@@ -116,33 +84,28 @@ pub(crate) fn counts(kind: &str, place: NamespacedName<'_>, snapshot: &Snapshot)
     }
 }
 
-/// Describes the progress of an unready workload. Its replica count is checked against the promise in the manifest.
-fn lacking_workload(workload: &Workload, snapshot: &Snapshot) -> String {
-    let name = format!("{} {}", workload.kind.to_lowercase(), workload.name);
-    let awaited = workload.awaited_containers(snapshot).into_iter().map(|container| format!("{container} still runs"));
-    let mut problems: Vec<String> = awaited.collect();
-    if problems.is_empty() {
-        problems = workload.pods(snapshot).filter_map(|pod| pod_problem(pod)).collect();
+/// Whether the workload of that kind and name runs the pod, by the pod's owners.
+pub(crate) fn is_run_by(pod: &Pod, kind: &str, (namespace, name): NamespacedName<'_>) -> bool {
+    if pod.namespace().as_deref() != Some(namespace) {
+        return false;
     }
-    problems.truncate(3);
-    problems.extend(workload.replica_failure(snapshot));
-    let detail = if problems.is_empty() { String::new() } else { format!(" ({})", problems.join("; ")) };
-    if workload.kind == "Job" {
-        return format!("{name} not complete{detail}");
+    match kind {
+        "Pod" => pod.name_any() == name,
+        "Deployment" => {
+            let set = pod.labels().get("pod-template-hash").map(|hash| format!("{name}-{hash}"));
+            pod.owner_references().iter().any(|owner| owner.kind == "ReplicaSet" && Some(&owner.name) == set.as_ref())
+        }
+        kind => pod.owner_references().iter().any(|owner| owner.kind == kind && owner.name == name),
     }
-    let Some((ready, wanted)) = workload.counts(snapshot) else {
-        return format!("{name} not {}", if workload.kind == "Pod" { "ready" } else { "seen" });
-    };
-    format!("{name} {ready}/{wanted} ready{detail}")
 }
 
 /// The workload's pods, selected by label, without those that another workload controls.
 pub fn pods_of(workload: &contract::workload::Workload, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
     let namespace = Some(workload.namespace.value.clone());
     let carries = |pod: &Arc<Pod>| workload.labels.iter().all(|(key, value)| pod.labels().get(key) == Some(value));
-    let own = Workload::new(workload.kind.as_str(), &workload.namespace.value, &workload.name.value);
+    let runs = |pod: &Pod| is_run_by(pod, workload.kind.as_str(), (&workload.namespace.value, &workload.name.value));
     // Between a CronJob and its pods there is a Job of any name.
-    let is_its = |pod: &Arc<Pod>| !workload.kind.is_serving() || pod.owner_references().is_empty() || own.runs(pod);
+    let is_its = |pod: &Arc<Pod>| !workload.kind.is_serving() || pod.owner_references().is_empty() || runs(pod);
     let pods = snapshot.pods.iter().filter(|pod| pod.namespace() == namespace && carries(pod) && is_its(pod));
     pods.cloned().collect()
 }
@@ -272,43 +235,6 @@ mod tests {
         assert_eq!(pod_problem(&pending), Some(format!("api-0: {message}")));
     }
 
-    fn deployment_of(name: &str, wanted: i32, ready: i32, observed: i64) -> Value {
-        json!({"metadata": {"name": name, "namespace": "cordum", "generation": 2}, "spec": {"replicas": wanted, "selector": {}, "template": {}},
-               "status": {"observedGeneration": observed, "replicas": wanted, "updatedReplicas": wanted, "readyReplicas": ready}})
-    }
-
-    fn ready_pod(name: &str) -> Arc<Pod> {
-        let set = "cordum-api-gateway-5d";
-        let owner = json!({"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": set, "uid": "u"});
-        let metadata = json!({"name": format!("{set}-{name}"), "namespace": "cordum", "ownerReferences": [owner],
-            "labels": {"pod-template-hash": "5d"}});
-        let status = json!({"conditions": [{"type": "Ready", "status": "True"}]});
-        Arc::new(serde_json::from_value(json!({"metadata": metadata, "status": status})).unwrap())
-    }
-
-    fn lack_of_gateway(object: Value) -> Option<String> {
-        let gateway = Workload::new("Deployment", "cordum", "cordum-api-gateway");
-        let deployments = vec![Arc::new(serde_json::from_value(object).unwrap())];
-        let snapshot = Snapshot { deployments, pods: vec![ready_pod("a"), ready_pod("b")], ..Snapshot::default() };
-        unmet_conditions(&[gateway], &snapshot, now()).pop()
-    }
-
-    #[test]
-    fn a_workload_is_ready_when_all_promised_replicas_are() {
-        assert_eq!(lack_of_gateway(deployment_of("cordum-api-gateway", 2, 2, 2)), None);
-        let half = lack_of_gateway(deployment_of("cordum-api-gateway", 2, 1, 2));
-        assert_eq!(half.as_deref(), Some("deployment cordum-api-gateway 1/2 ready"));
-    }
-
-    #[test]
-    fn a_deployment_that_lacks_pods_names_the_ready_ones_and_the_refusal() {
-        let mut object = deployment_of("cordum-api-gateway", 2, 2, 2);
-        object["spec"]["replicas"] = 7.into();
-        object["status"]["conditions"] = json!([{"type": "ReplicaFailure", "status": "True", "reason": "FailedCreate", "message": "exceeded quota"}]);
-        let expected = "deployment cordum-api-gateway 2/7 ready (exceeded quota)";
-        assert_eq!(lack_of_gateway(object).as_deref(), Some(expected));
-    }
-
     #[test]
     fn pods_belong_to_their_controller_regardless_of_labels() {
         let text = include_str!("../../../scenarios/systems/cordum/system.yaml");
@@ -324,57 +250,5 @@ mod tests {
         let workload = contract.deployment(None).unwrap().workload("cordum-nats").unwrap();
         let found: Vec<String> = pods_of(workload, &snapshot).iter().map(|pod| pod.name_any()).collect();
         assert_eq!(found, ["cordum-nats-0"]);
-    }
-
-    #[test]
-    fn a_status_of_an_older_generation_counts_for_nothing() {
-        let stale = lack_of_gateway(deployment_of("cordum-api-gateway", 2, 2, 1));
-        assert_eq!(stale.as_deref(), Some("deployment cordum-api-gateway 0/2 ready"));
-    }
-
-    #[test]
-    fn a_container_without_a_readiness_probe_has_to_run_for_a_while() {
-        let pod = |probe: Value| {
-            let state = json!({"running": {"startedAt": "2026-01-01T00:00:10Z"}});
-            let pod = json!({"metadata": {"name": "worker-0"}, "spec": {"containers": [{"name": "main", "readinessProbe": probe}]},
-                "status": {"containerStatuses": [container(state)]}});
-            serde_json::from_value::<Pod>(pod).unwrap()
-        };
-        let at = |time: &str| time.parse::<Timestamp>().unwrap();
-        for (probe, now, expected) in [
-            (json!(null), "2026-01-01T00:00:12Z", true),
-            (json!({"tcpSocket": {"port": 1}}), "2026-01-01T00:00:12Z", false),
-            (json!(null), "2026-01-01T00:00:16Z", false),
-            (json!(null), "2026-01-01T00:00:02Z", false),
-        ] {
-            assert_eq!(just_started(&pod(probe.clone()), at(now)).is_some(), expected, "{probe} {now}");
-        }
-    }
-
-    #[test]
-    fn an_empty_namespace_lacks_everything() {
-        let workloads = [("StatefulSet", "redis"), ("Job", "redis-init"), ("DaemonSet", "agent"), ("Pod", "debug")];
-        let workloads = workloads.map(|(kind, name)| Workload::new(kind, "shop", name));
-        let lacks = unmet_conditions(&workloads, &Snapshot::default(), now());
-        let expected = [
-            "statefulset redis not seen",
-            "job redis-init not complete",
-            "daemonset agent not seen",
-            "pod debug not ready",
-        ];
-        assert_eq!(lacks, expected);
-    }
-
-    #[test]
-    fn a_daemon_set_that_its_controller_has_not_seen_is_not_ready() {
-        for (observed, expected) in [(None, 1), (Some(1), 0)] {
-            let status = json!({"observedGeneration": observed, "currentNumberScheduled": 0, "desiredNumberScheduled": 0,
-                "numberMisscheduled": 0, "numberReady": 0});
-            let object = json!({"metadata": {"name": "agent", "namespace": "shop", "generation": 1}, "status": status});
-            let set = Arc::new(serde_json::from_value(object).unwrap());
-            let snapshot = Snapshot { daemon_sets: vec![set], ..Snapshot::default() };
-            let lacks = unmet_conditions(&[Workload::new("DaemonSet", "shop", "agent")], &snapshot, now());
-            assert_eq!(lacks.len(), expected, "{lacks:?}");
-        }
     }
 }

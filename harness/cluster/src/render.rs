@@ -1,4 +1,4 @@
-//! From an overlay to objects: kustomize, kubectl's kustomize, Helm, or the rendered copy in the repository.
+//! Finds and runs the renderers: kustomize, kubectl's kustomize and Helm. Reads manifests and rendered copies.
 //!
 //! - `limits`: time, memory and environment of a renderer
 //! - `files`: files that the input names
@@ -6,12 +6,11 @@
 mod files;
 pub(crate) mod limits;
 
-pub(crate) use files::check_links;
 pub use files::{check_inside, text, text_of};
+pub(crate) use files::{check_links, shared_folder};
 pub use limits::Exceeded;
 
-use crate::chart;
-use gauntlet_core::contract::model::{LoadRestrictor, Overlay};
+use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, suggest, yaml};
 use limits::LIMITS;
@@ -22,7 +21,8 @@ use std::process::Output;
 
 /// The first kustomize that knows all that today's overlays use; kubectl has it since 1.27.
 const OLDEST_KUSTOMIZE: (u32, u32) = (5, 0);
-pub(crate) const OLDEST_KUBECTL: (u32, u32) = (1, 27);
+/// The first kubectl with that kustomize.
+pub const OLDEST_KUBECTL: (u32, u32) = (1, 27);
 
 /// The files that make a folder a kustomization.
 pub const KUSTOMIZATIONS: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
@@ -114,48 +114,6 @@ impl std::fmt::Display for Renderer {
 pub struct Rendered {
     pub objects: Vec<Value>,
     pub by: Renderer,
-}
-
-/// Renders an overlay of the contract in `folder`. Its pre-rendered copy is used if no renderer is installed. `given`
-/// is the restrictor of the command line.
-///
-/// # Errors
-/// As [`render`] and [`chart::render`]; the overlay has a key that has no effect on it; or a file of values is not
-/// below the folder that has both the contract and the chart.
-pub async fn overlay(folder: &Path, overlay: &Overlay, given: LoadRestrictor) -> Result<Rendered, Error> {
-    let path = folder.join(&overlay.path.value);
-    let copy = overlay.rendered.as_ref().map(|copy| folder.join(&copy.value));
-    if overlay.load_restrictor == LoadRestrictor::Off && path.exists() && !is_kustomization(&path) {
-        let message = format!("`loadRestrictor` is for kustomizations, and {} is not one", path.display());
-        return Err(Error::input(message).hint("take it out of the overlay in the contract"));
-    }
-    if !chart::is_chart(&path) {
-        if path.exists() && (overlay.namespace.is_some() || !overlay.values.is_empty()) {
-            let message =
-                format!("`values` and `namespace` are for Helm charts, and {} is not a chart", path.display());
-            return Err(Error::input(message).hint("take them out of the overlay in the contract"));
-        }
-        return Ok(render(&path, copy.as_deref(), given.max(overlay.load_restrictor)).await?);
-    }
-    if let Some(copy) = copy.filter(|copy| copy.is_file())
-        && find_helm().await.is_err()
-    {
-        return read(&copy);
-    }
-    let namespace = overlay.namespace.as_ref().map(|namespace| namespace.as_str());
-    Ok(chart::render(&path, &values(folder, overlay)?, namespace).await?.installed_in(namespace))
-}
-
-/// The files of values of an overlay of the contract in `folder`.
-///
-/// # Errors
-/// One is not below the folder that has both the contract and the chart: a chart can print any file of values.
-pub fn values(folder: &Path, overlay: &Overlay) -> Result<Vec<PathBuf>, Error> {
-    let checked = |file: &String| {
-        let (root, file) = (files::shared_folder(folder, &folder.join(&overlay.path.value))?, folder.join(file));
-        check_inside(&root, &file).map(|()| file)
-    };
-    overlay.values.iter().map(checked).collect()
 }
 
 /// Renders a mutant with the restrictor of its overlay, unless its annotation turns that off.
@@ -252,12 +210,13 @@ pub async fn find_helm() -> Result<Renderer, String> {
     Ok(Renderer::Helm { version: dotted(version) })
 }
 
-pub(crate) fn dotted(version: (u32, u32, u32)) -> String {
+/// A version as `1.2.3`.
+pub fn dotted(version: (u32, u32, u32)) -> String {
     format!("{}.{}.{}", version.0, version.1, version.2)
 }
 
 /// The first `1.2.3` in a text.
-pub(crate) fn version_in(text: &str) -> Option<(u32, u32, u32)> {
+pub fn version_in(text: &str) -> Option<(u32, u32, u32)> {
     text.split(|c: char| !c.is_ascii_digit() && c != '.').find_map(|word| {
         let mut numbers = word.split('.').map(|n| n.parse().ok());
         Some((numbers.next()??, numbers.next()??, numbers.next()??))
@@ -426,25 +385,6 @@ mod tests {
             .unwrap_err();
         assert_eq!(error.message, "the overlay /nonexistent/overlay does not exist");
         assert_eq!(error.exit_code(), gauntlet_core::ExitCode::BadInput);
-    }
-
-    #[tokio::test]
-    async fn keys_of_an_overlay_that_have_no_effect_or_reach_outside_are_invalid_input() {
-        let place = tempfile::tempdir().unwrap();
-        let folder = place.path().join("shop/gauntlet");
-        for file in ["shop/gauntlet/web.yaml", "shop/chart/Chart.yaml", "shop/live.yaml", "private.yaml"] {
-            std::fs::create_dir_all(place.path().join(file).parent().unwrap()).unwrap();
-            std::fs::write(place.path().join(file), "").unwrap();
-        }
-        let of = |text: &str| yaml::parse::<Overlay>("system.yaml", text).unwrap();
-        for path in ["web.yaml", "../chart"] {
-            let given = of(&format!("{{path: {path}, loadRestrictor: LoadRestrictionsNone}}"));
-            let error = overlay(&folder, &given, LoadRestrictor::RootOnly).await.unwrap_err();
-            assert!(error.message.starts_with("`loadRestrictor` is for kustomizations"), "{error}");
-        }
-        assert!(values(&folder, &of("{path: ../chart, values: [../live.yaml]}")).is_ok());
-        let error = values(&folder, &of("{path: ../chart, values: [../../private.yaml]}")).unwrap_err();
-        assert!(error.message.contains("private.yaml, outside of"), "{error}");
     }
 
     #[tokio::test]

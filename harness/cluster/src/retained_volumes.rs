@@ -2,8 +2,7 @@
 //!
 //! They have no run label. Changing their policy to `Delete` makes their provisioner remove them with their data.
 
-use crate::access::{Access, error_message};
-use crate::ownership::run_of;
+use crate::access::{Access, error_message, run_of};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use k8s_openapi::api::core::v1::{Namespace, PersistentVolume};

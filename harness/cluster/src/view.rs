@@ -162,7 +162,7 @@ impl View {
         self.watch_until(&mut waiting, deadline, &mut is_met).await;
         value.ok_or_else(|| {
             let last_seen = waiting.last_seen().to_owned();
-            waiting.timed_out(last_seen)
+            TimedOut::new(&waiting, last_seen)
         })
     }
 

@@ -8,7 +8,7 @@ use crate::release::Release;
 use gauntlet_chaos::disturbance::Disturbance;
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_cluster::poll::{TimedOut, poll_until};
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::{Workload, unmet_conditions};
 use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_cluster::{Access, Cluster, Progress, Provider, ready};
 use gauntlet_core::contract::Deployment;
@@ -67,7 +67,7 @@ pub struct ScenarioContext {
     /// Set once a fault or an action has affected the system.
     pub(crate) is_disturbed: Arc<AtomicBool>,
     /// The faults that were injected.
-    pub(crate) disturbances: Arc<Mutex<Vec<Disturbance>>>,
+    pub(crate) disturbances: Arc<Mutex<Vec<Arc<dyn Disturbance>>>>,
     /// Phases whose beginning is not reported.
     pub(crate) omitted_phases: &'static [Phase],
     pub(crate) emitter: Emitter,
@@ -246,7 +246,7 @@ impl ScenarioContext {
     /// The deadline passed.
     pub async fn wait_for_steady_state(&self, deadline: Duration) -> Result<Result<(), Error>, TimedOut<String>> {
         let workloads = self.lasting_workloads();
-        let condition = |snapshot: &Snapshot| match ready::unmet_conditions(&workloads, snapshot, ready::now()) {
+        let condition = |snapshot: &Snapshot| match unmet_conditions(&workloads, snapshot, ready::now()) {
             lacking if lacking.is_empty() => Ok(None),
             lacking => match workloads.iter().find(|workload| workload.has_failed(snapshot)) {
                 Some(job) => Ok(Some(job.name.clone())),

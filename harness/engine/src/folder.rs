@@ -1,6 +1,7 @@
 //! A run's files: its report folder, and a separate record by which `gauntlet clean` finds a dead run's leftovers.
 
 use gauntlet_chaos::Journal;
+use gauntlet_chaos::open_faults::still_open;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, RunId};
 use std::fs::{DirBuilder, File, TryLockError};
@@ -133,7 +134,7 @@ impl RunRecord {
     /// # Errors
     /// The record cannot be read or removed.
     pub fn close(self) -> Result<(), Error> {
-        if !self.journal()?.still_open()?.is_empty() {
+        if !still_open(&self.journal()?)?.is_empty() {
             return Ok(());
         }
         let path = &self.path;
@@ -206,25 +207,25 @@ fn runs(state_dir: &Path) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_chaos::Disturbance;
+    use gauntlet_chaos::cordon::NodeCordoned;
 
     #[test]
     fn run_is_dead_only_when_its_lock_is_released() {
         let state = tempfile::tempdir().unwrap();
         let run = RunId::new(0, 1);
         let record = RunRecord::create(state.path(), &run, "embedded", false).unwrap();
-        record.journal().unwrap().begin("c", &Disturbance::Cordon { node: "n".into() }).unwrap();
+        record.journal().unwrap().begin("c", &NodeCordoned { node: "n".into() }).unwrap();
         assert!(RunRecord::dead(state.path()).unwrap().is_empty());
         drop(record);
         let dead = RunRecord::dead(state.path()).unwrap();
-        assert_eq!(dead[0].as_ref().unwrap().journal().unwrap().still_open().unwrap().len(), 1);
+        assert_eq!(still_open(&dead[0].as_ref().unwrap().journal().unwrap()).unwrap().len(), 1);
     }
 
     #[test]
     fn a_healed_run_is_forgotten_and_an_open_one_is_not() {
         let state = tempfile::tempdir().unwrap();
         let record = RunRecord::create(state.path(), &RunId::new(0, 1), "embedded", false).unwrap();
-        let id = record.journal().unwrap().begin("c", &Disturbance::Cordon { node: "n".into() }).unwrap();
+        let id = record.journal().unwrap().begin("c", &NodeCordoned { node: "n".into() }).unwrap();
         record.close().unwrap();
         let reclaimed = RunRecord::dead(state.path()).unwrap().pop().unwrap().unwrap();
         reclaimed.journal().unwrap().healed(id).unwrap();

@@ -4,6 +4,7 @@ use crate::bus::now_us;
 use crate::context::ScenarioContext;
 use crate::histories::{self, ClientHistories};
 use gauntlet_cluster::ready;
+use gauntlet_cluster::startup::unmet_conditions;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::disruption::{SteadyState, UnmetCondition};
 use gauntlet_core::checks::kinds::{ALWAYS_A_POD, STEADY_STATE};
@@ -111,7 +112,7 @@ impl ScenarioContext {
     /// [`STEADY_STATE`], whatever that of `check` is.
     pub async fn check_steady_state(&self, check: &Check, within: Duration) -> bool {
         let workloads = self.lasting_workloads();
-        let unmet = |snapshot: &Snapshot| ready::unmet_conditions(&workloads, snapshot, ready::now());
+        let unmet = |snapshot: &Snapshot| unmet_conditions(&workloads, snapshot, ready::now());
         self.check_until(check.named(STEADY_STATE), "the steady state", within, unmet).await
     }
 

@@ -15,7 +15,7 @@ use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::render::{Rendered, Renderer};
 use gauntlet_cluster::startup::{Created, Operators, Workload, workloads};
 use gauntlet_cluster::view::View;
-use gauntlet_cluster::{Access, Cluster, Provider, apply, node_loss, prerequisites, render};
+use gauntlet_cluster::{Access, Cluster, Provider, apply, node_loss, overlay, prerequisites, render};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::accepted::{self, Accepted};
 use gauntlet_core::contract::model::LoadRestrictor;
@@ -264,7 +264,7 @@ impl System {
         let overlay = self.known_deployment()?.overlay;
         let rendered = match &self.mutant {
             Some(mutant) => render::mutant(mutant, self.restrictor_of_overlay()).await,
-            None => render::overlay(&self.folder, overlay, self.restrictor).await,
+            None => overlay::render(&self.folder, overlay, self.restrictor).await,
         };
         with_objects(&self.overlay, rendered?)
     }

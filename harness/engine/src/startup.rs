@@ -13,7 +13,7 @@ use gauntlet_cluster::images;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::{
     AwaitedJobs, Existing, Problem, SCALED_WITHIN, Startup, Workload, awaited_driver, below_minimum, late_policies,
-    may_be_too_early, met_delays, problems, retried_jobs, unready,
+    may_be_too_early, met_delays, problems, retried_jobs, unmet_conditions, unready,
 };
 use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_cluster::{Access, Cluster, Progress};
@@ -126,7 +126,7 @@ impl Start<'_> {
         let processors = Processors::of(self.cluster);
         let condition = |snapshot: &Snapshot| {
             let mut lacking = match self.system.has_promises() {
-                true => ready::unmet_conditions(self.workloads, snapshot, ready::now()),
+                true => unmet_conditions(self.workloads, snapshot, ready::now()),
                 false => jobs.unmet_conditions(Instant::now(), self.workloads, snapshot, ready::now()),
             };
             if begun.elapsed() < SCALED_WITHIN.min(within / 2) {

@@ -14,7 +14,8 @@ use crate::run::{GivenUp, Shared, StartFailure};
 use crate::setup::{self, Deployed, Deployer, Stages, System, elapsed_ms};
 use crate::startup::{self, NotUp};
 use crate::subjects;
-use gauntlet_chaos::fault::{FaultContext, heal_all};
+use gauntlet_chaos::fault::FaultContext;
+use gauntlet_chaos::open_faults::{heal_all, still_open};
 use gauntlet_cluster::node_loss::NODES_PER_ZONE;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::{Cluster, prerequisites, ready};
@@ -351,7 +352,7 @@ enum Broken {
 /// Handles a terminated cluster. Nothing is left to heal or inspect, and the last observations may be caused by the
 /// termination.
 async fn cluster_ended(shared: &Shared, planned: &Planned, deployed: &Deployed, error: Error) {
-    let open = shared.journal.still_open().unwrap_or_default();
+    let open = still_open(&shared.journal).unwrap_or_default();
     for fault in open.into_iter().filter(|fault| fault.cluster == deployed.cluster.id()) {
         // Errors are ignored: healing a fault of a deleted cluster later is a no-op.
         let _ = shared.journal.healed(fault.id);
@@ -362,7 +363,7 @@ async fn cluster_ended(shared: &Shared, planned: &Planned, deployed: &Deployed, 
 }
 
 fn has_open_faults(shared: &Shared, deployed: &Deployed) -> bool {
-    let open = shared.journal.still_open().unwrap_or_default();
+    let open = still_open(&shared.journal).unwrap_or_default();
     open.iter().any(|entry| entry.cluster == deployed.cluster.id())
 }
 

@@ -2,6 +2,7 @@
 
 use super::clusters::{CLUSTER, EMBEDDED, EXISTING};
 use super::images::{IMAGES, replacement};
+use super::runs::level;
 use super::{ClusterArgs, ImageArgs, KindArgs, Level, RenderArgs};
 use clap::{Args, ValueEnum};
 use gauntlet_core::digest::Expected;
@@ -202,7 +203,7 @@ pub struct RunArgs {
     pub fail_on_regression: bool,
 
     /// Significance level: the probability of a false alarm over all metrics together
-    #[arg(long, requires = "baseline", default_value = "5%", value_parser = crate::commands::level, value_name = "SHARE", hide_short_help = true, help_heading = REPORTS)]
+    #[arg(long, requires = "baseline", default_value = "5%", value_parser = level, value_name = "SHARE", hide_short_help = true, help_heading = REPORTS)]
     pub level: Level,
 }
 

@@ -65,7 +65,7 @@ pub enum BaselineCommand {
         #[arg(long, default_value = "reports", value_name = "DIR")]
         report: PathBuf,
         /// Significance level: the probability of a false alarm over all metrics together
-        #[arg(long, default_value = "5%", value_parser = crate::commands::level, value_name = "SHARE")]
+        #[arg(long, default_value = "5%", value_parser = level, value_name = "SHARE")]
         level: Level,
         /// Exit with 1 if a metric regressed
         #[arg(long)]
@@ -95,5 +95,28 @@ pub struct Level(pub f64);
 impl Default for Level {
     fn default() -> Self {
         Self(0.05)
+    }
+}
+
+/// Reads a significance level: a number such as `0.05`, or a percentage such as `5%`.
+///
+/// # Errors
+/// The level is not in (0, 0.5].
+pub(super) fn level(text: &str) -> Result<Level, String> {
+    let (number, scale) = text.strip_suffix('%').map_or((text, 1.0), |percent| (percent, 100.0));
+    let level = number.trim().parse::<f64>().ok().map(|number| number / scale);
+    let level = level.filter(|level| *level > 0.0 && *level <= 0.5).map(Level);
+    level.ok_or_else(|| "expected a number above 0 and at most 0.5, or a percentage such as 5%".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_level_is_a_share_or_a_percentage() {
+        for (text, expected) in [("0.05", Some(0.05)), ("1%", Some(0.01)), ("0", None), ("60%", None), ("x", None)] {
+            assert_eq!(level(text).ok().map(|level| level.0), expected, "{text}");
+        }
     }
 }

@@ -2,9 +2,9 @@
 
 use crate::cli::AgentImageArgs;
 use crate::console::say;
-use gauntlet_cluster::provider::kind::{base, load};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, ExitCode};
+use gauntlet_provider_kind::{base, load};
 use std::path::Path;
 
 /// # Errors

@@ -124,26 +124,3 @@ fn check(runs: &[PathBuf], baseline: &Baseline, reports: &Path) -> Result<ExitCo
     }
     Ok(if failed { ExitCode::Failed } else { ExitCode::Passed })
 }
-
-/// Reads a significance level: a number such as `0.05`, or a percentage such as `5%`.
-///
-/// # Errors
-/// The level is not in (0, 0.5].
-pub fn level(text: &str) -> Result<Level, String> {
-    let (number, scale) = text.strip_suffix('%').map_or((text, 1.0), |percent| (percent, 100.0));
-    let level = number.trim().parse::<f64>().ok().map(|number| number / scale);
-    let level = level.filter(|level| *level > 0.0 && *level <= 0.5).map(Level);
-    level.ok_or_else(|| "expected a number above 0 and at most 0.5, or a percentage such as 5%".to_owned())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_level_is_a_share_or_a_percentage() {
-        for (text, expected) in [("0.05", Some(0.05)), ("1%", Some(0.01)), ("0", None), ("60%", None), ("x", None)] {
-            assert_eq!(level(text).ok().map(|level| level.0), expected, "{text}");
-        }
-    }
-}

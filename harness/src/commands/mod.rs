@@ -18,8 +18,6 @@ mod report;
 mod rerun;
 mod run;
 
-pub use baseline::level;
-
 use crate::cli::{Cli, Command};
 use gauntlet_core::{Error, ExitCode};
 use std::path::{Path, PathBuf};

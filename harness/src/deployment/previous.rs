@@ -3,7 +3,7 @@
 
 use super::{ensure_renderer, manifests, overlay};
 use gauntlet_cluster::chart::is_chart;
-use gauntlet_cluster::render;
+use gauntlet_cluster::overlay;
 use gauntlet_cluster::startup::{Workload, workloads};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Contract, Error};
@@ -20,7 +20,7 @@ pub async fn by_contract(from: &str, system: &System, no_install: bool) -> Resul
     let (path, overlay) = (Path::new(from), overlay(&system.contract, Some(&system.overlay))?.overlay);
     ensure_renderer(path, no_install).await?;
     let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
-    let values = if is_chart(path) { render::values(&system.folder, overlay)? } else { vec![] };
+    let values = if is_chart(path) { overlay::values(&system.folder, overlay)? } else { vec![] };
     let (namespace, restrictor) = (overlay.namespace.as_ref().map(|it| it.as_str()), system.restrictor_of_overlay());
     let read = manifests::read(path, &here, &values, namespace, restrictor).await?;
     if read.manifests.is_empty() {

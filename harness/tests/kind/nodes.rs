@@ -3,7 +3,9 @@
 use crate::machine::Machine;
 use crate::support::elsewhere::Elsewhere;
 use gauntlet_chaos::Disturbance;
-use gauntlet_chaos::outage::Outage;
+use gauntlet_chaos::api_outage::ApiServerStopped;
+use gauntlet_chaos::outage::{NodesDown, Outage};
+use gauntlet_chaos::shape::NodeShaped;
 use gauntlet_cluster::traffic::Effect;
 use gauntlet_core::RunId;
 use gauntlet_engine::folder::RunRecord;
@@ -17,19 +19,20 @@ pub fn clean_heals_node_faults_of_a_killed_run() {
     let id = machine.created().concat();
 
     // Recreate the state of a run that was killed while its faults were active.
-    let outage = |node: &str, outage| Disturbance::NodeOutage { nodes: vec![node.to_owned()], outage };
-    let shaped = Disturbance::ShapeNode { node: "node-4".to_owned(), effect: Effect::Loss { percent: 5 } };
+    let outage =
+        |node: &str, outage| -> Box<dyn Disturbance> { Box::new(NodesDown { nodes: vec![node.to_owned()], outage }) };
+    let shaped = NodeShaped { node: "node-4".to_owned(), effect: Effect::Loss { percent: 5 } };
     let dead = RunRecord::create(&machine.place.path("state"), &RunId::new(0, 1), "kind", true).expect("a record");
     for (disturbance, command) in [
         (outage("node-1", Outage::Stop), "kill node-1"),
         (outage("node-2", Outage::Freeze), "pause node-2"),
         (outage("node-3", Outage::Disconnect), "network disconnect kind node-3"),
-        (shaped, "exec node-4 tc qdisc replace dev eth0 root handle 6a6e: netem loss 5%"),
-        (Disturbance::ApiOutage { pods: vec![] }, "version"),
+        (Box::new(shaped), "exec node-4 tc qdisc replace dev eth0 root handle 6a6e: netem loss 5%"),
+        (Box::new(ApiServerStopped { pods: vec![] }), "version"),
         // The run was killed before it injected this fault.
         (outage("node-5", Outage::Stop), "version"),
     ] {
-        dead.journal().expect("a journal").begin(&id, &disturbance).expect("it is on record");
+        dead.journal().expect("a journal").begin(&id, disturbance.as_ref()).expect("it is on record");
         machine.docker(command);
     }
     drop(dead);

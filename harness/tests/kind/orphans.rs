@@ -1,7 +1,7 @@
 //! Clusters that exist in Docker but are not recorded.
 
 use crate::machine::{Machine, NOWHERE};
-use gauntlet_chaos::Disturbance;
+use gauntlet_chaos::cordon::NodeCordoned;
 use gauntlet_core::RunId;
 use gauntlet_engine::folder::RunRecord;
 
@@ -51,7 +51,7 @@ pub fn clean_reports_a_damaged_journal_and_does_the_rest() {
     let (run, state) = (RunId::new(0, 1), machine.place.path("state"));
     let (id, name) = (format!("{run}-1-1"), format!("gauntlet-{run}-1-1"));
     let record = RunRecord::create(&state, &run, "kind", false).expect("a record");
-    let cordon = Disturbance::Cordon { node: "node-1".to_owned() };
+    let cordon = NodeCordoned { node: "node-1".to_owned() };
     record.journal().expect("a journal").begin(&id, &cordon).expect("it is on record");
     drop(record);
     machine.has_cluster(&name);

@@ -135,8 +135,9 @@ pub fn the_listed_permissions_suffice_and_a_missing_one_skips_only_its_scenarios
     let listed = gaps.iter().filter(|gap| !gap.contains("pods/eviction"));
     restricted_user.allow(listed.map(|gap| gap.split(", only for").next().unwrap_or(gap)));
     let mut run = restricted_user.gauntlet("run", &chosen);
-    let ran =
-        support::ended(run.env("RUST_LOG", "gauntlet_cluster::retry=debug").output().expect("the program starts"));
+    let ran = support::ended(
+        run.env("RUST_LOG", "gauntlet_cluster::access::retry=debug").output().expect("the program starts"),
+    );
     assert_eq!(ran.code, 0, "{}{}", ran.stdout, ran.stderr);
     assert!(ran.stdout.contains("1 passed (manifests only), 1 skipped"), "{}", ran.stdout);
     let why = "drain-nodes (the cluster does not allow you to: create pods/eviction)";

@@ -32,8 +32,6 @@ fn manifest(crate_folder: &str) -> String {
 
 #[test]
 fn crates_depend_only_on_what_the_architecture_allows() {
-    // Only the program itself may depend on the embedded cluster's provider: a change of the embedded Kubernetes would
-    // rebuild everything else too.
     let allowed: BTreeMap<&str, &[&str]> = BTreeMap::from([
         // Network faults are the same data everywhere; that crate is pure and depends on no workspace crate.
         ("harness/embedded/traffic", &[][..]),
@@ -42,7 +40,12 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         ("harness/systems", &["gauntlet-core"]),
         ("harness/programs", &["gauntlet-core"]),
         ("harness/cluster", &["gauntlet-core", "gauntlet-programs", "embedded-traffic"]),
-        ("harness/provider-embedded", &["gauntlet-core", "gauntlet-cluster", "gauntlet-embedded", "gauntlet-programs"]),
+        ("harness/providers/kind", &["gauntlet-core", "gauntlet-cluster"]),
+        ("harness/providers/kubeconfig", &["gauntlet-core", "gauntlet-cluster"]),
+        (
+            "harness/providers/embedded",
+            &["gauntlet-core", "gauntlet-cluster", "gauntlet-embedded", "gauntlet-programs"],
+        ),
         ("harness/chaos", &["gauntlet-core", "gauntlet-cluster"]),
         ("harness/engine", &["gauntlet-core", "gauntlet-cluster", "gauntlet-chaos"]),
         ("harness/agent", &["gauntlet-core", "embedded-traffic"]),
@@ -78,6 +81,8 @@ fn crates_depend_only_on_what_the_architecture_allows() {
                 "gauntlet-agent",
                 "gauntlet-core",
                 "gauntlet-provider-embedded",
+                "gauntlet-provider-kind",
+                "gauntlet-provider-kubeconfig",
                 "gauntlet-report",
                 "gauntlet-systems",
                 "test-servers",
@@ -86,6 +91,21 @@ fn crates_depend_only_on_what_the_architecture_allows() {
             assert!(is_allowed, "{folder} must not depend on {dependency} in its tests");
         }
     }
+}
+
+/// Other crates see a provider through its traits, so a change to one rebuilds only the binary.
+#[test]
+fn only_the_binary_and_tests_depend_on_providers() {
+    let workspace = manifest(".");
+    let (_, members) = workspace.split_once("\nmembers = [").expect("the workspace has members");
+    let (members, _) = members.split_once(']').expect("the list ends");
+    let knows_provider = |folder: &&str| {
+        let manifest = manifest(folder);
+        let mut tables = manifest.split("\n[").filter(|table| !table.starts_with("dev-dependencies]"));
+        tables.any(|table| own_dependencies(table).iter().any(|name| name.starts_with("gauntlet-provider-")))
+    };
+    let knowing: Vec<&str> = members.split('"').skip(1).step_by(2).filter(knows_provider).collect();
+    assert_eq!(knowing, ["harness"]);
 }
 
 #[test]
@@ -158,7 +178,8 @@ fn harness_and_scenarios_name_no_system() {
 fn only_the_modules_that_escape_control_characters_print() {
     const PRINTING: [&str; 1] = ["report/src/terminal/mod.rs"];
     let crates = ["harness", "harness/chaos", "harness/cluster", "harness/core", "harness/engine", "harness/report"];
-    let folders = crates.into_iter().chain(["harness/programs", "harness/provider-embedded", "scenarios"]);
+    let providers = ["harness/providers/embedded", "harness/providers/kind", "harness/providers/kubeconfig"];
+    let folders = crates.into_iter().chain(providers).chain(["harness/programs", "scenarios"]);
     for file in folders.flat_map(|folder| rust_files(&root().join(folder).join("src"))) {
         let prints = ["print!(", "println!("].iter().any(|call| code_of(&file).contains(call));
         let is_allowed = PRINTING.iter().any(|allowed| file.ends_with(allowed));

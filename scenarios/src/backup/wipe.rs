@@ -4,9 +4,11 @@
 use super::dataset::TestDataset;
 use async_trait::async_trait;
 use gauntlet_chaos::fault::FaultContext;
+use gauntlet_chaos::wipe::StoreWiped;
 use gauntlet_chaos::{Disturbance, Fault};
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_core::{Error, Finding, Proof, findings};
+use std::sync::Arc;
 use std::time::Duration;
 
 findings! {
@@ -23,8 +25,8 @@ pub struct Wipe<'a> {
 
 #[async_trait]
 impl Fault for Wipe<'_> {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::Wipe { store: self.store.clone() }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(StoreWiped { store: self.store.clone() })
     }
 
     async fn act(&mut self, _: &FaultContext) -> Result<(), Error> {

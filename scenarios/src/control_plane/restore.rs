@@ -12,6 +12,7 @@ use crate::workload::start_asking;
 use gauntlet_chaos::control_plane::{ControlPlaneOutage, LoseControlPlaneData};
 use gauntlet_chaos::replace::{KillPods, PodId};
 use gauntlet_cluster::ready;
+use gauntlet_cluster::startup::unmet_conditions;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::input::Read;
 use gauntlet_core::checks::kinds::STEADY_STATE;
@@ -91,7 +92,7 @@ impl ControlPlaneRestore {
         is_restored(ctx, members.check(DATA_RESTORED, &situation), read);
         let workloads = ctx.lasting_workloads();
         let unmet = |snapshot: &Snapshot| {
-            let mut unmet = ready::unmet_conditions(&workloads, snapshot, ready::now());
+            let mut unmet = unmet_conditions(&workloads, snapshot, ready::now());
             let stale = replaced.iter().filter(|(pod, containers)| containers_of(pod, snapshot) == *containers);
             unmet.extend(stale.map(|(pod, _)| format!("{} was not started again by its node", pod.name)));
             unmet

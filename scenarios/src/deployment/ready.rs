@@ -11,7 +11,7 @@ use crate::running::{self, Restarted, Running};
 use crate::workload::ask_once;
 use gauntlet_cluster::ready::{self, is_ready};
 use gauntlet_cluster::startup::{
-    Existing, Problem, Workload, late_policies, may_be_too_early, met_delays, problems, unready,
+    Existing, Problem, Workload, late_policies, may_be_too_early, met_delays, problems, unmet_conditions, unready,
 };
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::findings::NoLongerReady;
@@ -290,7 +290,7 @@ enum Settled {
 
 /// The state of these jobs once it is certain; otherwise their unmet conditions.
 fn settled(jobs: &[Workload], snapshot: &Snapshot, now: Timestamp) -> Result<Settled, String> {
-    match ready::unmet_conditions(jobs, snapshot, now) {
+    match unmet_conditions(jobs, snapshot, now) {
         unmet if unmet.is_empty() => Ok(Settled::InOrder),
         _ if jobs.iter().any(|job| job.has_failed(snapshot)) => Ok(Settled::Failed),
         unmet => Err(unmet.join("; ")),

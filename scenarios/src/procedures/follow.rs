@@ -8,7 +8,7 @@ use crate::procedures::section::{Effect, Procedure, RunValue};
 use crate::steps::StepFailed;
 use async_trait::async_trait;
 use futures::future::try_join_all;
-use gauntlet_chaos::commands::Before;
+use gauntlet_chaos::commands::{Before, CommandsRun};
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
@@ -412,10 +412,10 @@ async fn nodes(ctx: &ScenarioContext) -> Result<Vec<String>, Error> {
 
 #[async_trait]
 impl Fault for Commands<'_> {
-    fn disturbance(&self) -> Disturbance {
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
         let headings =
             self.ctx.deployment().entries::<Procedure>().map(|procedure| procedure.says.value.clone()).collect();
-        Disturbance::Commands { headings, before: self.before.clone() }
+        Arc::new(CommandsRun { headings, before: self.before.clone() })
     }
 
     async fn act(&mut self, _: &FaultContext) -> Result<(), Error> {

@@ -9,6 +9,7 @@ use crate::workload::{Client, Fleet, Histories, Load, checks, start_asking};
 use async_trait::async_trait;
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::replace::{NothingToHeal, PodsGone};
+use gauntlet_chaos::upgrade::WorkloadsUpgraded;
 use gauntlet_chaos::{Disturbance, Fault};
 use gauntlet_cluster::startup::{Workload, workloads};
 use gauntlet_core::checkers::TimeWindow;
@@ -196,8 +197,8 @@ impl<'a> Steps<'a> {
 
 #[async_trait]
 impl Fault for Steps<'_> {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::Upgrade { workloads: self.workloads.clone() }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(WorkloadsUpgraded { workloads: self.workloads.clone() })
     }
 
     async fn act(&mut self, _: &FaultContext) -> Result<(), Error> {

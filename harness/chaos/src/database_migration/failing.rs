@@ -5,11 +5,14 @@ use super::{DatabaseMigration, End, HALF_DONE_WITHIN, Release};
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
+use gauntlet_cluster::Cluster;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::database_migration::{FAILED_HALFWAY, FAILS};
 use gauntlet_core::{Error, Proof, findings};
 use k8s_openapi::api::core::v1::{ContainerState, ContainerStatus};
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use std::sync::Arc;
 
 findings! {
     MigrationFailed { attempts: u32 } = "migration-failed"
@@ -35,8 +38,8 @@ impl FailingMigration {
 
 #[async_trait]
 impl Fault for FailingMigration {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::FailingMigration { migration: self.migration().clone() }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(MigrationBroken { migration: self.migration().clone() })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -85,6 +88,27 @@ fn failures(status: &ContainerStatus) -> u32 {
 
 fn exit_code(state: &Option<ContainerState>) -> Option<i32> {
     Some(state.as_ref()?.terminated.as_ref()?.exit_code)
+}
+
+/// A release has migrations that fail in every attempt.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct MigrationBroken {
+    pub migration: DatabaseMigration,
+}
+
+#[async_trait]
+impl Disturbance for MigrationBroken {
+    fn name() -> &'static str {
+        "failing-migration"
+    }
+
+    fn description(&self) -> String {
+        format!("roll out a migration by {} that fails when half done", self.migration.name())
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        self.migration.remove(cluster.access()).await
+    }
 }
 
 #[cfg(test)]

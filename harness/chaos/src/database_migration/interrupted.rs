@@ -5,6 +5,7 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use crate::replace::{PodId, SHOWS_WITHIN};
 use async_trait::async_trait;
+use gauntlet_cluster::Cluster;
 use gauntlet_cluster::access::Access;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::poll::poll_until;
@@ -15,7 +16,9 @@ use gauntlet_core::{Error, Finding, Proof, findings};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, Preconditions};
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
@@ -74,8 +77,8 @@ impl InterruptedMigration {
 
 #[async_trait]
 impl Fault for InterruptedMigration {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::InterruptedMigration { migration: self.migration().clone() }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(MigrationCutShort { migration: self.migration().clone() })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -132,5 +135,26 @@ impl Fault for InterruptedMigration {
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         self.release.migration.is_removed(fault_context).await
+    }
+}
+
+/// The migrations of a release were interrupted, and another run may complete them.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct MigrationCutShort {
+    pub migration: DatabaseMigration,
+}
+
+#[async_trait]
+impl Disturbance for MigrationCutShort {
+    fn name() -> &'static str {
+        "interrupted-migration"
+    }
+
+    fn description(&self) -> String {
+        format!("kill the migration by {} when half done", self.migration.name())
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        self.migration.remove(cluster.access()).await
     }
 }

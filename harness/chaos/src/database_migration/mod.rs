@@ -7,8 +7,8 @@
 mod failing;
 mod interrupted;
 
-pub use failing::FailingMigration;
-pub use interrupted::InterruptedMigration;
+pub use failing::{FailingMigration, MigrationBroken};
+pub use interrupted::{InterruptedMigration, MigrationCutShort};
 
 use crate::fault::FaultContext;
 use crate::release::ReleaseGone;

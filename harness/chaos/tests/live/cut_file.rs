@@ -2,8 +2,9 @@
 
 use crate::support::{DEADLINE, Outcome, check, shown, text};
 use gauntlet_chaos::cut::CutFile;
-use gauntlet_chaos::fault::{FaultContext, heal_all};
+use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::inject;
+use gauntlet_chaos::open_faults::heal_all;
 use gauntlet_cluster::claims::{Claim, MOUNT};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::progress::Quiet;

@@ -2,18 +2,19 @@
 //! Docker would do to kind's.
 
 use crate::support::{Outcome, check, reaches, run_pods, shown, text};
-use gauntlet_chaos::fault::{Fault, FaultContext, heal_all};
+use gauntlet_chaos::fault::{Fault, FaultContext};
 use gauntlet_chaos::inject;
+use gauntlet_chaos::open_faults::{heal_all, still_open};
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_chaos::shape::ShapeNode;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::images::AGENT_IMAGE;
 use gauntlet_cluster::node_agent::NodeAgents;
-use gauntlet_cluster::provider::kind::Kind;
-use gauntlet_cluster::provider::kind::load::Agent;
-use gauntlet_cluster::provider::kind::topology::{NodeImage, Topology};
 use gauntlet_cluster::traffic::Effect;
 use gauntlet_core::{Capability, Proof};
+use gauntlet_provider_kind::Kind;
+use gauntlet_provider_kind::load::Agent;
+use gauntlet_provider_kind::topology::{NodeImage, Topology};
 use libtest_mimic::Failed;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -172,7 +173,7 @@ async fn failed_injection_is_healed(fault_context: &FaultContext, machine: &Mach
         check(refused.message.contains(&format!("no luck with {step}")), &refused.message)?;
     }
     machine.remove("fail")?;
-    check(fault_context.journal.still_open().map_err(text)?.is_empty(), "something is open")?;
+    check(still_open(&fault_context.journal).map_err(text)?.is_empty(), "something is open")?;
     check(reaches(fault_context, "client", "a").await?, "the pod does not answer")
 }
 
@@ -186,7 +187,7 @@ async fn failed_healing_stays_in_the_journal(fault_context: &FaultContext, machi
     machine.remove("fail")?;
     let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
     check(errors.is_empty(), format!("{errors:?}"))?;
-    check(fault_context.journal.still_open().map_err(text)?.is_empty(), "something is open")?;
+    check(still_open(&fault_context.journal).map_err(text)?.is_empty(), "something is open")?;
     // The node is healthy again, so the next proof has a baseline.
     let last = inject(fault_context, NodeOutage::freeze(NODE)).await.map_err(text)?;
     let answered = matches!(last.effect(), Proof::Shown(_));

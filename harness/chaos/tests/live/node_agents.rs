@@ -2,7 +2,6 @@
 
 use crate::support::{Outcome, check, reaches, run_pods, shown, text};
 use crate::traffic;
-use gauntlet_chaos::disturbance::Disturbance;
 use gauntlet_chaos::fault::{Fault, FaultContext};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::inject;
@@ -10,9 +9,9 @@ use gauntlet_chaos::traffic::CutTraffic;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::images::AGENT_IMAGE;
 use gauntlet_cluster::provider::ClusterSpec;
-use gauntlet_cluster::provider::kubeconfig::Kubeconfig;
 use gauntlet_cluster::traffic::Party;
 use gauntlet_core::Capability;
+use gauntlet_provider_kubeconfig::Kubeconfig;
 use kube::config::Kubeconfig as File;
 
 const RUN: &str = "agents";
@@ -50,8 +49,9 @@ async fn fault_that_ended_early_is_an_error(fault_context: &FaultContext, provid
     shown(cut.effect())?;
     let other_process =
         provider.find(fault_context.cluster.id()).await.map_err(text)?.ok_or("the cluster is not found again")?;
-    let Disturbance::Traffic { id, .. } = cut.fault().disturbance() else { return Err("no fault of traffic".into()) };
-    other_process.traffic().map_err(text)?.restore(&id).await.map_err(text)?;
+    let recorded = cut.fault().disturbance().to_json()?;
+    let id = recorded["id"].as_str().ok_or("no fault of traffic")?;
+    other_process.traffic().map_err(text)?.restore(id).await.map_err(text)?;
     match cut.heal().await {
         Err(error) => check(error.message.contains("was over on"), error.message),
         Ok(diagnostics) => Err(format!("it counts as healed: {diagnostics:?}").into()),

@@ -2,8 +2,9 @@
 
 use crate::support::{Outcome, check, reaches, reaches_again, run_pods, shown, text};
 use gauntlet_chaos::api_outage::ApiOutage;
-use gauntlet_chaos::fault::{FaultContext, heal_all};
+use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::inject;
+use gauntlet_chaos::open_faults::heal_all;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_chaos::paths::NoAnswerBefore;
 use gauntlet_cluster::traffic::Dialled;

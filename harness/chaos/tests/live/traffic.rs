@@ -1,8 +1,9 @@
 //! Traffic that is cut or degraded.
 
 use crate::support::{Outcome, check, reaches, run_pods, shown, text};
-use gauntlet_chaos::fault::{FaultContext, heal_all};
+use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::inject;
+use gauntlet_chaos::open_faults::heal_all;
 use gauntlet_chaos::paths::NoAnswerBefore;
 use gauntlet_chaos::traffic::{CutTraffic, DisturbTraffic};
 use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};

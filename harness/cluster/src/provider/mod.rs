@@ -1,17 +1,9 @@
-//! Providers supply clusters, with capabilities beyond the Kubernetes API. The default provider, the embedded cluster,
-//! is a separate crate.
+//! Providers supply clusters, with capabilities beyond the Kubernetes API. Each provider is a crate of its own, which
+//! only the binary knows.
 //!
-//! - [`kubeconfig`]: a cluster that exists already and has other users
-//! - [`kind`]: clusters in Docker
 //! - [`beyond_api`]: what a cluster can do beyond the Kubernetes API
-//! - [`discovery`]: the features of an existing cluster
-//! - [`remote`]: the running cluster that the kubeconfig and kind providers share
 
 pub mod beyond_api;
-mod discovery;
-pub mod kind;
-pub mod kubeconfig;
-pub mod remote;
 
 use crate::access::Access;
 use crate::images::AGENT_IMAGE;
@@ -330,12 +322,12 @@ pub struct Diagnostics {
 pub const NO_CONTROL_PLANE: &str =
     "it takes a cluster of the run with three control plane nodes: --cluster kind --kind-config three-control-planes";
 
-fn unsupported(capability: Capability) -> Error {
+pub(crate) fn unsupported(capability: Capability) -> Error {
     Error::harness(format!("this cluster does not support `{capability}`"))
 }
 
 /// The run of a cluster: a cluster's id is the run's id followed by two numbers.
-fn run_of(id: &str) -> &str {
+pub fn run_of(id: &str) -> &str {
     let run = id.rsplitn(3, '-').nth(2);
     run.unwrap_or(id)
 }

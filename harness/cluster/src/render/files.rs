@@ -77,7 +77,7 @@ pub(crate) fn check_links(root: &Path) -> Result<(), Error> {
 }
 
 /// The innermost folder that has both paths.
-pub(super) fn shared_folder(one: &Path, other: &Path) -> Result<PathBuf, Error> {
+pub(crate) fn shared_folder(one: &Path, other: &Path) -> Result<PathBuf, Error> {
     let (one, other) = (resolved(one)?, resolved(other)?);
     Ok(one.components().zip(other.components()).take_while(|(a, b)| a == b).map(|(part, _)| part).collect())
 }

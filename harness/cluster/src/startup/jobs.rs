@@ -3,8 +3,9 @@
 use super::endless::endless;
 use super::problems::{Workload, statuses};
 use super::standstill::runs;
+use super::steady::unmet_conditions;
 use crate::images::{ENDS, PROGRAM};
-use crate::ready::{find, is_ready, job_condition, unmet_conditions};
+use crate::ready::{find, is_ready, job_condition};
 use crate::view::Snapshot;
 use k8s_openapi::api::core::v1::{Container, Pod};
 use k8s_openapi::jiff::Timestamp;

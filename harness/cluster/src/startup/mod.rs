@@ -1,6 +1,7 @@
 //! Whether a deployment can still come up: what keeps its workloads from starting, and when that is certain.
 //!
 //! - [`mod@problems`]: what keeps a workload from starting at one moment
+//! - [`steady`]: what keeps workloads from their steady state
 //! - [`crashes`]: containers that have crashed, and jobs between two attempts
 //! - [`standstill`]: whether anything still makes progress; [`job_log`]: whether a running job does
 //! - [`references`]: objects that pods refer to, and which of them exist
@@ -28,6 +29,7 @@ mod operators;
 mod problems;
 mod references;
 mod standstill;
+mod steady;
 mod volumes;
 
 pub use admission::{late_policies, may_be_too_early};
@@ -38,6 +40,7 @@ pub use jobs::AwaitedJobs;
 pub use operators::{Created, Operators};
 pub use problems::{Problem, Workload, awaited_driver, problems, unready, workloads};
 pub use references::Existing;
+pub use steady::unmet_conditions;
 
 use crate::ready::is_finished;
 use crate::view::Snapshot;

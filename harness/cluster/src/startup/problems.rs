@@ -1,7 +1,7 @@
 //! What keeps a workload from starting, as the cluster shows it at one moment.
 
 use super::references::Existing;
-use crate::ready::{counts, find, is_finished, is_ready, job_condition, pod_problem};
+use crate::ready::{counts, find, is_finished, is_ready, is_run_by, job_condition, pod_problem};
 use crate::view::Snapshot;
 use gauntlet_core::duration::micros;
 use gauntlet_core::startup::StartupCause;
@@ -191,19 +191,7 @@ impl Workload {
     }
 
     pub(crate) fn runs(&self, pod: &Pod) -> bool {
-        if pod.namespace().as_deref() != Some(&self.namespace) {
-            return false;
-        }
-        match self.kind.as_str() {
-            "Pod" => pod.name_any() == self.name,
-            "Deployment" => {
-                let set = pod.labels().get("pod-template-hash").map(|hash| format!("{}-{hash}", self.name));
-                pod.owner_references()
-                    .iter()
-                    .any(|owner| owner.kind == "ReplicaSet" && Some(&owner.name) == set.as_ref())
-            }
-            kind => pod.owner_references().iter().any(|owner| owner.kind == kind && owner.name == self.name),
-        }
+        is_run_by(pod, &self.kind, self.place())
     }
 
     fn exists(&self, snapshot: &Snapshot) -> bool {

@@ -6,12 +6,12 @@ use async_trait::async_trait;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::images::{AGENT_IMAGE, without_tag};
 use gauntlet_cluster::notice::notice;
-use gauntlet_cluster::provider::kind::load::Agent;
-use gauntlet_cluster::provider::kind::topology::{NodeImage, Topology};
-use gauntlet_cluster::provider::kind::{Kind, base};
 use gauntlet_core::Error;
 use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_provider_embedded::default_state_dir;
+use gauntlet_provider_kind::load::Agent;
+use gauntlet_provider_kind::topology::{NodeImage, Topology};
+use gauntlet_provider_kind::{Kind, base};
 
 #[async_trait]
 impl CommandLineProvider for Kind {

@@ -1,10 +1,10 @@
 //! Kind clusters that exist in Docker but are not recorded on this machine. Those of local dead runs are adopted;
 //! others may belong to other users and are deleted only with `--yes`.
 
-use gauntlet_cluster::provider::kind::Kind;
 use gauntlet_core::Error;
 use gauntlet_engine::folder::RunRecord;
 use gauntlet_engine::retained;
+use gauntlet_provider_kind::Kind;
 
 /// Records the clusters that may be deleted, and returns a remark for each of the others.
 ///

@@ -9,6 +9,7 @@ use super::checks;
 use crate::backup::take::{self, Entry, Target};
 use async_trait::async_trait;
 use gauntlet_chaos::fault::FaultContext;
+use gauntlet_chaos::small_volume::SmallVolumeMounted;
 use gauntlet_chaos::{Disturbance, Fault};
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::claims::MOUNT;
@@ -142,8 +143,8 @@ struct Measured {
 
 #[async_trait]
 impl Fault for SmallVolume {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::SmallVolume { namespace: self.namespace.clone(), job: self.name.clone() }
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(SmallVolumeMounted { namespace: self.namespace.clone(), job: self.name.clone() })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {

@@ -1,0 +1,226 @@
+//! The faults that a journal lists as not yet healed, and healing them without the scenario that injected them.
+
+use crate::catalog;
+use crate::disturbance::Disturbance;
+use crate::journal::{Entry, Journal};
+use gauntlet_cluster::Cluster;
+use gauntlet_core::Error;
+use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+
+/// A disturbance that was begun and not yet healed.
+#[derive(Debug, Clone)]
+pub struct Open {
+    pub id: u64,
+    pub cluster: String,
+    pub disturbance: Arc<dyn Disturbance>,
+}
+
+/// What can be read of a journal.
+#[derive(Debug)]
+pub struct Readable {
+    /// The faults that are not yet healed, latest first, which is the order in which to heal them.
+    pub open: Vec<Open>,
+    /// One error for each line that is not an entry. Such a line may stand for an open fault.
+    pub damaged: Vec<Error>,
+}
+
+/// The faults that are not yet healed, latest first, which is the order in which to heal them.
+///
+/// # Errors
+/// The file cannot be read or is damaged.
+pub fn still_open(journal: &Journal) -> Result<Vec<Open>, Error> {
+    let Readable { open, damaged } = readable(journal)?;
+    damaged.into_iter().next().map_or(Ok(open), Err)
+}
+
+/// Like [`still_open`], but continues past damaged lines.
+///
+/// # Errors
+/// The file cannot be read.
+pub fn readable(journal: &Journal) -> Result<Readable, Error> {
+    let (mut open, mut damaged) = (BTreeMap::new(), Vec::new());
+    for (index, entry) in journal.entries()?.into_iter().enumerate() {
+        match entry {
+            Some(Entry::Begun { id, cluster, disturbance }) => match read(disturbance) {
+                Some(disturbance) => {
+                    open.insert(id, Open { id, cluster, disturbance });
+                }
+                None => damaged.push(damaged_line(journal.path(), index + 1)),
+            },
+            Some(Entry::Healed { id }) => {
+                open.remove(&id);
+            }
+            None => damaged.push(damaged_line(journal.path(), index + 1)),
+        }
+    }
+    Ok(Readable { open: open.into_values().rev().collect(), damaged })
+}
+
+/// Heals all of one cluster's open faults in the journal, continuing past errors.
+pub async fn heal_all(journal: &Journal, cluster: &dyn Cluster) -> Vec<Error> {
+    match still_open(journal) {
+        Ok(open) => heal_listed(journal, &open, cluster).await,
+        Err(error) => vec![error],
+    }
+}
+
+/// Heals those of the listed faults that are in this cluster, continuing past errors.
+pub async fn heal_listed(journal: &Journal, listed: &[Open], cluster: &dyn Cluster) -> Vec<Error> {
+    let mut errors = Vec::new();
+    for open in listed.iter().filter(|open| open.cluster == cluster.id()) {
+        let healed = match open.disturbance.heal_abandoned(cluster).await {
+            Ok(()) => journal.healed(open.id),
+            Err(error) => Err(error.doing(format!("cannot heal `{}`", open.disturbance))),
+        };
+        errors.extend(healed.err());
+    }
+    errors
+}
+
+fn read(json: Value) -> Option<Arc<dyn Disturbance>> {
+    catalog::from_json(&json).or_else(|| from_earlier_form(json))
+}
+
+/// Quotes neither the line nor the parser's message, since they may contain passwords.
+fn damaged_line(path: &Path, number: usize) -> Error {
+    let path = path.display();
+    Error::harness(format!("line {number} of the fault journal {path} is damaged, or from another version of Gauntlet"))
+        .hint("if the line names a fault in a cluster that still exists, heal that fault by hand")
+        .hint("then delete the line and run `gauntlet clean`")
+}
+
+/// Reads a traffic fault as earlier builds wrote it, so that their dead runs are still cleaned up.
+fn from_earlier_form(mut json: Value) -> Option<Arc<dyn Disturbance>> {
+    if let Some(fault) = json.pointer_mut("/fault").and_then(Value::as_object_mut) {
+        let both_ways = fault.remove("both-ways")?;
+        fault.insert("both_ways".to_owned(), both_ways);
+    }
+    for field in ["effect", "fault/effect", "fault/from", "fault/to"] {
+        if let Some(value) = json.pointer_mut(&format!("/{field}")) {
+            *value = with_kind(value)?;
+        }
+    }
+    catalog::from_json(&json)
+}
+
+/// Converts an effect or parties of the earlier form: `{"node": "a"}` becomes `{"kind": "node", "name": "a"}`.
+fn with_kind(earlier: &Value) -> Option<Value> {
+    let (kind, content) = match earlier {
+        Value::Array(parties) => return parties.iter().map(with_kind).collect::<Option<Vec<_>>>().map(Value::Array),
+        Value::String(kind) => return Some(json!({"kind": kind})),
+        other => other.as_object()?.iter().next()?,
+    };
+    match kind.as_str() {
+        "node" => Some(json!({"kind": kind, "name": content})),
+        "address" => Some(json!({"kind": kind, "address": content})),
+        _ => {
+            let fields = content.as_object()?.iter().map(|(name, value)| (name.replace('-', "_"), value.clone()));
+            let mut fields: Map<String, Value> = fields.collect();
+            fields.insert("kind".to_owned(), json!(kind));
+            Some(Value::Object(fields))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cordon::NodeCordoned;
+    use crate::disturbance::Listed;
+    use crate::shape::NodeShaped;
+    use crate::traffic::TrafficDisturbed;
+    use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
+    use std::fs::OpenOptions;
+    use std::io::Write;
+
+    fn cordon(node: &str) -> NodeCordoned {
+        NodeCordoned { node: node.into() }
+    }
+
+    #[test]
+    fn open_faults_are_listed_latest_first_after_reopening() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("journal.jsonl");
+        let journal = Journal::open(&path).unwrap();
+        let ids: Vec<u64> = ["a", "b", "c"].iter().map(|node| journal.begin("k", &cordon(node)).unwrap()).collect();
+        journal.healed(ids[1]).unwrap();
+        drop(journal);
+        let open = still_open(&Journal::open(&path).unwrap()).unwrap();
+        let left: Vec<String> = open.iter().map(|open| open.disturbance.description()).collect();
+        assert_eq!(left, ["cordon c", "cordon a"]);
+    }
+
+    #[test]
+    fn traffic_faults_of_earlier_builds_are_still_read() {
+        let fault = TrafficFault {
+            from: vec![Party::pod("a", "b"), Party::node("n")],
+            to: vec![Party::address("10.0.0.1")],
+            both_ways: true,
+            ports: vec![80],
+            effect: Effect::Cut,
+        };
+        for (earlier, expected) in [
+            (
+                json!({"disturbance": "traffic", "id": "t", "fault": {
+                    "from": [{"pod": {"namespace": "a", "name": "b"}}, {"node": "n"}],
+                    "to": [{"address": "10.0.0.1"}], "both-ways": true, "ports": [80], "effect": "cut"}}),
+                TrafficDisturbed { id: "t".into(), fault }.to_json().unwrap(),
+            ),
+            (
+                json!({"disturbance": "shape-node", "node": "n", "effect": {"delay": {"ms": 9, "jitter-ms": 1}}}),
+                NodeShaped { node: "n".into(), effect: Effect::Delay { ms: 9, jitter_ms: 1 } }.to_json().unwrap(),
+            ),
+        ] {
+            let folder = tempfile::tempdir().unwrap();
+            let path = folder.path().join("journal.jsonl");
+            let entry = json!({"entry": "begun", "id": 1, "cluster": "k", "disturbance": earlier});
+            std::fs::write(&path, format!("{entry}\n")).unwrap();
+            let open = still_open(&Journal::open(&path).unwrap()).unwrap();
+            let open: Vec<_> =
+                open.into_iter().map(|it| (it.id, it.cluster, it.disturbance.to_json().unwrap())).collect();
+            assert_eq!(open, [(1, "k".to_owned(), expected)]);
+        }
+    }
+
+    #[test]
+    fn a_line_cut_off_by_a_crash_is_left_out() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("journal.jsonl");
+        Journal::open(&path).unwrap().begin("k", &cordon("a")).unwrap();
+        let text = std::fs::read_to_string(&path).unwrap();
+        std::fs::write(&path, format!("{text}{}", &text[..20])).unwrap();
+        assert_eq!(still_open(&Journal::open(&path).unwrap()).unwrap().len(), 1);
+    }
+
+    #[test]
+    fn an_entry_after_a_truncated_line_is_readable() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("journal.jsonl");
+        let id = Journal::open(&path).unwrap().begin("k", &cordon("a")).unwrap();
+        let text = std::fs::read_to_string(&path).unwrap();
+        std::fs::write(&path, format!("{text}{}", &text[..20])).unwrap();
+        let journal = Journal::open(&path).unwrap();
+        journal.healed(id).unwrap();
+        assert!(still_open(&journal).unwrap().is_empty());
+    }
+
+    #[test]
+    fn a_damaged_line_is_named_and_the_others_are_read() {
+        let unknown = b"{\"entry\": \"begun\", \"id\": 2, \"cluster\": \"k\", \"disturbance\": {}}\n";
+        for line in [&b"{\"entry\": \"hunter2\"}\n"[..], &b"\xff\n"[..], unknown] {
+            let folder = tempfile::tempdir().unwrap();
+            let path = folder.path().join("journal.jsonl");
+            Journal::open(&path).unwrap().begin("k", &cordon("a")).unwrap();
+            OpenOptions::new().append(true).open(&path).unwrap().write_all(line).unwrap();
+            let journal = Journal::open(&path).unwrap();
+            journal.begin("k", &cordon("b")).unwrap();
+            let Readable { open, damaged } = readable(&journal).unwrap();
+            assert_eq!(open.len(), 2);
+            assert_eq!(damaged, [damaged_line(&path, 2)]);
+            assert_eq!(still_open(&journal).unwrap_err(), damaged_line(&path, 2));
+        }
+    }
+}

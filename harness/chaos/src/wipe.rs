@@ -1,0 +1,29 @@
+//! The disturbance of a store whose data is deleted. The scenario injects it, since that takes a client of the store.
+
+/// All data in a store is deleted through the store itself. There is nothing to heal: only a restore brings the
+/// data back.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct StoreWiped {
+    pub store: String,
+}
+
+#[async_trait]
+impl Disturbance for StoreWiped {
+    fn name() -> &'static str {
+        "wipe"
+    }
+
+    fn description(&self) -> String {
+        format!("delete everything in {}", self.store)
+    }
+
+    async fn heal(&self, _: &dyn Cluster) -> Result<(), Error> {
+        Ok(())
+    }
+}
+
+use crate::disturbance::Disturbance;
+use async_trait::async_trait;
+use gauntlet_cluster::Cluster;
+use gauntlet_core::Error;
+use serde::{Deserialize, Serialize};

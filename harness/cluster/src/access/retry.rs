@@ -1,0 +1,262 @@
+//! Retries and counts API requests that were throttled (429), failed (5xx) or got no response.
+//!
+//! After a failure only idempotent requests are retried, since the request may have taken effect; a throttled one has
+//! not. An eviction refused by a disruption budget is a result, and is returned to the caller.
+
+use super::error_message;
+use http::{Method, Request, Response, StatusCode};
+use kube::client::{Body, UpgradeConnectionError};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tower::BoxError;
+use tower::retry::Policy;
+
+/// The maximum number of retries.
+const TIMES: u32 = 5;
+
+/// The pause before the first retry; it doubles with each.
+const FIRST_PAUSE: Duration = Duration::from_millis(100);
+
+/// The longest pause, whatever the server asks for.
+const LONGEST_PAUSE: Duration = Duration::from_secs(10);
+
+/// Retry statistics for one API server. Clones share them.
+#[derive(Debug, Clone, Default)]
+pub struct RetryStats(Arc<Mutex<BTreeMap<String, u64>>>);
+
+impl RetryStats {
+    fn count(&self, what: &str) {
+        let mut counts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        *counts.entry(what.to_owned()).or_default() += 1;
+    }
+
+    /// Summarizes and resets the counts; `None` if there are none.
+    pub fn take_summary(&self) -> Option<String> {
+        let counts = std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        let parts: Vec<String> = counts.iter().map(|(what, count)| format!("{what}: {count}")).collect();
+        (!parts.is_empty()).then(|| format!("requests that the API server did not serve at once: {}", parts.join(", ")))
+    }
+}
+
+/// The retry state of one request.
+#[derive(Clone, Default)]
+pub struct RetryPolicy {
+    pub retry_stats: RetryStats,
+    sent: u32,
+}
+
+impl RetryPolicy {
+    pub fn counting(retry_stats: RetryStats) -> Self {
+        Self { retry_stats, sent: 0 }
+    }
+}
+
+/// How a request was answered.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Reply {
+    Status(u16),
+    /// No answer.
+    Nothing,
+}
+
+/// The statistics key for a throttled or failed request; `None` for any other reply.
+fn counted_as(path: &str, reply: Reply) -> Option<String> {
+    match reply {
+        Reply::Nothing => Some("no answer".to_owned()),
+        Reply::Status(429) if path.ends_with("/eviction") => None,
+        Reply::Status(code) if code == 429 || code >= 500 => Some(code.to_string()),
+        Reply::Status(_) => None,
+    }
+}
+
+/// Whether a request is idempotent, and so may be retried even if it was served.
+fn may_be_repeated(method: &Method, path: &str) -> bool {
+    let starts_something = ["/exec", "/attach", "/portforward", "/eviction"].iter().any(|end| path.ends_with(end));
+    !starts_something && [Method::GET, Method::PUT, Method::PATCH, Method::DELETE].contains(method)
+}
+
+/// The delay before a retry; `None` if the request is not retried.
+fn pause(method: &Method, path: &str, reply: Reply, asked: Option<Duration>, sent: u32) -> Option<Duration> {
+    counted_as(path, reply)?;
+    let was_not_begun = reply == Reply::Status(429);
+    if sent >= TIMES || !(was_not_begun || may_be_repeated(method, path)) {
+        return None;
+    }
+    Some(asked.unwrap_or(FIRST_PAUSE * 2_u32.pow(sent)).min(LONGEST_PAUSE))
+}
+
+/// Retries an idempotent operation whose stream broke, with the same limit as for requests.
+///
+/// # Errors
+/// The operation was refused, or its last attempt failed.
+pub async fn over_broken_streams<T, F>(retry_stats: &RetryStats, mut run: impl FnMut() -> F) -> Result<T, String>
+where
+    F: Future<Output = Result<T, Interrupted>>,
+{
+    let mut done = 0;
+    loop {
+        match run().await {
+            Err(Interrupted::StreamBroke(_)) if done < TIMES => retry_stats.count("broken streams"),
+            reply => return reply.map_err(Interrupted::why),
+        }
+        tokio::time::sleep(FIRST_PAUSE * 2_u32.pow(done)).await;
+        done += 1;
+    }
+}
+
+/// Why an operation over a stream did not complete.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Interrupted {
+    /// The server refused to start it.
+    Refused(String),
+    /// The stream broke; the operation may have partly run.
+    StreamBroke(String),
+}
+
+impl Interrupted {
+    /// Classifies a failure to open a stream. An error response is a refusal, even one relayed from a node.
+    pub fn not_begun(error: &kube::Error) -> Self {
+        match error {
+            kube::Error::Api(_) | kube::Error::UpgradeConnection(UpgradeConnectionError::ProtocolSwitch(_)) => {
+                Self::Refused(error_message(error))
+            }
+            _ => Self::StreamBroke(error_message(error)),
+        }
+    }
+
+    pub fn why(self) -> String {
+        match self {
+            Self::Refused(why) | Self::StreamBroke(why) => why,
+        }
+    }
+}
+
+/// `Retry-After` in seconds; a date is not understood, nor do API servers send one.
+fn asked_for<B>(response: &Response<B>) -> Option<Duration> {
+    let seconds = response.headers().get(http::header::RETRY_AFTER)?.to_str().ok()?.parse().ok()?;
+    Some(Duration::from_secs(seconds))
+}
+
+impl<B> Policy<Request<Body>, Response<B>, BoxError> for RetryPolicy {
+    type Future = tokio::time::Sleep;
+
+    fn retry(
+        &mut self,
+        request: &mut Request<Body>,
+        result: &mut Result<Response<B>, BoxError>,
+    ) -> Option<Self::Future> {
+        let (reply, asked) = match result {
+            Ok(response) => (Reply::Status(StatusCode::as_u16(&response.status())), asked_for(response)),
+            Err(_) => (Reply::Nothing, None),
+        };
+        let (method, path) = (request.method(), request.uri().path());
+        if reply == Reply::Status(403) {
+            tracing::debug!(%method, path, "not allowed");
+        }
+        if let Some(what) = counted_as(path, reply) {
+            self.retry_stats.count(&what);
+        }
+        let pause = pause(method, path, reply, asked, self.sent)?;
+        self.sent += 1;
+        Some(tokio::time::sleep(pause))
+    }
+
+    fn clone_request(&mut self, request: &Request<Body>) -> Option<Request<Body>> {
+        let mut clone = Request::new(request.body().try_clone()?);
+        clone.method_mut().clone_from(request.method());
+        clone.uri_mut().clone_from(request.uri());
+        *clone.version_mut() = request.version();
+        clone.headers_mut().clone_from(request.headers());
+        clone.extensions_mut().clone_from(request.extensions());
+        Some(clone)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use Reply::{Nothing, Status};
+    use std::sync::atomic::{AtomicU32, Ordering};
+    use tower::{ServiceBuilder, ServiceExt};
+
+    const PODS: &str = "/api/v1/namespaces/n/pods";
+
+    #[test]
+    fn idempotent_and_throttled_requests_are_retried() {
+        for (method, path, reply, is_repeated) in [
+            (Method::GET, PODS, Status(200), false),
+            (Method::GET, PODS, Status(404), false),
+            (Method::GET, PODS, Status(503), true),
+            (Method::GET, PODS, Nothing, true),
+            (Method::PATCH, PODS, Status(500), true),
+            (Method::POST, PODS, Status(500), false),
+            (Method::POST, PODS, Nothing, false),
+            (Method::POST, PODS, Status(429), true),
+            (Method::GET, "/api/v1/namespaces/n/pods/p/exec", Status(500), false),
+            (Method::GET, "/api/v1/namespaces/n/pods/p/exec", Status(429), true),
+            (Method::POST, "/api/v1/namespaces/n/pods/p/eviction", Status(429), false),
+            (Method::POST, "/api/v1/namespaces/n/pods/p/eviction", Status(500), false),
+        ] {
+            assert_eq!(pause(&method, path, reply, None, 0).is_some(), is_repeated, "{method} {path} {reply:?}");
+        }
+    }
+
+    #[test]
+    fn backoff_grows_honours_retry_after_and_is_bounded() {
+        let after = |asked, sent| pause(&Method::GET, PODS, Status(429), asked, sent);
+        assert_eq!(after(None, 0), Some(Duration::from_millis(100)));
+        assert_eq!(after(None, 3), Some(Duration::from_millis(800)));
+        assert_eq!(after(Some(Duration::from_secs(2)), 0), Some(Duration::from_secs(2)));
+        assert_eq!(after(Some(Duration::from_secs(3600)), 0), Some(LONGEST_PAUSE));
+        assert_eq!(after(None, TIMES), None);
+    }
+
+    /// A server that answers with these codes one after the other, the last one ever after.
+    async fn answered(method: Method, codes: &'static [u16]) -> (u16, u32, Option<String>) {
+        let asked = Arc::new(AtomicU32::new(0));
+        let count = asked.clone();
+        let server = tower::service_fn(move |_: Request<Body>| {
+            let n = count.fetch_add(1, Ordering::SeqCst) as usize;
+            let code = codes[n.min(codes.len() - 1)];
+            async move { Response::builder().status(code).body(Body::empty()).map_err(BoxError::from) }
+        });
+        let retry_stats = RetryStats::default();
+        let layer = tower::retry::RetryLayer::new(RetryPolicy::counting(retry_stats.clone()));
+        let service = ServiceBuilder::new().layer(layer).service(server);
+        let request = Request::builder().method(method).uri(PODS).body(Body::from(b"x".to_vec())).unwrap();
+        let response = service.oneshot(request).await.unwrap();
+        (response.status().as_u16(), asked.load(Ordering::SeqCst), retry_stats.take_summary())
+    }
+
+    /// Runs an operation whose stream breaks `breaks` times. Returns the attempts, the result and the statistics.
+    async fn over(breaks: u32, last: Result<u8, Interrupted>) -> (u32, Result<u8, String>, Option<String>) {
+        let (retry_stats, mut done) = (RetryStats::default(), 0);
+        let reply = over_broken_streams(&retry_stats, || {
+            done += 1;
+            let broke = Err(Interrupted::StreamBroke("it broke".to_owned()));
+            std::future::ready(if done <= breaks { broke } else { last.clone() })
+        })
+        .await;
+        (done, reply, retry_stats.take_summary())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_broken_stream_is_survived_and_counted_and_a_refusal_is_an_answer() {
+        let summary = "requests that the API server did not serve at once: broken streams: 2".to_owned();
+        assert_eq!(over(2, Ok(1)).await, (3, Ok(1), Some(summary)));
+        let refused = Err(Interrupted::Refused("no such pod".to_owned()));
+        assert_eq!(over(0, refused).await, (1, Err("no such pod".to_owned()), None));
+        let (done, reply, _) = over(100, Ok(1)).await;
+        assert_eq!((done, reply), (1 + TIMES, Err("it broke".to_owned())));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn throttled_and_failed_requests_are_survived_and_counted() {
+        let summary = "requests that the API server did not serve at once: 429: 1, 503: 2".to_owned();
+        assert_eq!(answered(Method::GET, &[503, 429, 503, 200]).await, (200, 4, Some(summary)));
+        assert_eq!(answered(Method::GET, &[200]).await, (200, 1, None));
+        assert_eq!(answered(Method::POST, &[500]).await.1, 1);
+        assert_eq!(answered(Method::GET, &[500]).await.1, 1 + TIMES);
+    }
+}

@@ -1,0 +1,74 @@
+//! Renders an overlay of a contract, as a chart or as a kustomization, and checks that its keys apply to it.
+
+use crate::chart;
+use crate::render::{self, Rendered, check_inside, is_kustomization, shared_folder};
+use gauntlet_core::Error;
+use gauntlet_core::contract::model::{LoadRestrictor, Overlay};
+use std::path::{Path, PathBuf};
+
+/// Renders an overlay of the contract in `folder`. Its pre-rendered copy is used if no renderer is installed. `given`
+/// is the restrictor of the command line.
+///
+/// # Errors
+/// As [`render::render`] and [`chart::render`]; the overlay has a key that has no effect on it; or a file of values is not
+/// below the folder that has both the contract and the chart.
+pub async fn render(folder: &Path, overlay: &Overlay, given: LoadRestrictor) -> Result<Rendered, Error> {
+    let path = folder.join(&overlay.path.value);
+    let copy = overlay.rendered.as_ref().map(|copy| folder.join(&copy.value));
+    if overlay.load_restrictor == LoadRestrictor::Off && path.exists() && !is_kustomization(&path) {
+        let message = format!("`loadRestrictor` is for kustomizations, and {} is not one", path.display());
+        return Err(Error::input(message).hint("take it out of the overlay in the contract"));
+    }
+    if !chart::is_chart(&path) {
+        if path.exists() && (overlay.namespace.is_some() || !overlay.values.is_empty()) {
+            let message =
+                format!("`values` and `namespace` are for Helm charts, and {} is not a chart", path.display());
+            return Err(Error::input(message).hint("take them out of the overlay in the contract"));
+        }
+        return Ok(render::render(&path, copy.as_deref(), given.max(overlay.load_restrictor)).await?);
+    }
+    if let Some(copy) = copy.filter(|copy| copy.is_file())
+        && render::find_helm().await.is_err()
+    {
+        return render::read(&copy);
+    }
+    let namespace = overlay.namespace.as_ref().map(|namespace| namespace.as_str());
+    Ok(chart::render(&path, &values(folder, overlay)?, namespace).await?.installed_in(namespace))
+}
+
+/// The files of values of an overlay of the contract in `folder`.
+///
+/// # Errors
+/// One is not below the folder that has both the contract and the chart: a chart can print any file of values.
+pub fn values(folder: &Path, overlay: &Overlay) -> Result<Vec<PathBuf>, Error> {
+    let checked = |file: &String| {
+        let (root, file) = (shared_folder(folder, &folder.join(&overlay.path.value))?, folder.join(file));
+        check_inside(&root, &file).map(|()| file)
+    };
+    overlay.values.iter().map(checked).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::yaml;
+
+    #[tokio::test]
+    async fn keys_of_an_overlay_that_have_no_effect_or_reach_outside_are_invalid_input() {
+        let place = tempfile::tempdir().unwrap();
+        let folder = place.path().join("shop/gauntlet");
+        for file in ["shop/gauntlet/web.yaml", "shop/chart/Chart.yaml", "shop/live.yaml", "private.yaml"] {
+            std::fs::create_dir_all(place.path().join(file).parent().unwrap()).unwrap();
+            std::fs::write(place.path().join(file), "").unwrap();
+        }
+        let of = |text: &str| yaml::parse::<Overlay>("system.yaml", text).unwrap();
+        for path in ["web.yaml", "../chart"] {
+            let given = of(&format!("{{path: {path}, loadRestrictor: LoadRestrictionsNone}}"));
+            let error = render(&folder, &given, LoadRestrictor::RootOnly).await.unwrap_err();
+            assert!(error.message.starts_with("`loadRestrictor` is for kustomizations"), "{error}");
+        }
+        assert!(values(&folder, &of("{path: ../chart, values: [../live.yaml]}")).is_ok());
+        let error = values(&folder, &of("{path: ../chart, values: [../../private.yaml]}")).unwrap_err();
+        assert!(error.message.contains("private.yaml, outside of"), "{error}");
+    }
+}

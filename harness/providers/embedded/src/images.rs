@@ -1,0 +1,90 @@
+//! Recipes for the stand-ins of a system, and for Gauntlet's own pods.
+
+use super::nearest;
+use gauntlet_cluster::images::{AGENT_IMAGE, PROGRAM, listener, without_tag};
+use gauntlet_core::contract::workload::{Image, ImageSource};
+use gauntlet_embedded::{ImageSpec, RecipeFile};
+use std::path::Path;
+
+/// Recipes for the system's images and for Gauntlet's own tool images.
+pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
+    let runs = |name: &str, arguments: Vec<String>| ImageSpec {
+        images: vec![format!("{name}:*")],
+        entrypoint: std::iter::once(PROGRAM.to_owned()).chain(arguments).collect(),
+        user: "65532:65532".to_owned(),
+        files: vec![RecipeFile { host: program.to_owned(), container: PROGRAM.into() }],
+        ..ImageSpec::default()
+    };
+    let agent = |name: &str| runs(name, vec!["agent".to_owned()]);
+    let mut recipes = vec![
+        // In any registry, so that `--agent-image` can name it where an embedded cluster is used by its kubeconfig.
+        ImageSpec {
+            images: ["*.*/gauntlet/agent:*", "*.*/gauntlet-agent:*"].map(str::to_owned).into(),
+            is_on_nodes: true,
+            ..agent(without_tag(AGENT_IMAGE))
+        },
+        // nats-box scripts call `nats`, which is this program invoked under that name. It gets its own folder, because
+        // the host's folders are mounted read-only.
+        ImageSpec {
+            entrypoint: vec![],
+            cmd: vec!["sh".to_owned()],
+            env: [
+                ("PATH", "/nats-box:/busybox:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"),
+                ("XDG_DATA_HOME", "/nsc"),
+                ("XDG_CONFIG_HOME", "/nsc/.config"),
+            ]
+            .map(|(name, value)| (name.to_owned(), value.to_owned()))
+            .into(),
+            user: String::new(),
+            working_dir: "/root".into(),
+            files: vec![RecipeFile { host: program.to_owned(), container: "/nats-box/nats".into() }],
+            scripts: vec![("/entrypoint.sh".into(), "#!/bin/sh\nexec \"$@\"\n".to_owned())],
+            ..agent("natsio/nats-box")
+        },
+    ];
+    for image in images {
+        match &image.runs {
+            ImageSource::Standin(service) => {
+                recipes.push(runs(&image.name.value, vec!["standin".to_owned(), service.clone()]));
+            }
+            ImageSource::Listener(ports) => recipes.push(runs(&image.name.value, listener(ports))),
+            // The cluster has a recipe of its own.
+            ImageSource::Program => {}
+            ImageSource::Nearest(program) => recipes.push(nearest::recipe(*program, &image.name.value)),
+            // Its containers have the name of the other image.
+            ImageSource::Image(_) => {}
+        }
+    }
+    recipes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn images(runs: &str) -> Vec<Image> {
+        let text = include_str!("../../../../scenarios/systems/cordum/system.yaml").replacen(
+            "runs: {standin: gateway}",
+            &format!("runs: {runs}"),
+            1,
+        );
+        gauntlet_core::Contract::parse("c", &text).unwrap().images
+    }
+
+    #[test]
+    fn a_stand_in_runs_this_program() {
+        let recipes = recipes(&images("{standin: gateway}"), Path::new("/p"));
+        let gateway = recipes.iter().find(|r| r.images == ["cordum-api-gateway:*"]).unwrap();
+        assert_eq!(gateway.entrypoint, ["/gauntlet", "standin", "gateway"]);
+        assert_eq!(gateway.files, [RecipeFile { host: "/p".into(), container: "/gauntlet".into() }]);
+    }
+
+    #[test]
+    fn nats_box_has_what_charts_use_of_it() {
+        let recipes = recipes(&[], Path::new("/p"));
+        let nats_box = recipes.iter().find(|recipe| recipe.images == ["natsio/nats-box:*"]).unwrap();
+        assert!(nats_box.env.iter().any(|(name, value)| name == "XDG_CONFIG_HOME" && !value.is_empty()));
+        assert!(nats_box.scripts.iter().any(|(path, _)| path == Path::new("/entrypoint.sh")));
+        assert_eq!(nats_box.files, [RecipeFile { host: "/p".into(), container: "/nats-box/nats".into() }]);
+    }
+}

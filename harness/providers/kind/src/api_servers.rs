@@ -1,0 +1,103 @@
+//! Stops and starts the API servers and schedulers of a kind cluster, by moving the manifests of their static pods. The
+//! kubelets keep running, and so do the clients on the control plane nodes.
+
+use crate::outage::run_script;
+use async_trait::async_trait;
+use futures::future::try_join_all;
+use gauntlet_cluster::provider::beyond_api::ApiLifecycle;
+use gauntlet_core::Error;
+use std::path::PathBuf;
+
+/// Variables and functions for every script.
+const PRELUDE: &str = r#"set -eu
+manifests=/etc/kubernetes/manifests
+stopped=/etc/kubernetes/gauntlet-stopped
+running() { crictl ps --quiet --label io.kubernetes.pod.namespace=kube-system --name "^$1\$"; }
+"#;
+
+/// Stops the static pod `$1`. The kubelet sends SIGTERM, after which an API server serves open connections for up to a
+/// minute. So the container is killed, and again if the kubelet had not noticed the move and restarted it.
+const STOP: &str = r#"mkdir -p $stopped
+[ ! -f $manifests/$1.yaml ] || mv $manifests/$1.yaml $stopped/
+for attempt in 1 2 3 4 5 6 7 8 9 10; do
+  sleep 0.5
+  ids=$(running $1)
+  [ -n "$ids" ] || exit 0
+  for id in $ids; do crictl stop --timeout 0 "$id" || true; done
+done
+echo "$1 is started again and again" >&2
+exit 1"#;
+
+const START: &str = r#"for manifest in $stopped/*.yaml; do [ ! -f $manifest ] || mv $manifest $manifests/; done"#;
+
+/// The API servers of one cluster.
+pub struct ApiServers {
+    /// The nodes of the control plane.
+    pub nodes: Vec<String>,
+    pub docker: PathBuf,
+}
+
+impl ApiServers {
+    /// Runs a script on all nodes, and returns the output of each.
+    async fn run(&self, doing: &str, script: &str, argument: &str) -> Result<Vec<String>, Error> {
+        let script = format!("{PRELUDE}{script}");
+        let arguments = [argument];
+        try_join_all(self.nodes.iter().map(|node| run_script(&self.docker, node, doing, &script, &arguments))).await
+    }
+}
+
+#[async_trait]
+impl ApiLifecycle for ApiServers {
+    async fn stop_scheduler(&self) -> Result<(), Error> {
+        self.run("stop the scheduler", STOP, "kube-scheduler").await.map(drop)
+    }
+
+    async fn stop_api(&self) -> Result<(), Error> {
+        self.run("stop the API server", STOP, "kube-apiserver").await.map(drop)
+    }
+
+    async fn start_api(&self) -> Result<(), Error> {
+        self.run("start the API server", START, "").await.map(drop)
+    }
+
+    async fn is_seen_stopped(&self) -> Result<bool, Error> {
+        let running = self.run("look for the API server", "running $1", "kube-apiserver").await?;
+        Ok(!running.is_empty() && running.iter().all(|ids| ids.trim().is_empty()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::path::Path;
+    use std::process::Command;
+
+    /// Runs a script on a node in `folder`. Its kubelet restarts the container while the file `restarts` has lines.
+    fn succeeds(folder: &Path, script: &str) -> bool {
+        let node = r#"manifests=manifests stopped=stopped
+sleep() { [ ! -s restarts ] || { sed -i 1d restarts; echo id > container; }; }
+crictl() { case $1 in ps) cat container ;; stop) : > container ;; esac; }
+"#;
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &format!("{PRELUDE}{node}{script}"), "sh", "api"]).current_dir(folder);
+        shell.output().unwrap().status.success()
+    }
+
+    #[test]
+    fn a_static_pod_is_stopped_until_its_kubelet_gives_up_and_both_scripts_can_be_repeated() {
+        for (restarts, is_stopped) in [(0, true), (2, true), (10, false)] {
+            let node = tempfile::tempdir().unwrap();
+            let (folder, manifest) = (node.path(), node.path().join("manifests/api.yaml"));
+            std::fs::create_dir(folder.join("manifests")).unwrap();
+            std::fs::write(&manifest, "").unwrap();
+            std::fs::write(folder.join("container"), "id").unwrap();
+            std::fs::write(folder.join("restarts"), "\n".repeat(restarts)).unwrap();
+
+            assert!(succeeds(folder, START), "nothing was stopped yet");
+            assert_eq!(succeeds(folder, STOP), is_stopped, "{restarts}");
+            assert!(succeeds(folder, STOP) && !manifest.exists());
+            assert_eq!(std::fs::read_to_string(folder.join("container")).unwrap(), "");
+            assert!(succeeds(folder, START) && succeeds(folder, START) && manifest.exists());
+        }
+    }
+}

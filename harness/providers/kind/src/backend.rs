@@ -1,0 +1,96 @@
+//! The capabilities of a running kind cluster, implemented through Docker.
+
+use crate::api_servers::ApiServers;
+use crate::control_plane::StaticPods;
+use crate::pod_metrics::PodMetrics;
+use crate::{Kind, cluster_name, ingress, outage, shaping};
+use async_trait::async_trait;
+use gauntlet_cluster::access::Access;
+use gauntlet_cluster::provider::Provider;
+use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad};
+use gauntlet_cluster::remote::ClusterBackend;
+use gauntlet_cluster::traffic::{Counters, Effect};
+use gauntlet_core::Error;
+use std::path::PathBuf;
+
+/// The backend of a kind cluster.
+pub(crate) struct KindBackend {
+    pub by: Kind,
+    pub docker: PathBuf,
+    pub api_servers: ApiServers,
+    pub pod_metrics: PodMetrics,
+    /// `None` if the control plane does not survive the loss of a node.
+    pub control_plane: Option<StaticPods>,
+}
+
+#[async_trait]
+impl ClusterBackend for KindBackend {
+    fn node_lifecycle(&self) -> Option<&dyn NodeLifecycle> {
+        Some(self)
+    }
+
+    fn node_network(&self) -> Option<&dyn NodeNetwork> {
+        Some(self)
+    }
+
+    fn pod_load(&self) -> Option<&dyn PodLoad> {
+        Some(&self.pod_metrics)
+    }
+
+    fn api_lifecycle(&self) -> Option<&dyn ApiLifecycle> {
+        Some(&self.api_servers)
+    }
+
+    fn control_plane(&self) -> Option<&dyn ControlPlane> {
+        self.control_plane.as_ref().map(|it| it as &dyn ControlPlane)
+    }
+
+    fn is_on_this_machine(&self) -> bool {
+        true
+    }
+
+    async fn remarks(&self, id: &str) -> Vec<String> {
+        match ingress::remark(&self.docker, &cluster_name(id)).await {
+            Ok(remark) => remark.into_iter().collect(),
+            Err(error) => vec![format!("cannot determine the ingress address: {error}")],
+        }
+    }
+
+    async fn shutdown(&self, _: &Access, id: &str) -> Result<(), Error> {
+        self.by.discard(id).await
+    }
+}
+
+#[async_trait]
+impl NodeLifecycle for KindBackend {
+    async fn stop(&self, node: &str) -> Result<(), Error> {
+        outage::stop(&self.docker, node).await
+    }
+
+    async fn freeze(&self, node: &str) -> Result<(), Error> {
+        outage::freeze(&self.docker, node).await
+    }
+
+    async fn disconnect(&self, node: &str) -> Result<(), Error> {
+        outage::disconnect(&self.docker, node).await
+    }
+
+    async fn bring_back(&self, node: &str) -> Result<(), Error> {
+        outage::bring_back(&self.docker, node).await
+    }
+}
+
+#[async_trait]
+impl NodeNetwork for KindBackend {
+    async fn shape(&self, node: &str, effect: Effect) -> Result<(), Error> {
+        shaping::shape(&self.docker, node, effect).await
+    }
+
+    async fn unshape(&self, node: &str) -> Result<(), Error> {
+        shaping::unshape(&self.docker, node).await
+    }
+
+    async fn counters(&self, node: &str) -> Result<Option<Counters>, Error> {
+        shaping::counters(&self.docker, node).await
+    }
+}

@@ -1,0 +1,334 @@
+//! The kind provider: real clusters whose nodes are Docker containers on this machine. The rest of the harness treats
+//! one like a kubeconfig cluster, but it is dedicated: created for a run and deleted with it.
+//!
+//! - [`topology`]: the nodes and their images; [`load`]: loading images; [`base`]: the agent's base image
+//! - [`ingress`]: how an ingress controller is reached from this machine
+//! - [`programs`]: the required programs; [`command`]: running them
+//! - [`backend`]: capabilities of a running cluster; [`outage`]: stopping, freezing, disconnecting and restoring nodes;
+//!   [`shaping`]: shaping their traffic; [`api_servers`]: stopping the API; [`control_plane`]: killing and restoring etcd
+//! - [`pod_metrics`]: the usage of pods for autoscalers, measured or simulated
+//! - [`record`]: the state on disk that ensures a cluster's deletion; [`containers`]: its Docker containers;
+//!   [`creator`]: the processes that create it
+//! - [`orphans`]: clusters that exist in Docker but have no record
+
+mod api_servers;
+mod backend;
+pub mod base;
+mod command;
+mod containers;
+mod control_plane;
+mod creator;
+mod ingress;
+pub mod load;
+pub mod orphans;
+mod outage;
+mod pod_metrics;
+mod programs;
+mod record;
+mod shaping;
+pub mod topology;
+
+use api_servers::ApiServers;
+use async_trait::async_trait;
+use backend::KindBackend;
+use command::Call;
+use containers::Container;
+use control_plane::StaticPods;
+use creator::Ending;
+use gauntlet_cluster::access::{Access, Readiness};
+use gauntlet_cluster::images;
+use gauntlet_cluster::node_agent::NodeAgents;
+use gauntlet_cluster::poll::poll_until;
+use gauntlet_cluster::progress::Logged;
+use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, ControlPlane};
+use gauntlet_cluster::provider::{Cluster, ClusterSpec, Provider, run_of};
+use gauntlet_cluster::remote::{RemoteCluster, discovery, nodes};
+use gauntlet_cluster::view::View;
+use gauntlet_core::contract::workload::Image;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::{Contract, Error};
+use k8s_openapi::api::core::v1::Node;
+use kube::ResourceExt;
+use kube::api::{Api, ListParams};
+use load::Agent;
+use pod_metrics::PodMetrics;
+use programs::{Programs, Version};
+use record::Record;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::Mutex;
+use topology::Topology;
+
+/// How long kind may take to create a cluster; the node image may have to be pulled.
+const CREATED_WITHIN: Duration = Duration::from_secs(900);
+
+/// The default time for all nodes to become ready once kind is done.
+const READY_WITHIN: Duration = Duration::from_secs(300);
+
+const DELETED_WITHIN: Duration = Duration::from_secs(180);
+
+/// The kind provider.
+#[derive(Debug, Clone)]
+pub struct Kind {
+    pub state_dir: PathBuf,
+    pub topology: Topology,
+    pub agent: Agent,
+    /// Archives of images that are loaded to every node.
+    pub archives: Vec<PathBuf>,
+    /// How long the nodes may take to be ready, and then the agents on them.
+    pub ready_within: Duration,
+    /// The search path for programs.
+    pub path: OsString,
+    /// Guards records and built images: deleting one cluster must not remove an image that another needs to start.
+    changing: Arc<Mutex<()>>,
+}
+
+impl Kind {
+    pub fn new(state_dir: PathBuf, topology: Topology, agent: Agent, archives: Vec<PathBuf>) -> Self {
+        let path = std::env::var_os("PATH").unwrap_or_default();
+        Self { state_dir, topology, agent, archives, ready_within: READY_WITHIN, path, changing: Arc::default() }
+    }
+
+    async fn programs(&self, oldest_kind: Version) -> Result<Programs, Error> {
+        programs::find(&self.path, oldest_kind).await
+    }
+
+    /// The images of the objects that neither are built here nor are in the local engine: nodes will pull them, unless
+    /// an archive has them.
+    ///
+    /// # Errors
+    /// The engine cannot be queried.
+    pub async fn to_be_pulled(&self, objects: &[Value]) -> Result<Vec<String>, Error> {
+        let programs = self.programs(self.topology.oldest_kind).await?;
+        let mut pulled = Vec::new();
+        for image in self.images(objects) {
+            let is_built = matches!(&self.agent, Agent::Built { name, .. } if *name == image);
+            if !is_built && load::local(&programs.docker, &image).await.is_none() {
+                pulled.push(image);
+            }
+        }
+        Ok(pulled)
+    }
+
+    /// All images that the nodes need.
+    fn images(&self, objects: &[Value]) -> BTreeSet<String> {
+        let mut images = load::named(objects);
+        images.insert(self.agent.name().to_owned());
+        images
+    }
+
+    async fn bring_up(&self, programs: &Programs, wanted: &ClusterSpec) -> Result<RemoteCluster, Error> {
+        let record = Record::of(&self.state_dir, &wanted.id);
+        let name = cluster_name(&wanted.id);
+        let (config, node_count) = self.topology.cluster(&name, wanted.workers);
+        {
+            let _changing = self.changing.lock().await;
+            record.create(&config)?;
+            self.ensure_agent(programs, &record, run_of(&wanted.id)).await?;
+        }
+        create(programs, &record, &name).await?;
+        let access = Access::from_kubeconfig(&record.kubeconfig()).await?;
+        // kind's own wait succeeds even on timeout, and checks only the control plane.
+        let what = format!("the nodes of {name}");
+        let ready = |snapshot: &gauntlet_cluster::view::Snapshot| nodes::all_ready(&snapshot.nodes, node_count);
+        View::of(&access).until(&what, self.ready_within, &Logged, ready).await?;
+        let onto = load::Nodes { programs, cluster: &name };
+        for archive in &self.archives {
+            onto.load_archive(archive).await?;
+        }
+        for image in self.images(&wanted.objects) {
+            match load::local(&programs.docker, &image).await {
+                Some(local) => onto.load_image(&image, &local, &record.archive()).await?,
+                None => tracing::info!(image, cluster = name, "not in the local engine: left to the nodes to pull"),
+            }
+        }
+        let agents = NodeAgents::deploy_within(&access, &wanted.run, self.agent.name(), self.ready_within).await;
+        let agents = agents.map_err(|error| error.doing("cannot deploy the node agents"))?;
+        self.running(programs, wanted.id.clone(), access, Some(agents)).await
+    }
+
+    async fn ensure_agent(&self, programs: &Programs, record: &Record, run: &str) -> Result<(), Error> {
+        let Agent::Built { name, base } = &self.agent else { return Ok(()) };
+        if load::local(&programs.docker, name).await.is_some() {
+            return Ok(());
+        }
+        let program = std::env::current_exe().with_context(|| "cannot find this program")?;
+        load::build(&programs.docker, &record.build_context(), &program, name, base, run).await
+    }
+
+    /// A recorded cluster's containers, and the access to its API, which is not contacted. `None` if there is no such
+    /// cluster.
+    async fn existing(&self, id: &str) -> Result<Option<(Programs, Vec<Container>, Access)>, Error> {
+        let record = Record::of(&self.state_dir, id);
+        if !record.exists() {
+            return Ok(None);
+        }
+        let programs = self.programs(topology::ANY_KIND).await?;
+        let name = cluster_name(id);
+        let found = containers::of(&programs.docker, &name).await?;
+        if found.is_empty() {
+            return Ok(None);
+        }
+        containers::can_answer(&name, &found)?;
+        if !record.kubeconfig().is_file() {
+            orphans::export_kubeconfig(&programs, &record, &name).await?;
+        }
+        Ok(Some((programs, found, Access::from_kubeconfig(&record.kubeconfig()).await?)))
+    }
+
+    async fn running(
+        &self,
+        programs: &Programs,
+        id: String,
+        access: Access,
+        agents: Option<NodeAgents>,
+    ) -> Result<RemoteCluster, Error> {
+        let api: Api<Node> = Api::all(access.client.clone());
+        let list = api.list(&ListParams::default()).await.with_context(|| "cannot list the cluster's nodes")?;
+        let nodes = nodes::choose_of_own(&list.items);
+        let found = discovery::discover(&access, &nodes).await;
+        let with_etcd = list.items.iter().filter(|node| node.labels().contains_key(nodes::CONTROL_PLANE));
+        let (record, docker) = (Record::of(&self.state_dir, &id), programs.docker.clone());
+        let api_servers = ApiServers { nodes: with_etcd.map(ResourceExt::name_any).collect(), docker: docker.clone() };
+        let control_plane = StaticPods::on(api_servers.nodes.clone(), &docker, &record);
+        let pod_metrics = PodMetrics::start(&access, run_of(&id));
+        Ok(RemoteCluster {
+            id,
+            access,
+            nodes,
+            found,
+            agent_image: self.agent.name().to_owned(),
+            may_drain: true,
+            agents,
+            backend: Box::new(KindBackend { by: self.clone(), docker, api_servers, pod_metrics, control_plane }),
+        })
+    }
+
+    /// Deletes a cluster and everything created for it; continues after errors.
+    async fn delete(&self, programs: &Programs, id: &str) -> Result<(), Error> {
+        let record = Record::of(&self.state_dir, id);
+        let name = cluster_name(id);
+        let ending = creator::end(&record.lock_file()).await;
+        let still_for = if ending == Ok(Ending::Done) { Duration::ZERO } else { containers::STILL_FOR };
+        let mut errors: Vec<Error> = ending.err().into_iter().collect();
+        let kubeconfig = record.kubeconfig();
+        let arguments = ["delete", "cluster", "--name", &name, "--kubeconfig"];
+        let deleted = Call::new(&programs.kind, arguments, DELETED_WITHIN).with([&kubeconfig]);
+        let deleted = deleted.run().await;
+        // Containers that kind did not delete are removed by label; only those that remain are an error.
+        if let Err(error) = containers::remove(&programs.docker, &name, still_for).await {
+            errors.extend(deleted.err());
+            errors.push(error);
+        }
+        let _changing = self.changing.lock().await;
+        let run = run_of(id);
+        let is_last = Record::ids(&self.state_dir)?.iter().all(|other| other == id || run_of(other) != run);
+        if is_last {
+            errors.extend(load::remove_built(&programs.docker, run).await.err());
+        }
+        if errors.is_empty() {
+            return record.remove();
+        }
+        let messages: Vec<&str> = errors.iter().map(|error| error.message.as_str()).collect();
+        let error = Error::harness(format!("cannot delete the cluster {name}: {}", messages.join("; ")));
+        let error = errors.iter().flat_map(|error| &error.hints).fold(error, Error::hint);
+        Err(error.hint("try again with `gauntlet clean --cluster kind`"))
+    }
+}
+
+/// Clusters are named after the run that they are for.
+const NAMED: &str = "gauntlet-";
+
+fn cluster_name(id: &str) -> String {
+    format!("{NAMED}{id}")
+}
+
+async fn create(programs: &Programs, record: &Record, name: &str) -> Result<(), Error> {
+    let arguments = ["create", "cluster", "--name", name, "--config"];
+    let call = Call::new(&programs.kind, arguments, CREATED_WITHIN).with([record.config()]);
+    let call = call.with(["--kubeconfig"]).with([record.kubeconfig()]).holding(record.lock()?);
+    call.run().await.map(drop).map_err(|error| error.doing("cannot create the cluster"))
+}
+
+#[async_trait]
+impl Provider for Kind {
+    fn name(&self) -> &'static str {
+        "kind"
+    }
+
+    fn adapt(&self, objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
+        images::replaced(objects, images, self.agent.name())
+    }
+
+    async fn versions(&self, _system: &Contract) -> Result<BTreeMap<String, String>, Error> {
+        Ok(self.programs(self.topology.oldest_kind).await?.versions)
+    }
+
+    async fn check(&self) -> Result<(), Error> {
+        load::check_archives(&self.archives)?;
+        self.programs(self.topology.oldest_kind).await.map(drop)
+    }
+
+    async fn launch(&self, wanted: ClusterSpec) -> Result<Box<dyn Cluster>, Error> {
+        let interrupted = || Error::harness("interrupted");
+        let programs = tokio::select! {
+            biased;
+            () = wanted.interrupted.cancelled() => return Err(interrupted()),
+            programs = self.programs(self.topology.oldest_kind) => programs?,
+        };
+        let brought_up = tokio::select! {
+            biased;
+            () = wanted.interrupted.cancelled() => Err(interrupted()),
+            brought_up = self.bring_up(&programs, &wanted) => brought_up,
+        };
+        match brought_up {
+            Ok(running) => Ok(Box::new(running)),
+            Err(mut error) => {
+                if let Err(left) = self.delete(&programs, &wanted.id).await {
+                    error.message = format!("{}; and then: {}", error.message, left.message);
+                    error.hints.extend(left.hints);
+                }
+                Err(error)
+            }
+        }
+    }
+
+    fn ids(&self) -> Result<Vec<String>, Error> {
+        Record::ids(&self.state_dir)
+    }
+
+    async fn find(&self, id: &str) -> Result<Option<Box<dyn Cluster>>, Error> {
+        let Some((programs, _, access)) = self.existing(id).await? else { return Ok(None) };
+        let agents = NodeAgents::find(&access, run_of(id)).await?;
+        Ok(Some(Box::new(self.running(&programs, id.to_owned(), access, agents).await?)))
+    }
+
+    async fn restore_control_plane(&self, id: &str) -> Result<(), Error> {
+        let Some((programs, found, access)) = self.existing(id).await? else { return Ok(()) };
+        let nodes = found.into_iter().filter(Container::is_control_plane).map(|it| it.name).collect();
+        let api_servers = ApiServers { nodes, docker: programs.docker.clone() };
+        api_servers.start_api().await?;
+        let record = Record::of(&self.state_dir, id);
+        if let Some(control_plane) = StaticPods::on(api_servers.nodes, &programs.docker, &record) {
+            control_plane.restore().await?;
+        }
+        let look = async || match access.readiness().await {
+            Readiness::Ready => Ok(()),
+            Readiness::Unready(why) | Readiness::Refused(why) | Readiness::Unreachable(why) => Err(why),
+        };
+        let ready = poll_until(&Logged, "the API server to be ready", self.ready_within, look).await;
+        ready.map_err(|late| Error::harness(late.to_string()))
+    }
+
+    async fn discard(&self, id: &str) -> Result<(), Error> {
+        if !Record::of(&self.state_dir, id).exists() {
+            return Ok(());
+        }
+        let programs = self.programs(topology::ANY_KIND).await?;
+        self.delete(&programs, id).await
+    }
+}

@@ -1,0 +1,68 @@
+//! Orphans: clusters that exist in Docker but have no record here, because the state folder was deleted or another one
+//! is in use. The engine may have other users, so only a person can decide that their runs are dead.
+
+use crate::command::Call;
+use crate::programs::Programs;
+use crate::record::Record;
+use crate::{Kind, NAMED, containers, programs};
+use gauntlet_cluster::provider::run_of;
+use gauntlet_core::Error;
+use std::time::Duration;
+
+/// How long kind may take to export a kubeconfig.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
+
+impl Kind {
+    /// Ids of the clusters that are named like Gauntlet's but have no record; none if Docker is not installed.
+    ///
+    /// # Errors
+    /// The engine cannot be queried, or the records cannot be read.
+    pub async fn lost(&self) -> Result<Vec<String>, Error> {
+        let Some(docker) = programs::on_path(&self.path, "docker") else { return Ok(vec![]) };
+        let there = containers::clusters(&docker).await?;
+        // Read the records second: a cluster is recorded before it is created.
+        let on_record = Record::ids(&self.state_dir)?;
+        let ids = there.iter().filter_map(|name| id_of(name)).filter(|id| !on_record.iter().any(|known| known == id));
+        Ok(ids.map(str::to_owned).collect())
+    }
+
+    /// Creates a record for an orphan, so that it is found and deleted like any other cluster.
+    ///
+    /// # Errors
+    /// The record cannot be written.
+    pub fn adopt(&self, id: &str) -> Result<(), Error> {
+        Record::of(&self.state_dir, id).adopt()
+    }
+}
+
+/// The id of the cluster of a run, by its name.
+fn id_of(name: &str) -> Option<&str> {
+    let id = name.strip_prefix(NAMED)?;
+    let numbers = id.strip_prefix(run_of(id))?;
+    (numbers.split('-').skip(1).all(|number| number.parse::<u32>().is_ok()) && !numbers.is_empty()).then_some(id)
+}
+
+/// Has kind export a cluster's kubeconfig, for a record that lacks it.
+pub(crate) async fn export_kubeconfig(programs: &Programs, record: &Record, name: &str) -> Result<(), Error> {
+    let arguments = ["export", "kubeconfig", "--name", name, "--kubeconfig"];
+    let exported = Call::new(&programs.kind, arguments, ANSWERS_WITHIN).with([record.kubeconfig()]).run().await;
+    exported.map(drop).map_err(|error| error.doing(format!("cannot export the kubeconfig of {name}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_gauntlet_cluster_names_yield_an_id() {
+        for (name, expected) in [
+            ("gauntlet-20260101-000000-abcd-1-2", Some("20260101-000000-abcd-1-2")),
+            ("gauntlet", None),
+            ("gauntlet-mine", None),
+            ("gauntlet-of-mine-too", None),
+            ("kind", None),
+        ] {
+            assert_eq!(id_of(name), expected, "{name}");
+        }
+    }
+}

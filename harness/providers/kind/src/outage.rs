@@ -1,0 +1,235 @@
+//! Node outages: a kind node is a container, which Docker kills, pauses, disconnects and restores.
+//!
+//! Docker's commands are not idempotent. So the node is inspected, only the missing steps are run, and a second
+//! inspection decides the result.
+
+use crate::command::Call;
+use gauntlet_core::Error;
+use std::fmt;
+use std::path::Path;
+use std::time::Duration;
+
+/// How long a Docker command on a container may take.
+const DONE_WITHIN: Duration = Duration::from_secs(60);
+
+/// Overrides the name of kind's network; kind reads it too.
+const NETWORK_VARIABLE: &str = "KIND_EXPERIMENTAL_DOCKER_NETWORK";
+
+/// The file in which a node stores the address that it was configured for.
+const CONFIGURED_FOR: &str = "/kind/old-ipv4";
+
+/// An iptables rule that drops whatever reaches a node or its pods. A paused container shares this machine's kernel,
+/// which would go on accepting connections for it.
+const DROP_RULE: &str = "PREROUTING -t mangle ! -i lo -m comment --comment gauntlet-freeze -j DROP";
+
+/// Powers a node off, without a graceful shutdown.
+pub async fn stop(docker: &Path, node: &str) -> Result<(), Error> {
+    reach(docker, node, Goal::Stopped).await.map(drop)
+}
+
+/// Drops the traffic to a node, and suspends all its processes.
+pub async fn freeze(docker: &Path, node: &str) -> Result<(), Error> {
+    reach(docker, node, Goal::Frozen).await.map(drop)
+}
+
+/// Disconnects a node from its network. Its processes keep running.
+pub async fn disconnect(docker: &Path, node: &str) -> Result<(), Error> {
+    reach(docker, node, Goal::Disconnected).await.map(drop)
+}
+
+/// Restores a node from any outage.
+pub async fn bring_back(docker: &Path, node: &str) -> Result<(), Error> {
+    let steps = reach(docker, node, Goal::Healthy).await?;
+    // A starting node detects an address change by itself.
+    if steps.contains(&Step::Start) {
+        return Ok(());
+    }
+    // Also for a node that is not paused: a process may have died between the two steps of a freeze.
+    let accept = format!("! iptables -w -C {DROP_RULE} 2> /dev/null || iptables -w -D {DROP_RULE}");
+    run_docker(docker, &["exec", node, "sh", "-c", &accept]).await?;
+    settle(docker, node, &network()).await
+}
+
+/// Restarts a node whose address has changed. A reconnected node gets any free address, and a kind node reconfigures
+/// itself only at startup. Also covers a node reconnected by a process that has since died.
+async fn settle(docker: &Path, node: &str, network: &str) -> Result<(), Error> {
+    let format = format!("{{{{(index .NetworkSettings.Networks \"{network}\").IPAddress}}}}");
+    let address = run_docker(docker, &["inspect", "--format", &format, node]).await?;
+    let configured = run_docker(docker, &["exec", node, "cat", CONFIGURED_FOR]).await?;
+    if address.trim() == configured.trim() {
+        return Ok(());
+    }
+    run_docker(docker, &["restart", "-t", "0", node]).await.map(drop)
+}
+
+/// The network of the nodes.
+fn network() -> String {
+    std::env::var(NETWORK_VARIABLE).ok().filter(|name| !name.is_empty()).unwrap_or_else(|| "kind".to_owned())
+}
+
+/// The desired state of a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Goal {
+    Stopped,
+    Frozen,
+    Disconnected,
+    Healthy,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Step {
+    Kill,
+    DropTraffic,
+    Pause,
+    Disconnect,
+    Connect,
+    Unpause,
+    Start,
+}
+
+/// Whether a node's processes are running.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Power {
+    Running,
+    /// Docker calls it running as well, but nothing can be started on it.
+    Paused,
+    Off,
+}
+
+/// A node's state as Docker reports it.
+#[derive(Debug, PartialEq, Eq)]
+struct State {
+    power: Power,
+    is_connected: bool,
+}
+
+impl State {
+    /// Parses a status followed by network names.
+    fn read(output: &str, network: &str) -> Self {
+        let mut words = output.split_whitespace();
+        let power = match words.next() {
+            Some("running") => Power::Running,
+            Some("paused") => Power::Paused,
+            _ => Power::Off,
+        };
+        Self { power, is_connected: words.any(|connected| connected == network) }
+    }
+
+    /// The steps that reach `goal`; none if it is already reached.
+    fn steps(&self, goal: Goal) -> Vec<Step> {
+        let wanted = match (goal, self.power) {
+            (Goal::Stopped, Power::Running | Power::Paused) => vec![Step::Kill],
+            // Docker refuses that for a node that is off, and says so.
+            (Goal::Frozen, Power::Running | Power::Off) => vec![Step::DropTraffic, Step::Pause],
+            (Goal::Disconnected, _) if self.is_connected => vec![Step::Disconnect],
+            (Goal::Healthy, Power::Paused) => vec![Step::Unpause],
+            (Goal::Healthy, Power::Off) => vec![Step::Start],
+            _ => vec![],
+        };
+        let connects = goal == Goal::Healthy && !self.is_connected;
+        connects.then_some(Step::Connect).into_iter().chain(wanted).collect()
+    }
+}
+
+impl fmt::Display for State {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let power = match self.power {
+            Power::Running => "running",
+            Power::Paused => "paused",
+            Power::Off => "off",
+        };
+        write!(f, "{power} and {}", if self.is_connected { "connected" } else { "not connected" })
+    }
+}
+
+/// Brings a node from any state to `goal`. Returns the steps that were needed.
+async fn reach(docker: &Path, node: &str, goal: Goal) -> Result<Vec<Step>, Error> {
+    let network = network();
+    let steps = state(docker, node, &network).await?.steps(goal);
+    let result = run_steps(docker, node, &network, &steps).await;
+    let now = state(docker, node, &network).await?;
+    match (now.steps(goal).is_empty(), result) {
+        // Docker also fails if another process made the change first.
+        (true, _) => Ok(steps),
+        (false, Err(refused)) => Err(refused),
+        (false, Ok(())) => Err(Error::harness(format!("{node} is {now}, though Docker did all of {steps:?}"))),
+    }
+}
+
+async fn run_steps(docker: &Path, node: &str, network: &str, steps: &[Step]) -> Result<(), Error> {
+    let drop_traffic = format!("iptables -w -C {DROP_RULE} 2> /dev/null || iptables -w -I {DROP_RULE}");
+    for step in steps {
+        let arguments = match step {
+            Step::Kill => vec!["kill", node],
+            Step::DropTraffic => vec!["exec", node, "sh", "-c", &drop_traffic],
+            Step::Pause => vec!["pause", node],
+            Step::Disconnect => vec!["network", "disconnect", network, node],
+            Step::Connect => vec!["network", "connect", network, node],
+            Step::Unpause => vec!["unpause", node],
+            Step::Start => vec!["start", node],
+        };
+        run_docker(docker, &arguments).await?;
+    }
+    Ok(())
+}
+
+async fn state(docker: &Path, node: &str, network: &str) -> Result<State, Error> {
+    let format = "{{.State.Status}}{{range $name, $_ := .NetworkSettings.Networks}} {{$name}}{{end}}";
+    let output = run_docker(docker, &["inspect", "--format", format, node]).await?;
+    Ok(State::read(&output, network))
+}
+
+/// A node's power state; programs can be started only on a running node.
+pub(crate) async fn power(docker: &Path, node: &str) -> Result<Power, Error> {
+    state(docker, node, &network()).await.map(|state| state.power)
+}
+
+pub(crate) async fn run_docker(docker: &Path, arguments: &[&str]) -> Result<String, Error> {
+    Call::new(docker, arguments, DONE_WITHIN).run().await
+}
+
+/// Runs a shell script on a node and returns its output. `doing` names it in errors, in place of its text.
+pub(crate) async fn run_script(
+    docker: &Path,
+    node: &str,
+    doing: &str,
+    script: &str,
+    arguments: &[&str],
+) -> Result<String, Error> {
+    let command = [&["exec", node, "sh", "-c", script, "sh"], arguments].concat();
+    run_docker(docker, &command).await.map_err(|mut error| {
+        error.message = error.message.replace(script, "…");
+        error.doing(format!("cannot {doing} on {node}"))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn steps_reach_every_goal_from_every_state() {
+        use Step::{Connect, Disconnect, DropTraffic, Kill, Pause, Start, Unpause};
+        // To stop it, to freeze it, to disconnect it, to bring it back. It cannot be frozen while it is off.
+        for (output, [stopped, frozen, disconnected, well]) in [
+            ("running kind\n", [&[Kill][..], &[DropTraffic, Pause], &[Disconnect], &[]]),
+            ("running other kind\n", [&[Kill], &[DropTraffic, Pause], &[Disconnect], &[]]),
+            ("running\n", [&[Kill], &[DropTraffic, Pause], &[], &[Connect]]),
+            ("running other\n", [&[Kill], &[DropTraffic, Pause], &[], &[Connect]]),
+            ("paused kind\n", [&[Kill], &[], &[Disconnect], &[Unpause]]),
+            ("paused\n", [&[Kill], &[], &[], &[Connect, Unpause]]),
+            ("exited kind\n", [&[], &[DropTraffic, Pause], &[Disconnect], &[Start]]),
+            ("created\n", [&[], &[DropTraffic, Pause], &[], &[Connect, Start]]),
+        ] {
+            let state = State::read(output, "kind");
+            for (goal, expected) in [
+                (Goal::Stopped, stopped),
+                (Goal::Frozen, frozen),
+                (Goal::Disconnected, disconnected),
+                (Goal::Healthy, well),
+            ] {
+                assert_eq!(state.steps(goal), expected, "{output:?} {goal:?}");
+            }
+        }
+    }
+}

@@ -1,0 +1,201 @@
+//! Checks that a cluster can supply volumes for a system's claims before anything is created.
+//!
+//! A claim that names no class gets the default one. If there is no default, or the named class does not exist, the
+//! claim binds to an available, statically provisioned volume with the same class name. Classes and volumes in the
+//! system's own manifests count like those of the cluster.
+
+use gauntlet_cluster::access::Access;
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use k8s_openapi::api::core::v1::PersistentVolume;
+use k8s_openapi::api::storage::v1::StorageClass;
+use kube::ResourceExt;
+use kube::api::{Api, ListParams};
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+const DEFAULT_CLASS: &str = "storageclass.kubernetes.io/is-default-class";
+
+/// The number of claims or volumes per storage class. The empty name means no class.
+type Counts = BTreeMap<String, u64>;
+
+/// A system cannot start without its volumes, so a shortage fails the whole run.
+///
+/// # Errors
+/// There are fewer volumes than claims.
+pub async fn check(access: &Access, objects: &[&Value]) -> Result<(), Error> {
+    let claims: Vec<Claims> = objects.iter().copied().flat_map(claims).collect();
+    if claims.is_empty() {
+        return Ok(());
+    }
+    let classes: Api<StorageClass> = Api::all(access.client.clone());
+    let classes = classes.list(&ListParams::default()).await.with_context(|| "cannot list storage classes")?;
+    let wanted = by_hand(&claims, &[classes.items, of_kind(objects)].concat());
+    if wanted.is_empty() {
+        return Ok(());
+    }
+    let volumes: Api<PersistentVolume> = Api::all(access.client.clone());
+    let existing = match volumes.list(&ListParams::default()).await {
+        Ok(found) => found.items,
+        // Volumes are cluster-scoped, so the user may not be allowed to list them.
+        Err(kube::Error::Api(status)) if status.code == 403 => vec![],
+        Err(error) => return Err(error).with_context(|| "cannot list volumes"),
+    };
+    enough(&wanted, &free(&existing, &of_kind(objects)))
+}
+
+/// The objects of one kind. Invalid ones are left out: the API will refuse them.
+fn of_kind<K: k8s_openapi::Resource + DeserializeOwned>(objects: &[&Value]) -> Vec<K> {
+    objects.iter().filter(|it| it["kind"] == K::KIND).filter_map(|it| K::deserialize(*it).ok()).collect()
+}
+
+/// The available volumes of the cluster, and those that the system brings.
+fn free(existing: &[PersistentVolume], own: &[PersistentVolume]) -> Counts {
+    let is_available =
+        |it: &&PersistentVolume| it.status.as_ref().and_then(|it| it.phase.as_deref()) == Some("Available");
+    let class = |volume: &PersistentVolume| volume.spec.as_ref()?.storage_class_name.clone();
+    count(existing.iter().filter(is_available).chain(own).map(|volume| (class(volume).unwrap_or_default(), 1)))
+}
+
+/// Claims that an object creates.
+#[derive(Debug, PartialEq, Eq)]
+struct Claims {
+    /// `None` means the default class.
+    class: Option<String>,
+    number: u64,
+}
+
+fn claims(object: &Value) -> Vec<Claims> {
+    let spec = &object["spec"];
+    let class = |claim: &Value| claim["spec"]["storageClassName"].as_str().map(str::to_owned);
+    match object["kind"].as_str() {
+        Some("PersistentVolumeClaim") => vec![Claims { class: class(object), number: 1 }],
+        Some("StatefulSet") => {
+            let number = spec["replicas"].as_u64().unwrap_or(1);
+            let templates = spec["volumeClaimTemplates"].as_array().into_iter().flatten();
+            templates.map(|claim| Claims { class: class(claim), number }).collect()
+        }
+        _ => vec![],
+    }
+}
+
+/// The claims that no storage class provisions dynamically.
+fn by_hand(claims: &[Claims], classes: &[StorageClass]) -> Counts {
+    let is_made = |claim: &&Claims| match &claim.class {
+        Some(name) => classes.iter().any(|class| class.name_any() == *name),
+        None => classes.iter().any(is_default),
+    };
+    let others = claims.iter().filter(|claim| !is_made(claim));
+    count(others.map(|claim| (claim.class.clone().unwrap_or_default(), claim.number)))
+}
+
+fn count(each: impl Iterator<Item = (String, u64)>) -> Counts {
+    each.fold(Counts::new(), |mut counts, (class, number)| {
+        *counts.entry(class).or_default() += number;
+        counts
+    })
+}
+
+fn enough(wanted: &Counts, free: &Counts) -> Result<(), Error> {
+    let lacks: Vec<String> = wanted
+        .iter()
+        .map(|(class, wanted)| (class, wanted, free.get(class).copied().unwrap_or(0)))
+        .filter(|(_, wanted, free)| free < wanted)
+        .map(|(class, wanted, free)| match class.as_str() {
+            "" => format!("{wanted} claims get no class, and {free} free volumes without one can be seen"),
+            _ => format!("{wanted} claims name the class `{class}`, and {free} free volumes of it can be seen"),
+        })
+        .collect();
+    if lacks.is_empty() {
+        return Ok(());
+    }
+    let lacks = lacks.join("\n  ");
+    Err(Error::input(format!("the cluster has no storage class that provisions volumes for the system:\n  {lacks}"))
+        .hint("make a class the default one, name one of the cluster's in the overlay, or create PersistentVolumes"))
+}
+
+fn is_default(class: &StorageClass) -> bool {
+    class.annotations().get(DEFAULT_CLASS).is_some_and(|value| value == "true")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn counts(of: &[(&str, u64)]) -> Counts {
+        of.iter().map(|(class, number)| ((*class).to_owned(), *number)).collect()
+    }
+
+    #[test]
+    fn every_replica_of_a_set_makes_a_claim_of_each_template() {
+        let templates = json!([{"spec": {}}, {"spec": {"storageClassName": "fast"}}]);
+        let of = |class: Option<&str>, number| Claims { class: class.map(str::to_owned), number };
+        for (object, expected) in [
+            (
+                json!({"kind": "StatefulSet", "spec": {"replicas": 3, "volumeClaimTemplates": templates}}),
+                vec![of(None, 3), of(Some("fast"), 3)],
+            ),
+            (json!({"kind": "StatefulSet", "spec": {"volumeClaimTemplates": [{"spec": {}}]}}), vec![of(None, 1)]),
+            (json!({"kind": "PersistentVolumeClaim", "spec": {"storageClassName": ""}}), vec![of(Some(""), 1)]),
+            (json!({"kind": "Deployment", "spec": {"replicas": 2}}), vec![]),
+        ] {
+            assert_eq!(claims(&object), expected, "{object}");
+        }
+    }
+
+    #[test]
+    fn only_claims_that_no_class_serves_take_volumes_made_by_hand() {
+        let class = |name: &str, is_default: &str| -> StorageClass {
+            let annotations = json!({DEFAULT_CLASS: is_default});
+            serde_json::from_value(json!({"metadata": {"name": name, "annotations": annotations}, "provisioner": "p"}))
+                .unwrap()
+        };
+        let wanted = [(None, 10), (Some("fast"), 3), (Some(""), 1)]
+            .map(|(class, number)| Claims { class: class.map(str::to_owned), number });
+        for (classes, expected) in [
+            (vec![], counts(&[("", 11), ("fast", 3)])),
+            (vec![class("standard", "true")], counts(&[("", 1), ("fast", 3)])),
+            (vec![class("fast", "false")], counts(&[("", 11)])),
+            (vec![class("fast", "true")], counts(&[("", 1)])),
+        ] {
+            assert_eq!(by_hand(&wanted, &classes), expected, "{classes:?}");
+        }
+    }
+
+    #[test]
+    fn free_volumes_count_for_claims_of_their_class_only() {
+        for (free, problem) in [
+            (counts(&[("", 11), ("fast", 3)]), None),
+            (counts(&[("", 20), ("fast", 2)]), Some("3 claims name the class `fast`, and 2 free volumes")),
+            (counts(&[("fast", 3)]), Some("11 claims get no class, and 0 free volumes")),
+        ] {
+            let error = enough(&counts(&[("", 11), ("fast", 3)]), &free).err();
+            assert_eq!(error.is_some(), problem.is_some(), "{free:?}");
+            if let (Some(error), Some(problem)) = (error, problem) {
+                assert!(error.message.contains(problem), "{error}");
+            }
+        }
+    }
+
+    #[test]
+    fn classes_and_volumes_of_the_manifests_count_like_those_of_the_cluster() {
+        let volume = |class: Value, phase: Value| {
+            let spec = json!({"storageClassName": class});
+            json!({"apiVersion": "v1", "kind": "PersistentVolume", "spec": spec, "status": {"phase": phase}})
+        };
+        let class = json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "files"},
+            "provisioner": "p"});
+        let own = [&class, &volume(json!("fast"), Value::Null)];
+        let wanted = ["files", "fast"].map(|class| Claims { class: Some(class.to_owned()), number: 2 });
+        assert_eq!(by_hand(&wanted, &of_kind(&own)), counts(&[("fast", 2)]));
+        let existing = [
+            &volume(Value::Null, json!("Available")),
+            &volume(json!("fast"), json!("Available")),
+            &volume(Value::Null, json!("Bound")),
+            &volume(json!("fast"), json!("Released")),
+        ];
+        assert_eq!(free(&of_kind(&existing), &of_kind(&own)), counts(&[("", 1), ("fast", 2)]));
+    }
+}
