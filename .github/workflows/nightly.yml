@@ -15,7 +15,7 @@ on:
 permissions:
   contents: read
 jobs:
-  # Every scenario once, on embedded clusters; .ci/run has only the short parts.
+  # All parts, on embedded clusters; .ci/run has only the short parts.
   scenarios:
     runs-on: ubuntu-24.04
     timeout-minutes: 120

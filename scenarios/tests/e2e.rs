@@ -96,7 +96,7 @@ fn main() -> std::process::ExitCode {
         trial.with_ignored_flag(ignored || unable.is_some())
     });
     let runs = of_parts.chain(of_scenarios);
-    let complete = Trial::test("every_scenario_and_every_system_is_in_a_part", parts_are_complete);
+    let complete = Trial::test("every_system_has_a_part_and_parts_name_known_scenarios", parts_are_complete);
     libtest_mimic::run(&arguments, runs.chain([complete]).collect()).exit_code()
 }
 
@@ -136,18 +136,12 @@ fn scenarios_of(part: &Part) -> Result<Vec<&'static dyn Scenario>, Failed> {
 }
 
 fn parts_are_complete() -> Result<(), Failed> {
-    let mut scenarios: BTreeSet<&str> = on_embedded_clusters().map(|scenario| scenario.info().name).collect();
     let mut systems = systems::names()?;
     for part in parts::ALL {
-        for scenario in scenarios_of(part)? {
-            scenarios.remove(scenario.info().name);
-        }
+        scenarios_of(part)?;
         systems.retain(|system| system != part.system);
     }
-    match scenarios.is_empty() && systems.is_empty() {
-        true => Ok(()),
-        false => Err(format!("add to scenarios/tests/parts/mod.rs: {scenarios:?}, and parts of {systems:?}").into()),
-    }
+    if systems.is_empty() { Ok(()) } else { Err(format!("add parts of {systems:?} to scenarios/tests/parts/mod.rs").into()) }
 }
 
 /// Limits which parts run at the same time.

@@ -419,7 +419,7 @@ mod tests {
         assert_eq!(Record::from_line(&record.to_line().unwrap()).unwrap(), record);
     }
 
-    /// `UPDATE_SCHEMA=1 cargo test --workspace --lib published_schema` regenerates the schema. It allows unknown fields,
+    /// `GAUNTLET_BLESS=1 cargo test --workspace --lib published_schema` regenerates the schema. It allows unknown fields,
     /// as readers should. A change that existing readers would misinterpret needs a new schema version instead.
     ///
     /// This crate derives `JsonSchema` only for tests, which shortens the program's build.
@@ -427,10 +427,10 @@ mod tests {
     fn the_published_schema_is_that_of_the_events() {
         let published = format!("{}/../../reports/schema/events-{SCHEMA}.schema.json", env!("CARGO_MANIFEST_DIR"));
         let text = format!("{}\n", serde_json::to_string_pretty(&schemars::schema_for!(Record).to_value()).unwrap());
-        if std::env::var_os("UPDATE_SCHEMA").is_some() {
+        if std::env::var_os("GAUNTLET_BLESS").is_some() {
             std::fs::write(&published, &text).unwrap();
         }
-        assert_eq!(std::fs::read_to_string(&published).unwrap(), text, "run with UPDATE_SCHEMA=1 to publish it");
+        assert_eq!(std::fs::read_to_string(&published).unwrap(), text, "run with GAUNTLET_BLESS=1 to publish it");
     }
 
     #[test]

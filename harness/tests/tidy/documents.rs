@@ -1,4 +1,4 @@
-//! The form of the documentation: table cells are short, and each scenario has a page.
+//! The form of the documentation: table cells are short.
 
 use std::path::PathBuf;
 
@@ -8,7 +8,7 @@ use crate::root;
 const WORDS_PER_CELL: usize = 30;
 
 /// All Markdown files, without what was built and without those of the bundled systems.
-fn markdown_files() -> Vec<PathBuf> {
+pub fn markdown_files() -> Vec<PathBuf> {
     let mut files = Vec::new();
     let mut folders = vec![root()];
     while let Some(folder) = folders.pop() {
@@ -40,20 +40,4 @@ fn no_table_cell_has_more_than_thirty_words() {
         }
     }
     assert!(long.is_empty(), "a cell has more than {WORDS_PER_CELL} words in:\n{}", long.join("\n"));
-}
-
-#[test]
-fn every_scenario_has_a_page() {
-    const HEADINGS: [&str; 4] = ["What it does", "Checks", "Example of a failure", "Limits"];
-    let folder = root().join("docs/reference/scenarios");
-    let index = std::fs::read_to_string(folder.join("README.md")).unwrap();
-    for scenario in scenarios::registry::all() {
-        let name = scenario.info().name;
-        let path = folder.join(format!("{name}.md"));
-        let page = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-        assert!(page.starts_with(&format!("# {name}\n")), "{} has another title", path.display());
-        let headings: Vec<&str> = page.lines().filter_map(|line| line.strip_prefix("## ")).collect();
-        assert_eq!(headings, HEADINGS, "{}", path.display());
-        assert!(index.contains(&format!("]({name}.md)")), "add {name} to docs/reference/scenarios/README.md");
-    }
 }

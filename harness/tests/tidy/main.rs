@@ -4,6 +4,7 @@
 
 mod dependencies;
 mod documents;
+mod scenario_pages;
 mod vocabulary;
 
 use std::collections::BTreeMap;

@@ -1,6 +1,6 @@
 //! Generates the JSON schema of `system.yaml` from the contract's types, and tests that the published one is current.
 //!
-//! `UPDATE_SCHEMA=1 cargo test -p scenarios --test contract` regenerates it, and the reference page too.
+//! `GAUNTLET_BLESS=1 cargo test --workspace --test contract` regenerates it, and the reference page too.
 
 use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::duration::HumanDuration;
@@ -28,14 +28,14 @@ pub(super) fn bundled() -> Vec<String> {
     files.iter().map(|file| std::fs::read_to_string(file).unwrap()).collect()
 }
 
-/// Asserts that a generated file of the repository has this text. With `UPDATE_SCHEMA` it writes the file first.
+/// Asserts that a generated file of the repository has this text. With `GAUNTLET_BLESS` it writes the file first.
 pub(super) fn assert_published(path: &str, text: &str) {
-    if std::env::var_os("UPDATE_SCHEMA").is_some() {
+    if std::env::var_os("GAUNTLET_BLESS").is_some() {
         std::fs::create_dir_all(in_repository(path).parent().unwrap()).unwrap();
         std::fs::write(in_repository(path), text).unwrap();
     }
     let published = std::fs::read_to_string(in_repository(path)).unwrap();
-    assert!(published == text, "{path} is stale: run this test with UPDATE_SCHEMA=1");
+    assert!(published == text, "{path} is stale: run this test with GAUNTLET_BLESS=1");
 }
 
 /// The schema, in draft 7, which most editors support.

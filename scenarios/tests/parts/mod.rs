@@ -1,8 +1,8 @@
 //! Which scenarios run together on which healthy system: one after the other on the same clusters, as people run them.
 //!
 //! `cargo test` runs the short parts, which together take about three minutes on two processors. The other parts run every
-//! night. Each scenario and each system is in a part. Parts begin in the order of this table: the longest first, except
-//! that only parts with little load start beside Cordum's.
+//! night. Each system has a part; a scenario that is in none still runs alone every night. Parts begin in the order of this
+//! table: the longest first, except that only parts with little load start beside Cordum's.
 
 /// One run of several scenarios on one overlay of a system.
 pub struct Part {
