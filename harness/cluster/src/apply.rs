@@ -7,6 +7,7 @@ use crate::warnings::Warnings;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::lint::WITHOUT_NAME;
+use gauntlet_core::manifests::pod_template::Place;
 use gauntlet_core::manifests::{is_of_kubernetes, list};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams};
@@ -325,7 +326,7 @@ async fn is_discovered(access: &Access, group_version: &str, kind: &str) -> bool
 /// Sets the run label on an object and on its templates.
 pub fn label(object: &mut Value, run: &str) {
     set_label(object, run);
-    for template in ["/spec/template", "/spec/jobTemplate", "/spec/jobTemplate/spec/template"] {
+    for template in [Place::Controller.path(), "/spec/jobTemplate", Place::CronJob.path()] {
         if let Some(template) = object.pointer_mut(template).filter(|template| template.is_object()) {
             set_label(template, run);
         }

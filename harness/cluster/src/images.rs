@@ -8,7 +8,9 @@
 
 use crate::agent_pod;
 use gauntlet_core::contract::workload::{Image, ImageSource, JobPart};
+use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::manifests::list;
+use gauntlet_core::manifests::pod_template;
 use gauntlet_core::manifests::workload::{PROBES, container_ports};
 use gauntlet_core::proposal::{ContainerId, answering_ports};
 use gauntlet_core::{lint, pattern};
@@ -31,7 +33,9 @@ const MIGRATES: &str = "--migrates";
 /// The objects with every image of the contract replaced by what runs in its place.
 pub fn replaced(mut objects: Vec<Value>, images: &[Image], agent_image: &str) -> Vec<Value> {
     each_container(&mut objects, |container, context| replace(container, images, agent_image, context));
-    let specs = objects.iter_mut().filter_map(|object| pod_spec_path(object).and_then(|path| object.pointer_mut(path)));
+    let specs = objects
+        .iter_mut()
+        .filter_map(|object| pod_template::spec_path(object).and_then(|path| object.pointer_mut(path)));
     specs.for_each(allow_low_ports);
     objects
 }
@@ -101,7 +105,7 @@ fn each_container(objects: &mut [Value], mut change: impl FnMut(&mut Value, Cont
         let [kind, namespace, name] =
             [text(&object["kind"], ""), text(&metadata["namespace"], "default"), text(&metadata["name"], "")];
         let is_job = matches!(object["kind"].as_str(), Some("Job" | "CronJob"));
-        let Some(spec) = pod_spec_path(object).and_then(|path| object.pointer_mut(path)) else { continue };
+        let Some(spec) = pod_template::spec_path(object).and_then(|path| object.pointer_mut(path)) else { continue };
         let mut taken = BTreeSet::new();
         let killed_after_seconds = spec["terminationGracePeriodSeconds"].as_u64().unwrap_or(30);
         // Main containers get their ports before sidecars.
@@ -123,7 +127,7 @@ fn each_container(objects: &mut [Value], mut change: impl FnMut(&mut Value, Cont
 
 /// Every container of an object's pods.
 pub fn containers(object: &Value) -> impl Iterator<Item = &Value> {
-    let spec = pod_spec_path(object).and_then(|path| object.pointer(path));
+    let spec = pod_template::spec_path(object).and_then(|path| object.pointer(path));
     let lists = spec.into_iter().flat_map(|spec| CONTAINERS.map(|list| &spec[list]));
     lists.filter_map(Value::as_array).flatten()
 }
@@ -132,17 +136,6 @@ pub fn containers(object: &Value) -> impl Iterator<Item = &Value> {
 const CONTAINERS: [&str; 2] = [INIT, "containers"];
 
 const INIT: &str = "initContainers";
-
-/// The JSON pointer to an object's pod spec. `None` for kinds without pods.
-pub fn pod_spec_path(object: &Value) -> Option<&'static str> {
-    match object["kind"].as_str()? {
-        "Pod" => Some("/spec"),
-        "CronJob" => Some("/spec/jobTemplate/spec/template/spec"),
-        "Deployment" | "StatefulSet" | "DaemonSet" | "Job" | "ReplicaSet" => Some("/spec/template/spec"),
-        "Rollout" if object["apiVersion"] == "argoproj.io/v1alpha1" => Some("/spec/template/spec"),
-        _ => None,
-    }
-}
 
 /// The contract's entry for a container's image.
 fn image<'a>(container: &Value, images: &'a [Image]) -> Option<&'a Image> {
@@ -275,15 +268,6 @@ fn replace(container: &mut Value, images: &[Image], agent_image: &str, context: 
 fn run_agent(container: &mut Value, agent_image: &str) {
     container["image"] = agent_image.into();
     container["imagePullPolicy"] = "IfNotPresent".into();
-}
-
-/// An image's name without tag and digest. A colon before the last slash belongs to a registry's port.
-pub fn without_tag(image: &str) -> &str {
-    let image = image.split('@').next().unwrap_or(image);
-    match image.rsplit_once(':') {
-        Some((name, tag)) if !tag.contains('/') => name,
-        _ => image,
-    }
 }
 
 #[cfg(test)]
@@ -483,17 +467,5 @@ mod tests {
         assert_eq!(container("cordum-dashboard:v2")["image"], "example.com/dashboard:v1");
         let other = container("redis:7.2");
         assert_eq!((other["image"].as_str(), other["args"][0].as_str()), (Some("redis:7.2"), Some("serve")));
-    }
-
-    #[test]
-    fn tags_and_digests_are_no_part_of_a_name() {
-        for (image, name) in [
-            ("redis:7", "redis"),
-            ("redis", "redis"),
-            ("localhost:5000/redis", "localhost:5000/redis"),
-            ("localhost:5000/redis:7@sha256:ab", "localhost:5000/redis"),
-        ] {
-            assert_eq!(without_tag(image), name);
-        }
     }
 }

@@ -2,8 +2,8 @@
 
 use crate::access::Access;
 use gauntlet_core::Error;
-use gauntlet_core::conformance::quantity;
 use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::quantity;
 use k8s_openapi::api::core::v1::{LimitRange, LimitRangeItem};
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::ResourceExt;

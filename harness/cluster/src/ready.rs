@@ -2,6 +2,7 @@
 
 use crate::view::Snapshot;
 use gauntlet_core::contract;
+use gauntlet_core::manifests::selector;
 use k8s_openapi::api::batch::v1::{Job, JobCondition};
 use k8s_openapi::api::core::v1::{ContainerState, ContainerStateTerminated, ContainerStatus, Pod};
 use k8s_openapi::jiff::Timestamp;
@@ -102,7 +103,7 @@ pub(crate) fn is_run_by(pod: &Pod, kind: &str, (namespace, name): NamespacedName
 /// The workload's pods, selected by label, without those that another workload controls.
 pub fn pods_of(workload: &contract::workload::Workload, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
     let namespace = Some(workload.namespace.value.clone());
-    let carries = |pod: &Arc<Pod>| workload.labels.iter().all(|(key, value)| pod.labels().get(key) == Some(value));
+    let carries = |pod: &Arc<Pod>| selector::carries(pod.labels(), &workload.labels);
     let runs = |pod: &Pod| is_run_by(pod, workload.kind.as_str(), (&workload.namespace.value, &workload.name.value));
     // Between a CronJob and its pods there is a Job of any name.
     let is_its = |pod: &Arc<Pod>| !workload.kind.is_serving() || pod.owner_references().is_empty() || runs(pod);

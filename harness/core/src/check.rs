@@ -163,18 +163,17 @@ impl Subject {
 }
 
 /// What the system went through while a check looked at it, or right before.
+///
+/// The variants are those that several scenarios share, or that name a pod, a node or a workload. A scenario declares any other
+/// in its own file, with [`Situation::planned`] or [`Situation::unplanned`].
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", content = "name", rename_all = "kebab-case")]
 pub enum Situation {
     /// This pod's container was killed and kept down.
     PodDown(String),
-    /// A member of a store that votes was down, and the others were a quorum.
-    PeerDown,
     /// So many members were down that the others were no quorum.
     QuorumLost,
-    /// A whole shard of a store was down.
-    ShardDown,
     /// This pod was cut off from its peers, and not from its clients.
     CutOffFromPeers(String),
     /// This pod was cut off from its clients, and not from its peers.
@@ -184,94 +183,71 @@ pub enum Situation {
     PodsEvicted(String),
     /// Everything in a store was deleted through the store.
     DataDeleted,
-    /// The volumes of a store were lost.
-    VolumesLost,
-    /// The volume being written to was full.
-    VolumeFull,
     /// All pods of all workloads were replaced by a rolling restart.
     Restarted,
     /// One pod of each workload was deleted.
     PodsKilled,
-    /// Nodes were drained one after the other.
-    NodesDrained,
     /// A node was without power.
     NodeLost,
-    /// A node was frozen, without losing state.
-    NodeFrozen,
-    /// A node kept running without a network.
-    NodeIsolated,
-    /// All nodes of a zone were without power.
-    ZoneLost,
-    /// All nodes with members of a store were without power at once.
-    PowerCut,
-    /// The API server was unavailable.
-    ApiAway,
-    /// The control plane was down on the node of its etcd leader.
-    ControlPlaneLeaderLost,
-    /// A release was rolled out that does not start, or is bad for another reason.
-    ReleaseFailed,
-    /// A release's database migration was killed before it completed.
-    MigrationInterrupted,
-    /// Processes that do the work of clients were killed.
-    WorkersKilled,
     /// The deployment was rolled out over the previous release.
     Upgraded,
-    /// Commands of the document were run.
-    ProceduresFollowed,
-    /// Pods that an autoscaler manages were under load.
-    Loaded,
-    /// Autoscalers removed pods that were not needed any more.
-    ScaledDown,
     NoFault,
+    #[serde(untagged)]
+    Own(OwnSituation),
+}
+
+/// A situation that a scenario declares. It is recorded with its words, so that reports need not know it.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct OwnSituation {
+    kind: Cow<'static, str>,
+    during: Cow<'static, str>,
+    after: Cow<'static, str>,
+    planned: bool,
 }
 
 impl Situation {
+    /// A scenario's own situation, in which requests may fail. `kind` is its id, which differs from those of the variants and
+    /// does not change once runs were recorded with it. `during` and `after` replace the placeholders of [`CheckKind`].
+    pub const fn unplanned(kind: &'static str, during: &'static str, after: &'static str) -> Self {
+        Self::own(kind, during, after, false)
+    }
+
+    /// As [`Self::unplanned`], for a situation in which pods are terminated gracefully.
+    pub const fn planned(kind: &'static str, during: &'static str, after: &'static str) -> Self {
+        Self::own(kind, during, after, true)
+    }
+
+    const fn own(kind: &'static str, during: &'static str, after: &'static str, planned: bool) -> Self {
+        Self::Own(OwnSituation {
+            kind: Cow::Borrowed(kind),
+            during: Cow::Borrowed(during),
+            after: Cow::Borrowed(after),
+            planned,
+        })
+    }
+
     /// Whether pods are terminated gracefully, so that no request has to fail.
     pub fn is_planned(&self) -> bool {
-        matches!(
-            self,
-            Self::Restarted
-                | Self::NodesDrained
-                | Self::ReleaseFailed
-                | Self::Upgraded
-                | Self::ProceduresFollowed
-                | Self::MigrationInterrupted
-                | Self::ScaledDown
-        )
+        matches!(self, Self::Restarted | Self::Upgraded | Self::Own(OwnSituation { planned: true, .. }))
     }
 
     /// `while a node is down`
     pub fn during(&self) -> String {
         match self {
             Self::PodDown(pod) => format!("while {pod} is down"),
-            Self::PeerDown => "while a peer is down".to_owned(),
             Self::QuorumLost => "without a quorum".to_owned(),
-            Self::ShardDown => "while a shard is down".to_owned(),
             Self::CutOffFromPeers(pod) => format!("while {pod} is cut off from its peers"),
             Self::CutOffFromClients(pod) => format!("while {pod} is cut off from its clients"),
             Self::NodeDrained(node) => format!("during the drain of {node}"),
             Self::PodsEvicted(workload) => format!("during the evictions of {workload}"),
             Self::DataDeleted => "after all data was deleted".to_owned(),
-            Self::VolumesLost => "after the volumes were lost".to_owned(),
-            Self::VolumeFull => "while the volume is full".to_owned(),
             Self::Restarted => "during the rolling restart".to_owned(),
             Self::PodsKilled => "while lost pods are replaced".to_owned(),
-            Self::NodesDrained => "while nodes are drained".to_owned(),
             Self::NodeLost => "while a node is down".to_owned(),
-            Self::NodeFrozen => "while a node is frozen".to_owned(),
-            Self::NodeIsolated => "while a node is cut off".to_owned(),
-            Self::ZoneLost => "while a zone is down".to_owned(),
-            Self::PowerCut => "after a power cut".to_owned(),
-            Self::ApiAway => "while the API server is down".to_owned(),
-            Self::ControlPlaneLeaderLost => "while a control plane node is down".to_owned(),
-            Self::ReleaseFailed => "while bad releases are rolled out".to_owned(),
             Self::Upgraded => "during the upgrade".to_owned(),
-            Self::ProceduresFollowed => "while documented commands are run".to_owned(),
-            Self::MigrationInterrupted => "while a migration is interrupted".to_owned(),
-            Self::WorkersKilled => "while workers are killed".to_owned(),
-            Self::Loaded => "while its pods are busy".to_owned(),
-            Self::ScaledDown => "while autoscalers remove pods".to_owned(),
             Self::NoFault => "without a fault".to_owned(),
+            Self::Own(own) => own.during.to_string(),
         }
     }
 
@@ -279,27 +255,16 @@ impl Situation {
     pub fn after(&self) -> String {
         match self {
             Self::PodDown(pod) => format!("after the loss of {pod}"),
-            Self::PeerDown => "after the loss of a peer".to_owned(),
             Self::QuorumLost => "after the loss of the quorum".to_owned(),
-            Self::ShardDown => "after the loss of a shard".to_owned(),
             Self::CutOffFromPeers(pod) => format!("after {pod} was cut off from its peers"),
             Self::CutOffFromClients(pod) => format!("after {pod} was cut off from its clients"),
             Self::NodeDrained(node) => format!("after the drain of {node}"),
             Self::PodsEvicted(workload) => format!("after the evictions of {workload}"),
-            Self::VolumeFull => "after the volume was full".to_owned(),
             Self::Restarted => "after the rolling restart".to_owned(),
             Self::PodsKilled => "after the loss of a pod of each workload".to_owned(),
             Self::NodeLost => "after the loss of a node".to_owned(),
-            Self::NodeFrozen => "after a node was frozen".to_owned(),
-            Self::NodeIsolated => "after a node was cut off".to_owned(),
-            Self::ZoneLost => "after the loss of a zone".to_owned(),
-            Self::ApiAway => "after the API server was down".to_owned(),
-            Self::ControlPlaneLeaderLost => "after the loss of a control plane node".to_owned(),
-            Self::ReleaseFailed => "after the rollback of a bad release".to_owned(),
             Self::Upgraded => "after the upgrade".to_owned(),
-            Self::ProceduresFollowed => "after the documented commands".to_owned(),
-            Self::MigrationInterrupted => "after an interrupted migration".to_owned(),
-            Self::WorkersKilled => "after the loss of workers".to_owned(),
+            Self::Own(own) => own.after.to_string(),
             other => other.during(),
         }
     }
@@ -433,7 +398,7 @@ pub enum Outcome {
     Unknown,
     /// No person has confirmed the promise, so what was seen is reported and decides nothing.
     Unconfirmed,
-    /// Broken, which is known and [accepted](crate::contract::accepted), so that it decides nothing.
+    /// Broken, which is known and [accepted](crate::accepted), so that it decides nothing.
     Accepted,
     /// A stand-in ran, and only the real program could decide: it is reported and decides nothing.
     NotJudged,

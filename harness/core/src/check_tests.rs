@@ -87,3 +87,20 @@ fn interchangeable_subjects_keep_the_worst_metric() {
         [("drain-time", None, 44.0), ("lost", client("a"), 0.5), ("lost", client("b"), 0.1), ("probe-time", None, 9.0)];
     assert_eq!(found, expected.map(|(id, subject, value)| (id.to_owned(), subject, value)));
 }
+
+#[test]
+fn a_scenarios_own_situation_is_recorded_with_its_words() {
+    let own = Situation::planned("moved", "during the move", "after the move");
+    for (situation, expected) in [
+        (own.clone(), r#"{"kind":"moved","during":"during the move","after":"after the move","planned":true}"#),
+        (Situation::PodDown("a".into()), r#"{"kind":"pod-down","name":"a"}"#),
+        (Situation::NoFault, r#"{"kind":"no-fault"}"#),
+    ] {
+        assert_eq!(serde_json::to_string(&situation).unwrap(), expected);
+        assert_eq!(serde_json::from_str::<Situation>(expected).unwrap(), situation);
+    }
+    assert_eq!(
+        (own.during(), own.after(), own.is_planned()),
+        ("during the move".into(), "after the move".into(), true)
+    );
+}

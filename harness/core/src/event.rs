@@ -2,11 +2,11 @@
 //!
 //! The enum is closed on purpose: a consumer matches it exhaustively, so a new event is a compile error in each of them.
 
-use crate::baseline::Comparison;
+use crate::accepted::Accepted;
+use crate::baseline::{Comparison, Origin};
 use crate::check::{CheckResult, Metric};
-use crate::contract::accepted::Accepted;
 use crate::digest::Digest;
-use crate::expectation;
+use crate::expectation::{self, Expectation};
 use crate::finding::Finding;
 use crate::matrix::Matrix;
 use crate::proof::Proof;
@@ -117,6 +117,12 @@ pub struct RunHeader {
 }
 
 impl RunHeader {
+    /// What baselines record as the source of this run's metrics.
+    pub fn origin(&self) -> Origin {
+        let (system, overlay, provider) = (self.system.clone(), self.overlay.clone(), self.provider.clone());
+        Origin { system, overlay, provider, run: self.run.to_string() }
+    }
+
     /// Whether stand-ins replaced all of the deployment's own programs, so that only its manifests were tested.
     pub fn is_of_manifests_only(&self) -> bool {
         !self.stand_ins.is_empty() && !self.has_real_programs
@@ -168,6 +174,22 @@ pub struct Promised {
     /// The program responsible for the promise, if it did not run: the promise is then configured, not proven.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub absent_program: Option<String>,
+}
+
+impl From<Expectation> for Promised {
+    fn from(expectation: Expectation) -> Self {
+        Self {
+            id: expectation.id.to_owned(),
+            says: expectation.says.to_owned(),
+            reference: expectation.reference.to_owned(),
+            at: Some(expectation.url()),
+            quote: None,
+            unconfirmed: false,
+            judged_by: None,
+            judged_in: None,
+            absent_program: None,
+        }
+    }
 }
 
 /// A step of a run that belongs to no scenario.

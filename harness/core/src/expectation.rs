@@ -1,8 +1,5 @@
 //! Expectations that apply to every deployment. Reports show them beside the promises of a contract.
 
-use crate::event::Promised;
-use std::collections::BTreeSet;
-
 /// Behaviour that users can expect, based on the documentation of Kubernetes or of a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Expectation {
@@ -216,21 +213,6 @@ impl Expectation {
         match self.page.starts_with("https://") {
             true => self.page.to_owned(),
             false => format!("https://kubernetes.io/docs/{}", self.page),
-        }
-    }
-
-    /// Converts the expectation to a promise for the run header.
-    pub fn promised(self) -> Promised {
-        Promised {
-            id: self.id.to_owned(),
-            says: self.says.to_owned(),
-            reference: self.reference.to_owned(),
-            at: Some(self.url()),
-            quote: None,
-            unconfirmed: false,
-            judged_by: BTreeSet::new(),
-            judged_in: None,
-            absent_program: None,
         }
     }
 }

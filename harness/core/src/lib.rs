@@ -14,6 +14,7 @@
 //! - [`checks`]: results computed from what a run recorded, also in a recheck
 //! - [`proof`]: observations that show that a fault took effect and was healed
 //! - [`verdict`]: proofs and results, and the verdict that follows from them
+//! - [`accepted`]: known failures that do not affect the verdict
 //! - [`expectation`]: expectations that apply to every deployment, regardless of its contract
 //! - [`scaling`]: when an autoscaler adds and removes pods, and whether it did
 //! - [`lint`]: mistakes in manifests that can be found without a cluster
@@ -24,6 +25,7 @@
 //! - [`seed`]: random choices that a run can repeat
 //! - [`run`]: names of runs, and exit codes
 //! - [`history`], [`checkers`]: client operations, and what they show about the store
+//! - [`quantile`]: percentiles of measured times
 //! - [`item`]: the keys, messages and jobs that results refer to
 //! - [`timeline`]: what happened when, for reports
 //! - [`baseline`]: metrics of earlier runs, and whether those of a new one are worse than noise explains
@@ -37,6 +39,7 @@
 //! - [`duration`]: human-readable durations
 //! - [`dns`]: Kubernetes name validation
 
+pub mod accepted;
 pub mod baseline;
 pub mod bytes;
 pub mod capability;
@@ -68,6 +71,7 @@ pub mod problem;
 pub mod proof;
 pub mod property;
 pub mod proposal;
+pub mod quantile;
 pub mod redact;
 pub mod run;
 pub mod scaling;

@@ -11,7 +11,8 @@ use gauntlet_core::contract::model::Promise;
 use gauntlet_core::contract::prerequisites::SecretValue;
 use gauntlet_core::contract::workload::{Image, ImageSource};
 use gauntlet_core::event::{Promised, RunHeader};
-use gauntlet_core::expectation::{self, Expectation};
+use gauntlet_core::expectation;
+use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::proposal::is_official;
 use gauntlet_core::{Contract, Redactor, pattern};
 use serde_json::Value;
@@ -65,7 +66,7 @@ pub fn redactor(contract: &Contract, rerun: &RerunCommand, scenarios: &[Planned]
 /// What runs in place of each image. Images that only other overlays use are left out.
 fn stand_ins(contract: &Contract, objects: &[Value]) -> BTreeMap<String, String> {
     let used = objects.iter().flat_map(images::containers).filter_map(|container| container["image"].as_str());
-    let used: Vec<&str> = used.map(images::without_tag).collect();
+    let used: Vec<&str> = used.map(without_tag).collect();
     let is_unused =
         |image: &Image| !used.is_empty() && !used.iter().any(|name| pattern::matches(&image.name.value, name));
     let name = |image: &Image| Some((image.name.value.clone(), image.stand_in()?));
@@ -85,7 +86,7 @@ fn ran_own_programs(contract: &Contract, objects: &[Value]) -> bool {
     let has_promised_stores = !contract.promises.is_empty() && !contract.stores.is_empty();
     has_promised_stores
         || contract.images.iter().any(does_work)
-        || names.any(|name| !is_official(name) && !is_replaced(images::without_tag(name)))
+        || names.any(|name| !is_official(name) && !is_replaced(without_tag(name)))
 }
 
 /// Values that are not secret even if a Secret contains them: names that reports need, and literal values in the
@@ -126,7 +127,7 @@ fn promised(system: &System, scenarios: &[&'static dyn Scenario]) -> Vec<Promise
         judged_in: promise.judged_in.clone(),
         absent_program: contract.absent_program(promise).map(str::to_owned),
     };
-    let expected = expectation::ALL.into_iter().map(Expectation::promised);
+    let expected = expectation::ALL.into_iter().map(Promised::from);
     system.deployment().into_iter().flat_map(Deployment::promises).map(promised).chain(expected).collect()
 }
 

@@ -12,7 +12,7 @@ use gauntlet_core::contract::objective::is_over_tls;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::certificate::{self, ServerCertificate};
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::manifests::entrance::Entrance;
+use gauntlet_core::manifests::endpoint::Entrance;
 use gauntlet_core::{Error, findings};
 use k8s_openapi::api::core::v1;
 use k8s_openapi::api::networking::v1::Ingress;

@@ -11,6 +11,7 @@ use gauntlet_cluster::images::{has_stand_in, listens_on};
 use gauntlet_cluster::render::Renderer;
 use gauntlet_cluster::startup::{Created, Workload, workloads};
 use gauntlet_cluster::{Provider, prerequisites, tokens};
+use gauntlet_core::contract::objective;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
 use gauntlet_core::manifests::entrance;
@@ -94,7 +95,7 @@ impl Release {
 /// The Services of these objects as the contract has them asked, and the routes through their own ingress controller.
 fn endpoints(system: &System, objects: &[Value]) -> Arc<[Endpoint]> {
     let objectives = system.deployment().into_iter().flat_map(|deployment| deployment.endpoints());
-    let mut endpoints = endpoint::asked(endpoint::endpoints(objects), objectives);
+    let mut endpoints = objective::asked(endpoint::endpoints(objects), objectives);
     let is_real =
         |container: &Value| !has_stand_in(container["image"].as_str().unwrap_or_default(), &system.contract.images);
     endpoints.extend(entrance::endpoints(objects, &endpoints, is_real));

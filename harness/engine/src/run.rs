@@ -287,7 +287,7 @@ pub async fn run(
     let bus = Bus::start(&options.folder.events(), consumers, options.redactor.clone())?;
     let emitter = bus.emitter();
     let header = header(&options);
-    let origin = Origin::of(&header);
+    let origin = header.origin();
     emitter.emit(Event::RunStarted(header));
     let exit = execute(options, origin, &emitter, journal, interrupted.clone()).await;
     if interrupted.is_cancelled() {

@@ -5,8 +5,8 @@ use crate::promises::{self, JudgedPromise};
 use crate::text;
 use crate::timeline::{At, ScenarioTimeline};
 use crate::times::Times;
-use gauntlet_core::baseline::{Comparison, Measurement, Origin};
-use gauntlet_core::contract::accepted::Accepted;
+use gauntlet_core::accepted::Accepted;
+use gauntlet_core::baseline::{Comparison, Measurement};
 use gauntlet_core::digest::Digest;
 use gauntlet_core::event::{Event, Promised, Record, RunHeader, Stage};
 use gauntlet_core::startup::NotStarted;
@@ -198,7 +198,7 @@ impl RunModel {
 
     /// The comparable measurements of the scenarios with one of these verdicts.
     pub fn measurements(&self, verdicts: &[&str]) -> Vec<Measurement> {
-        let Some(origin) = self.header.as_ref().map(Origin::of) else { return vec![] };
+        let Some(origin) = self.header.as_ref().map(RunHeader::origin) else { return vec![] };
         let wanted = self.outcomes.iter().filter(|outcome| verdicts.contains(&outcome.verdict.word()));
         wanted.flat_map(|outcome| origin.measurements(&outcome.scenario, &outcome.metrics)).collect()
     }

@@ -1,7 +1,7 @@
 //! The result of each promise in a run: held, broken, or not judged with a reason. Shared by all reports.
 
 use crate::model::{RunModel, ScenarioOutcome};
-use gauntlet_core::contract::accepted::Accepted;
+use gauntlet_core::accepted::Accepted;
 use gauntlet_core::event::Promised;
 use gauntlet_core::verdict::{Reason, SkipReason};
 use gauntlet_core::{Capability, CheckResult, Outcome, Verdict};

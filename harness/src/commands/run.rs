@@ -8,7 +8,7 @@ use crate::console::say;
 use crate::{console, deployment, interrupt};
 use gauntlet_cluster::Kubernetes;
 use gauntlet_cluster::diagnostics::Bounds;
-use gauntlet_core::contract::accepted::day;
+use gauntlet_core::accepted::day;
 use gauntlet_core::{Error, ExitCode, Finding, RunId, Seed, Selection, findings};
 use gauntlet_engine::diagnostics;
 use gauntlet_engine::folder::Folder;

@@ -1,8 +1,10 @@
 //! What the command line puts in place of a deployment's images: other images, and stand-ins.
 
-use gauntlet_cluster::images::{names, without_tag};
+use gauntlet_cluster::images::names;
 use gauntlet_core::contract::workload::{Image, ImageSource};
-use gauntlet_core::proposal::{add_stand_ins, short_name};
+use gauntlet_core::manifests::image::short_name;
+use gauntlet_core::manifests::image::without_tag;
+use gauntlet_core::proposal::add_stand_ins;
 use gauntlet_core::supply::{Supplies, Supply};
 use gauntlet_core::{Error, suggest};
 use gauntlet_engine::setup::System;

@@ -15,6 +15,10 @@ use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, findi
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::time::Duration;
 
+/// The API server was unavailable.
+const API_AWAY: Situation =
+    Situation::unplanned("api-away", "while the API server is down", "after the API server was down");
+
 findings! {
     NoPodDeleted = "no-pod-deleted" => format!("{NO_CATCH_UP}: no Deployment has several pods, so none was deleted");
     ReplacedBeforeOutage { workload: String } = "replaced-before-outage"
@@ -83,14 +87,14 @@ impl Experiment for ApiAway {
     }
 
     async fn recover(&mut self, on: &mut Stage<'_>, _: usize, _: &Observed<()>) -> Result<bool, Error> {
-        let is_steady = on.check_steady_state(expectation::REPLACES.id, Situation::ApiAway).await;
+        let is_steady = on.check_steady_state(expectation::REPLACES.id, API_AWAY).await;
         on.await_service().await?;
         Ok(is_steady)
     }
 
     /// Pod changes during the outage reach the API server only afterwards, and Services follow then.
     fn judge(&self, ctx: &ScenarioContext, record: &Record<()>) {
-        record.check_services(ctx, &Situation::ApiAway, record.until_recovered);
+        record.check_services(ctx, &API_AWAY, record.until_recovered);
         if let Some(histories) = &record.of_writers {
             check_jobs(ctx, histories, record.until_recovered);
         }
@@ -102,10 +106,10 @@ fn check_jobs(ctx: &ScenarioContext, histories: &Histories, window: TimeWindow) 
     for pipeline in ctx.deployment().pipelines() {
         let (client, limit) = (pipeline.name.as_str(), pipeline.done_within.0.max(checks::SHORTEST_LIMIT));
         let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
-        let check = ctx.check(UNAVAILABILITY, promise).when(Situation::ApiAway).about(Subject::client(client));
+        let check = ctx.check(UNAVAILABILITY, promise).when(API_AWAY).about(Subject::client(client));
         checks::served(ctx, histories, check, checks::Served { client, groups: None, window, limit, metric: None });
     }
-    checks::jobs_done(ctx, histories, &Situation::ApiAway, INTERRUPTED_JOBS_PERCENT);
+    checks::jobs_done(ctx, histories, &API_AWAY, INTERRUPTED_JOBS_PERCENT);
 }
 
 /// One ready pod of each Deployment that has several. Stores may need all their pods, and a single replica would leave

@@ -22,6 +22,10 @@ use serde_json::Value;
 use std::sync::OnceLock;
 use std::time::Duration;
 
+/// Autoscalers removed pods that were not needed any more.
+const SCALED_DOWN: Situation =
+    Situation::planned("scaled-down", "while autoscalers remove pods", "while autoscalers remove pods");
+
 check_kinds! {
     SCALES_IN = "scales-in", "the autoscaler of {subject} removes pods after the load, down to its minimum",
         "the autoscaler of {subject} does not remove pods as it should: {finding}";
@@ -107,7 +111,7 @@ impl AutoscalerScaleDown {
         // Start at the first removal: the quiet minutes before it would dilute the error rate.
         if let Some(from_us) = observed.seen.into_iter().flatten().min() {
             let window = TimeWindow { from_us, to_us: observed.healed_us };
-            checks::services_served(ctx, &histories, &Situation::ScaledDown, window, checks::SHORTEST_LIMIT);
+            checks::services_served(ctx, &histories, &SCALED_DOWN, window, checks::SHORTEST_LIMIT);
         }
         Ok(())
     }
@@ -123,7 +127,7 @@ struct Case {
 impl Case {
     /// Returns `None` if the result is already known without load, or cannot be determined.
     async fn prepare(ctx: &ScenarioContext, target: Target) -> Option<Self> {
-        let mut check = target.check(ctx, SCALES_IN).when(Situation::ScaledDown);
+        let mut check = target.check(ctx, SCALES_IN).when(SCALED_DOWN);
         if check.promise == expectation::SCALES.id {
             expectation::SCALES_DOWN.id.clone_into(&mut check.promise);
         }

@@ -20,6 +20,9 @@ use kube::Api;
 use serde_json::Value;
 use std::time::Duration;
 
+/// Pods that an autoscaler manages were under load.
+const LOADED: Situation = Situation::unplanned("loaded", "while its pods are busy", "while its pods are busy");
+
 findings! {
     NotMeasured { message: String } = "not-measured" => message.clone();
     NoAutoscaler = "no-autoscaler" => "it has no HorizontalPodAutoscaler";
@@ -98,7 +101,7 @@ impl Target {
         let promised = ctx.deployment().autoscalers().find(|scaler| scaler.workload.value == self.scaled.name);
         let promise = promised.and_then(|scaler| scaler.promise.as_ref());
         let check = ctx.check(name, promise.map_or(expectation::SCALES.id, |promise| promise.as_str()));
-        check.when(Situation::Loaded).about(Subject::workload(&self.scaled.name))
+        check.when(LOADED).about(Subject::workload(&self.scaled.name))
     }
 
     /// The promise id and the contract's `scaleUp` or `scaleDown` rules for `spec.behavior`.

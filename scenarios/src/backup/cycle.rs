@@ -25,6 +25,10 @@ use gauntlet_core::{
 use gauntlet_engine::ScenarioContext;
 use std::time::{Duration, Instant};
 
+/// The volumes of a store were lost.
+const VOLUMES_LOST: Situation =
+    Situation::unplanned("volumes-lost", "after the volumes were lost", "after the volumes were lost");
+
 check_kinds! {
     BACKUP_FILES = "backup-files", "the backup's files are complete",
         "the backup of {subject} left no complete set of files: {finding}";
@@ -71,7 +75,7 @@ impl Loss {
     fn situation(self) -> Situation {
         match self {
             Self::Deletion => Situation::DataDeleted,
-            Self::Volumes => Situation::VolumesLost,
+            Self::Volumes => VOLUMES_LOST,
         }
     }
 

@@ -2,7 +2,7 @@
 
 use crate::driver;
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::model::{Only, Ref};
+use gauntlet_core::contract::reference::{Only, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::contract::store::{RestoreStep, Store, five_minutes};
 use gauntlet_core::duration::HumanDuration;
@@ -99,7 +99,7 @@ impl Entry for Backup {
         if self.is_to_moment() && !contract.stores.iter().any(can_recover) {
             validation.add(&self.name, "this kind of store has no point-in-time recovery ({until})");
         }
-        for name in RestoreStep::missing_workloads(&self.restore, contract) {
+        for name in contract.missing_workloads(&self.restore) {
             validation.add(&self.name, format!("its restore needs the workload `{name}`, which does not exist"));
         }
         if self.retains_older && !self.is_to_moment() {

@@ -23,6 +23,13 @@ use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::sync::OnceLock;
 use std::time::Duration;
 
+/// The control plane was down on the node of its etcd leader.
+const CONTROL_PLANE_LEADER_LOST: Situation = Situation::unplanned(
+    "control-plane-leader-lost",
+    "while a control plane node is down",
+    "after the loss of a control plane node",
+);
+
 findings! {
     NoControlPlanePromised = "no-control-plane-promised"
         => "this overlay promises nothing about the cluster's control plane";
@@ -144,7 +151,7 @@ struct Loss<'a> {
 impl Loss<'_> {
     /// Keeps the leader's node down until the API accepts writes without it. `None` if the fault had no effect.
     async fn lose_leader(&mut self, node: &str) -> Result<Option<Window>, Error> {
-        let (ctx, within, situation) = (self.ctx, self.objective.resumes_within.0, Situation::ControlPlaneLeaderLost);
+        let (ctx, within, situation) = (self.ctx, self.objective.resumes_within.0, CONTROL_PLANE_LEADER_LOST);
         // The history shows a shortfall.
         let observe = async { Ok(self.client.await_writes(ctx, AT_WORK, within + AT_WORK_WITHIN).await) };
         let fault = ControlPlaneOutage::new(vec![node.to_owned()]);

@@ -23,6 +23,8 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::lint::Refusals;
 use gauntlet_core::manifests::endpoint::{self, Endpoint, Members};
+use gauntlet_core::manifests::pod_template::Place;
+use gauntlet_core::manifests::selector;
 use gauntlet_core::manifests::undeclared::{NamedBy, UndeclaredPort, UndeclaredPorts};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::startup::StartupCause;
@@ -326,8 +328,7 @@ fn pods_of_services(objects: &[Value], endpoints: &[Endpoint], snapshot: &Snapsh
 /// An endpoint for each ready pod of a Service.
 fn reached(members: &Members, snapshot: &Snapshot) -> Vec<Endpoint> {
     let is_its = |pod: &&Arc<Pod>| {
-        pod.namespace().as_ref() == Some(&members.namespace)
-            && members.labels.iter().all(|(key, value)| pod.labels().get(key) == Some(value))
+        pod.namespace().as_ref() == Some(&members.namespace) && selector::carries(pod.labels(), &members.labels)
     };
     let endpoint = |pod: &Arc<Pod>| {
         let (address, port) = (pod.status.as_ref()?.pod_ip.clone()?, port_of(pod, &members.port)?);
@@ -360,7 +361,7 @@ impl Ready {
     /// Checks that the objects that CronJobs refer to exist, since their pods may not start during the run.
     async fn check_cron_jobs(&self, ctx: &ScenarioContext) {
         let of = |object: &Value| {
-            let template = object["spec"]["jobTemplate"]["spec"]["template"]["spec"].clone();
+            let template = Place::CronJob.template(object)["spec"].clone();
             let namespace = object["metadata"]["namespace"].as_str().unwrap_or("default").to_owned();
             let name = object["metadata"]["name"].as_str()?.to_owned();
             Some((namespace, name, serde_json::from_value::<PodSpec>(template).ok()?))

@@ -3,10 +3,11 @@
 use crate::driver;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
+use gauntlet_core::manifests::settings::Settings;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::property::{Compared, PropertyDifference};
-use gauntlet_core::proposal::{self, Settings};
+use gauntlet_core::proposal;
 use gauntlet_core::{Check, CheckResult, Situation, Subject};
 use serde_json::Value;
 

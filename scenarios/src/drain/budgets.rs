@@ -1,7 +1,7 @@
 //! Which disruption budgets select and block which pods.
 
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::manifests;
+use gauntlet_core::manifests::selector::matches;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kube::ResourceExt;
@@ -10,10 +10,7 @@ use std::sync::Arc;
 /// Whether a budget selects the pod. Without a selector it selects none, with an empty one all of its namespace.
 pub fn selects(budget: &PodDisruptionBudget, pod: &Pod) -> bool {
     let selector = budget.spec.as_ref().and_then(|spec| spec.selector.as_ref());
-    let selector = selector.and_then(|selector| serde_json::to_value(selector).ok());
-    let labels = pod.labels().iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
-    budget.namespace() == pod.namespace()
-        && selector.is_some_and(|selector| manifests::workload::selects(&selector, &labels))
+    budget.namespace() == pod.namespace() && selector.is_some_and(|selector| matches(selector, pod.labels()))
 }
 
 /// The name of a budget that permanently blocks the eviction of one of these pods.

@@ -11,6 +11,10 @@ use gauntlet_core::{Capability, Error, Finding, Info, Situation, expectation};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::time::Duration;
 
+/// Nodes were drained one after the other.
+const NODES_DRAINED: Situation =
+    Situation::planned("nodes-drained", "while nodes are drained", "while nodes are drained");
+
 /// Drain timeout: the usual one for `kubectl drain` during an upgrade.
 const EMPTY_WITHIN: Duration = Duration::from_secs(120);
 
@@ -75,6 +79,6 @@ impl Experiment for Drains<'_> {
     }
 
     fn judge(&self, ctx: &ScenarioContext, record: &Record<bool>) {
-        record.check_services(ctx, &Situation::NodesDrained, record.until_recovered);
+        record.check_services(ctx, &NODES_DRAINED, record.until_recovered);
     }
 }

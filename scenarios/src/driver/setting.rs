@@ -1,8 +1,8 @@
 //! Server settings that the contract specifies for a store: when data is synced to disk, and when a member counts as failed.
 
-use gauntlet_core::contract::model::Ref;
+use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::proposal::Settings;
+use gauntlet_core::manifests::settings::Settings;
 use gauntlet_core::{CheckKind, check_kinds};
 
 check_kinds! {

@@ -7,7 +7,7 @@ use super::discovery::{self, Discovered};
 use super::relabelings;
 use crate::unimplemented::{self, Setting};
 use gauntlet_core::contract::policy::{self, Discovery};
-use gauntlet_core::manifests::workload::selects;
+use gauntlet_core::manifests::selector::selects;
 use gauntlet_core::manifests::{Manifest, list};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::discovery::v1::{Endpoint, EndpointPort, EndpointSlice};

@@ -13,6 +13,7 @@ use gauntlet_core::Error;
 use gauntlet_core::contract::network::Network;
 use gauntlet_core::contract::workload::{Workload, WorkloadKind};
 use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::pod_template::Place;
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Pod, Service};
@@ -276,11 +277,11 @@ async fn template(ctx: &ScenarioContext, workload: &Workload) -> Result<Value, S
     let (found, path) = match workload.kind {
         WorkloadKind::CronJob => {
             let api: Api<CronJob> = Api::namespaced(client, namespace);
-            (api.get(name).await.map(serde_json::to_value), "/spec/jobTemplate/spec/template")
+            (api.get(name).await.map(serde_json::to_value), Place::CronJob.path())
         }
         _ => {
             let api: Api<Job> = Api::namespaced(client, namespace);
-            (api.get(name).await.map(serde_json::to_value), "/spec/template")
+            (api.get(name).await.map(serde_json::to_value), Place::Controller.path())
         }
     };
     let object = found.map_err(|error| error_message(&error))?.map_err(|error| error.to_string())?;

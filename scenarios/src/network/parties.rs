@@ -10,8 +10,8 @@
 use super::plan::{self, OWN_PORT, Plan, Who};
 use gauntlet_cluster::{agent_pod, ownership};
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::model::Labels;
 use gauntlet_core::contract::network::Network;
+use gauntlet_core::manifests::selector::{self, Labels};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -207,9 +207,7 @@ fn labels_of(map: &Value) -> Labels {
 /// Whether a Service would send traffic to a stand-in pod with these labels: only one that publishes pods that are not ready.
 pub fn would_receive(service: &Value, labels: &Labels) -> bool {
     let selector = labels_of(&service["spec"]["selector"]);
-    service["spec"]["publishNotReadyAddresses"] == true
-        && !selector.is_empty()
-        && selector.iter().all(|(key, value)| labels.get(key) == Some(value))
+    service["spec"]["publishNotReadyAddresses"] == true && !selector.is_empty() && selector::carries(labels, &selector)
 }
 
 /// An idle agent pod that listens on some ports.

@@ -2,9 +2,9 @@
 //! It depends on neither a cluster nor the policies under test.
 
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::model::Labels;
 use gauntlet_core::contract::network::{Expected, Network, Peer, Protocol, Question};
 use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::manifests::selector::Labels;
 use std::collections::BTreeSet;
 
 /// Ports on which no workload of a contract should listen; the first that none documents is probed as the undocumented

@@ -1,12 +1,11 @@
 //! Evaluates the cluster's NetworkPolicy objects for one connection, to help diagnose a difference. No outcome depends
 //! on it.
 
-use gauntlet_core::contract::model::Labels;
 use gauntlet_core::contract::network::Protocol;
+use gauntlet_core::manifests::selector::{Labels, matches};
 use gauntlet_core::matrix::{ConnectionEnd, Effect, PolicyEffect};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
@@ -198,23 +197,6 @@ fn is_within(cidr: &str, address: IpAddr) -> bool {
     let ((width, network), (own_width, address)) = (bits(network), bits(address));
     let shift = |number: u128| number.checked_shr(width.saturating_sub(length)).unwrap_or(0);
     width == own_width && length <= width && shift(network) == shift(address)
-}
-
-fn matches(selector: &LabelSelector, labels: &Labels) -> bool {
-    let equal = selector.match_labels.iter().flatten().all(|(key, value)| labels.get(key) == Some(value));
-    let expressions = selector.match_expressions.iter().flatten();
-    let each = expressions.map(|expression| {
-        let value = labels.get(&expression.key);
-        let listed = |value: &String| expression.values.iter().flatten().any(|wanted| wanted == value);
-        match expression.operator.as_str() {
-            "In" => value.is_some_and(listed),
-            "NotIn" => !value.is_some_and(listed),
-            "Exists" => value.is_some(),
-            "DoesNotExist" => value.is_none(),
-            _ => false,
-        }
-    });
-    equal && each.into_iter().all(|holds| holds)
 }
 
 #[cfg(test)]

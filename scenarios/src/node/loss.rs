@@ -12,6 +12,13 @@ use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 
+/// A node kept running without a network.
+const NODE_ISOLATED: Situation =
+    Situation::unplanned("node-isolated", "while a node is cut off", "after a node was cut off");
+
+/// A node was frozen, without losing state.
+const NODE_FROZEN: Situation = Situation::unplanned("node-frozen", "while a node is frozen", "after a node was frozen");
+
 /// A scenario with one kind of node outage.
 pub struct NodeLoss {
     name: &'static str,
@@ -31,14 +38,14 @@ pub static FREEZE: NodeLoss = NodeLoss {
     name: "node.freeze",
     summary: "a node is frozen until its pods are evicted, then resumes: they are replaced, and none is left over",
     outage: Outage::Freeze,
-    situation: Situation::NodeFrozen,
+    situation: NODE_FROZEN,
 };
 
 pub static ISOLATION: NodeLoss = NodeLoss {
     name: "node.isolation",
     summary: "a node is cut off until its pods are evicted, then reconnected: they are replaced, and none is left over",
     outage: Outage::Disconnect,
-    situation: Situation::NodeIsolated,
+    situation: NODE_ISOLATED,
 };
 
 impl Scenario for NodeLoss {

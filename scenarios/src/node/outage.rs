@@ -15,6 +15,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{node_loss, ready};
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::manifests::selector;
 use gauntlet_core::{Check, CheckKind, Error, Situation, check_kinds, expectation};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
@@ -143,8 +144,7 @@ pub(super) fn node_of(pod: &Pod) -> Option<&String> {
 /// Whether the Service sends clients to the pod while it is ready.
 pub(super) fn is_behind(endpoint: &Endpoint, pod: &Pod) -> bool {
     let labels = pod.labels();
-    pod.namespace().as_ref() == Some(&endpoint.namespace)
-        && endpoint.labels.iter().all(|(key, value)| labels.get(key) == Some(value))
+    pod.namespace().as_ref() == Some(&endpoint.namespace) && selector::carries(labels, &endpoint.labels)
 }
 
 /// The pods of these workloads that run on these nodes.

@@ -30,6 +30,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+/// All nodes with members of a store were without power at once.
+const POWER_CUT: Situation = Situation::unplanned("power-cut", "after a power cut", "after a power cut");
+
 findings! {
     DisksLostLittle { lost_us: u64, allowed_us: u64 } = "disks-lost-little" => {
         let (lost, allowed) = (milliseconds(*lost_us), milliseconds(*allowed_us));
@@ -248,7 +251,7 @@ impl Trial<'_> {
             }
             ctx.note("disks lost almost no unsynced data: cutting the power again");
         };
-        let check = ctx.check(STEADY_STATE, expectation::REPLACES.id).when(Situation::PowerCut);
+        let check = ctx.check(STEADY_STATE, expectation::REPLACES.id).when(POWER_CUT);
         let is_steady = ctx.check_steady_state(&check, within).await;
         writers.fleet().await_service_of(is_store, AT_WORK, within).await?;
         let window = TimeWindow { from_us: injected_us, to_us: now_us() };
@@ -280,7 +283,7 @@ fn judge(
     cuts: &[Cut],
     (window, limit): (TimeWindow, Duration),
 ) {
-    let check = |name| ctx.check(name, store.promise()).when(Situation::PowerCut).about(Subject::client(store.name()));
+    let check = |name| ctx.check(name, store.promise()).when(POWER_CUT).about(Subject::client(store.name()));
     let metric = Some(names::LONGEST_UNAVAILABILITY);
     let served = Served { client: store.name(), groups: None, window, limit, metric };
     checks::served(ctx, histories, check(SERVED_AGAIN), served);

@@ -19,6 +19,9 @@ use k8s_openapi::api::core::v1::Pod;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+/// All nodes of a zone were without power.
+const ZONE_LOST: Situation = Situation::unplanned("zone-lost", "while a zone is down", "after the loss of a zone");
+
 check_kinds! {
     QUORUM_IN_OTHER_ZONES = "quorum-in-other-zones", "the loss of any zone leaves a quorum of {subject}";
     SPREAD_OVER_ZONES = "spread-over-zones", "pods of {subject} are in several zones",
@@ -93,7 +96,7 @@ impl ZoneLoss {
         check_quorums(ctx, &snapshot, &zones);
         let nodes = hardest(ctx, &groups)
             .ok_or_else(|| Error::harness("no zone with several nodes runs pods of the deployment"))?;
-        let situation = Situation::ZoneLost;
+        let situation = ZONE_LOST;
         lose(ctx, nodes, Outage::Stop, &situation, budgets::check_used_up(ctx, nodes, &situation)).await
     }
 }

@@ -20,7 +20,7 @@ use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{nodes, ownership};
 use gauntlet_core::checks::kinds::STEADY_STATE;
-use gauntlet_core::contract::model::Ref;
+use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::proof::WaitedInVain;
 use gauntlet_core::{Check, CheckKind, Error, Finding, Proof, Situation, Subject, check_kinds, findings};

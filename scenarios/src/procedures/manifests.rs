@@ -2,9 +2,11 @@
 //! mutants, and the cluster's image replacements.
 
 use gauntlet_cluster::apply::label;
-use gauntlet_cluster::images::{containers, pod_spec_path, without_tag};
+use gauntlet_cluster::images::containers;
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::image::without_tag;
+use gauntlet_core::manifests::pod_template;
 use gauntlet_core::{Error, pattern};
 use serde_json::{Value, json};
 use std::path::{Component, Path};
@@ -33,7 +35,7 @@ pub fn can_be_released(objects: &[Value], namespace: &str, name: &str, images: &
 pub fn released(objects: &[Value], images: &[Image]) -> Vec<Value> {
     let mut objects = objects.to_vec();
     for object in &mut objects {
-        let Some(spec) = pod_spec_path(object).and_then(|path| object.pointer_mut(path)) else { continue };
+        let Some(spec) = pod_template::spec_path(object).and_then(|path| object.pointer_mut(path)) else { continue };
         for list in ["initContainers", "containers"] {
             for container in spec.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
                 if is_of_system(container, images) {

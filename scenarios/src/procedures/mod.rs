@@ -26,6 +26,10 @@ use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::sync::OnceLock;
 use std::time::Duration;
 
+/// Commands of the document were run.
+const PROCEDURES_FOLLOWED: Situation =
+    Situation::planned("procedures-followed", "while documented commands are run", "after the documented commands");
+
 findings! {
     NoProceduresPromised = "no-procedures-promised" => "the contract lists no `procedures`";
 }
@@ -77,7 +81,7 @@ impl ProceduresPrinted {
         let others = OnceLock::new();
         let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
         let (control, mut writers) = Writers::start_with(ctx, &others, control, Load::LIGHT).await?;
-        let situation = Situation::ProceduresFollowed;
+        let situation = PROCEDURES_FOLLOWED;
         let check = ctx.check(STEADY_STATE, expectation::RESTARTS.id).when(situation.clone());
         // Healing undoes the procedures, so all clients must recover before it.
         let observe = async {

@@ -4,7 +4,7 @@ mod validation;
 
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::command::Command;
-use gauntlet_core::contract::model::{Only, Ref};
+use gauntlet_core::contract::reference::{Only, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::contract::store::five_minutes;
 use gauntlet_core::duration::HumanDuration;

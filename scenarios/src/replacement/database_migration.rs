@@ -13,6 +13,10 @@ use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use serde_json::Value;
 use std::time::Duration;
 
+/// A release's database migration was killed before it completed.
+const MIGRATION_INTERRUPTED: Situation =
+    Situation::planned("migration-interrupted", "while a migration is interrupted", "after an interrupted migration");
+
 check_kinds! {
     MIGRATION_COMPLETES = "migration-completes", "an interrupted migration by {subject} is completed by another run";
 }
@@ -91,12 +95,12 @@ impl Experiment for Interruption {
     }
 
     async fn recover(&mut self, on: &mut Stage<'_>, _: usize, _: &Observed<()>) -> Result<bool, Error> {
-        Ok(on.check_steady_state(expectation::MIGRATES.id, Situation::MigrationInterrupted).await)
+        Ok(on.check_steady_state(expectation::MIGRATES.id, MIGRATION_INTERRUPTED).await)
     }
 
     /// As for a restart: where init containers migrate, pods are replaced one after the other.
     fn judge(&self, ctx: &ScenarioContext, record: &Record<()>) {
-        record.check_services(ctx, &Situation::MigrationInterrupted, record.during);
+        record.check_services(ctx, &MIGRATION_INTERRUPTED, record.during);
     }
 }
 

@@ -18,6 +18,10 @@ use k8s_openapi::api::apps::v1;
 use kube::ResourceExt;
 use std::sync::Arc;
 
+/// A release was rolled out that does not start, or is bad for another reason.
+const RELEASE_FAILED: Situation =
+    Situation::planned("release-failed", "while bad releases are rolled out", "after the rollback of a bad release");
+
 check_kinds! {
     ROLLBACK_POSSIBLE = "rollback-possible", "a bad release of {subject} can be rolled back";
 }
@@ -103,12 +107,12 @@ impl Experiment for BadReleases {
     }
 
     async fn recover(&mut self, on: &mut Stage<'_>, _: usize, _: &Observed<()>) -> Result<bool, Error> {
-        Ok(on.check_steady_state(expectation::ROLLS_BACK.id, Situation::ReleaseFailed).await)
+        Ok(on.check_steady_state(expectation::ROLLS_BACK.id, RELEASE_FAILED).await)
     }
 
     /// The old pods keep running, so the limit only allows for a busy machine.
     fn judge(&self, ctx: &ScenarioContext, record: &Record<()>) {
-        record.check_services(ctx, &Situation::ReleaseFailed, record.until_recovered);
+        record.check_services(ctx, &RELEASE_FAILED, record.until_recovered);
     }
 }
 

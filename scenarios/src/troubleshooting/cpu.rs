@@ -1,7 +1,7 @@
 //! The CPU usage of containers, as `kubectl top pods --containers` shows it, compared with their requests.
 
-use gauntlet_core::conformance::quantity;
 use gauntlet_core::manifests::list;
+use gauntlet_core::manifests::quantity;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind, ListParams};
 use kube::{Api, Client, ResourceExt};

@@ -4,7 +4,7 @@ mod validation;
 
 use gauntlet_core::contract::cause::Cause;
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::model::{Only, Ref};
+use gauntlet_core::contract::reference::{Only, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::yaml::Located;
 use serde::Deserialize;

@@ -1,8 +1,9 @@
 //! Promises about the system's volumes, independent of their provisioner.
 
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::model::{Labels, Only, Ref};
+use gauntlet_core::contract::reference::{Only, Ref};
 use gauntlet_core::contract::section::Entry;
+use gauntlet_core::manifests::selector::Labels;
 use gauntlet_core::yaml::Located;
 use serde::Deserialize;
 

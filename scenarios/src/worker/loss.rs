@@ -16,6 +16,10 @@ use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 
+/// Processes that do the work of clients were killed.
+const WORKERS_KILLED: Situation =
+    Situation::unplanned("workers-killed", "while workers are killed", "after the loss of workers");
+
 check_kinds! {
     INTERRUPTED_RUNS_REPEATED = "interrupted-runs-repeated", "a run that a kill interrupts is repeated";
 }
@@ -118,7 +122,7 @@ async fn kill_workers(
         let killed = ctx.with_faults(victims.collect(), control, async { Ok(()) }).await?;
         let Some(killed) = killed else { return Ok((None, false)) };
         faults.push(TimeWindow { from_us: killed.injected_us, to_us: killed.healed_us });
-        let check = ctx.check(STEADY_STATE, expectation::REPLACES.id).when(Situation::WorkersKilled);
+        let check = ctx.check(STEADY_STATE, expectation::REPLACES.id).when(WORKERS_KILLED);
         if !ctx.check_steady_state(&check, within).await {
             return Ok((Some(faults), false));
         }

@@ -26,6 +26,7 @@ use gauntlet_core::lint::NoIngressAllowed;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::proposal::services_of_stores;
+use gauntlet_core::quantile::quantile;
 use gauntlet_core::words::milliseconds;
 use gauntlet_core::{
     Check, CheckKind, CheckResult, Control, Finding, Metric, Proof, Situation, Subject, Unit, expectation, names,
@@ -584,7 +585,7 @@ fn measure_latency(
     let times = latency::of(history, window, is_of(endpoint));
     let percentiles = [(names::LATENCY_P50, 50), (names::LATENCY_P95, 95), (names::LATENCY_P99, 99)];
     for (name, percent) in percentiles.into_iter().filter(|(_, percent)| *percent < 99 || with_p99) {
-        let Some(us) = latency::quantile(&times, percent) else { continue };
+        let Some(us) = quantile(&times, percent) else { continue };
         let metric = Metric::seconds(name, us as f64 / 1e6);
         ctx.measure(Metric { subject: Some(Subject::client(&endpoint.name)), ..metric });
     }

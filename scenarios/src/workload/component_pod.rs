@@ -8,7 +8,7 @@ use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{agent_pod, apply, namespaces};
 use gauntlet_core::Error;
-use gauntlet_core::contract::model::Labels;
+use gauntlet_core::manifests::selector::Labels;
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;

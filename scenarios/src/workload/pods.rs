@@ -5,7 +5,7 @@ use super::environment::{TLS, environment};
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::manifests::workload::selects;
+use gauntlet_core::manifests::selector::selects;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 

@@ -6,6 +6,7 @@ use crate::exec::{self, ContainerRef};
 use crate::forward::{self, Port};
 use gauntlet_core::contract::store::{StatusQuery, Store};
 use gauntlet_core::contract::workload::{Workload, WorkloadKind};
+use gauntlet_core::manifests::selector;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::fmt::Write as _;
@@ -21,7 +22,7 @@ pub fn tasks<'a>(scope: Scope<'a>, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task
     for (store, workload) in stores {
         let is_member = |pod: &&Pod| {
             pod.namespace().as_deref() == Some(&workload.namespace.value)
-                && workload.labels.iter().all(|(key, value)| pod.labels().get(key) == Some(value))
+                && selector::carries(pod.labels(), &workload.labels)
         };
         let members: Vec<&Pod> = pods.iter().filter(is_member).collect();
         if workload.kind == WorkloadKind::StatefulSet {

@@ -3,7 +3,7 @@
 use crate::images;
 use gauntlet_core::Contract;
 use gauntlet_core::contract::workload::{Image, ImageSource, NearestProgram, OwnProgram};
-use gauntlet_core::proposal::short_name;
+use gauntlet_core::manifests::image::short_name;
 use gauntlet_programs::{Finder, Release, releases};
 pub use gauntlet_programs::{find, search_path};
 use serde_json::Value;

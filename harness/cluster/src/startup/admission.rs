@@ -3,14 +3,13 @@
 use super::problems::{Problem, statuses};
 use crate::provider::Cluster;
 use crate::view::Snapshot;
+use gauntlet_core::manifests::selector::matches;
 use gauntlet_core::startup::StartupCause;
 use k8s_openapi::api::core::v1::{ContainerState, Pod};
 use k8s_openapi::api::networking::v1::{NetworkPolicy, NetworkPolicyPeer};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
-use kube::core::{Selector, SelectorExt};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -90,10 +89,6 @@ fn is_peer(peer: &NetworkPolicyPeer, pod: &Pod, is_in_same: bool) -> bool {
     let name = BTreeMap::from([(NAMESPACE_NAME.to_owned(), pod.namespace().unwrap_or_default())]);
     peer.namespace_selector.as_ref().map_or(is_in_same, |it| matches(it, &name))
         && peer.pod_selector.as_ref().is_none_or(|it| matches(it, pod.labels()))
-}
-
-fn matches(selector: &LabelSelector, labels: &BTreeMap<String, String>) -> bool {
-    Selector::try_from(selector.clone()).is_ok_and(|selector| selector.matches(labels))
 }
 
 #[cfg(test)]

@@ -2,7 +2,6 @@
 //! lines.
 
 use crate::check::{Metric, MetricId, Subject, Unit};
-use crate::event::RunHeader;
 use crate::names;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -67,15 +66,6 @@ pub struct Origin {
 }
 
 impl Origin {
-    pub fn of(header: &RunHeader) -> Self {
-        Self {
-            system: header.system.clone(),
-            overlay: header.overlay.clone(),
-            provider: header.provider.clone(),
-            run: header.run.to_string(),
-        }
-    }
-
     /// The comparable metrics of a scenario, one for each quantity and subject. The scenario's name may end in its
     /// repetition number.
     pub fn measurements(&self, scenario: &str, metrics: &[Metric]) -> Vec<Measurement> {

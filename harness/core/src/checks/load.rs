@@ -19,6 +19,7 @@ use crate::checkers::{dns, sentences};
 use crate::finding::Finding;
 use crate::history::Reply;
 use crate::history::{Attempt, History, Operation, OperationGroup, Outcome as OperationOutcome};
+use crate::quantile::quantile;
 use crate::timeline::around;
 use crate::verdict::Control;
 use crate::words::{plural, seconds};
@@ -344,7 +345,7 @@ impl Latency {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
         let seen = latency::of(history, self.window, |it| it.group.as_ref() == Some(&self.group));
         let requests = seen.len() as u64;
-        let Some(p99_us) = latency::quantile(&seen, 99).filter(|_| requests >= NEEDED) else {
+        let Some(p99_us) = quantile(&seen, 99).filter(|_| requests >= NEEDED) else {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: requests, needed: NEEDED };
             return self.check.unknown(shortfall);
         };

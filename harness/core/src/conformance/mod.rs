@@ -9,13 +9,11 @@
 //! - [`secrets`]: whether pods use the Secrets that the document lists
 //! - [`plain_text`]: whether secret values appear outside of Secrets
 //! - [`rights`]: what service accounts may do
-//! - [`quantity`]: Kubernetes resource quantities
 
 mod access;
 mod nodes;
 mod objects;
 mod plain_text;
-pub mod quantity;
 mod rights;
 mod rules;
 mod secrets;
@@ -25,10 +23,10 @@ pub use rules::admitted_resources;
 
 use crate::check::{Check, CheckKind, CheckResult, Situation, Subject};
 use crate::contract::Deployment;
-use crate::contract::model::Ref;
 use crate::contract::objective::Serving;
+use crate::contract::reference::Ref;
 use crate::finding::Finding;
-use crate::manifests::{Manifest, Manifests};
+use crate::manifests::{Manifest, Manifests, quantity};
 use crate::property::{ABSENT, Compared, PropertyDifference, or_absent};
 use serde_json::Value;
 use std::fmt::Display;

@@ -1,11 +1,12 @@
 //! Checks that everything fits on the documented nodes: pods by their resource requests, and claims by a node's disk
 //! size. The overhead of Kubernetes and other systems is not counted.
 
-use super::{Comparison, Context, quantity};
+use super::{Comparison, Context};
 use crate::check::{CheckResult, Subject};
 use crate::check_kinds;
 use crate::contract::policy::Nodes;
 use crate::manifests::list;
+use crate::manifests::quantity;
 use crate::manifests::workload::Workload;
 use serde_json::Value;
 
@@ -77,9 +78,7 @@ fn requested(workload: &Workload<'_>) -> Capacity {
     let of = |container: &Value, resource: &str| {
         let resources = &container["resources"];
         let stated = [&resources["requests"][resource], &resources["limits"][resource]];
-        let stated = stated.into_iter().find(|amount| !amount.is_null());
-        let text = stated.map(|amount| amount.as_str().map_or_else(|| amount.to_string(), str::to_owned));
-        text.and_then(|text| quantity::parse(&text)).unwrap_or(0.0)
+        stated.into_iter().find(|amount| !amount.is_null()).and_then(quantity::amount).unwrap_or(0.0)
     };
     let sum = |resource: &str| -> f64 { workload.containers().map(|container| of(container, resource)).sum() };
     Capacity { cpu: sum("cpu"), memory: sum("memory") }

@@ -1,9 +1,10 @@
 //! Compares fields of individual objects with the partial objects in the contract.
 
-use super::{Comparison, Context, quantity};
+use super::{Comparison, Context};
 use crate::check::{CheckResult, Subject};
 use crate::check_kinds;
 use crate::contract::object::ObjectFields;
+use crate::manifests::quantity;
 use crate::manifests::{Manifest, Manifests};
 use crate::pattern;
 use crate::property::or_absent;

@@ -4,9 +4,9 @@ use super::{Comparison, Context};
 use crate::check::{Check, CheckResult, Subject};
 use crate::contract::policy::{Autoscaler, Budget, Disruption, Limits, Resources};
 use crate::lint::{RoomAtMaximum, default_of, room_at_maximum};
+use crate::manifests::budget::pods;
 use crate::manifests::{Manifest, list};
 use crate::property::or_absent;
-use crate::proposal::pods;
 use crate::{check_kinds, findings};
 use serde_json::Value;
 

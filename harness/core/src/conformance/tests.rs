@@ -1,7 +1,7 @@
 //! Tests of each compared property, held and broken.
 
 use super::*;
-use crate::contract::accepted::counted;
+use crate::accepted::counted;
 use crate::property::Compared;
 use crate::{Contract, Outcome, yaml};
 use serde_json::json;

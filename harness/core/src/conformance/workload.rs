@@ -4,6 +4,7 @@ use super::{Comparison, Context, rights};
 use crate::check::{Check, CheckResult, Situation, Subject};
 use crate::contract::Deployment;
 use crate::contract::workload::{Security, Workload};
+use crate::manifests::pod_template::KINDS;
 use crate::manifests::{list, workload::Workload as Found};
 use crate::property::{ABSENT, Compared, PropertyDifference, or_absent};
 use crate::{check_kinds, expectation};
@@ -157,8 +158,7 @@ fn absent(context: &Context<'_>, promised: &Workload) -> Comparison {
     let (namespace, name) = (promised.namespace.as_str(), promised.name.as_str());
     let others =
         context.manifests.all.iter().filter(|manifest| (manifest.namespace(), manifest.name()) == (namespace, name));
-    let runs_pods = |kind: &str| ["Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob"].contains(&kind);
-    let Some(other) = others.map(|manifest| manifest.kind()).find(|kind| runs_pods(kind)) else {
+    let Some(other) = others.map(|manifest| manifest.kind()).find(|kind| KINDS.contains(kind)) else {
         return Comparison::missing(promised.kind.as_str());
     };
     let mut comparison = Comparison::default();

@@ -1,19 +1,8 @@
-//! Accepted failures: known failures that are reported but do not affect the verdict.
+//! Known failures, as a contract lists them. [`crate::accepted`] applies them to results.
 
-use super::deployment::Deployment;
-use super::model::{Only, Ref};
-use crate::check::{Check, CheckResult, Subject};
-use crate::checks::findings::StaleAddress;
-use crate::finding::Finding;
-use crate::startup::NotStarted;
+use super::reference::{Only, Ref};
 use crate::yaml::Located;
-use crate::{findings, pattern};
 use serde::{Deserialize, Serialize};
-
-findings! {
-    AcceptanceEnded { promise: String, until: String } = "acceptance-ended"
-        => format!("failures of {promise} were accepted until {until} and count again");
-}
 
 /// A known failure. It is reported with its reason, and does not affect the verdict.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
@@ -53,56 +42,6 @@ pub enum FailureCause {
     Quota,
 }
 
-impl FailureCause {
-    fn of(finding: &Finding) -> Option<Self> {
-        let is_quota = finding.read::<NotStarted>().is_some_and(|it| it.cause.is_quota());
-        finding.is::<StaleAddress>().then_some(Self::StaleDns).or(is_quota.then_some(Self::Quota))
-    }
-}
-
-/// A failure that a run accepts.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
-pub struct Accepted {
-    /// As results name it.
-    pub promise: String,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub check: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub subject: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub cause: Option<FailureCause>,
-    pub reason: String,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub link: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub until: Option<String>,
-}
-
-impl Accepted {
-    /// Whether this result is accepted if it is a failure.
-    pub fn accepts(&self, result: &CheckResult) -> bool {
-        self.covers(&result.check) && self.cause.is_none_or(|cause| FailureCause::of(&result.finding) == Some(cause))
-    }
-
-    /// Whether the failure shows only in some runs, so that a run without it does not mean that it is fixed.
-    pub fn is_intermittent(&self) -> bool {
-        self.cause == Some(FailureCause::StaleDns)
-    }
-
-    /// Whether the entry is about this check.
-    pub fn covers(&self, check: &Check) -> bool {
-        let subject = check.subject.as_ref().and_then(Subject::name);
-        self.promise == check.promise
-            && self.check.as_ref().is_none_or(|id| pattern::matches(id, &check.id.to_string()))
-            && self.subject.as_ref().is_none_or(|name| subject == Some(name))
-    }
-}
-
-/// Marks the result as accepted if one of these entries accepts it.
-pub fn counted(accepted: &[Accepted], result: CheckResult) -> CheckResult {
-    if accepted.iter().any(|one| one.accepts(&result)) { result.accepted() } else { result }
-}
-
 /// Whether a text is a valid ISO 8601 calendar date. Such texts sort chronologically.
 pub fn is_day(text: &str) -> bool {
     let numbers: Vec<&str> = text.split('-').collect();
@@ -115,124 +54,9 @@ pub fn is_day(text: &str) -> bool {
     has_lengths && date().is_some()
 }
 
-/// The UTC date of a Unix time in seconds.
-pub fn day(unix_seconds: i64) -> String {
-    let at = time::OffsetDateTime::from_unix_timestamp(unix_seconds).unwrap_or(time::OffsetDateTime::UNIX_EPOCH);
-    format!("{:04}-{:02}-{:02}", at.year(), u8::from(at.month()), at.day())
-}
-
-impl Deployment<'_> {
-    /// The failures accepted on `today`, and a remark for each entry that has expired.
-    pub fn accepted(self, today: &str) -> (Vec<Accepted>, Vec<Finding>) {
-        let (mut accepted, mut ended) = (Vec::new(), Vec::new());
-        for entry in self.accepted_failures() {
-            let until = entry.until.as_ref().map(|until| until.value.clone());
-            if let Some(until) = until.as_deref().filter(|until| *until < today) {
-                ended.push(Finding::from(AcceptanceEnded {
-                    promise: entry.promise.value.clone(),
-                    until: until.to_owned(),
-                }));
-                continue;
-            }
-            accepted.push(Accepted {
-                promise: entry.promise.value.clone(),
-                check: entry.check.clone(),
-                subject: entry.subject.clone(),
-                cause: entry.cause,
-                reason: entry.reason.value.clone(),
-                link: entry.link.clone(),
-                until,
-            });
-        }
-        (accepted, ended)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::check::Outcome;
-    use crate::checks::findings::Unavailable;
-    use crate::contract::Contract;
-    use crate::startup::StartupCause;
-
-    const SHOP: &str = "
-name: shop
-title: A shop
-document: none
-overlays: {production: {path: deploy, default: true}, base: {path: base}}
-promises:
-  - {id: updates, says: updates are not noticed, reference: README, expectations: [kubernetes.rolling-restart]}
-prerequisites: {namespaces: [shop]}
-workloads: []
-steadyState: {within: 5m}
-objectives: {}
-accepted:
-";
-
-    fn accepted(entries: &str, overlay: &str, today: &str) -> (Vec<Accepted>, Vec<Finding>) {
-        let contract = Contract::parse("system.yaml", &format!("{SHOP}{entries}")).unwrap();
-        contract.deployment(Some(overlay)).unwrap().accepted(today)
-    }
-
-    #[test]
-    fn an_entry_covers_its_promise_its_overlay_and_its_days() {
-        let entry = "  - {promise: updates, reason: known, until: 2027-03-31, overlays: [base]}\n";
-        let (known, ended) = accepted(entry, "base", "2027-03-31");
-        assert!(ended.is_empty(), "{ended:?}");
-        assert!(known[0].covers(&Check::new("release.restart", "restarts", "updates")));
-        assert!(!known[0].covers(&Check::new("release.restart", "restarts", "kubernetes.starts")));
-        assert_eq!(accepted(entry, "production", "2027-03-31"), (vec![], vec![]));
-        let (known, ended) = accepted(entry, "base", "2027-04-01");
-        assert_eq!((known.len(), ended.len()), (0, 1));
-    }
-
-    #[test]
-    fn an_entry_may_be_for_some_checks_only() {
-        for check in ["release.restart/restarts", "release.restart/*"] {
-            let entry = format!("  - {{promise: updates, check: {check}, reason: known}}\n");
-            let (known, _) = accepted(&entry, "base", "2027-01-01");
-            assert!(known[0].covers(&Check::new("release.restart", "restarts", "updates")));
-            assert!(!known[0].covers(&Check::new("release.rollback", "restarts", "updates")));
-        }
-    }
-
-    #[test]
-    fn an_entry_with_a_cause_accepts_no_other_failure_of_its_check() {
-        let (client, us, limit_us) = (|| "db".to_owned(), 30, 20);
-        let stale = Finding::from(StaleAddress { client: client(), name: "db-0".into(), us, stale_us: 25, limit_us });
-        let unavailable = Finding::from(Unavailable { client: client(), group: None, us, limit_us });
-        let refused = |message: &str| Finding::from(StartupCause::PodsRefused { message: message.into() });
-        for (cause, finding, expected) in [
-            ("stale-dns", stale.clone(), Outcome::Accepted),
-            ("stale-dns", unavailable, Outcome::Broken),
-            ("quota", refused("pods is forbidden: exceeded quota: shop"), Outcome::Accepted),
-            ("quota", refused("violates PodSecurity"), Outcome::Broken),
-            ("quota", stale, Outcome::Broken),
-        ] {
-            let entry = format!("  - {{promise: updates, cause: {cause}, reason: known}}\n");
-            let (known, _) = accepted(&entry, "base", "2027-01-01");
-            let result = counted(&known, Check::new("release.restart", "served", "updates").broken(finding));
-            assert_eq!(result.outcome, expected, "{cause}: {:?}", result.finding);
-        }
-    }
-
-    #[test]
-    fn invalid_entries_are_reported_with_their_location() {
-        for (entry, expected) in [
-            (
-                "  - {promise: update, reason: known}\n",
-                "system.yaml:13:15: no promise or expectation is called `update`",
-            ),
-            // It would accept everything else that the promise covers.
-            ("  - {promise: kubernetes.rolling-restart, reason: known}\n", "is judged as the promise `updates`"),
-            ("  - {promise: updates, reason: known, until: 2027-02-30}\n", "`2027-02-30` is not a valid date"),
-            ("  - {promise: updates, reason: \"\"}\n", "needs a reason"),
-        ] {
-            let problems = Contract::parse("system.yaml", &format!("{SHOP}{entry}")).unwrap_err().to_string();
-            assert!(problems.contains(expected), "{problems}");
-        }
-    }
 
     #[test]
     fn only_valid_calendar_dates_are_accepted() {
@@ -240,6 +64,5 @@ accepted:
         for (text, expected) in days {
             assert_eq!(is_day(text), expected, "{text}");
         }
-        assert_eq!(day(1_798_761_600), "2027-01-01");
     }
 }

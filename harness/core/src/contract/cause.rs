@@ -1,6 +1,6 @@
 //! A mistake in one object, which a fault makes and corrects.
 
-use super::model::Ref;
+use super::reference::Ref;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 

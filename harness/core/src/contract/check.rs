@@ -4,7 +4,8 @@ mod contradictions;
 mod names;
 mod references;
 
-use super::model::{Contract, Only, Ref};
+use super::model::Contract;
+use super::reference::{Only, Ref};
 use crate::problem::Problem;
 use crate::suggest;
 use crate::yaml::Located;

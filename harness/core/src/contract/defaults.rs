@@ -3,7 +3,8 @@
 //! A namespace that is not listed under `prerequisites` is added there, and then treated like a listed one: a run
 //! creates it, and refuses an existing cluster that has it already.
 
-use super::model::{Contract, Ref};
+use super::model::Contract;
+use super::reference::Ref;
 use crate::manifests::{EVERYWHERE, Manifest, Manifests};
 use crate::suggest;
 use crate::yaml::Located;

@@ -2,12 +2,13 @@
 
 use super::accepted::AcceptedFailure;
 use super::migration::Migration;
-use super::model::{Contract, Only, Overlay, Promise, Ref};
+use super::model::{Contract, Overlay, Promise};
 use super::object::ObjectFields;
 use super::objective::{Consensus, ControlPlane, Failover, Pipeline, Serving};
 use super::policy::{Autoscaler, Budget, Ingress, Limits, Monitoring, Nodes, Quorum};
 use super::prerequisites::{Certificate, Claim, Secret};
-use super::store::Store;
+use super::reference::{Ref, exists};
+use super::store::{RestoreStep, Store};
 use super::tokens::TokenCheck;
 use super::workload::{Security, Workload};
 use crate::expectation::Expectation;
@@ -19,10 +20,6 @@ pub struct Deployment<'a> {
     pub contract: &'a Contract,
     pub overlay_name: &'a str,
     pub overlay: &'a Overlay,
-}
-
-pub(super) fn exists(only: &Only, overlay: &str) -> bool {
-    only.is_empty() || only.iter().any(|name| name.value == overlay)
 }
 
 impl Contract {
@@ -68,6 +65,15 @@ impl Contract {
 
     pub fn promise(&self, id: &str) -> Option<&Promise> {
         self.promises.iter().find(|promise| promise.id.value == id)
+    }
+
+    /// Workloads that the steps wait for or run again, and that the contract lacks.
+    pub fn missing_workloads<'a>(&self, steps: &'a [RestoreStep]) -> Vec<&'a str> {
+        let awaited = steps.iter().filter_map(|step| match step {
+            RestoreStep::AwaitReady { workload } | RestoreStep::RerunJob { job: workload } => Some(workload.as_str()),
+            _ => None,
+        });
+        awaited.filter(|name| !self.workloads.iter().any(|workload| workload.name.value == *name)).collect()
     }
 }
 

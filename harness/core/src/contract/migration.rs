@@ -1,6 +1,6 @@
 //! Migrations from one overlay to another that preserve the stores' data.
 
-use super::model::Ref;
+use super::reference::Ref;
 use super::store::{RestoreStep, five_minutes};
 use crate::duration::HumanDuration;
 use serde::Deserialize;

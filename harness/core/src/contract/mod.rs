@@ -1,6 +1,7 @@
 //! `system.yaml`: what a deployment promises, as data, with the document that each promise comes from.
 //!
 //! - [`model`]: the file as a whole, promises and overlays
+//! - [`reference`](mod@reference): names by which its parts refer to each other
 //! - [`prerequisites`]: what must exist before the overlay is applied
 //! - [`workload`]: workloads, their ports and security; images
 //! - [`tokens`]: requests that need a valid token
@@ -33,6 +34,7 @@ pub mod object;
 pub mod objective;
 pub mod policy;
 pub mod prerequisites;
+pub mod reference;
 mod schema;
 pub mod section;
 pub mod series;

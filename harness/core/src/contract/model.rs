@@ -7,19 +7,15 @@ use super::object::ObjectFields;
 use super::objective::{Objectives, Pipeline, Serving, SteadyState};
 use super::policy::{Autoscaler, Budget, Ingress, Limits, Monitoring, Nodes, Quorum};
 use super::prerequisites::Prerequisites;
-use super::section::Sections;
+use super::reference::{Only, Ref};
 use super::store::Store;
 use super::tokens::TokenCheck;
 use super::workload::{Image, Security, Workload};
 use crate::yaml::Located;
 use serde::Deserialize;
+use std::any::Any;
 use std::collections::BTreeMap;
-
-/// A name that must exist elsewhere in the contract.
-pub type Ref = Located<String>;
-
-/// Names of the overlays in which something exists; empty means in all of them.
-pub type Only = Vec<Ref>;
+use std::sync::Arc;
 
 /// A contract, the file `system.yaml`: what a system promises. Only `name`, `overlays` and `promises` are required.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
@@ -205,5 +201,9 @@ pub struct Promise {
     pub unconfirmed: bool,
 }
 
-/// An equality-based label selector: a pod must have all the labels.
-pub type Labels = BTreeMap<String, String>;
+/// The entries of the [sections](super::section) that were read.
+#[derive(Debug, Clone, Default)]
+pub struct Sections {
+    pub(super) lists: Vec<Arc<dyn Any + Send + Sync>>,
+    pub(super) namespaces: Vec<Ref>,
+}

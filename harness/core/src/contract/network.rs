@@ -5,7 +5,8 @@
 //! what a row lists; for an unrestricted end, a row can still state that a connection must work. A cell that no row
 //! covers and no restriction denies is left open by the document.
 
-use super::model::{Labels, Only, Ref};
+use super::reference::{Only, Ref};
+use crate::manifests::selector::Labels;
 use crate::yaml::Located;
 use serde::{Deserialize, Serialize};
 use std::fmt;

@@ -1,7 +1,7 @@
 //! Promises about fields of individual objects that no other table covers: settings, images, probes, resources,
 //! quotas, storage classes, permissions.
 
-use super::model::{Only, Ref};
+use super::reference::{Only, Ref};
 use crate::yaml::Located;
 use serde::Deserialize;
 use serde_json::Value;

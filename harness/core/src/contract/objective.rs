@@ -1,9 +1,10 @@
 //! The steady state, client traffic, and the limits on what clients may notice of a disruption.
 
-use super::model::{Only, Ref};
+use super::reference::{Only, Ref};
 use super::store::SecretKey;
 use crate::check::Situation;
 use crate::duration::HumanDuration;
+use crate::manifests::endpoint::Endpoint;
 use crate::yaml::Located;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
@@ -421,6 +422,27 @@ pub struct Jobs {
     pub settled_within: HumanDuration,
     /// The id of the promise that this entry is checked for.
     pub promise: Ref,
+}
+
+/// Applies a contract's request settings to these endpoints.
+pub fn asked<'a>(mut endpoints: Vec<Endpoint>, objectives: impl IntoIterator<Item = &'a Serving>) -> Vec<Endpoint> {
+    for objective in objectives {
+        let is_it = |endpoint: &&mut Endpoint| Some(endpoint.service.as_str()) == objective.service();
+        let Some(endpoint) = endpoints.iter_mut().find(is_it) else { continue };
+        let own = Endpoint {
+            url: objective.url.as_ref().map_or_else(|| endpoint.url.clone(), |url| url.value.clone()),
+            expect: objective.expect,
+            token: objective.token.as_ref().map(|name| name.value.clone()),
+            is_from_contract: objective.url.is_some(),
+            requests_per_second: objective.rate(),
+            ..endpoint.clone()
+        };
+        match objective.name.as_ref().filter(|_| !objective.is_of_service()) {
+            None => *endpoint = own,
+            Some(name) => endpoints.push(Endpoint { name: name.value.clone(), ..own }),
+        }
+    }
+    endpoints
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Rules around the workloads: budgets, quorums, default limits, autoscaling, ingress, monitoring.
 
-use super::model::{Only, Ref};
+use super::reference::{Only, Ref};
 use super::series::Series;
 use crate::duration::HumanDuration;
 use crate::yaml::Located;

@@ -1,6 +1,6 @@
 //! What must exist before the overlay is applied: the part of the installation guide that is not manifests.
 
-use super::model::{Only, Ref};
+use super::reference::{Only, Ref};
 use crate::yaml::Located;
 use serde::Deserialize;
 use std::collections::BTreeMap;

@@ -3,14 +3,14 @@
 //! The owner implements [`Entry`] for the type of the key's entries, and names it with [`Section::of`].
 
 use super::check::Validation;
-use super::deployment::{Deployment, exists};
-use super::model::{Contract, Only, Ref};
+use super::deployment::Deployment;
+use super::model::Contract;
+use super::reference::{Only, Ref, exists};
 use crate::problem::Problem;
 use crate::yaml;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::{DeserializeOwned, IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
-use std::any::Any;
 use std::fmt;
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -53,13 +53,6 @@ impl Section {
     pub const fn of<T: Entry>() -> Self {
         Self { key: T::KEY, read: read::<T>, validate: validate::<T>, schema: schema::<T> }
     }
-}
-
-/// The entries of the sections that were read.
-#[derive(Debug, Clone, Default)]
-pub struct Sections {
-    lists: Vec<Arc<dyn Any + Send + Sync>>,
-    pub(super) namespaces: Vec<Ref>,
 }
 
 impl Contract {

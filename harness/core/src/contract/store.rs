@@ -1,6 +1,6 @@
 //! Data stores, how clients reach them, and the steps that restore them.
 
-use super::model::{Contract, Only, Ref};
+use super::reference::{Only, Ref};
 use crate::duration::HumanDuration;
 use crate::yaml::Located;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -170,15 +170,4 @@ pub enum RestoreStep {
         /// Relative to the contract. An overlay's path stands for the manifests that the run deploys for it.
         path: String,
     },
-}
-
-impl RestoreStep {
-    /// Workloads that the steps wait for or run again, and that the contract lacks.
-    pub fn missing_workloads<'a>(steps: &'a [Self], contract: &Contract) -> Vec<&'a str> {
-        let awaited = steps.iter().filter_map(|step| match step {
-            Self::AwaitReady { workload } | Self::RerunJob { job: workload } => Some(workload.as_str()),
-            _ => None,
-        });
-        awaited.filter(|name| !contract.workloads.iter().any(|workload| workload.name.value == *name)).collect()
-    }
 }

@@ -1,6 +1,6 @@
 //! Requests that require a valid token (a JWT), and the criteria for validity.
 
-use super::model::{Only, Ref};
+use super::reference::{Only, Ref};
 use super::store::SecretKey;
 use crate::yaml::Located;
 use serde::Deserialize;

@@ -1,6 +1,7 @@
 //! Workloads as the inventory lists them: kind, replicas, ports, security; and their images.
 
-use super::model::{Labels, Only, Ref};
+use super::reference::{Only, Ref};
+use crate::manifests::selector::Labels;
 use crate::yaml::Located;
 use serde::{Deserialize, Deserializer};
 use std::collections::BTreeMap;

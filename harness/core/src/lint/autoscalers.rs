@@ -1,10 +1,10 @@
 //! Kubernetes and KEDA autoscalers that have no target, have no usable metric, or conflict with each other.
 
-use super::quotas::amount;
 use super::{Lint, Problem, Reference};
 use crate::expectation::{Expectation, REFERS, SCALES};
 use crate::finding::Finding;
 use crate::manifests::autoscaler::{KEDA, scaling, unknown_target};
+use crate::manifests::quantity::amount;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, list};
 use crate::{findings, suggest};

@@ -1,7 +1,7 @@
 //! Mistakes in container commands: pods that wait forever at startup, and pods that are killed during shutdown.
 
 use super::hook::sleep;
-use super::shell;
+use super::shell::{self, script};
 use super::{Lint, Problem, Reference, missing_port};
 use crate::expectation::{Expectation, SERVES, STARTS};
 use crate::finding::Finding;
@@ -86,15 +86,6 @@ impl<'a> Lint<'a, '_> {
         });
         too_long.collect()
     }
-}
-
-/// The script of an `sh -c` command, if the command is one.
-pub(super) fn script<'a>(words: &[&'a str]) -> Option<&'a str> {
-    const SHELLS: [&str; 4] = ["sh", "ash", "bash", "dash"];
-    let (shell, arguments) = words.split_first()?;
-    let is_last_option = |word: &&str| word.starts_with('-') && !word.starts_with("--") && word.ends_with('c');
-    let option = arguments.iter().position(is_last_option)?;
-    arguments.get(option + 1).copied().filter(|_| shell.rsplit('/').next().is_some_and(|name| SHELLS.contains(&name)))
 }
 
 /// Unqualified host names that a container waits for indefinitely.
@@ -236,19 +227,6 @@ mod tests {
             let awaited = awaited(&container);
             let awaited: Vec<(&str, Option<u64>)> = awaited.iter().map(|it| (it.name.as_str(), it.port)).collect();
             assert_eq!(awaited, expected, "{script}");
-        }
-    }
-
-    #[test]
-    fn only_shells_run_scripts() {
-        for (words, expected) in [
-            (vec!["sh", "-c", "a"], Some("a")),
-            (vec!["/bin/bash", "-e", "-xc", "a"], Some("a")),
-            (vec!["echo", "-c", "a"], None),
-            (vec!["sh", "a"], None),
-            (vec![], None),
-        ] {
-            assert_eq!(script(&words), expected, "{words:?}");
         }
     }
 }

@@ -1,8 +1,7 @@
 //! How long hook commands sleep: pods are killed during a sleep that is too long, and stand-ins sleep as long as the
 //! real program would.
 
-use super::commands::script;
-use super::shell::{self, Token};
+use super::shell::{self, Token, script};
 use crate::manifests::list;
 use serde_json::Value;
 

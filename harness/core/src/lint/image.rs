@@ -1,52 +1,19 @@
 //! Invalid image names: for example, an empty tag variable leaves `web:`.
 
-use regex::Regex;
-use std::sync::LazyLock;
+use super::Problem;
+use crate::expectation::{Expectation, STARTS};
+use crate::findings;
+use crate::manifests::image;
+use crate::manifests::workload::Workload;
 
-/// The grammar of github.com/distribution/reference.
-static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
-    const PART: &str = "[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?";
-    const PATH: &str = r"[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*";
-    const DIGEST: &str = "[A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]{32,}";
-    let host = format!(r"{PART}(?:\.{PART})*(?::[0-9]+)?");
-    let tag = r"[\w][\w.-]{0,127}";
-    Regex::new(&format!("^(?:{host}/)?{PATH}(?:/{PATH})*(?::{tag})?(?:@{DIGEST})?$")).expect("it is a pattern")
-});
-
-/// Whether `name` is a valid image reference.
-pub fn is_valid(name: &str) -> bool {
-    REFERENCE.is_match(name)
+findings! {
+    InvalidImageName { image: String } = "invalid-image-name" => format!("invalid image name {image:?}");
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn image_references_are_validated() {
-        let digest = "a".repeat(64);
-        for name in [
-            "nginx",
-            "nginx:1.27",
-            "library/nginx",
-            "localhost:5000/team/web_1.2:v1-RC",
-            "Host/app:1",
-            &format!("ghcr.io/a/b:1@sha256:{digest}"),
-        ] {
-            assert!(is_valid(name), "{name}");
-        }
-        for name in [
-            "",
-            "nginx:",
-            "Nginx:1",
-            "ghcr.io/Org/app:1",
-            "${IMAGE}",
-            "nginx@sha256:abc",
-            "app:v1+build",
-            "a//b",
-            "a b",
-        ] {
-            assert!(!is_valid(name), "{name}");
-        }
-    }
+/// Images with invalid names.
+pub(super) fn images(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
+    let named = workload.all_containers().filter_map(|container| container["image"].as_str());
+    let mistaken = named.filter(|name| !image::is_valid(name));
+    let problem = |name: &str| Problem::new(name, InvalidImageName { image: name.to_owned() });
+    mistaken.map(|name| (STARTS, problem(name))).collect()
 }

@@ -1,16 +1,18 @@
 //! NetworkPolicies for pods or ports that do not exist, and Services that policies block completely.
 
 use super::creators::Wanted;
-use super::{Creator, Lint, NoIngressAllowed, Pods, Problem};
+use super::{Creator, Lint, Pods, Problem};
 use crate::expectation::{ANSWERS, Expectation, REFERS};
 use crate::finding::Finding;
 use crate::findings;
-use crate::manifests::workload::selects;
+use crate::manifests::selector::selects;
 use crate::manifests::{Manifest, list, target_port};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 findings! {
+    pub NoIngressAllowed { ports: Vec<String> } = "no-ingress-allowed"
+        => format!("NetworkPolicies allow no ingress to its pods on port {}", ports.join(" or "));
     pub SelectsNone = "selects-none" => "it selects no pods";
     MissingAdmittedPort { port: String } = "missing-admitted-port"
         => format!("it allows ingress to port {port}, which no container of its pods exposes");

@@ -2,11 +2,11 @@
 //! limit.
 
 use super::{Lint, Problem};
-use crate::conformance::quantity;
 use crate::expectation::{Expectation, RESTARTS, STARTS};
 use crate::finding::Finding;
 use crate::findings;
 use crate::manifests::autoscaler::scaling;
+use crate::manifests::quantity::amount;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, list};
 use serde_json::Value;
@@ -214,11 +214,6 @@ pub(crate) fn default_of<'a>(item: &'a Value, of: &str, resource: &str) -> Optio
     let fields: &[&str] =
         if of == "requests" { &["defaultRequest", "default", "max", "min"] } else { &["default", "max"] };
     fields.iter().find_map(|field| item[*field].get(resource)).filter(|_| item["type"] == "Container")
-}
-
-/// Parses a quantity into cores, bytes or a count.
-pub(crate) fn amount(value: &Value) -> Option<f64> {
-    value.as_str().map_or_else(|| value.as_f64(), quantity::parse)
 }
 
 fn rounded(amount: f64) -> String {

@@ -1,5 +1,22 @@
 //! CronJob schedules that never fire.
 
+use super::{Lint, Problem};
+use crate::expectation::{Expectation, STARTS};
+use crate::findings;
+use crate::manifests::Manifest;
+
+findings! {
+    NeverRuns { schedule: String } = "never-runs" => format!("it never runs: no date matches the schedule {schedule}");
+}
+
+impl<'a> Lint<'a, '_> {
+    pub(super) fn schedule(&self, job: &'a Manifest) -> Vec<(Expectation, Problem)> {
+        let schedule = job.object["spec"]["schedule"].as_str().filter(|schedule| never_occurs(schedule));
+        let problem = |schedule: &str| Problem::new(schedule, NeverRuns { schedule: schedule.to_owned() });
+        schedule.map(|schedule| (STARTS, problem(schedule))).into_iter().collect()
+    }
+}
+
 /// Days that the months have, counted from January; February in a leap year.
 const DAYS: [u32; 12] = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 
@@ -7,7 +24,7 @@ const NAMES: [&str; 12] = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug
 
 /// Whether the schedule names only impossible dates, such as 30 February. If it also names a day of the week, either
 /// may match. Invalid schedules are left to the API.
-pub fn never_occurs(schedule: &str) -> bool {
+fn never_occurs(schedule: &str) -> bool {
     let fields: Vec<&str> = schedule.split_whitespace().filter(|field| !field.contains('=')).collect();
     let [_, _, days, months, "*" | "?"] = fields[..] else { return false };
     let first_day = days.split(',').map(|part| bounds(part, |day| day.parse().ok()).map_or(1, |(from, _)| from)).min();

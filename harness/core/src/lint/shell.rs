@@ -173,6 +173,15 @@ fn waiting(tokens: &[Token]) -> Option<(Vec<&str>, &[Token])> {
     None
 }
 
+/// The script of an `sh -c` command, if the command is one.
+pub(super) fn script<'a>(words: &[&'a str]) -> Option<&'a str> {
+    const SHELLS: [&str; 4] = ["sh", "ash", "bash", "dash"];
+    let (shell, arguments) = words.split_first()?;
+    let is_last_option = |word: &&str| word.starts_with('-') && !word.starts_with("--") && word.ends_with('c');
+    let option = arguments.iter().position(is_last_option)?;
+    arguments.get(option + 1).copied().filter(|_| shell.rsplit('/').next().is_some_and(|name| SHELLS.contains(&name)))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -213,6 +222,19 @@ mod tests {
             let tokens = tokens(script);
             let awaited: Vec<String> = awaited(&tokens).iter().map(|words| words.join(" ")).collect();
             assert_eq!(awaited, expected, "{script}");
+        }
+    }
+
+    #[test]
+    fn only_shells_run_scripts() {
+        for (words, expected) in [
+            (vec!["sh", "-c", "a"], Some("a")),
+            (vec!["/bin/bash", "-e", "-xc", "a"], Some("a")),
+            (vec!["echo", "-c", "a"], None),
+            (vec!["sh", "a"], None),
+            (vec![], None),
+        ] {
+            assert_eq!(script(&words), expected, "{words:?}");
         }
     }
 }

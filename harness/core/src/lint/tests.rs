@@ -49,7 +49,8 @@ spec:
 {apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: web, namespace: shop}, spec: {podSelector: {matchLabels: {app: web}}}}
 "#;
 
-fn found(text: &str) -> Vec<String> {
+/// The mistakes in these YAML documents, each as `expectation Kind: message`.
+pub(super) fn found(text: &str) -> Vec<String> {
     let manifest = |object| Manifest { object, file: "shop.yaml".to_owned() };
     let manifests: Vec<Manifest> = yaml::parse_all("shop.yaml", text).unwrap().into_iter().map(manifest).collect();
     let known = Manifests::of(&manifests);

@@ -2,7 +2,8 @@
 //! have.
 
 use super::room;
-use super::workload::{Workload, selects};
+use super::selector::selects;
+use super::workload::Workload;
 use super::{Manifest, Manifests, list};
 use serde_json::Value;
 use std::collections::BTreeMap;

@@ -1,10 +1,8 @@
 //! Services as clients see them: their URLs and the pods behind them.
 
 use super::certificate::ServerCertificate;
-use super::entrance::Entrance;
 use super::workload::Workload;
 use super::{Manifest, Manifests, is_tcp, list, target_port};
-use crate::contract::objective::Serving;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -70,25 +68,13 @@ impl Endpoint {
     }
 }
 
-/// Applies a contract's request settings to these endpoints.
-pub fn asked<'a>(mut endpoints: Vec<Endpoint>, objectives: impl IntoIterator<Item = &'a Serving>) -> Vec<Endpoint> {
-    for objective in objectives {
-        let is_it = |endpoint: &&mut Endpoint| Some(endpoint.service.as_str()) == objective.service();
-        let Some(endpoint) = endpoints.iter_mut().find(is_it) else { continue };
-        let own = Endpoint {
-            url: objective.url.as_ref().map_or_else(|| endpoint.url.clone(), |url| url.value.clone()),
-            expect: objective.expect,
-            token: objective.token.as_ref().map(|name| name.value.clone()),
-            is_from_contract: objective.url.is_some(),
-            requests_per_second: objective.rate(),
-            ..endpoint.clone()
-        };
-        match objective.name.as_ref().filter(|_| !objective.is_of_service()) {
-            None => *endpoint = own,
-            Some(name) => endpoints.push(Endpoint { name: name.value.clone(), ..own }),
-        }
-    }
-    endpoints
+/// The controller through which clients reach an endpoint, for one Ingress.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Entrance {
+    /// The name of the Ingress, which is in the endpoint's namespace.
+    pub ingress: String,
+    /// The namespace and name of the controller's Service.
+    pub service: (String, String),
 }
 
 /// The pods of a Service, each of which is reached at an address of its own.
@@ -237,6 +223,7 @@ fn url(service: &Manifest, workload: &Workload<'_>) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::contract::objective::{Serving, asked};
 
     const SHOP: &str = r#"
 apiVersion: apps/v1

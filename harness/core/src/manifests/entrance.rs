@@ -1,19 +1,10 @@
 //! The way through an ingress controller that a deployment brings itself.
 
-use super::endpoint::Endpoint;
+use super::endpoint::{Endpoint, Entrance};
 use super::workload::Workload;
 use super::{Manifest, Manifests, list, rights};
 use crate::expectation::INGRESS_ROUTES;
 use serde_json::Value;
-
-/// The controller through which clients reach an endpoint, for one Ingress.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Entrance {
-    /// The name of the Ingress, which is in the endpoint's namespace.
-    pub ingress: String,
-    /// The namespace and name of the controller's Service.
-    pub service: (String, String),
-}
 
 /// An endpoint for each route that a controller of these objects serves and that leads to one of the `direct` ones.
 /// `is_real` says whether a container runs its own program: a stand-in routes nothing.

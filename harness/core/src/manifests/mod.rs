@@ -1,17 +1,27 @@
 //! Analysis of manifests: objects with their source files, the Services in front of workloads, their database
 //! connections, and the nodes that they need.
+//!
+//! Other modules and crates take Kubernetes objects apart with [`workload`], [`pod_template`], [`image`], [`quantity`] and
+//! [`selector`], and have no parsers of their own.
 
 pub mod apart;
 pub mod autoscaler;
+pub mod budget;
 pub mod certificate;
 pub mod custom;
 pub mod endpoint;
 pub mod entrance;
+pub mod image;
 pub mod namespace;
 pub mod placement;
+pub mod pod_template;
+pub mod quantity;
 pub mod rights;
 pub mod rollout;
 pub mod room;
+pub mod selector;
+pub mod settings;
+pub mod stores;
 pub mod undeclared;
 pub mod workload;
 
@@ -250,12 +260,7 @@ impl<'a> Manifests<'a> {
     pub fn services(&self, workload: &Workload<'a>) -> impl Iterator<Item = &'a Manifest> {
         let (namespace, labels) = (workload.namespace, workload.labels());
         self.of_kind("Service").filter(move |service| {
-            let selector = service.object["spec"]["selector"].as_object();
-            service.namespace() == namespace
-                && selector.is_some_and(|selector| {
-                    !selector.is_empty()
-                        && selector.iter().all(|(key, value)| labels.get(key.as_str()).copied() == value.as_str())
-                })
+            service.namespace() == namespace && selector::service_selects(&service.object["spec"]["selector"], &labels)
         })
     }
 
@@ -287,15 +292,6 @@ pub fn target_port(port: &Value) -> &Value {
 
 pub fn is_tcp(port: &Value) -> bool {
     port["protocol"].as_str().is_none_or(|protocol| protocol == "TCP")
-}
-
-/// An image without tag and digest. A colon before the last slash belongs to a registry's port.
-pub fn image_name(image: &str) -> &str {
-    let image = image.split('@').next().unwrap_or(image);
-    match image.rsplit_once(':') {
-        Some((name, tag)) if !tag.contains('/') => name,
-        _ => image,
-    }
 }
 
 /// A number of replicas. One that the API refuses as too large is cut to the largest, so that sums cannot overflow.

@@ -1,6 +1,7 @@
 //! Scheduling constraints that only the production cluster can satisfy: node pools, selected by labels, and devices.
 
 use super::list;
+use super::pod_template::Place;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -44,9 +45,8 @@ fn is_embedded(name: &str) -> bool {
 /// Lets an object's pods run on any node by removing cluster-specific scheduling constraints. Returns the removed
 /// constraints, each as `label=value` or as the name of a label or device.
 pub fn place_anywhere(object: &mut Value) -> BTreeSet<String> {
-    const PODS: [&str; 3] = ["/spec/jobTemplate/spec/template/spec", "/spec/template/spec", "/spec"];
     let mut removed = BTreeSet::new();
-    let path = PODS.into_iter().find(|path| object.pointer(path).is_some_and(|spec| spec["containers"].is_array()));
+    let path = Place::find(object, &[Place::CronJob, Place::Controller, Place::Pod]).map(Place::spec_path);
     if let Some(spec) = path.and_then(|path| object.pointer_mut(path)) {
         selector(spec, &mut removed);
         affinity(spec, &mut removed);

@@ -1,8 +1,8 @@
 //! Resource requests of pods compared with node capacity.
 
+use super::quantity::amount;
 use super::workload::Workload;
 use super::{Manifest, Manifests, list};
-use crate::lint::amount;
 use serde_json::Value;
 
 /// The largest request of any pod in these objects: `cpu` in cores, `memory` in bytes.

@@ -1,11 +1,11 @@
 //! One workload of the manifests: its pods, and their ports, probes, labels and dependencies.
 
 use super::autoscaler::scaling;
+use super::pod_template::{KINDS, Place};
+use super::selector::selects;
 use super::{Manifest, count, is_tcp, list};
 use serde_json::Value;
 use std::collections::BTreeMap;
-
-const KINDS: [&str; 5] = ["Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob"];
 
 #[derive(Clone, Copy)]
 pub struct Workload<'a> {
@@ -16,9 +16,6 @@ pub struct Workload<'a> {
     /// The minimum replica count of the workload's autoscaler.
     pub scaled_from: Option<u64>,
 }
-
-const POD: &str = "Pod";
-const SCALED_JOB: &str = "ScaledJob";
 
 /// An object that pods need in order to start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -37,7 +34,7 @@ impl<'a> Workload<'a> {
 
     /// A bare pod, or the pods that KEDA creates from a ScaledJob.
     pub fn of_pod(manifest: &'a Manifest) -> Option<Self> {
-        let kind = Some(manifest.kind()).filter(|kind| [POD, SCALED_JOB].contains(kind))?;
+        let kind = Some(manifest.kind()).filter(|kind| ["Pod", "ScaledJob"].contains(kind))?;
         Some(Self { name: manifest.name(), namespace: manifest.namespace(), kind, manifest, scaled_from: None })
     }
 
@@ -61,12 +58,7 @@ impl<'a> Workload<'a> {
     }
 
     fn template(&self) -> &'a Value {
-        match self.kind {
-            POD => &self.manifest.object,
-            SCALED_JOB => &self.manifest.object["spec"]["jobTargetRef"]["template"],
-            "CronJob" => &self.manifest.object["spec"]["jobTemplate"]["spec"]["template"],
-            _ => &self.manifest.object["spec"]["template"],
-        }
+        Place::of_kind(self.kind).template(&self.manifest.object)
     }
 
     pub fn spec(&self) -> &'a Value {
@@ -233,24 +225,4 @@ pub fn container_ports(container: &Value) -> impl Iterator<Item = (String, u16)>
         let number = u16::try_from(port["containerPort"].as_u64()?).ok()?;
         Some((port["name"].as_str().map_or_else(|| format!("port-{number}"), str::to_owned), number))
     })
-}
-
-/// Whether a label selector matches these labels.
-pub fn selects(selector: &Value, labels: &BTreeMap<&str, &str>) -> bool {
-    let equal = selector["matchLabels"].as_object();
-    equal.into_iter().flatten().all(|(key, value)| labels.get(key.as_str()).copied() == value.as_str())
-        && list(selector, "matchExpressions").all(|expression| holds(expression, labels))
-}
-
-/// Whether labels satisfy one selector expression.
-fn holds(expression: &Value, labels: &BTreeMap<&str, &str>) -> bool {
-    let value = expression["key"].as_str().and_then(|key| labels.get(key));
-    let among = || list(expression, "values").any(|wanted| wanted.as_str() == value.copied());
-    match expression["operator"].as_str() {
-        Some("In") => value.is_some() && among(),
-        Some("NotIn") => value.is_none() || !among(),
-        Some("Exists") => value.is_some(),
-        Some("DoesNotExist") => value.is_none(),
-        _ => false,
-    }
 }

@@ -6,8 +6,10 @@ use super::undecided::undecided;
 use crate::Contract;
 use crate::contract::workload::{Image, ImageSource};
 use crate::finding::Finding;
+use crate::manifests::image::{short_name, without_tag};
+use crate::manifests::stores::main;
 use crate::manifests::workload::{Workload, container_ports};
-use crate::manifests::{Manifest, Manifests, image_name};
+use crate::manifests::{Manifest, Manifests};
 use crate::suggest;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,16 +32,6 @@ const BUILT_IN: [&str; 15] = [
     "registry.k8s.io/pause",
     "registry.k8s.io/e2e-test-images/busybox",
 ];
-
-/// The name of an image without its tag, and without Docker's registry and library: `redis` for `docker.io/library/redis:7`, and
-/// `acme/redis` for a third-party image.
-pub fn short_name(image: &str) -> &str {
-    let name = image_name(image);
-    let name = name.strip_prefix("docker.io/").unwrap_or(name);
-    // Mirrors of Docker's official images keep the `library/` path.
-    let name = name.rsplit_once("/library/").map_or(name, |(_, name)| name);
-    name.strip_prefix("library/").unwrap_or(name)
-}
 
 /// Whether the real program is available without pulling the image.
 pub fn is_at_hand(image: &str) -> bool {
@@ -97,7 +89,7 @@ pub fn official_image_meant(image: &str) -> Option<&'static str> {
 pub fn add_stand_ins(contract: &mut Contract, objects: &[Value], names: &BTreeSet<&str>) -> Option<Finding> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
-    let name_of = |container: &'_ Value| image_name(container["image"].as_str().unwrap_or_default()).to_owned();
+    let name_of = |container: &'_ Value| without_tag(container["image"].as_str().unwrap_or_default()).to_owned();
     let is_wanted = |container: &Value| {
         let image = container["image"].as_str().unwrap_or_default();
         names.contains(image) && !is_packaged(image) && official_image_meant(image).is_none()
@@ -121,7 +113,7 @@ pub fn add_stand_ins(contract: &mut Contract, objects: &[Value], names: &BTreeSe
 fn ports<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>, container: &'a Value) -> BTreeSet<u16> {
     let mut ports: BTreeSet<u16> = container_ports(container).map(|(_, port)| port).collect();
     // Ports that no container declares most likely belong to the main container.
-    if stores::main(manifests, workload) == Some(container) {
+    if main(manifests, workload) == Some(container) {
         let listed: Vec<u16> = workload.listed_ports().into_iter().map(|(_, port)| port).collect();
         let all = manifests.ports(workload).into_iter().map(|(_, port)| port);
         ports.extend(all.filter(|port| !listed.contains(port)));

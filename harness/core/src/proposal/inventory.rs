@@ -1,7 +1,7 @@
 //! Workloads as a contract lists them.
 
 use super::row::Row;
-use super::stores;
+use crate::manifests::stores;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests};
 use serde_json::{Value, json};

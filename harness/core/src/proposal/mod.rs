@@ -26,18 +26,17 @@ mod stores;
 mod unasked;
 mod undecided;
 
-pub use budgets::pods;
 pub use default_contract::{DefaultContract, default_contract};
 pub use images::{
-    ContainerId, add_stand_ins, answering_ports, is_at_hand, is_official, is_packaged, official_image_meant, short_name,
+    ContainerId, add_stand_ins, answering_ports, is_at_hand, is_official, is_packaged, official_image_meant,
 };
 pub use row::LeftOut;
 pub use row::flow;
 pub use stores::services_of_stores;
-pub(crate) use stores::without_quorum;
-pub use stores::{NODE_TIMEOUT_MS, SYNC_INTERVAL, Settings};
+pub use stores::{NODE_TIMEOUT_MS, SYNC_INTERVAL};
 
 use crate::contract::model::LoadRestrictor;
+use crate::manifests::stores::known;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests};
 use row::{Draft, Row, section};
@@ -178,7 +177,7 @@ fn needed(mut budgets: Vec<Row>, quorums: &[Row]) -> Vec<Row> {
 /// The workload entries. Ports are included only for store clients and the network table.
 fn workload_rows<'a>(manifests: &Manifests<'a>, has_network: bool) -> Vec<Row> {
     let row = |workload: &Workload<'a>| {
-        let is_reached = has_network || stores::known(manifests, workload).is_some();
+        let is_reached = has_network || known(manifests, workload).is_some();
         inventory::row(workload, manifests, is_reached)
     };
     let usable = manifests.workloads.iter().map(row);

@@ -1,8 +1,10 @@
 //! Prerequisites: objects that the manifests use but do not define, which an installation guide would list.
 
+use super::invented;
 use super::row::{Draft, Row, flow, one_line, section};
-use super::{invented, short_name};
 use crate::lint::credentials;
+use crate::manifests::image::short_name;
+use crate::manifests::pod_template::Place;
 use crate::manifests::workload::{Needed, Workload};
 use crate::manifests::{EVERYWHERE, Manifest, Manifests, list};
 use serde_json::{Value, json};
@@ -103,9 +105,7 @@ fn with_postgres_password<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>
 
 /// Whether an object has pods but is not of a known workload kind.
 fn has_pods(manifest: &Manifest) -> bool {
-    let specs = ["/spec/template/spec/containers", "/spec/containers"];
-    Workload::of(manifest).is_none()
-        && specs.iter().any(|path| manifest.object.pointer(path).is_some_and(Value::is_array))
+    Workload::of(manifest).is_none() && Place::find(&manifest.object, &[Place::Controller, Place::Pod]).is_some()
 }
 
 /// Missing objects of a kind that pods need, each with the first workload that uses it and the referenced keys.

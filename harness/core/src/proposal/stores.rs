@@ -1,28 +1,18 @@
 //! Data stores recognised by their images and settings: their quorums, and the connection settings for their clients.
 
-mod known;
 mod patroni;
 mod postgres;
-mod settings;
-
-pub use known::{Known, known, main};
-pub use settings::Settings;
 
 use super::DRAIN;
 use super::row::Row;
-use crate::finding::Finding;
+use crate::Contract;
+use crate::manifests::settings::Settings;
+use crate::manifests::stores::{self, Found, Known, init_job, known, main, program, quorum};
 use crate::manifests::workload::Workload;
-use crate::manifests::{Manifest, Manifests, list, target_port};
-use crate::{Contract, findings};
-use known::{Found, program};
+use crate::manifests::{Manifest, Manifests, budget, list, target_port};
 use postgres::Login;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-
-findings! {
-    NoQuorum { workload: String, leaving: u64, replicas: u64, because: String } = "no-quorum"
-        => format!("it allows evicting {leaving} of {replicas} pods of {workload}, but {because}");
-}
 
 /// No store has more members, and a manifest may state any number.
 const MOST_MEMBERS: u64 = 1_000;
@@ -61,7 +51,7 @@ pub fn propose(manifests: &Manifests<'_>) -> Proposed {
 pub fn replicated(manifests: &Manifests<'_>) -> (Vec<Value>, Vec<Value>) {
     let mut proposed = Proposed::default();
     for workload in &manifests.workloads {
-        let found = known(manifests, workload).filter(|found| known::is_postgres(found.container));
+        let found = known(manifests, workload).filter(|found| stores::is_postgres(found.container));
         if let Some(found) = found.filter(|found| patroni::decides(workload, found.container)) {
             proposed.postgres(manifests, workload, &found);
         }
@@ -77,23 +67,13 @@ pub fn replicated(manifests: &Manifests<'_>) -> (Vec<Value>, Vec<Value>) {
     (stores.collect(), proposed.secrets.into_iter().map(Row::into_value).collect())
 }
 
-/// Why a known store loses its quorum once its budgets are exhausted; `None` if it does not, or has no budget.
-pub fn without_quorum(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<Finding> {
-    let found = known(manifests, workload).filter(|found| !matches!(found.known, Known::Unclear(_)))?;
-    let replicas = workload.replicas();
-    let (enough, least, because) = quorum(&found.known, replicas, program(found.container));
-    let floor = super::budgets::floor(manifests, workload).filter(|floor| *floor < least && replicas >= enough)?;
-    let workload = workload.name.to_owned();
-    Some(Finding::from(NoQuorum { workload, leaving: replicas - floor, replicas, because }))
-}
-
 /// Contract endpoints for the Services of stores whose protocol clients support.
 pub fn endpoints(manifests: &Manifests<'_>) -> Vec<Value> {
     let mut asked = Vec::new();
     for workload in manifests.workloads.iter().filter(|workload| workload.is_serving()) {
         let uses_tls = Settings::of(manifests, workload).has("tls");
         for container in workload.containers() {
-            let Some((scheme, port)) = known::protocol(container).filter(|_| !uses_tls) else { continue };
+            let Some((scheme, port)) = stores::protocol(container).filter(|_| !uses_tls) else { continue };
             let of = |service: &Manifest| {
                 let mut ports = list(&service.object["spec"], "ports");
                 let outside = ports.find(|it| workload.port(target_port(it)) == Some(port))?["port"].as_u64()?;
@@ -119,29 +99,14 @@ pub fn services_of_stores(objects: &[Value]) -> BTreeSet<(String, String)> {
 
 /// Whether a workload's main container is a store. A cache sidecar does not count.
 pub fn is_store(manifests: &Manifests<'_>, workload: &Workload<'_>) -> bool {
-    main(manifests, workload).is_some_and(known::is_store)
-}
-
-/// The Job that forms a cluster from the members.
-fn init_job<'m, 'a>(manifests: &'m Manifests<'a>, workload: &Workload<'a>) -> Option<&'m Workload<'a>> {
-    let jobs = manifests.workloads.iter().filter(|job| job.kind == "Job" && job.namespace == workload.namespace);
-    jobs.into_iter().find(|job| {
-        let job_settings = Settings::of(manifests, job).text;
-        job_settings.contains("cluster create") && job_settings.contains(workload.name)
-    })
-}
-
-fn replicas_per_primary(manifests: &Manifests<'_>, workload: &Workload<'_>) -> u64 {
-    let job_settings = init_job(manifests, workload).map(|job| Settings::of(manifests, job));
-    let number = job_settings.as_ref().and_then(|job_settings| job_settings.word_after("cluster-replicas"));
-    number.and_then(|number| number.parse().ok()).unwrap_or(1)
+    main(manifests, workload).is_some_and(stores::is_store)
 }
 
 /// Removes the stores and endpoints of a default contract whose servers are replaced: a listener speaks no protocol.
 pub fn remove_replaced(contract: &mut Contract, manifests: &Manifests<'_>, is_replaced: impl Fn(&Value) -> bool) {
     for workload in &manifests.workloads {
         let store = known(manifests, workload).map(|found| found.container);
-        if workload.containers().filter(|it| known::protocol(it).is_some()).chain(store).any(&is_replaced) {
+        if workload.containers().filter(|it| stores::protocol(it).is_some()).chain(store).any(&is_replaced) {
             contract.stores.retain(|store| store.workload.value != workload.name);
             let is_its = |name: &str| manifests.services(workload).any(|service| service.name() == name);
             contract.endpoints.retain(|endpoint| !endpoint.service().is_some_and(is_its));
@@ -219,7 +184,7 @@ impl Proposed {
             .with("minReady", least)
             .with("because", because)
             .with("promise", DRAIN);
-        let low = super::budgets::floor(manifests, workload).filter(|floor| *floor < least);
+        let low = budget::floor(manifests, workload).filter(|floor| *floor < least);
         let unclear = match &found.known {
             Known::Unclear(why) => Some(why.clone()),
             _ => None,
@@ -249,7 +214,7 @@ impl Proposed {
                     "syncInterval": interval});
                 (json!({"nats-jetstream": kind}), 4222, (replicas >= 3).then_some("consensus"))
             }
-            Known::Primary if known::is_postgres(found.container) => {
+            Known::Primary if stores::is_postgres(found.container) => {
                 return self.postgres(manifests, workload, found);
             }
             _ => return,
@@ -375,25 +340,6 @@ fn syncs_log(settings: &Settings) -> bool {
 fn node_timeout_ms(settings: &Settings) -> u64 {
     let stated = settings.directive("cluster-node-timeout").and_then(|text| text.parse().ok());
     stated.unwrap_or(NODE_TIMEOUT_MS)
-}
-
-/// The smallest member count at which a quorum applies, the quorum size, and the reason.
-fn quorum(known: &Known, replicas: u64, program: &str) -> (u64, u64, String) {
-    let most = replicas / 2 + 1;
-    match known {
-        Known::Redis | Known::Primary => (2, 1, "one server has the data".to_owned()),
-        Known::RedisCluster { .. } => {
-            (3, most, format!("a majority of {replicas} members must be available to agree on a failover"))
-        }
-        Known::Sentinels => (3, most, format!("a majority of {replicas} sentinels must agree on a failover")),
-        Known::JetStream | Known::Voting | Known::Unclear(_) => {
-            (3, most, format!("a majority of {replicas} members of {program} must agree"))
-        }
-        // Data placement is unknown, so two lost members may hold two of a row's three copies.
-        Known::Copies => {
-            (3, replicas.saturating_sub(1), "a majority of the usual three copies must be available".to_owned())
-        }
-    }
 }
 
 /// Why the replica count does not fit the kind of store.

@@ -4,7 +4,7 @@
 use crate::contract::workload::Image;
 use crate::finding::Finding;
 use crate::manifests::workload::{PROBES, Workload};
-use crate::manifests::{Manifests, image_name, list};
+use crate::manifests::{Manifests, image, list};
 use crate::pattern;
 use crate::{findings, lint};
 use serde::{Deserialize, Serialize};
@@ -36,7 +36,7 @@ const SERVERS: [&str; 12] = [
 /// A remark that lists the behaviour that is not judged, if there is any.
 pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
     let is_replaced = |container: &Value| {
-        let name = image_name(container["image"].as_str().unwrap_or_default());
+        let name = image::without_tag(container["image"].as_str().unwrap_or_default());
         images.iter().find(|image| pattern::matches(&image.name.value, name)).is_some_and(|it| it.stand_in().is_some())
     };
     let of = |is_it: &dyn Fn(&Workload<'_>, &Value) -> bool| {
@@ -68,8 +68,7 @@ pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
 /// Sidecars of a Job that appear to run forever. Their stand-ins exit, which would hide that the Job never completes.
 fn awaited_servers(job: &Workload<'_>, is_replaced: &dyn Fn(&Value) -> bool) -> Vec<JobSidecar> {
     let is_server = |container: &&Value| {
-        let image = image_name(container["image"].as_str().unwrap_or_default());
-        let program = image.rsplit('/').next().unwrap_or(image);
+        let program = image::program(container["image"].as_str().unwrap_or_default());
         list(container, "ports").next().is_some() || SERVERS.contains(&program)
     };
     let has_others = job.containers().count() > 1;

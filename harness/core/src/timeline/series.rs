@@ -1,7 +1,7 @@
 //! Per-second throughput, errors and latency from a history.
 
-use crate::checkers::latency;
 use crate::history::{Attempt, History, OperationGroup, Outcome};
+use crate::quantile::quantile;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -91,7 +91,7 @@ fn fold(attempts: &[&Attempt], client: &str, part: &str, from_ms: u64, steps: us
 }
 
 fn quantile_ms(sorted_us: &[u64], percent: usize) -> Option<f64> {
-    Some(latency::quantile(sorted_us, percent)? as f64 / 1000.0)
+    Some(quantile(sorted_us, percent)? as f64 / 1000.0)
 }
 
 #[cfg(test)]

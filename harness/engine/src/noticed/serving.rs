@@ -5,6 +5,7 @@ use crate::context::ScenarioContext;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::manifests::selector;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
@@ -50,8 +51,7 @@ impl ScenarioContext {
 }
 
 fn is_of(endpoint: &Endpoint, pod: &Pod) -> bool {
-    pod.namespace().as_deref() == Some(&endpoint.namespace)
-        && endpoint.labels.iter().all(|(key, value)| pod.labels().get(key) == Some(value))
+    pod.namespace().as_deref() == Some(&endpoint.namespace) && selector::carries(pod.labels(), &endpoint.labels)
 }
 
 /// Terminating pods do not count: a `preStop` hook may outlast a stand-in's startup, but not a real program's.

@@ -1,8 +1,9 @@
 //! Recipes for the stand-ins of a system, and for Gauntlet's own pods.
 
 use super::nearest;
-use gauntlet_cluster::images::{AGENT_IMAGE, PROGRAM, listener, without_tag};
+use gauntlet_cluster::images::{AGENT_IMAGE, PROGRAM, listener};
 use gauntlet_core::contract::workload::{Image, ImageSource};
+use gauntlet_core::manifests::image::without_tag;
 use gauntlet_embedded::{ImageSpec, RecipeFile};
 use std::path::Path;
 

@@ -9,8 +9,9 @@ use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::provider::beyond_api::PodLoad;
 use gauntlet_cluster::{apply, ready};
 use gauntlet_core::Error;
-use gauntlet_core::conformance::quantity;
 use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::quantity;
+use gauntlet_core::manifests::selector;
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::core::v1::{Container, Pod};
 use k8s_openapi::kube_aggregator::pkg::apis::apiregistration::v1::APIService;
@@ -164,8 +165,7 @@ impl Publisher {
 
 impl Load {
     fn selects(&self, pod: &Pod) -> bool {
-        pod.metadata.namespace.as_ref() == Some(&self.namespace)
-            && self.labels.iter().all(|(name, value)| pod.labels().get(name) == Some(value))
+        pod.metadata.namespace.as_ref() == Some(&self.namespace) && selector::carries(pod.labels(), &self.labels)
     }
 }
 

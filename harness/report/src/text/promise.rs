@@ -2,7 +2,7 @@
 
 use super::verdict::skipped;
 use crate::promises::{JudgedPromise, NotJudged, PromiseResult};
-use gauntlet_core::contract::accepted::Accepted;
+use gauntlet_core::accepted::Accepted;
 use gauntlet_core::event::RunHeader;
 use gauntlet_core::words::list;
 use gauntlet_core::{CheckResult, Outcome};

@@ -28,6 +28,10 @@ use gauntlet_core::{Check, CheckKind, Control, Error, Finding, Proof, Situation,
 use gauntlet_engine::ScenarioContext;
 use std::time::Duration;
 
+/// The volume being written to was full.
+const VOLUME_FULL: Situation =
+    Situation::unplanned("volume-full", "while the volume is full", "after the volume was full");
+
 check_kinds! {
     pub BACKUP_WITH_ROOM = "backup-with-room", "the backup job succeeds on a volume with enough free space";
     COMPLETE_BACKUP_RESTORES = "complete-backup-restores",
@@ -143,7 +147,7 @@ impl<'a> BackupTrial<'a> {
             let ended = take::await_end(ctx, namespace, &name, within).await.ok();
             let left = room::left(ctx, namespace, &name).await;
             let left = left.map(|all| checks::named_like_backups(&self.target.patterns(), &all.concat()));
-            let check = self.check(INCOMPLETE_BACKUP_REPORTED).when(Situation::VolumeFull);
+            let check = self.check(INCOMPLETE_BACKUP_REPORTED).when(VOLUME_FULL);
             ctx.record(checks::incomplete(&check, ended.as_ref(), left, within));
             Ok(())
         };

@@ -1,8 +1,9 @@
 //! The Traefik of a deployment according to its manifests: its namespace and labels, and which routes it serves. Pure.
 
-use gauntlet_core::contract::model::Labels;
+use gauntlet_core::manifests::image::{program, without_tag};
+use gauntlet_core::manifests::selector::Labels;
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, image_name, list};
+use gauntlet_core::manifests::{Manifest, Manifests, list};
 use serde_json::Value;
 
 /// The API group of early Traefik releases, which v3 does not support.
@@ -31,14 +32,14 @@ impl Instance {
 
     fn of_workload(workload: &Workload<'_>) -> Option<Self> {
         let image = |container: &Value| container["image"].as_str().unwrap_or_default().to_owned();
-        let is_it = |container: &&Value| image_name(&image(container)).rsplit('/').next() == Some("traefik");
+        let is_it = |container: &&Value| program(&image(container)) == "traefik";
         let container = workload.containers().find(is_it)?;
         let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(|it| it.as_str());
         let words: Vec<String> = words.map(str::to_lowercase).collect();
         let crosses = "--providers.kubernetescrd.allowcrossnamespace";
         let entry_point = |word: &String| word.strip_prefix("--entrypoints.")?.split('.').next().map(str::to_owned);
         let image = image(container);
-        let tag = image.strip_prefix(image_name(&image)).unwrap_or_default();
+        let tag = image.strip_prefix(without_tag(&image)).unwrap_or_default();
         let numbers = tag.trim_start_matches([':', 'v']).split(['.', '-', '@']).next().unwrap_or_default();
         Some(Self {
             namespace: workload.namespace.to_owned(),

@@ -21,7 +21,7 @@ use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::event::Phase;
 use gauntlet_core::expectation::Expectation;
 use gauntlet_core::finding::{AsExpected, RequestFailed};
-use gauntlet_core::manifests::workload::selects;
+use gauntlet_core::manifests::selector::selects;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::{
     Check, CheckKind, CheckResult, Error, Finding, Outcome, Situation, Subject, expectation, findings,

@@ -5,7 +5,7 @@
 use super::instance::Instance;
 use crate::ingress::table::{Annotations, Owner, PathKind, Route, service_of};
 use crate::unimplemented::{self, Setting};
-use gauntlet_core::manifests::workload::selects;
+use gauntlet_core::manifests::selector::selects;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use serde::Serialize;
 use serde_json::{Map, Value, json};

@@ -18,6 +18,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::AsExpected;
+use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::manifests::list;
 use gauntlet_core::property::{Compared, PropertyDifference};
 use gauntlet_core::{Check, CheckKind, CheckResult, Control, Error, Finding, Info, Subject, check_kinds, findings};
@@ -101,9 +102,10 @@ impl ReleaseCanary {
 
 /// Whether the deployment has the image of the controller, which then has to work.
 fn deploys_controller(objects: &[Value]) -> bool {
-    objects.iter().flat_map(images::containers).any(|container| {
-        images::without_tag(container["image"].as_str().unwrap_or_default()).ends_with("/argo-rollouts")
-    })
+    objects
+        .iter()
+        .flat_map(images::containers)
+        .any(|container| without_tag(container["image"].as_str().unwrap_or_default()).ends_with("/argo-rollouts"))
 }
 
 /// A deployed object, to be read again.

@@ -1,7 +1,7 @@
 //! Canary releases of Argo Rollouts behind Traefik.
 
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::model::{Only, Ref};
+use gauntlet_core::contract::reference::{Only, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::yaml::Located;

@@ -3,7 +3,7 @@
 
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_core::manifests::list;
-use gauntlet_core::manifests::workload::selects;
+use gauntlet_core::manifests::selector::selects;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::{Value, json};

@@ -1,7 +1,7 @@
 //! The complete Kubernetes API permissions of service accounts.
 
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::model::{Only, Ref};
+use gauntlet_core::contract::reference::{Only, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::yaml::Located;
 use serde::Deserialize;

@@ -8,6 +8,9 @@ use async_trait::async_trait;
 use gauntlet_core::dataset::Snapshot;
 use gauntlet_core::{Error, Seed, Situation};
 
+/// A member of a store that votes was down, and the others were a quorum.
+const PEER_DOWN: Situation = Situation::unplanned("peer-down", "while a peer is down", "after the loss of a peer");
+
 #[async_trait]
 impl TestData for JetStream {
     fn arguments(&self, command: &str, _: &str) -> Vec<String> {
@@ -67,7 +70,7 @@ fn peers(pods: &[String], copied: bool, seed: Seed) -> Vec<Outage> {
     }
     // Losing the last of them breaks the quorum.
     let Some(last) = lost.pop() else { return vec![] };
-    let quorum = Outage { situation: Situation::PeerDown, word: "peer", pods: lost, readable: true, copied: true };
+    let quorum = Outage { situation: PEER_DOWN, word: "peer", pods: lost, readable: true, copied: true };
     let none = Outage { situation: Situation::QuorumLost, word: "quorum", pods: vec![last], readable: false, copied };
     if quorum.pods.is_empty() { vec![none] } else { vec![quorum, none] }
 }

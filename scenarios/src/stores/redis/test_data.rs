@@ -14,6 +14,9 @@ use gauntlet_core::history::SLOTS;
 use gauntlet_core::{Error, Finding, Seed, Situation};
 use serde_json::Value;
 
+/// A whole shard of a store was down.
+const SHARD_DOWN: Situation = Situation::unplanned("shard-down", "while a shard is down", "after the loss of a shard");
+
 /// Types that every shard must hold for a comparison to show anything.
 const KINDS: usize = 6;
 
@@ -91,7 +94,7 @@ impl PartialOutages for Cluster {
         let pods = pods.ok_or_else(|| Error::harness("no shard has a primary"))?;
         let shard = |pods: &Vec<String>| pods.join(" with ");
         members.ctx.report_choice(&shard(&pods), &shards.iter().map(shard).collect::<Vec<String>>());
-        Ok(vec![Outage { situation: Situation::ShardDown, word: "shard", pods, readable: false, copied: false }])
+        Ok(vec![Outage { situation: SHARD_DOWN, word: "shard", pods, readable: false, copied: false }])
     }
 }
 

@@ -3,7 +3,7 @@
 use super::{RouteStatus, Sign, Symptom};
 use gauntlet_core::contract::cause::{Cause, CauseKind};
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::model::Ref;
+use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::workload::{Workload, WorkloadKind};
 use serde_json::{Map, Value};
 

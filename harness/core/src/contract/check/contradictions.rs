@@ -1,14 +1,15 @@
 //! Finds invalid and contradictory values in a contract.
 
 use super::Validation;
-use crate::conformance::quantity;
 use crate::contract::accepted::is_day;
-use crate::contract::model::{Contract, Ref};
+use crate::contract::model::Contract;
 use crate::contract::network::BUILTIN_PEERS;
 use crate::contract::objective::{CLIENTS_WAIT, REQUESTS_PER_SECOND_AT_MOST, SCHEMES, WITH_PORT};
 use crate::contract::policy::Disruption;
+use crate::contract::reference::Ref;
 use crate::contract::store::RestoreStep;
 use crate::contract::workload::{ImageSource, JobPart, Workload};
+use crate::manifests::quantity;
 
 pub(super) fn check(validation: &mut Validation<'_>) {
     document(validation);
@@ -382,7 +383,7 @@ fn migrations(validation: &mut Validation<'_>) {
         if migration.from.value == migration.to.value {
             validation.add(&migration.to, "a migration's `from` and `to` must be different overlays");
         }
-        for name in RestoreStep::missing_workloads(&migration.steps, contract) {
+        for name in contract.missing_workloads(&migration.steps) {
             validation.add(&migration.to, format!("its steps need the workload `{name}`, which does not exist"));
         }
         let Some(to) = contract.overlays.get(&migration.to.value) else { continue };

@@ -1,8 +1,8 @@
 //! Finds dangling references and duplicate names.
 
 use super::Validation;
-use crate::contract::model::Ref;
 use crate::contract::network::BUILTIN_PEERS;
+use crate::contract::reference::Ref;
 use crate::yaml::Located;
 use crate::{expectation, suggest};
 use std::collections::BTreeSet;

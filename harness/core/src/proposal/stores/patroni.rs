@@ -1,7 +1,7 @@
 //! Patroni-managed PostgreSQL clusters: finds the address at which clients reach the current primary.
 
-use super::known::program;
-use super::settings::Settings;
+use crate::manifests::settings::Settings;
+use crate::manifests::stores::program;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, list, target_port};
 use serde_json::Value;

@@ -1,7 +1,7 @@
 //! The connection pools that pods keep to a database.
 
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::model::{Only, Ref};
+use gauntlet_core::contract::reference::{Only, Ref};
 use gauntlet_core::contract::section::Entry;
 use serde::Deserialize;
 

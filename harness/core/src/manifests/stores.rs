@@ -1,8 +1,8 @@
 //! Detects which store a workload is from its containers' images, settings and variables.
 
 use super::settings::Settings;
-use crate::manifests::workload::{Workload, container_ports};
-use crate::manifests::{Manifests, image_name, list};
+use super::workload::{Workload, container_ports};
+use super::{Manifests, image, list};
 use serde_json::Value;
 
 /// The kind of store that a workload is.
@@ -59,7 +59,7 @@ const RAFT_OPTIONS: [&str; 4] = ["initial.cluster", "bootstrap.expect", "raft.ad
 
 /// The program of a container, whatever the registry and the vendor.
 pub fn program(container: &Value) -> &str {
-    image_name(container["image"].as_str().unwrap_or_default()).rsplit('/').next().unwrap_or_default()
+    image::program(container["image"].as_str().unwrap_or_default())
 }
 
 /// The store that a workload is, if it is a known one.
@@ -107,7 +107,7 @@ fn of_container<'a>(
         "redis-sentinel" | "valkey-sentinel" => Some(Known::Sentinels),
         "redis" | "valkey" if is_sentinel(container) => Some(Known::Sentinels),
         "redis" | "redis-cluster" | "valkey" if settings.text.contains("cluster-enabled yes") => {
-            Some(Known::RedisCluster { replicas_per_primary: super::replicas_per_primary(manifests, workload) })
+            Some(Known::RedisCluster { replicas_per_primary: replicas_per_primary(manifests, workload) })
         }
         "redis" | "valkey" => Some(Known::Redis),
         "nats" => settings.is_jetstream().then_some(Known::JetStream),
@@ -177,4 +177,38 @@ fn search(settings: &Settings) -> Known {
         true => Known::Unclear("its nodes do not vote, and the number of data replicas is not specified".to_owned()),
         false => Known::Voting,
     }
+}
+
+/// The smallest member count at which a quorum applies, the quorum size, and the reason.
+pub fn quorum(known: &Known, replicas: u64, program: &str) -> (u64, u64, String) {
+    let most = replicas / 2 + 1;
+    match known {
+        Known::Redis | Known::Primary => (2, 1, "one server has the data".to_owned()),
+        Known::RedisCluster { .. } => {
+            (3, most, format!("a majority of {replicas} members must be available to agree on a failover"))
+        }
+        Known::Sentinels => (3, most, format!("a majority of {replicas} sentinels must agree on a failover")),
+        Known::JetStream | Known::Voting | Known::Unclear(_) => {
+            (3, most, format!("a majority of {replicas} members of {program} must agree"))
+        }
+        // Data placement is unknown, so two lost members may hold two of a row's three copies.
+        Known::Copies => {
+            (3, replicas.saturating_sub(1), "a majority of the usual three copies must be available".to_owned())
+        }
+    }
+}
+
+/// The Job that forms a cluster from the members.
+pub fn init_job<'m, 'a>(manifests: &'m Manifests<'a>, workload: &Workload<'a>) -> Option<&'m Workload<'a>> {
+    let jobs = manifests.workloads.iter().filter(|job| job.kind == "Job" && job.namespace == workload.namespace);
+    jobs.into_iter().find(|job| {
+        let job_settings = Settings::of(manifests, job).text;
+        job_settings.contains("cluster create") && job_settings.contains(workload.name)
+    })
+}
+
+fn replicas_per_primary(manifests: &Manifests<'_>, workload: &Workload<'_>) -> u64 {
+    let job_settings = init_job(manifests, workload).map(|job| Settings::of(manifests, job));
+    let number = job_settings.as_ref().and_then(|job_settings| job_settings.word_after("cluster-replicas"));
+    number.and_then(|number| number.parse().ok()).unwrap_or(1)
 }

@@ -1,5 +1,7 @@
 //! Kubernetes resource quantities.
 
+use serde_json::Value;
+
 /// Suffixes with their factors, binary suffixes first.
 const SUFFIXES: [(&str, f64); 13] = [
     ("Ki", 1024.0),
@@ -28,6 +30,11 @@ pub fn parse(text: &str) -> Option<f64> {
 pub fn is_same(one: &str, other: &str) -> bool {
     let close = |one: f64, other: f64| (one - other).abs() <= one.abs().max(other.abs()) * 1e-9;
     parse(one).zip(parse(other)).is_some_and(|(one, other)| close(one, other))
+}
+
+/// Parses a quantity into cores, bytes or a count.
+pub fn amount(value: &Value) -> Option<f64> {
+    value.as_str().map_or_else(|| value.as_f64(), parse)
 }
 
 #[cfg(test)]

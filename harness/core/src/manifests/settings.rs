@@ -1,7 +1,7 @@
 //! A program's settings: its commands, its variables, and the ConfigMaps that its pods use.
 
-use crate::manifests::workload::Workload;
-use crate::manifests::{Manifests, list};
+use super::workload::Workload;
+use super::{Manifests, list};
 use std::fmt::Write as _;
 
 pub struct Settings {

@@ -1,0 +1,14 @@
+//! Names by which one part of a contract refers to another.
+
+use crate::yaml::Located;
+
+/// A name that must exist elsewhere in the contract.
+pub type Ref = Located<String>;
+
+/// Names of the overlays in which something exists; empty means in all of them.
+pub type Only = Vec<Ref>;
+
+/// Whether something that is limited to these overlays exists in `overlay`.
+pub(super) fn exists(only: &Only, overlay: &str) -> bool {
+    only.is_empty() || only.iter().any(|name| name.value == overlay)
+}

@@ -1,0 +1,53 @@
+//! PodDisruptionBudgets: the workloads that they protect, and how many pods they keep available.
+
+use super::workload::Workload;
+use super::{Manifest, Manifests};
+use serde_json::Value;
+
+/// The long-running workloads whose pods a budget selects.
+pub fn subjects<'m, 'a>(manifests: &'m Manifests<'a>, budget: &'a Manifest) -> impl Iterator<Item = &'m Workload<'a>> {
+    manifests.selected(budget.namespace(), &budget.object["spec"]["selector"]).filter(|workload| workload.is_serving())
+}
+
+/// What a budget allows, in pods.
+pub fn allowance(budget: &Manifest, replicas: u64) -> Option<(&'static str, u64)> {
+    let spec = &budget.object["spec"];
+    let word = if spec["minAvailable"].is_null() { "maxUnavailable" } else { "minAvailable" };
+    Some((word, pods(&spec[word], replicas)?))
+}
+
+/// The minimum number of pods that a workload's budgets keep available; `None` without a budget.
+pub fn floor(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<u64> {
+    let budgets = manifests.of_kind("PodDisruptionBudget");
+    let mine = budgets.filter(|budget| subjects(manifests, budget).next().is_some_and(|w| w.name == workload.name));
+    let floors = mine.filter_map(|budget| {
+        let (word, amount) = allowance(budget, workload.replicas())?;
+        Some(if word == "minAvailable" { amount } else { workload.replicas().saturating_sub(amount) })
+    });
+    floors.min()
+}
+
+/// A number of pods, or a percentage of them, rounded up as Kubernetes does.
+pub fn pods(amount: &Value, replicas: u64) -> Option<u64> {
+    match amount.as_str() {
+        None => amount.as_u64(),
+        Some(text) => {
+            text.strip_suffix('%')?.parse::<u64>().ok().map(|percent| replicas.saturating_mul(percent).div_ceil(100))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn percentages_are_rounded_up() {
+        for (amount, replicas, expected) in
+            [(json!("50%"), 3, Some(2)), (json!(1), 3, Some(1)), (json!("0%"), 3, Some(0)), (json!("half"), 3, None)]
+        {
+            assert_eq!(pods(&amount, replicas), expected, "{amount}");
+        }
+    }
+}

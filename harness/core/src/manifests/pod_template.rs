@@ -1,0 +1,86 @@
+//! Where objects describe their pods.
+
+use serde_json::Value;
+
+/// The kinds of workloads.
+pub const KINDS: [&str; 5] = ["Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob"];
+
+/// The place of the pod template in an object.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Place {
+    /// In the template of the Jobs of a CronJob.
+    CronJob,
+    /// In the template of the Jobs of KEDA's ScaledJob.
+    ScaledJob,
+    /// Where Deployments and most other controllers have it.
+    Controller,
+    /// A pod is its own template.
+    Pod,
+}
+
+impl Place {
+    pub const ALL: [Self; 4] = [Self::CronJob, Self::ScaledJob, Self::Controller, Self::Pod];
+
+    /// The place in an object of this kind, provided that it has pods.
+    pub fn of_kind(kind: &str) -> Self {
+        match kind {
+            "CronJob" => Self::CronJob,
+            "ScaledJob" => Self::ScaledJob,
+            "Pod" => Self::Pod,
+            _ => Self::Controller,
+        }
+    }
+
+    /// The first of these places at which an object of any kind has containers.
+    pub fn find(object: &Value, among: &[Self]) -> Option<Self> {
+        among.iter().copied().find(|place| place.template(object)["spec"]["containers"].is_array())
+    }
+
+    /// The JSON pointer to the pod spec.
+    pub const fn spec_path(self) -> &'static str {
+        match self {
+            Self::CronJob => "/spec/jobTemplate/spec/template/spec",
+            Self::ScaledJob => "/spec/jobTargetRef/template/spec",
+            Self::Controller => "/spec/template/spec",
+            Self::Pod => "/spec",
+        }
+    }
+
+    /// The JSON pointer to the template, which has the pods' `metadata` and `spec`.
+    pub fn path(self) -> &'static str {
+        self.spec_path().strip_suffix("/spec").unwrap_or_default()
+    }
+
+    /// The template; null if the object has none there.
+    pub fn template(self, object: &Value) -> &Value {
+        object.pointer(self.path()).unwrap_or(&Value::Null)
+    }
+}
+
+/// The JSON pointer to the pod spec of an object whose pods a run adapts. `None` for other kinds.
+pub fn spec_path(object: &Value) -> Option<&'static str> {
+    let kind = object["kind"].as_str()?;
+    let is_rollout = kind == "Rollout" && object["apiVersion"] == "argoproj.io/v1alpha1";
+    (KINDS.contains(&kind) || ["Pod", "ReplicaSet"].contains(&kind) || is_rollout)
+        .then(|| Place::of_kind(kind).spec_path())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_kind_and_the_shape_lead_to_the_same_template() {
+        let pod = serde_json::json!({"spec": {"containers": []}});
+        for (kind, spec) in [
+            ("Pod", pod["spec"].clone()),
+            ("Deployment", serde_json::json!({"template": pod})),
+            ("CronJob", serde_json::json!({"jobTemplate": {"spec": {"template": pod}}})),
+            ("ScaledJob", serde_json::json!({"jobTargetRef": {"template": pod}})),
+        ] {
+            let object = serde_json::json!({"spec": spec});
+            assert_eq!(Place::find(&object, &Place::ALL), Some(Place::of_kind(kind)));
+            assert_eq!(*Place::of_kind(kind).template(&object), pod, "{kind}");
+        }
+    }
+}
