@@ -23,6 +23,7 @@
 //! - [`procedures`]: documented commands, run verbatim
 //! - [`worker`]: losing the workers that process clients' jobs
 //! - [`backup`]: scheduled backups, and restores
+//! - `job_end`: waits for the end of a Job
 //!
 //! No scenario names a system: everything specific to one comes from the contract.
 
@@ -36,6 +37,7 @@ pub mod drain;
 pub mod driver;
 pub mod experiment;
 pub mod ingress;
+mod job_end;
 mod lasting_pods;
 pub mod monitoring;
 pub mod network;

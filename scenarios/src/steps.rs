@@ -1,8 +1,7 @@
 //! Runs the steps that a contract documents, such as a restore from a backup or a migration between overlays. Only
 //! steps in the contract are run.
 
-use crate::backup::names;
-use crate::backup::take::await_end;
+use crate::job_end::await_end;
 use crate::workload::pods;
 use gauntlet_cluster::apply::NotApplied;
 use gauntlet_cluster::exec::{self, ContainerRef};
@@ -92,7 +91,7 @@ impl Procedure<'_> {
         match step {
             RestoreStep::DeletePod { pod } => self.delete_pod(pod).await,
             RestoreStep::Exec { pod, command } => {
-                let command: Vec<String> = command.iter().map(|word| names::fill(word, self.time)).collect();
+                let command: Vec<String> = command.iter().map(|word| fill(word, self.time)).collect();
                 self.execute(pod, &command).await
             }
             RestoreStep::AwaitReady { workload } => self.await_ready(workload).await,
@@ -123,7 +122,7 @@ impl Procedure<'_> {
             return Err(Stopped::Failed("there is no such CronJob".to_owned()));
         };
         let env: BTreeMap<String, String> =
-            env.iter().map(|(name, value)| (name.clone(), names::fill(value, self.time))).collect();
+            env.iter().map(|(name, value)| (name.clone(), fill(value, self.time))).collect();
         jobs::create(access, self.namespace, jobs::from_template(&template, job, &self.ctx.run, &env)).await?;
         self.succeed(job).await
     }
@@ -228,4 +227,9 @@ impl Procedure<'_> {
         }
         Err(Stopped::Failed(format!("it exited with {}: {}", output.code, output.stderr.trim())))
     }
+}
+
+/// Substitutes the timestamp into the pattern.
+pub fn fill(pattern: &str, time: &str) -> String {
+    pattern.replace("{time}", time)
 }

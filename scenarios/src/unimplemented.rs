@@ -1,9 +1,7 @@
 //! Results of an imitated controller that has met settings which it does not implement. Pure.
 
-use crate::ingress::routes::SilentRoutes;
-use crate::ingress::settings::IngressMistake;
 use gauntlet_core::words::list;
-use gauntlet_core::{CheckResult, Finding, Outcome, findings};
+use gauntlet_core::{CheckResult, Outcome, findings};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -24,7 +22,7 @@ pub struct Setting {
 pub fn qualified(result: CheckResult, controller: &str, settings: impl IntoIterator<Item = Setting>) -> CheckResult {
     let could_change = |setting: &Setting| match result.outcome {
         Outcome::Held => true,
-        Outcome::Broken => setting.can_repair && !is_certain(&result.finding),
+        Outcome::Broken => setting.can_repair,
         _ => false,
     };
     let names: BTreeSet<String> =
@@ -36,41 +34,9 @@ pub fn qualified(result: CheckResult, controller: &str, settings: impl IntoItera
     result.check.not_judged(UnimplementedSettings { controller, settings })
 }
 
-/// Whether a failure was read from the manifests, and not observed through the imitation.
-fn is_certain(finding: &Finding) -> bool {
-    finding.is::<IngressMistake>() || finding.read::<SilentRoutes>().is_some_and(|routes| !routes.mistakes.is_empty())
-}
-
 /// The fields of an object that are set and not `known`, as settings that can change a result either way.
 pub fn fields(object: &Value, known: &[&str]) -> Vec<Setting> {
     let set = object.as_object().into_iter().flatten().filter(|(_, value)| !value.is_null());
     let unknown = set.filter(|(name, _)| !known.contains(&name.as_str()));
     unknown.map(|(name, _)| Setting { name: name.clone(), can_repair: true }).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::ingress::routes::ROUTES_ANSWER;
-    use crate::ingress::table::MissingBackend;
-    use gauntlet_core::Check;
-    use gauntlet_core::finding::AsExpected;
-
-    #[test]
-    fn a_result_stands_only_if_no_setting_that_was_left_out_could_change_it() {
-        let check = Check::new("ingress.routes", ROUTES_ANSWER, "routes");
-        let mistakes = [("/".to_owned(), Finding::from(MissingBackend))].into();
-        let certain = check.broken(SilentRoutes { mistakes, last_seen: [].into() });
-        let (held, observed) = (check.held(AsExpected), check.broken(Finding::quote("502")));
-        for (result, can_repair, expected) in [
-            (&held, None, Outcome::Held),
-            (&held, Some(false), Outcome::NotJudged),
-            (&observed, Some(false), Outcome::Broken),
-            (&observed, Some(true), Outcome::NotJudged),
-            (&certain, Some(true), Outcome::Broken),
-        ] {
-            let setting = can_repair.map(|can_repair| Setting { name: "a".to_owned(), can_repair });
-            assert_eq!(qualified(result.clone(), "nginx", setting).outcome, expected, "{result:?} {can_repair:?}");
-        }
-    }
 }

@@ -8,7 +8,7 @@ use gauntlet_core::verdict::{FaultId, FaultRecord, SkipReason};
 use gauntlet_core::{
     Check, Control, ExitCode, Finding, Metric, Observations, Proof, RunId, Seed, Subject, Verdict, names,
 };
-use gauntlet_engine::setup::OverlayNote;
+use gauntlet_engine::system::OverlayNote;
 use gauntlet_engine::{Scenario, plan};
 use gauntlet_report::terminal::{Style, Terminal};
 use gauntlet_report::{RunModel, table};

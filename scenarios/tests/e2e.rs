@@ -19,7 +19,7 @@ use gauntlet_engine::diagnostics::DiagnosticsOptions;
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::plan::Planned;
 use gauntlet_engine::retained::Keep;
-use gauntlet_engine::setup::System;
+use gauntlet_engine::system::System;
 use gauntlet_engine::{Options, RerunCommand, Scenario, run};
 use gauntlet_provider_embedded::{Embedded, clusters_at_once};
 use gauntlet_report::text;
@@ -141,7 +141,11 @@ fn parts_are_complete() -> Result<(), Failed> {
         scenarios_of(part)?;
         systems.retain(|system| system != part.system);
     }
-    if systems.is_empty() { Ok(()) } else { Err(format!("add parts of {systems:?} to scenarios/tests/parts/mod.rs").into()) }
+    if systems.is_empty() {
+        Ok(())
+    } else {
+        Err(format!("add parts of {systems:?} to scenarios/tests/parts/mod.rs").into())
+    }
 }
 
 /// Limits which parts run at the same time.

@@ -185,7 +185,7 @@ impl From<Expectation> for Promised {
             at: Some(expectation.url()),
             quote: None,
             unconfirmed: false,
-            judged_by: None,
+            judged_by: BTreeSet::new(),
             judged_in: None,
             absent_program: None,
         }

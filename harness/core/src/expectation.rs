@@ -220,6 +220,7 @@ impl Expectation {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::collections::BTreeSet;
 
     #[test]
     fn every_expectation_has_an_id_and_a_reason_of_its_own() {

@@ -68,7 +68,7 @@ fn metrics_api(authority: &str) -> Value {
         "apiVersion": "apiregistration.k8s.io/v1", "kind": "APIService", "metadata": {"name": METRICS_API},
         "spec": {
             "group": "metrics.k8s.io", "version": "v1beta1", "groupPriorityMinimum": 100, "versionPriority": 100,
-            "service": {"namespace": "kube-system", "name": "node-metrics", "port": embedded_node::server::PORT},
+            "service": {"namespace": "kube-system", "name": "node-metrics", "port": embedded_node::PORT},
             "caBundle": authority,
         },
     })

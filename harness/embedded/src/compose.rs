@@ -124,7 +124,8 @@ async fn serve_nodes(
         addresses.iter().map(ToString::to_string).chain([bootstrap::METRICS_HOST.to_owned()]).collect();
     let tls = pki.for_api_server(&names)?;
     for address in addresses {
-        let listener = network.listen((address, server::PORT).into()).await.doing(|| "listen for the API server")?;
+        let listener =
+            network.listen((address, embedded_node::PORT).into()).await.doing(|| "listen for the API server")?;
         parts.add("server of a node", always_ok(server::serve(nodes.agent().clone(), listener, tls.clone())));
     }
     Ok(())

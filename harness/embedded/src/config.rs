@@ -13,11 +13,7 @@ use embedded_node::image::ImageSpec;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::control_plane::Programs;
-use crate::error::Error;
-
-/// Names the directory that holds the state of all clusters.
-pub const STATE_DIR_VARIABLE: &str = "GAUNTLET_STATE_DIR";
+use crate::error::{Error, STATE_DIR_VARIABLE};
 
 /// The cgroup that holds one cgroup per cluster, in every hierarchy.
 pub(crate) const CGROUP_PARENT: &str = "gauntlet";
@@ -364,6 +360,18 @@ impl Paths {
 /// The directory that holds one directory per cluster.
 pub(crate) fn clusters_in(state_dir: &Path) -> PathBuf {
     state_dir.join("clusters")
+}
+
+/// The programs of one version of Kubernetes on this machine.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Programs {
+    /// As in `1.34.3`.
+    pub version: String,
+    pub etcd: PathBuf,
+    pub api_server: PathBuf,
+    pub controller_manager: PathBuf,
+    pub scheduler: PathBuf,
 }
 
 #[cfg(test)]

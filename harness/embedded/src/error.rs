@@ -6,6 +6,9 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
+/// Names the directory that holds the state of all clusters.
+pub(crate) const STATE_DIR_VARIABLE: &str = "GAUNTLET_STATE_DIR";
+
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// See the module's description. [`Error::remedy`] says what to do next.
@@ -65,10 +68,10 @@ impl Error {
             Self::UserNamespaceForbidden { .. } => "run it as root".into(),
             Self::MissingProgram { package, .. } => format!("apt-get install {package}"),
             Self::StateDir { .. } => {
-                format!("name another directory in {}", crate::config::STATE_DIR_VARIABLE)
+                format!("name another directory in {STATE_DIR_VARIABLE}")
             }
             Self::DiskFull { .. } => {
-                format!("free some space, or name a directory on another disk in {}", crate::config::STATE_DIR_VARIABLE)
+                format!("free some space, or name a directory on another disk in {STATE_DIR_VARIABLE}")
             }
             Self::Port { .. } => "choose another port, or none and let the system choose".into(),
             Self::Running { .. } => "stop it first, or choose another id".into(),

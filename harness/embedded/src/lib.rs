@@ -15,6 +15,7 @@
 //! - `compose`: the parts put together; `nodes`: the nodes among them; `power`: stopping and freezing them; `provisioner`: their volumes; `bootstrap`: the objects every cluster has; `readiness`: when it can be used
 //! - `control_plane`: Kubernetes' own programs, also as a [`LoneApiServer`]; `reach`: the cluster's access to programs
 //! - [`sweep`]: finding and removing a cluster's leftovers
+//! - `termination`: the signals that end a process
 //!
 //! Nothing here knows of the harness: a cluster is reached by its kubeconfig and its admin socket.
 
@@ -44,11 +45,12 @@ mod server;
 pub mod state;
 mod supervisor;
 pub mod sweep;
+mod termination;
 mod user_namespace;
 
 pub use bootstrap::METRICS_API;
 pub use clean::{clean, clean_dead, stop};
-pub use control_plane::Programs;
+pub use config::Programs;
 pub use control_plane::lone::LoneApiServer;
 pub use embedded_apimachinery::delays::{Delay, DelayKind};
 pub use embedded_network::egress::AllowedHost;

@@ -11,7 +11,6 @@ use std::process::{Child, Command, ExitCode, ExitStatus, Stdio};
 use std::time::Duration;
 
 use nix::sched::{CloneFlags, unshare};
-use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
 
 use crate::config::{Config, Paths};
@@ -19,6 +18,7 @@ use crate::error::{Doing, Error, Result};
 use crate::id_map::Ids;
 use crate::protocol::{INSIDE, Report, SUBCOMMAND};
 use crate::state::{Claim, how_ended, last_words};
+use crate::termination::termination_signal;
 use crate::{preflight, sweep, user_namespace};
 
 /// How long the server may take to end by itself. There is nothing to save: its data goes with it.
@@ -136,17 +136,6 @@ fn spawn_server(program: &Path, paths: &Paths, log_mode: u32) -> Result<Child> {
     // The namespace is for children of the thread that made it, which can start no other thread then.
     let spawned = std::thread::spawn(spawn).join();
     spawned.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-}
-
-pub(crate) async fn termination_signal() {
-    let (Ok(mut terminate), Ok(mut interrupt)) = (signal(SignalKind::terminate()), signal(SignalKind::interrupt()))
-    else {
-        return std::future::pending().await;
-    };
-    tokio::select! {
-        _ = terminate.recv() => {}
-        _ = interrupt.recv() => {}
-    }
 }
 
 type Exit = Result<io::Result<ExitStatus>, oneshot::error::RecvError>;

@@ -2,7 +2,8 @@
 
 use crate::bus::Emitter;
 use crate::excerpt;
-use crate::setup::{Stages, System};
+use crate::stages::Stages;
+use crate::system::System;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use gauntlet_cluster::Cluster;

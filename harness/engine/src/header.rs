@@ -1,10 +1,10 @@
 //! The run header, and the public names that are exempt from redaction.
 
+use crate::options::Options;
 use crate::plan::{self, Planned};
 use crate::rerun::RerunCommand;
-use crate::run::Options;
 use crate::scenario::Scenario;
-use crate::setup::System;
+use crate::system::System;
 use gauntlet_cluster::images;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::Promise;

@@ -1,8 +1,7 @@
 //! Values that Gauntlet invented for a deployment without a contract. A failure that they may have caused is not the
 //! deployment's.
 
-use crate::context::ScenarioContext;
-use crate::setup::System;
+use crate::system::System;
 use gauntlet_cluster::images::PROGRAM;
 use gauntlet_cluster::startup::Problem;
 use gauntlet_cluster::view::Snapshot;
@@ -26,13 +25,6 @@ impl System {
         let pod = problem.pod_in(snapshot).filter(|_| may_be_cause);
         let used = |pod| used(&self.contract.prerequisites, json!(pod), problem.container.as_deref());
         pod.map_or_else(Vec::new, used)
-    }
-}
-
-impl ScenarioContext {
-    /// The values that Gauntlet invented and that may be the cause of a problem: see [`unless_invented`].
-    pub fn invented_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
-        self.release.system.invented_values(problem, snapshot)
     }
 }
 

@@ -4,7 +4,6 @@
 //! - [`scenario`]: the scenario trait; [`context`]: the scenario context
 //! - `experiment`: faults, from injection to recovery; `results`: recording check results
 //! - `rollout`: waiting for pods to be replaced
-//! - `noticed`: background checks that run in every scenario
 //! - `overload`: whether the machine was too busy for probes to be answered in time
 //! - `outside`: addresses of Ingress and Gateway hosts
 //! - [`bus`]: events to disk and to their consumers, in one order
@@ -15,7 +14,7 @@
 //! - [`plan`]: which scenarios run, and which are skipped and why
 //! - [`release`]: the deployed release of a system, and the one to upgrade to
 //! - [`setup`]: from an overlay to a system in its steady state
-//! - [`startup`]: why a system does not come up; `start_logs`: the logs that are read meanwhile
+//! - [`startup`]: why a system does not come up
 //! - [`invented`]: failures that values which Gauntlet invented may have caused
 //! - [`histories`]: client histories and check inputs, as files
 //! - [`listing`]: the files of a system, by digest
@@ -24,9 +23,15 @@
 //! - [`recorder`]: records pod changes and Kubernetes Events while a scenario runs
 //! - [`mod@run`]: the top-level run
 //! - [`clean`]: healing what dead runs left
+//! - [`system`]: the system under test, and its rendered objects
+//! - `stages`: stages and progress as events
+//! - `containers`: ends and restarts of containers
+//! - `options`: the configuration of a run
+//! - `shared`: what the workers of a run share
 
 pub mod bus;
 pub mod clean;
+mod containers;
 pub mod context;
 pub mod diagnostics;
 mod diagnostics_session;
@@ -37,7 +42,7 @@ mod header;
 pub mod histories;
 pub mod invented;
 mod listing;
-mod noticed;
+mod options;
 mod outside;
 mod overload;
 pub mod phases;
@@ -53,14 +58,17 @@ mod rollout;
 pub mod run;
 pub mod scenario;
 pub mod setup;
-mod start_logs;
+mod shared;
+mod stages;
 pub mod startup;
 mod subjects;
 mod supplies;
+pub mod system;
 pub mod worker;
 
 pub use context::ScenarioContext;
 pub use header::redactor;
+pub use options::Options;
 pub use rerun::RerunCommand;
-pub use run::{Options, run};
+pub use run::run;
 pub use scenario::{Plan, Scenario, any_of};

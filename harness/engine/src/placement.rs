@@ -1,7 +1,7 @@
 //! Records where a scenario's pods are when it begins, and compares that with the run that is repeated.
 
 use crate::context::ScenarioContext;
-use crate::run::Shared;
+use crate::shared::Shared;
 use gauntlet_core::event::Event;
 use gauntlet_core::findings;
 use gauntlet_core::placement::{self, Placement};

@@ -1,7 +1,7 @@
 //! Which scenarios run, in which order, and which are skipped and why. Decided before anything is started.
 
 use crate::scenario::Scenario;
-use crate::setup::System;
+use crate::system::System;
 use gauntlet_cluster::Kubernetes;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::scenario::ClusterNeed;

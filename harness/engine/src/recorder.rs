@@ -2,9 +2,8 @@
 
 use crate::bus::{Emitter, now_us};
 use crate::context::ScenarioContext;
+use crate::context::noticed::{PodAddresses, ServingPods, Warnings};
 use crate::diagnostics_session::DiagnosticsSession;
-use crate::noticed::PodAddresses;
-use crate::noticed::{ServingPods, Warnings};
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use gauntlet_cluster::namespace_ownership::RunNamespaces;

@@ -2,14 +2,13 @@
 //! a packaged program or from a cluster without a way out. Pure.
 
 use crate::release::Release;
-use crate::setup::System;
 use gauntlet_cluster::images;
 use gauntlet_cluster::startup::{Problem, Workload};
 use gauntlet_core::Error;
 use gauntlet_core::manifests::list;
 use gauntlet_core::proposal::official_image_meant;
 use gauntlet_core::startup::StartupCause;
-use gauntlet_core::supply::{Supplies, Supply};
+use gauntlet_core::supply::Supply;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -24,13 +23,6 @@ pub(crate) const WAYS_OUT: [&str; 3] = [
 /// What shells and the runtime say of a command or a file that is not there.
 const ABSENT: [&str; 4] =
     [": not found", "command not found", "executable file not found", "no such file or directory"];
-
-/// The supplies of the images that these objects of a system run under their own names.
-pub(crate) fn used(all: &Supplies, system: &System, objects: &[Value]) -> Supplies {
-    let names =
-        objects.iter().flat_map(images::names).filter(|name| !images::has_stand_in(name, &system.contract.images));
-    names.filter_map(|name| Some((name.to_owned(), all.get(name)?.clone()))).collect()
-}
 
 /// A problem for each container whose image does not exist.
 pub(crate) fn missing(release: &Release) -> Vec<Problem> {

@@ -1,6 +1,6 @@
 //! A worker runs scenarios sequentially. It reuses a cluster while that stays healthy, and otherwise creates a new one.
 
-use crate::context::{EventProgress, ScenarioContext};
+use crate::context::ScenarioContext;
 use crate::diagnostics;
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::folder::Folder;
@@ -10,10 +10,12 @@ use crate::plan::{Planned, skip_reason, too_few_nodes};
 use crate::recorder::Recorder;
 use crate::release::{self, Release};
 use crate::retained::{self, Keep};
-use crate::run::{GivenUp, Shared, StartFailure};
-use crate::setup::{self, Deployed, Deployer, Stages, System, elapsed_ms};
+use crate::setup::{self, Deployed, Deployer};
+use crate::shared::{GivenUp, Shared, StartFailure};
+use crate::stages::{EventProgress, Stages, elapsed_ms};
 use crate::startup::{self, NotUp};
 use crate::subjects;
+use crate::system::System;
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::open_faults::{heal_all, still_open};
 use gauntlet_cluster::node_loss::NODES_PER_ZONE;

@@ -1,7 +1,8 @@
 //! Looks for a release: in the folder that the user names, in the cache, on the machine, and then at its sources.
 
+use crate::machine::{installed, search_path};
 use crate::notice::notice;
-use crate::source::Source;
+use crate::release::Source;
 use crate::{Release, lock, releases, version};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -19,9 +20,6 @@ const CACHE_VARIABLE: &str = "GAUNTLET_CACHE_DIR";
 
 /// Root's cache, which all users read.
 const SYSTEM_CACHE: &str = "/var/cache/gauntlet";
-
-/// Folders that are searched even if `PATH` omits them: cron's is `/usr/bin:/bin`.
-const SYSTEM_FOLDERS: [&str; 4] = ["/usr/local/bin", "/usr/local/sbin", "/usr/sbin", "/sbin"];
 
 /// The interval between notices while a source works.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
@@ -172,22 +170,15 @@ async fn with_progress<T>(what: &str, folder: &Path, work: impl Future<Output = 
 
 /// The path of a program, whatever its version. One of the [tools](releases::tools) may be in the named folder or the cache.
 pub fn find(name: &str) -> Option<PathBuf> {
-    let folders = match releases::tools().iter().find(|release| release.programs.contains(&name)) {
-        Some(release) => Finder::default().folders(release).into_iter().map(|(folder, _)| folder).collect(),
-        None => search_path(),
-    };
-    folders.into_iter().map(|folder| folder.join(name)).find(|program| program.is_file())
+    let tools = releases::tools();
+    let Some(release) = tools.iter().find(|release| release.programs.contains(&name)) else { return installed(name) };
+    let folders = Finder::default().folders(release);
+    folders.into_iter().map(|(folder, _)| folder.join(name)).find(|program| program.is_file())
 }
 
 /// A command for the program that [`find`] returns. It cannot be started if there is none.
 pub fn command(name: &str) -> tokio::process::Command {
     tokio::process::Command::new(find(name).unwrap_or_else(|| name.into()))
-}
-
-/// The folders with this machine's programs, in order. An embedded cluster uses the same ones.
-pub fn search_path() -> Vec<PathBuf> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    std::env::split_paths(&path).chain(SYSTEM_FOLDERS.map(PathBuf::from)).collect()
 }
 
 #[cfg(test)]

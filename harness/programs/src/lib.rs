@@ -4,15 +4,20 @@
 //! - [`Finder`]: the places where they are looked for, and the cache
 //! - [`source`]: Debian, conda-forge, upstream's releases and PyPI
 //! - [`version`]: what programs report; [`notice`]: progress for the user
+//! - `release`: a [`Release`], and the trait of its sources
+//! - `machine`: the programs that are installed
 
 mod finder;
 mod kubernetes;
 mod lock;
+mod machine;
 pub mod notice;
+mod release;
 pub mod releases;
 pub mod source;
 pub mod version;
 
-pub use finder::{Finder, Found, command, find, search_path};
+pub use finder::{Finder, Found, command, find};
 pub use kubernetes::Kubernetes;
-pub use releases::Release;
+pub use machine::search_path;
+pub use release::{Release, Source};

@@ -1,36 +1,11 @@
 //! The programs that Gauntlet can fetch, each with its sources in the order in which they are tried.
 
-use crate::source::Source;
+use crate::Kubernetes;
+use crate::release::{Release, Source};
 use crate::source::apt::Debian;
 use crate::source::conda::Conda;
 use crate::source::pypi::Pypi;
 use crate::source::upstream::{Download, Upstream};
-use crate::{Kubernetes, version};
-
-/// Programs that come together, in one version.
-pub struct Release {
-    pub name: &'static str,
-    pub version: String,
-    pub programs: &'static [&'static str],
-    /// The oldest version, as major and minor, that does as well if the machine has it. `None` if only this one does.
-    pub oldest: Option<(u32, u32)>,
-    pub sources: Vec<Box<dyn Source>>,
-}
-
-impl Release {
-    /// Whether a program that reports this about its version will do.
-    pub fn is_met_by(&self, reported: &str) -> bool {
-        match self.oldest {
-            Some(oldest) => version::numbers(reported).unwrap_or_default() >= oldest,
-            None => version::first(reported) == Some(&self.version),
-        }
-    }
-
-    /// The name of its folder in the cache.
-    pub fn folder(&self) -> String {
-        format!("{}-{}", self.name, self.version)
-    }
-}
 
 /// The releases of one program each, which [`crate::find`] knows by its name.
 pub fn tools() -> [Release; 6] {

@@ -1,8 +1,10 @@
 //! The summary text of broken promises, shared by all reports.
 
 use crate::model::{RunModel, ScenarioOutcome};
+use crate::text;
 use crate::text::check::summary;
-use gauntlet_core::CheckResult;
+use gauntlet_core::startup::NotStarted;
+use gauntlet_core::{CheckResult, Outcome, Verdict};
 
 /// A promise that was broken in a scenario.
 pub struct Broken<'a> {
@@ -55,6 +57,29 @@ impl Broken<'_> {
 /// What was expected, and what was seen.
 pub fn seen(result: &CheckResult) -> String {
     format!("expected: {}; seen: {}", result.check.title(), result.finding)
+}
+
+impl ScenarioOutcome {
+    /// The reasons why the scenario did not pass: each broken promise, followed by its checks.
+    pub fn reasons(&self, run: &RunModel) -> Vec<String> {
+        match self.verdict {
+            Verdict::Failed => {
+                let broken = of(run, self);
+                broken.iter().flat_map(Broken::lines).chain(self.not_up_either()).collect()
+            }
+            _ => text::verdict::reasons(&self.verdict, &self.observations),
+        }
+    }
+
+    /// Other workloads that were not ready when the startup failure became certain.
+    fn not_up_either(&self) -> impl Iterator<Item = String> {
+        let others = self
+            .observations
+            .checks
+            .iter()
+            .filter(|result| result.outcome == Outcome::Unknown && result.finding.is::<NotStarted>());
+        others.filter_map(summary).map(|why| format!("also not ready: {why}"))
+    }
 }
 
 #[cfg(test)]

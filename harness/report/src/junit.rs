@@ -5,13 +5,13 @@
 //! test case, so the file is never empty. Promises form a separate suite with one test case each, so the other test
 //! cases keep their names.
 
-use crate::baseline;
 use crate::model::{RunModel, ScenarioOutcome};
-use crate::promises::{JudgedPromise, NotJudged, PromiseResult};
+use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
 use crate::reporter::Reporter;
 use crate::text;
 use crate::text::metric;
 use crate::text::verdict::{control, reasons};
+use crate::{baseline, promises};
 use chrono::DateTime;
 use gauntlet_core::baseline::Comparison;
 use gauntlet_core::verdict::FaultRecord;
@@ -92,7 +92,7 @@ fn as_jenkins_allows(text: &str) -> String {
 
 /// A suite with a test case for each promise; none where the contract has no promise.
 fn promises(run: &RunModel) -> Option<TestSuite> {
-    let (promises, name) = (run.judged_promises(), format!("gauntlet.{}.promises", system(run)));
+    let (promises, name) = (promises::of(run), format!("gauntlet.{}.promises", system(run)));
     let mut suite = TestSuite::new(name.as_str());
     suite.set_time(Duration::ZERO);
     suite.add_test_cases(promises.iter().map(|promise| {
@@ -131,7 +131,7 @@ fn run_properties(run: &RunModel) -> Vec<Property> {
         Property::new("system", header.system.as_str()),
         Property::new("overlay", header.overlay.as_str()),
     ];
-    let judged = text::promise::headline(&run.judged_promises());
+    let judged = text::promise::headline(&promises::of(run));
     properties.extend(judged.map(|judged| Property::new("promises", judged)));
     properties.extend(header.mutant.as_deref().map(|mutant| Property::new("mutant", mutant)));
     let remarks = header.remarks.iter().chain(&run.remarks);

@@ -17,6 +17,7 @@
 //! - [`stream`]: events as they happen, for other programs
 //! - [`page`]: the HTML report
 //! - [`times`]: durations of stages and phases
+//! - [`promise_result`]: the results that a promise can have
 
 pub mod audit;
 pub mod baseline;
@@ -28,6 +29,7 @@ pub mod markdown;
 pub mod matrix;
 pub mod model;
 pub mod page;
+pub mod promise_result;
 pub mod promises;
 pub mod recheck;
 pub mod repeats;

@@ -1,12 +1,12 @@
 //! The verdicts as Markdown for CI job summaries: broken promises first, then a table.
 
-use crate::baseline;
 use crate::broken::{self, Broken};
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::promises::by_section;
 use crate::repeats;
 use crate::reporter::Reporter;
 use crate::text;
+use crate::{baseline, promises};
 use gauntlet_core::baseline::{Change, Comparison};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Metric, Verdict};
@@ -112,7 +112,7 @@ fn compared(comparison: &Comparison) -> String {
 
 /// The table of promises and their results, grouped by document section.
 fn promises(run: &RunModel) -> String {
-    let promises = run.judged_promises();
+    let promises = promises::of(run);
     let Some(headline) = text::promise::headline(&promises) else { return String::new() };
     let mut rows = String::new();
     for (section, promises) in by_section(&promises) {

@@ -1,7 +1,5 @@
 //! The model of a run. It is built once from the events, and every report is rendered from it.
 
-use crate::broken::{self, Broken};
-use crate::promises::{self, JudgedPromise};
 use crate::text;
 use crate::timeline::{At, ScenarioTimeline};
 use crate::times::Times;
@@ -9,7 +7,6 @@ use gauntlet_core::accepted::Accepted;
 use gauntlet_core::baseline::{Comparison, Measurement};
 use gauntlet_core::digest::Digest;
 use gauntlet_core::event::{Event, Promised, Record, RunHeader, Stage};
-use gauntlet_core::startup::NotStarted;
 use gauntlet_core::supply::{Supplies, Supply};
 use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::{CheckResult, ExitCode, Finding, Metric, Observations, Outcome, Verdict};
@@ -209,11 +206,6 @@ impl RunModel {
         planned.map(String::as_str).filter(|name| self.outcome(name).is_none()).collect()
     }
 
-    /// The result of each promise of the contract. Empty if there are no promises.
-    pub fn judged_promises(&self) -> Vec<JudgedPromise<'_>> {
-        promises::of(self)
-    }
-
     /// The label of a result. It is never "held" if the program responsible for the promise did not run.
     pub fn word(&self, result: &CheckResult) -> &'static str {
         text::promise::word_of_check(self.header.as_ref(), result)
@@ -335,27 +327,6 @@ fn scope(accepted: &Accepted) -> String {
 }
 
 impl ScenarioOutcome {
-    /// The reasons why the scenario did not pass: each broken promise, followed by its checks.
-    pub fn reasons(&self, run: &RunModel) -> Vec<String> {
-        match self.verdict {
-            Verdict::Failed => {
-                let broken = broken::of(run, self);
-                broken.iter().flat_map(Broken::lines).chain(self.not_up_either()).collect()
-            }
-            _ => text::verdict::reasons(&self.verdict, &self.observations),
-        }
-    }
-
-    /// Other workloads that were not ready when the startup failure became certain.
-    fn not_up_either(&self) -> impl Iterator<Item = String> {
-        let others = self
-            .observations
-            .checks
-            .iter()
-            .filter(|result| result.outcome == Outcome::Unknown && result.finding.is::<NotStarted>());
-        others.filter_map(text::check::summary).map(|why| format!("also not ready: {why}"))
-    }
-
     /// Failures that are accepted, each with the reason.
     pub fn accepted(&self, run: &RunModel) -> Vec<String> {
         let checks = self.observations.checks.iter();

@@ -1,102 +1,10 @@
 //! The result of each promise in a run: held, broken, or not judged with a reason. Shared by all reports.
 
 use crate::model::{RunModel, ScenarioOutcome};
-use gauntlet_core::accepted::Accepted;
-use gauntlet_core::event::Promised;
+use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
 use gauntlet_core::verdict::{Reason, SkipReason};
 use gauntlet_core::{Capability, CheckResult, Outcome, Verdict};
 use std::collections::BTreeSet;
-
-/// A promise of the contract with its result in the run.
-#[derive(Debug, Clone, PartialEq)]
-pub struct JudgedPromise<'a> {
-    pub promised: &'a Promised,
-    pub result: PromiseResult<'a>,
-}
-
-/// The combined result of a promise's checks.
-#[derive(Debug, Clone, PartialEq)]
-pub enum PromiseResult<'a> {
-    Held,
-    /// All judged checks held, but `open` could not be judged.
-    HeldInPart {
-        open: &'a CheckResult,
-    },
-    /// All judged checks held, but these scenarios judge it too and have no result for it.
-    HeldWithout {
-        scenarios: BTreeSet<&'a str>,
-    },
-    /// The settings are as promised, but the program that enforces them did not run.
-    Configured {
-        program: &'a str,
-    },
-    Broken {
-        scenarios: BTreeSet<&'a str>,
-    },
-    /// Broken, which is known and accepted.
-    Accepted {
-        failure: &'a CheckResult,
-        entry: Option<&'a Accepted>,
-    },
-    NotJudged(NotJudged<'a>),
-}
-
-/// Why a promise was not judged.
-#[derive(Debug, Clone, PartialEq)]
-pub enum NotJudged<'a> {
-    /// No entry of the contract refers to it on this overlay.
-    NoEntry,
-    /// The contract of this bundled system judges it.
-    OtherSystem {
-        system: &'a str,
-    },
-    /// None of the scenarios that judge it was selected.
-    NotSelected {
-        scenarios: BTreeSet<&'a str>,
-    },
-    /// The cluster cannot do what these scenarios need.
-    Capabilities {
-        scenarios: BTreeSet<&'a str>,
-        missing: BTreeSet<Capability>,
-    },
-    Skipped {
-        scenario: &'a str,
-        reason: &'a SkipReason,
-    },
-    Inconclusive {
-        scenarios: BTreeSet<&'a str>,
-    },
-    /// Judging it needs the real program or more time.
-    Open {
-        check: &'a CheckResult,
-    },
-    /// The promise is unconfirmed.
-    Unconfirmed,
-    /// The run ended before these scenarios.
-    Ended {
-        scenarios: BTreeSet<&'a str>,
-    },
-    /// These scenarios ran, but found nothing to check for it.
-    NothingFound {
-        scenarios: BTreeSet<&'a str>,
-    },
-}
-
-impl JudgedPromise<'_> {
-    /// Whether the promise applies to this overlay.
-    pub fn is_of_overlay(&self) -> bool {
-        !matches!(self.result, PromiseResult::NotJudged(NotJudged::OtherSystem { .. }))
-    }
-
-    pub fn is_judged(&self) -> bool {
-        !matches!(self.result, PromiseResult::NotJudged(_))
-    }
-
-    /// The document section from the promise's reference: `Security` for `guide.md, Security; Scaling`.
-    pub fn section(&self) -> &str {
-        section(&self.promised.reference)
-    }
-}
 
 /// Every promise of the contract with its result, in the order of the contract.
 pub fn of(run: &RunModel) -> Vec<JudgedPromise<'_>> {
@@ -114,11 +22,6 @@ pub fn by_section<'a, 'b>(promises: &'b [JudgedPromise<'a>]) -> Vec<(&'b str, Ve
         }
     }
     sections
-}
-
-fn section(reference: &str) -> &str {
-    let behind_document = reference.split_once(", ").map_or(reference, |(_, place)| place);
-    behind_document.split([',', ';']).next().unwrap_or_default().trim()
 }
 
 /// Combines the checks of a promise or expectation into its result.

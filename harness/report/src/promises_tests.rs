@@ -3,7 +3,7 @@
 use super::*;
 use crate::model::tests::{finished, header, observations, skipped};
 use crate::text::promise::{by_result, headline, why, word};
-use gauntlet_core::event::{Event, Record, RunHeader};
+use gauntlet_core::event::{Event, Promised, Record, RunHeader};
 use gauntlet_core::property::Compared;
 use gauntlet_core::verdict::MissingCapability;
 use gauntlet_core::{Finding, Observations};

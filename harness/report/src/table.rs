@@ -1,11 +1,11 @@
 //! The final table of a run's verdicts, as text.
 
-use crate::baseline;
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::promises::by_section;
 use crate::repeats::{self, Repeated};
 use crate::text;
 use crate::text::metric::{reads_as_zero, with_limit};
+use crate::{baseline, promises};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::terminal::printable;
 use gauntlet_core::verdict::SkipReason;
@@ -94,7 +94,7 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
 
 /// How many promises were judged, and the result of each.
 fn promises_by_result(run: &RunModel) -> String {
-    let promises = run.judged_promises();
+    let promises = promises::of(run);
     let groups = text::promise::by_result(&promises);
     let groups = groups.iter().flat_map(|group| wrapped_to(&format!("  {group}"), 0, usize::MAX));
     text::promise::headline(&promises).into_iter().chain(groups).map(|line| line + "\n").collect()
@@ -102,7 +102,7 @@ fn promises_by_result(run: &RunModel) -> String {
 
 /// Renders every promise with its result and reason, by document section, for verbose output.
 pub fn promises(run: &RunModel) -> String {
-    let promises = run.judged_promises();
+    let promises = promises::of(run);
     let mut text = String::new();
     for (section, promises) in by_section(&promises) {
         let _ = writeln!(text, "{}", printable(section));

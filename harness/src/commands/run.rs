@@ -14,7 +14,7 @@ use gauntlet_engine::diagnostics;
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::plan::{self, Planned};
 use gauntlet_engine::retained::Keep;
-use gauntlet_engine::setup::System;
+use gauntlet_engine::system::System;
 use gauntlet_engine::{Options, run as engine_run};
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::stream::Stream;

@@ -7,7 +7,7 @@ use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::proposal::add_stand_ins;
 use gauntlet_core::supply::{Supplies, Supply};
 use gauntlet_core::{Error, suggest};
-use gauntlet_engine::setup::System;
+use gauntlet_engine::system::System;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

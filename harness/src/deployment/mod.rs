@@ -22,7 +22,7 @@ use gauntlet_core::manifests::apart;
 use gauntlet_core::proposal::{DefaultContract, Source, default_contract};
 use gauntlet_core::{Contract, Error, Finding, expectation, findings, lint, suggest};
 use gauntlet_engine::phases::Inputs;
-use gauntlet_engine::setup::System;
+use gauntlet_engine::system::System;
 use gauntlet_systems as systems;
 use manifests::{Read, STANDARD_INPUT};
 use namespace::namespace_advice;

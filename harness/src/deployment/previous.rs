@@ -7,7 +7,7 @@ use gauntlet_cluster::overlay;
 use gauntlet_cluster::startup::{Workload, workloads};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Contract, Error};
-use gauntlet_engine::setup::System;
+use gauntlet_engine::system::System;
 use serde_json::Value;
 use std::path::Path;
 use std::sync::Arc;

@@ -1,7 +1,8 @@
 //! Repository conventions that a test can check: allowed dependencies between crates, and a doc comment on every
 //! module. [`dependencies`] checks third-party crates, [`documents`] the form of the documentation, [`vocabulary`]
-//! retired words.
+//! retired words, [`cycles`] imports between modules.
 
+mod cycles;
 mod dependencies;
 mod documents;
 mod scenario_pages;

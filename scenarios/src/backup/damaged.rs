@@ -3,6 +3,7 @@
 use super::names as files;
 use super::restore;
 use super::take::{self, Target};
+use crate::steps;
 use gauntlet_chaos::cut::CutFile;
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::event::Phase;
@@ -47,7 +48,7 @@ pub(super) async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>, k
     let (pattern, entries) = (&target.backup.files, take::list(ctx, target).await?);
     let times = entries.iter().filter_map(|entry| files::time_in(pattern, &entry.path));
     let time = times.max().ok_or_else(|| Error::harness("the backup that was restored is gone"))?;
-    let file = files::fill(pattern, time);
+    let file = steps::fill(pattern, time);
     let control = Control::from(Proof::Shown(BackupsRestored.into()));
     let mut tried = Vec::new();
     for &damage in kinds {

@@ -1,16 +1,13 @@
 //! Names of backup files: the contract's pattern with `{time}` and `{stream}`, and the timestamp in a name.
 
+use crate::steps::fill;
+
 /// The time in a path that fits the pattern: `YYYYMMDDTHHMMSSZ`, the same wherever the pattern has it.
 pub fn time_in<'a>(pattern: &str, path: &'a str) -> Option<&'a str> {
     let (before, after) = pattern.split_once("{time}")?;
     let rest = path.strip_prefix(before)?;
     let time = rest.get(..TIME.len()).filter(|text| is_time(text))?;
     (fill(after, time) == rest[TIME.len()..]).then_some(time)
-}
-
-/// Substitutes the timestamp into the pattern.
-pub fn fill(pattern: &str, time: &str) -> String {
-    pattern.replace("{time}", time)
 }
 
 /// The patterns of all artefacts of one backup: one for each stream, where the pattern has a place for it.

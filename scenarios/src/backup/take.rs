@@ -3,6 +3,7 @@
 use super::names;
 use super::section::Backup;
 use crate::driver;
+use crate::job_end::await_end;
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::claims::{Claim, MOUNT};
 use gauntlet_cluster::jobs::{self, Ended};
@@ -160,13 +161,6 @@ pub async fn remark_on_delays(ctx: &ScenarioContext, namespace: &str, name: &str
     } else if failed.iter().any(|problem| may_be_too_early(problem, &snapshot, &policies)) {
         ctx.remark(JobFailedEarly { job: name.to_owned() });
     }
-}
-
-/// # Errors
-/// It did not end in time: what was last seen.
-pub async fn await_end(ctx: &ScenarioContext, namespace: &str, name: &str, within: Duration) -> Result<Ended, Error> {
-    let ended = |snapshot: &gauntlet_cluster::view::Snapshot| jobs::ended(snapshot, namespace, name);
-    ctx.view().until(&format!("the job {name} to end"), within, ctx.progress(), ended).await
 }
 
 /// Everything on the claim.

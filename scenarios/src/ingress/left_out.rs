@@ -2,11 +2,11 @@
 //!
 //! Rules: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration, "Annotations" and "ConfigMap".
 
-use super::promises::{HTTPS_REDIRECT, SESSION_AFFINITY, TIMEOUTS_AS_SET, TLS_VERSIONS};
-use super::routes::{ROUTES_ANSWER, SLOW_RESPONSE_ARRIVES, WEBSOCKET_STAYS};
-use super::settings::{CORS_AS_SET, RATE_LIMITED};
+use super::kinds::{
+    CERTIFICATE_SERVED, CORS_AS_SET, HTTPS_REDIRECT, RATE_LIMITED, ROUTES_ANSWER, SESSION_AFFINITY,
+    SLOW_RESPONSE_ARRIVES, TIMEOUTS_AS_SET, TLS_VERSIONS, WEBSOCKET_STAYS,
+};
 use super::table::{ANNOTATIONS, Owner};
-use super::termination::CERTIFICATE_SERVED;
 use super::tls_versions::CONFIG_MAP;
 use crate::unimplemented::Setting;
 use gauntlet_core::manifests::{Manifest, list};

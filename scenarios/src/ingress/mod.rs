@@ -10,17 +10,23 @@
 //! - `termination`: the certificates that nginx serves, and what clients get in a handshake
 //! - `settings`: Ingress settings other than routing: `certificates`, `cors` and `rate`
 //! - `promises`: what annotations promise to clients: `redirect`, `timeouts`, `affinity` and `tls_versions`
+//! - `kinds`: the kinds of checks
+//! - `answers`: whether a pod answers on each route
+//! - `results`: the checks of an Ingress, and the recording of their results
 
 mod affinity;
+mod answers;
 mod certificates;
 mod cors;
 mod credentials;
+mod kinds;
 mod left_out;
 mod nginx;
 mod promises;
 pub(crate) mod proxy;
 mod rate;
 mod redirect;
+mod results;
 pub(crate) mod routes;
 pub(crate) mod settings;
 pub(crate) mod table;

@@ -3,19 +3,11 @@
 //!
 //! Rules: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations, and the same for its defaults.
 
+use super::proxy::{PLAIN_PORT, PORT, TLS_PORT};
 use super::table::{PathKind, Route};
 use super::{affinity, cors, rate, redirect, tls_versions};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
-
-/// The port for requests that count as HTTPS, but are not encrypted.
-pub const PORT: u16 = 8080;
-
-/// The port for plain HTTP requests.
-pub const PLAIN_PORT: u16 = 8081;
-
-/// The port on which nginx terminates TLS.
-pub const TLS_PORT: u16 = 8443;
 
 /// The name of the default server, which has the default certificate.
 pub const DEFAULT_SERVER: &str = "_";

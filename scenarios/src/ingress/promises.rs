@@ -2,26 +2,20 @@
 //! session affinity and TLS versions.
 
 use super::affinity::{self, Visits};
+use super::answers::OtherStatus;
+use super::kinds::{HTTPS_REDIRECT, SESSION_AFFINITY, TIMEOUTS_AS_SET, TLS_VERSIONS};
 use super::proxy::Proxy;
-use super::routes::{IDLE, OtherStatus};
-use super::settings::{IngressMistake, IngressMistakes, as_set, check, has, record};
+use super::results::{IngressMistake, IngressMistakes, as_set, check, has, record};
 use super::table::{Annotations, Owner, Route};
+use super::timeouts::IDLE;
 use super::{nginx, redirect, timeouts, tls_versions};
 use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::finding::{NoReadyPod, OneReadyPod, RequestFailed};
-use gauntlet_core::{Check, CheckKind, CheckResult, Finding, check_kinds, findings};
+use gauntlet_core::{Check, CheckKind, CheckResult, Finding, findings};
 use gauntlet_engine::ScenarioContext;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
-
-check_kinds! {
-    pub HTTPS_REDIRECT = "https-redirect", "the Ingress {subject} redirects HTTP to HTTPS";
-    pub SESSION_AFFINITY = "session-affinity", "the Ingress {subject} routes a returning client to the same pod";
-    pub TIMEOUTS_AS_SET = "timeouts-as-set",
-        "the Ingress {subject} keeps idle connections open for its configured timeouts";
-    pub TLS_VERSIONS = "tls-versions", "the Ingress {subject} offers exactly the configured TLS versions";
-}
 
 findings! {
     TimeoutsConfigured { reason: NoSilence } = "timeouts-configured" => timeouts_configured(*reason);

@@ -1,7 +1,6 @@
 //! Gauntlet's nginx, run with the namespace and labels of the ingress-nginx controller, so that the same
 //! NetworkPolicies admit it. Likewise for Traefik.
 
-use super::nginx::{PLAIN_PORT, PORT, TLS_PORT};
 use crate::workload::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::ready::is_ready;
@@ -240,3 +239,12 @@ impl<'a> Proxy<'a> {
         self.component.remove().await
     }
 }
+
+/// The port for requests that count as HTTPS, but are not encrypted.
+pub const PORT: u16 = 8080;
+
+/// The port for plain HTTP requests.
+pub const PLAIN_PORT: u16 = 8081;
+
+/// The port on which nginx terminates TLS.
+pub const TLS_PORT: u16 = 8443;

@@ -2,8 +2,7 @@
 //!
 //! Rule: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations, "Server-side HTTPS enforcement through redirect".
 
-use super::nginx::PLAIN_PORT;
-use super::proxy::Response;
+use super::proxy::{PLAIN_PORT, Response};
 use super::table::{Annotations, Route, boolean, means_no};
 use gauntlet_core::{Finding, findings};
 

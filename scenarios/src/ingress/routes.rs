@@ -2,12 +2,15 @@
 //! nginx in place of the cluster's. A pod must answer, and WebSockets must stay open where the contract says so. Certificates and annotations must work as
 //! configured.
 
+use super::answers::{OtherStatus, SilentRoutes, silent, undeclared};
+use super::kinds::{ROUTES_ANSWER, SLOW_RESPONSE_ARRIVES, WEBSOCKET_STAYS};
 use super::nginx::configuration;
 use super::promises::NoSilence;
-use super::proxy::{Proxy, Response};
+use super::proxy::Proxy;
 use super::table::{Owner, Route, routes, subject};
 use super::termination::Termination;
-use super::{affinity, credentials, settings, traefik};
+use super::timeouts::IDLE;
+use super::{affinity, credentials, results, settings, traefik};
 use crate::workload::ask_once;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
@@ -15,29 +18,12 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{AsExpected, RequestFailed};
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::manifests::undeclared::UndeclaredPorts;
-use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
+use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, Subject, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
-use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-check_kinds! {
-    pub ROUTES_ANSWER = "routes-answer", "every route of the Ingress {subject} leads to a pod that answers";
-    pub SLOW_RESPONSE_ARRIVES = "slow-response-arrives",
-        "the Ingress {subject} waits more than a minute for an HTTP response";
-    pub WEBSOCKET_STAYS = "websocket-stays", "a WebSocket through the Ingress {subject} stays open while it is idle";
-}
-
 findings! {
-    #[derive(Deserialize)]
-    pub SilentRoutes { mistakes: BTreeMap<String, Finding>, last_seen: BTreeMap<String, String> } = "silent-routes"
-        => {
-            let mistakes = mistakes.iter().map(|(url, mistake)| (url.clone(), mistake.to_string()));
-            gauntlet_core::words::lines(&mistakes.chain(last_seen.clone()).collect())
-        }
-        => "{finding}";
-    pub OtherStatus { url: String, status: u16 } = "other-status" => format!("{url} answers with {status}");
     ResponseNotDelayed { url: String } = "response-not-delayed"
         => format!("{url} did not delay its response: only a stand-in does so on request");
     RoutesLeadOutside { urls: Vec<String> } = "routes-lead-outside"
@@ -45,12 +31,6 @@ findings! {
     pub NoIngress = "no-ingress" => "it has no Ingress";
     NoIngressToService = "no-ingress-to-service" => "no Ingress leads to a Service of the deployment";
 }
-
-/// NetworkPolicies and DNS pick up new pods with a delay.
-const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
-
-/// Longer than proxies wait by default, in seconds.
-pub const IDLE: u64 = 65;
 
 /// No idle connection test starts after this, so that the scenario meets its deadline.
 const SILENCE_BEGINS_WITHIN: Duration = Duration::from_secs(300);
@@ -139,7 +119,7 @@ impl IngressRoutes {
             let answering = own.iter().copied().filter(|route| !is_silent(&route.url()));
             let answering: Vec<&Route> = answering.collect();
             let check = check(ctx, ingress, ROUTES_ANSWER);
-            settings::record(
+            results::record(
                 ctx,
                 ingress,
                 match undeclared(ctx, &own) {
@@ -151,7 +131,7 @@ impl IngressRoutes {
                 },
             );
             if let Some(result) = termination.judge(ctx, &proxy, ingress, &own).await {
-                settings::record(ctx, ingress, result);
+                results::record(ctx, ingress, result);
             }
             let (has_websocket, ()) =
                 tokio::join!(stays_open(ctx, &proxy, ingress, &own), slow_responses(ctx, &proxy, ingress, &answering));
@@ -194,52 +174,15 @@ fn record_absent(ctx: &ScenarioContext, routes: &[Route]) {
 }
 
 fn check(ctx: &ScenarioContext, ingress: Owner<'_>, name: CheckKind) -> Check {
-    let promised = settings::entries(ctx, ingress).first().copied();
+    let promised = results::entries(ctx, ingress).first().copied();
     let promise = promised.and_then(|ingress| ingress.promise.as_ref());
     let check = ctx.check(name, promise.map_or(expectation::INGRESS_ROUTES.id, |promise| promise.as_str()));
     check.when(Situation::NoFault).about(subject(ctx.deployed_objects(), "Ingress", ingress))
 }
 
-/// Why an answer proves nothing about the real program: a route leads to a port on which only its stand-in is known to
-/// listen.
-pub fn undeclared(ctx: &ScenarioContext, routes: &[&Route]) -> Option<Finding> {
-    let mut addresses = routes.iter().filter_map(|route| route.backend.as_ref().ok());
-    let port = addresses.find_map(|to| ctx.undeclared_ports().iter().find(|port| port.is_behind_address(to)))?;
-    Some(Finding::from(UndeclaredPorts { ports: vec![port.clone()] }))
-}
-
-/// Routes with a backend on which no pod answers: the last error for each URL.
-pub async fn silent(ctx: &ScenarioContext, proxy: &Proxy<'_>, routes: &[&Route]) -> BTreeMap<String, String> {
-    let mut silent = BTreeMap::new();
-    let led = routes.iter().filter(|route| route.backend.is_ok());
-    for url in led.map(|route| route.url()).collect::<BTreeSet<String>>() {
-        let look = async || match proxy.ask(&url, None).await {
-            Ok(answer) if answer.is_from_pod() => Ok(()),
-            Ok(Response { status, .. }) => Err(format!("no pod answers: {}", reason(status))),
-            Err(why) => Err(why),
-        };
-        if let Err(late) = ctx.poll_until(&format!("an answer on {url}"), ANSWERS_WITHIN, look).await {
-            silent.insert(url, late.last_seen);
-        }
-    }
-    silent
-}
-
-/// Explains a status that nginx itself returned.
-fn reason(status: u16) -> String {
-    match status {
-        404 => "no rule matches this URL (404)".to_owned(),
-        502 => "its Service has no ready pods, or nothing listens on their port (502)".to_owned(),
-        504 => {
-            "connections time out, e.g. because no NetworkPolicy admits the controller to that port (504)".to_owned()
-        }
-        status => format!("status {status}"),
-    }
-}
-
 /// Checks that idle WebSockets stay open on the contract's WebSocket routes. Returns whether there were any.
 async fn stays_open(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner<'_>, routes: &[&Route]) -> bool {
-    let promised = settings::entries(ctx, ingress).into_iter();
+    let promised = results::entries(ctx, ingress).into_iter();
     let mut is_tried = false;
     let paths: Vec<&String> =
         promised.flat_map(|ingress| &ingress.routes).filter(|route| route.websocket).map(|route| &route.path).collect();
@@ -249,20 +192,20 @@ async fn stays_open(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner<'_>
         let check = check(ctx, ingress, WEBSOCKET_STAYS);
         let finding = match proxy.ask(&route.url(), Some(IDLE)).await {
             Ok(answer) if answer.status == 101 => {
-                settings::record(ctx, ingress, check.held(Finding::took(Duration::from_secs(IDLE), None)));
+                results::record(ctx, ingress, check.held(Finding::took(Duration::from_secs(IDLE), None)));
                 continue;
             }
             Ok(answer) => Finding::from(OtherStatus { url: route.url(), status: answer.status }),
             Err(message) => Finding::from(RequestFailed { url: route.url(), message }),
         };
-        settings::record(ctx, ingress, check.broken(finding));
+        results::record(ctx, ingress, check.broken(finding));
     }
     is_tried
 }
 
 /// Checks that nginx waits for a delayed response on the routes where the contract says that responses may be slow.
 async fn slow_responses(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner<'_>, routes: &[&Route]) {
-    let promised = settings::entries(ctx, ingress).into_iter();
+    let promised = results::entries(ctx, ingress).into_iter();
     let paths: Vec<&String> = promised
         .flat_map(|ingress| &ingress.routes)
         .filter(|route| route.slow_responses)
@@ -272,7 +215,7 @@ async fn slow_responses(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner
         let Some(route) = routes.iter().find(|route| route.path == *path) else { continue };
         let (check, url) = (check(ctx, ingress, SLOW_RESPONSE_ARRIVES), route.url());
         let answer = proxy.ask_with_delay(&url, IDLE).await;
-        settings::record(
+        results::record(
             ctx,
             ingress,
             match answer {

@@ -2,17 +2,18 @@
 //! `promises`.
 
 use super::certificates::{self, CertificateInSecret, Host};
+use super::cors;
+use super::kinds::{CERTIFICATE_FITS, CORS_AS_SET, RATE_LIMITED};
 use super::promises::{NoSilence, Promises};
 use super::proxy::{Burst, Proxy};
 use super::rate::{self, Limit};
-use super::table::{ANNOTATIONS, Annotations, Owner, Route, is_about, subject};
-use super::{cors, left_out};
-use crate::unimplemented;
+use super::results::{IngressMistake, as_set, check, entries, has, record};
+use super::table::{ANNOTATIONS, Annotations, Owner, Route};
 use gauntlet_cluster::access::error_message;
 use gauntlet_core::contract::policy::Ingress;
-use gauntlet_core::finding::{AsExpected, RequestFailed, by_name};
+use gauntlet_core::finding::RequestFailed;
 use gauntlet_core::words::list;
-use gauntlet_core::{Check, CheckKind, CheckResult, Finding, Situation, check_kinds, expectation, findings, pattern};
+use gauntlet_core::{Check, CheckResult, Finding, findings, pattern};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
@@ -21,18 +22,7 @@ use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-check_kinds! {
-    CERTIFICATE_FITS = "certificate-fits", "certificates of the Ingress {subject} are valid and match its hosts";
-    pub CORS_AS_SET = "cors-as-set",
-        "the Ingress {subject} allows CORS requests from the configured origins and no others";
-    pub RATE_LIMITED = "rate-limited", "the Ingress {subject} refuses requests above its limit, and none below";
-}
-
 findings! {
-    pub IngressMistake { mistake: Finding } = "ingress-mistake" => &mistake.message;
-    pub IngressMistakes { mistakes: BTreeMap<String, Vec<Finding>> } = "ingress-mistakes"
-        => by_name(mistakes)
-        => "{finding}";
     RateLimitTooHigh { per_second: u32 } = "rate-limit-too-high"
         => format!("one client cannot exceed the limit of {per_second} requests per second");
     CertificatesNotRead { hosts: Vec<String> } = "certificates-not-read"
@@ -56,34 +46,6 @@ findings! {
 
 /// Earlier requests count against the rate limit for a while.
 const FORGOTTEN_WITHIN: Duration = Duration::from_secs(20);
-
-/// The entries of the contract for an Ingress.
-pub fn entries<'a>(ctx: &'a ScenarioContext, ingress: Owner<'_>) -> Vec<&'a Ingress> {
-    ctx.deployment().ingresses().filter(|entry| is_about(entry, ctx.deployed_objects(), ingress)).collect()
-}
-
-pub fn check(
-    ctx: &ScenarioContext,
-    ingress: Owner<'_>,
-    name: CheckKind,
-    is_promised: impl Fn(&Ingress) -> bool,
-) -> Check {
-    let mut promised = entries(ctx, ingress).into_iter();
-    let promise = promised.find(|promised| is_promised(promised)).and_then(|ingress| ingress.promise.as_ref());
-    let check = ctx.check(name, promise.map_or(expectation::INGRESS_SETTINGS.id, |promise| promise.as_str()));
-    check.when(Situation::NoFault).about(subject(ctx.deployed_objects(), "Ingress", ingress))
-}
-
-/// Records a result that was seen through nginx, unless a setting that it leaves out could change it.
-pub fn record(ctx: &ScenarioContext, ingress: Owner<'_>, result: CheckResult) {
-    let settings = left_out::affecting(ctx.deployed_objects(), ingress, result.check.id.name());
-    ctx.record(unimplemented::qualified(result, "the ingress controller", settings));
-}
-
-pub fn has(annotation: &str) -> impl Fn(&Ingress) -> bool {
-    let name = format!("{ANNOTATIONS}{annotation}");
-    move |ingress: &Ingress| ingress.annotations.contains_key(&name)
-}
 
 /// Judges the annotations of an Ingress on routes where pods answer. `no_silence` is why no connection is to be left silent
 /// for more than a minute.
@@ -173,14 +135,6 @@ pub async fn answers_preflights(
         }
     }
     as_set(check, mistakes)
-}
-
-/// Whether nothing is wrong on any address or host.
-pub fn as_set(check: &Check, mistakes: BTreeMap<String, Vec<Finding>>) -> CheckResult {
-    match mistakes.is_empty() {
-        true => check.held(AsExpected),
-        false => check.broken(IngressMistakes { mistakes }),
-    }
 }
 
 /// Sends a burst below the rate limit, then one above it.

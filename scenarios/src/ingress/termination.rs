@@ -3,24 +3,21 @@
 //! Rule: kubernetes.github.io/ingress-nginx/user-guide/tls, "Default SSL Certificate".
 
 use super::certificates::{self, Host};
+use super::kinds::CERTIFICATE_SERVED;
 use super::nginx::{DEFAULT_SERVER, Tls, key_file};
 use super::proxy::Proxy;
-use super::settings::{CertificateUnreadable, as_set, check, entries, is_judged};
+use super::results::{as_set, check, entries};
+use super::settings::{CertificateUnreadable, is_judged};
 use super::table::{Owner, Route};
 use super::tls_versions;
 use gauntlet_core::finding::RequestFailed;
-use gauntlet_core::{CheckResult, Error, check_kinds};
+use gauntlet_core::{CheckResult, Error};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use rustls::pki_types::UnixTime;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-
-check_kinds! {
-    pub CERTIFICATE_SERVED = "certificate-served",
-        "TLS clients of the Ingress {subject} get a valid certificate for their host";
-}
 
 /// The host name in the certificate that ingress-nginx generates for itself.
 const DEFAULT_HOST: &str = "ingress.local";

@@ -54,6 +54,9 @@ pub fn outlasts<'a>(seconds: u64, setting: impl Fn(&str) -> Option<&'a str>) -> 
     time.is_some_and(|time| time > seconds)
 }
 
+/// Longer than proxies wait by default, in seconds.
+pub const IDLE: u64 = 65;
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -2,8 +2,8 @@
 //! Alertmanager.
 
 use super::excuses::{Excuses, Failure};
+use super::judge::{Judge, SEEN_WITHIN};
 use super::prometheus::{Prometheus, Side};
-use super::scrape::{Judge, SEEN_WITHIN};
 use super::waits;
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_core::contract::policy::{Alert, words};

@@ -1,7 +1,7 @@
 //! Example series that trigger an alert: taken from the contract, derived from an expression that compares one
 //! metric with a number, or built from the labels of live targets.
 
-use super::scrape::of_monitor;
+use super::prometheus::of_monitor;
 use gauntlet_core::contract::policy::Alert;
 use gauntlet_core::contract::series::{Course, Series};
 use gauntlet_core::duration::HumanDuration;

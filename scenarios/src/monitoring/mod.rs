@@ -10,11 +10,13 @@
 //! - `prometheus`: the harness Prometheus, placed where the cluster's would run, and its API
 //! - `cause`: example series under which an alert has to fire
 //! - `waits`: replays those series against the deployed rules with `promtool`
+//! - `judge`: what the checks of `scrape` and `alerts` have in common
 
 mod alerts;
 mod cause;
 mod discovery;
 mod excuses;
+mod judge;
 mod kube_state;
 mod prometheus;
 mod relabelings;

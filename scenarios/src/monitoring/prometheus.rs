@@ -5,6 +5,7 @@ use super::targets::{Target, configuration, gone};
 use crate::workload::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
 use gauntlet_core::Error;
+use gauntlet_core::manifests::list;
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use serde_json::{Value, json};
@@ -216,6 +217,15 @@ fn container(side: Side) -> Value {
         format!("--web.listen-address=0.0.0.0:{}", side.port()),
     ]);
     container
+}
+
+/// The active targets of a monitor.
+pub(super) fn of_monitor<'a>(seen: &'a Value, monitor: &str) -> Vec<&'a Value> {
+    let is_of_monitor = |target: &&Value| {
+        let pool = target["scrapePool"].as_str().unwrap_or_default();
+        pool.rsplit_once('/').is_some_and(|(name, _)| name == monitor)
+    };
+    list(seen, "activeTargets").filter(is_of_monitor).collect()
 }
 
 #[cfg(test)]

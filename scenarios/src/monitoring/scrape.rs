@@ -5,8 +5,9 @@
 
 use super::alerts::ALERT_SILENT;
 use super::excuses::{Excuses, Failure, not_applied};
+use super::judge::{Judge, SEEN_WITHIN};
 use super::kube_state;
-use super::prometheus::{Prometheus, Settings, Side};
+use super::prometheus::{Prometheus, Settings, Side, of_monitor};
 use super::relabelings::{self, Changes, LeftOut};
 use super::targets::{Live, rules, targets, unimplemented_settings, without_monitor, without_waiting};
 use crate::unimplemented;
@@ -23,7 +24,7 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::selector::Labels;
-use gauntlet_core::{Check, CheckKind, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Info, check_kinds, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::Api;
@@ -32,7 +33,6 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
-use std::time::Duration;
 
 check_kinds! {
     METRIC_THERE = "metric-there", "the metric {subject} exists";
@@ -44,9 +44,6 @@ findings! {
         => format!("a stand-in without metrics runs in place of the program that exports {metric}");
     NoMonitoringPromised = "no-monitoring-promised" => "the contract promises no monitoring";
 }
-
-/// Targets are scraped and rules evaluated every 5 s; network policies apply to a new pod with a delay.
-pub(super) const SEEN_WITHIN: Duration = Duration::from_secs(45);
 
 pub struct MonitoringScrape;
 
@@ -150,18 +147,7 @@ fn identity(deployment: Deployment<'_>, monitoring: &Monitoring) -> PodIdentity 
     }
 }
 
-pub(super) struct Judge<'a> {
-    pub ctx: &'a ScenarioContext,
-    pub monitoring: &'a Monitoring,
-    pub excuses: Excuses,
-}
-
 impl Judge<'_> {
-    pub fn check(&self, name: CheckKind, subject: &str) -> Check {
-        let promise = self.monitoring.promise.as_ref().map_or("", |promise| promise.as_str());
-        self.ctx.check(name, promise).when(Situation::NoFault).about(Subject::entry(subject))
-    }
-
     async fn targets(&self, prometheus: &Prometheus<'_>, rejected: &BTreeMap<String, Finding>) {
         for target in &self.monitoring.targets {
             if rejected.contains_key(&target.name) {
@@ -264,15 +250,6 @@ fn scraped(check: &Check, failure: Option<Finding>, found: Found, left_out: &[Le
 /// Whether a series belongs to a metric: a histogram has several.
 fn is_of(series: &str, metric: &str) -> bool {
     series.strip_prefix(metric).is_some_and(|rest| ["", "_bucket", "_sum", "_count", "_total"].contains(&rest))
-}
-
-/// The active targets of a monitor.
-pub(super) fn of_monitor<'a>(seen: &'a Value, monitor: &str) -> Vec<&'a Value> {
-    let is_of_monitor = |target: &&Value| {
-        let pool = target["scrapePool"].as_str().unwrap_or_default();
-        pool.rsplit_once('/').is_some_and(|(name, _)| name == monitor)
-    };
-    list(seen, "activeTargets").filter(is_of_monitor).collect()
 }
 
 /// A monitor's targets that have never been scraped successfully, with the reason. A monitor without targets is listed

@@ -1,10 +1,10 @@
 //! Adds an ephemeral probe container to every real pod. For pods that reject it, a stand-in pod probes instead, and
 //! they serve only as destinations.
 
-use super::members::{Member, ProbeSource, Role};
 use super::parties::{LIVES_FOR, Names, PREFIX, StandInPod};
 use super::plan::Who;
 use super::policies::Subject;
+use super::prober::{Member, ProbeSource, Role};
 use futures::future::join_all;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{probe, ready};

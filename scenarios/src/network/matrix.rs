@@ -2,10 +2,11 @@
 //! policies are enforced. Allowed connections must be answered. Denied ones must time out, while control probes before
 //! and after show that the target answers another source.
 
-use super::members::{Member, Members};
+use super::members::Members;
 use super::parties;
 use super::plan::{OWN_PORT, Plan, Planned};
 use super::policies::Policies;
+use super::prober::Member;
 use super::questions::{Questions, must_listen};
 use super::sweeps::{self, ProbeRequests, Sweep};
 use super::targets;

@@ -2,9 +2,10 @@
 //! pod rejects the container, a stand-in pod probes instead, and the pod serves only as a destination.
 
 use super::enter::{Refused, enter_pods, one_of_each};
-use super::parties::{self, CONTAINER, Names, StandInPod};
+use super::parties::{self, Names, StandInPod};
 use super::plan::{Plan, Who};
-use super::policies::{End, Subject};
+use super::policies::Subject;
+use super::prober::{Member, ProbeSource, Role};
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
@@ -29,37 +30,6 @@ const RUNNING_WITHIN: Duration = Duration::from_secs(120);
 
 const GONE_WITHIN: Duration = Duration::from_secs(60);
 
-/// A pod that takes part in the matrix, and its identity for policies.
-#[derive(Debug, Clone)]
-pub struct Member {
-    pub who: Who,
-    pub namespace: String,
-    pub pod: String,
-    /// The container that has the agent.
-    pub container: String,
-    pub address: String,
-    pub node: String,
-    pub subject: Subject,
-    pub role: Role,
-}
-
-/// Whether a member is a source, a destination or both.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Role {
-    Both,
-    /// A stand-in pod: only a source, with the identity of the pods that it replaces.
-    Asks,
-    /// A real pod that rejected the ephemeral container: only a destination.
-    Answers,
-}
-
-impl Member {
-    /// The member as one end of a connection.
-    pub fn end(&self) -> End {
-        End { pod: Some(self.subject.clone()), address: self.address.parse().ok() }
-    }
-}
-
 /// All deployed members of a matrix, and the harness objects to delete afterwards.
 pub struct Members {
     pub names: Names,
@@ -69,23 +39,6 @@ pub struct Members {
     pub(super) made_namespaces: Vec<String>,
     pub(super) harness_pods: Vec<(String, String)>,
     pub(super) owners: Vec<String>,
-}
-
-/// A pod, and the container in it that is awaited.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ProbeSource {
-    pub who: Who,
-    pub namespace: String,
-    pub pod: String,
-    pub container: String,
-    pub role: Role,
-}
-
-impl ProbeSource {
-    /// The agent container of a harness pod.
-    pub fn own(who: Who, namespace: &str, pod: &str, role: Role) -> Self {
-        Self { who, namespace: namespace.to_owned(), pod: pod.to_owned(), container: CONTAINER.to_owned(), role }
-    }
 }
 
 impl Members {

@@ -6,6 +6,7 @@
 //! - [`questions`]: which probes and control probes each member runs
 //! - [`policies`]: the NetworkPolicy objects that explain a difference
 //! - [`matrix`]: the scenario
+//! - [`prober`]: one pod that takes part
 
 pub mod enter;
 pub mod matrix;
@@ -13,6 +14,7 @@ pub mod members;
 pub mod parties;
 pub mod plan;
 pub mod policies;
+pub mod prober;
 pub mod questions;
 pub mod sweeps;
 pub mod targets;

@@ -1,7 +1,8 @@
 //! Computes the probes and control probes that each member runs. Pure.
 
-use super::members::{Member, Members};
+use super::members::Members;
 use super::plan::{Plan, Planned, What, Who};
+use super::prober::Member;
 use super::sweeps::{ProbeRequests, Sweep};
 use super::targets::{self, Resolved};
 use gauntlet_cluster::images;

@@ -1,6 +1,6 @@
 //! Runs probes: all targets of one prober in one command, and all probers concurrently.
 
-use super::members::Member;
+use super::prober::Member;
 use futures::future::join_all;
 use gauntlet_cluster::Access;
 use gauntlet_cluster::exec::ContainerRef;

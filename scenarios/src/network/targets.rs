@@ -1,8 +1,9 @@
 //! Resolves the plan's destinations to addresses in the cluster.
 
-use super::members::{Member, Members};
+use super::members::Members;
 use super::plan::{Destination, ExternalHost, Plan, What};
 use super::policies::{End, Subject};
+use super::prober::Member;
 use gauntlet_cluster::probe::Target;
 use gauntlet_core::Error;
 use gauntlet_core::contract::network::Protocol;

@@ -1,7 +1,7 @@
 //! Checks that clients are no longer routed to a lost node's pods once the cluster has detected the loss. Until then
 //! some requests must fail. Afterwards Services exclude these pods, unless they publish not-ready addresses.
 
-use super::outage::{is_behind, node_of};
+use super::pods::{is_behind, node_of};
 use crate::workload::checks::FEW_REQUESTS_FAIL;
 use crate::workload::clients::SERVICES;
 use crate::workload::{Fleet, Histories, checks, now_us};

@@ -1,6 +1,6 @@
 //! Whether disruption budgets protect the pods that an outage has left, so that a drain does not add to it.
 
-use super::outage::node_of;
+use super::pods::node_of;
 use crate::drain::attempt::allowed;
 use futures::future::try_join_all;
 use gauntlet_cluster::nodes::{self, Eviction};

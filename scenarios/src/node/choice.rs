@@ -1,6 +1,6 @@
 //! Chooses the nodes to stop: those whose loss affects the deployment most.
 
-use super::outage::{is_behind, node_of};
+use super::pods::{is_behind, node_of};
 use super::volumes::bound_pods;
 use crate::driver::replication;
 use gauntlet_cluster::nodes::is_controlled;

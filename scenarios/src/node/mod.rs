@@ -8,12 +8,14 @@
 //! - `avoided`: whether clients are still routed to lost pods after the cluster has detected the loss
 //! - `budgets`: whether disruption budgets protect the pods that are left
 //! - `volumes`: whether volumes that are bound to a lost node keep their pods from the others
+//! - `pods`: where a pod runs, and which Services lead to it
 
 mod avoided;
 mod budgets;
 mod choice;
 mod loss;
 mod outage;
+mod pods;
 mod power_loss;
 mod volumes;
 mod zone;

@@ -5,6 +5,7 @@
 //! keep running.
 
 use super::avoided::AfterNotice;
+use super::pods::node_of;
 use super::volumes::check_bound;
 use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
 use crate::workload::tool::Tool;
@@ -14,8 +15,6 @@ use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{node_loss, ready};
 use gauntlet_core::checkers::TimeWindow;
-use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::manifests::selector;
 use gauntlet_core::{Check, CheckKind, Error, Situation, check_kinds, expectation};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
@@ -135,16 +134,6 @@ async fn await_noticed(ctx: &ScenarioContext, nodes: &[String]) -> Result<(), Er
         None => Ok(()),
     };
     ctx.view().until(&what, NOTICED_WITHIN, ctx.progress(), is_noticed).await
-}
-
-pub(super) fn node_of(pod: &Pod) -> Option<&String> {
-    pod.spec.as_ref()?.node_name.as_ref()
-}
-
-/// Whether the Service sends clients to the pod while it is ready.
-pub(super) fn is_behind(endpoint: &Endpoint, pod: &Pod) -> bool {
-    let labels = pod.labels();
-    pod.namespace().as_ref() == Some(&endpoint.namespace) && selector::carries(labels, &endpoint.labels)
 }
 
 /// The pods of these workloads that run on these nodes.

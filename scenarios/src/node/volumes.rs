@@ -1,7 +1,7 @@
 //! What the loss of a node means for volumes that are promised to be bound to it: their pods run nowhere else, even
 //! after an operator has force-deleted them.
 
-use super::outage::node_of;
+use super::pods::node_of;
 use crate::volumes::bound::VolumeMoved;
 use crate::volumes::section::VolumePromise;
 use crate::volumes::{VOLUMES_BOUND_TO_NODE, is_scheduled};

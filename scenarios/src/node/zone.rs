@@ -3,7 +3,8 @@
 
 use super::budgets;
 use super::choice::hardest;
-use super::outage::{lose, node_of};
+use super::outage::lose;
+use super::pods::node_of;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::node_loss::{ZONE, zones};
 use gauntlet_cluster::ready::{is_finished, pods_of};

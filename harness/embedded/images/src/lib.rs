@@ -10,8 +10,10 @@
 //! - `source`: archives, local engines and registries, and the credentials for those
 //! - [`cache`]: unpacked layers, their locks and their eviction
 //! - [`service`]: lets a cluster, which cannot read the user's files, ask for images
+//! - `compression`: reads layers and archives that may be compressed
 
 pub mod cache;
+mod compression;
 mod digest;
 mod image;
 mod puller;

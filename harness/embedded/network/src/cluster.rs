@@ -10,10 +10,9 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::os::fd::AsFd;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use embedded_apimachinery::Store;
-use embedded_apimachinery::delays::{Draw, MetDelays};
+use embedded_apimachinery::delays::MetDelays;
 use embedded_traffic::{Counters, TrafficFault};
 use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpStream};
@@ -23,6 +22,7 @@ use crate::address::{
     CONTROL_PLANE, DNS_SERVER, GATEWAY_MAC, NodeIndex, POD_GATEWAY, POD_NETWORK, POD_PREFIX, SERVICE_NETWORK,
     SERVICE_PREFIX, pod_mac,
 };
+use crate::delays::Delays;
 use crate::egress::{AllowedHost, Egress};
 use crate::error::{Doing, Error, Result};
 use crate::faults::Faults;
@@ -51,23 +51,6 @@ pub struct PodAttachment {
     /// detached.
     pub netns: PathBuf,
     pub address: Ipv4Addr,
-}
-
-/// Propagation delays of network rules and DNS, as on real clusters. Zero by default.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Delays {
-    /// Rules of Services change at most once in this time.
-    pub min_sync_period: Duration,
-    /// The longest time from a change of endpoints until the rules follow, where that period has passed. Each update
-    /// has its own, of at least a quarter of this.
-    pub sync_latency: Duration,
-    /// The longest time from a pod's start until policies admit it as a peer; each pod has its own. Until then its connections to
-    /// pods that are restricted are refused.
-    pub peer_delay: Duration,
-    /// How long DNS caches an answer, including NXDOMAIN.
-    pub dns_cache: Duration,
-    /// The random source for the delays of pods and of updates.
-    pub draw: Draw,
 }
 
 /// The network of one cluster. Cheap to clone.
@@ -305,7 +288,14 @@ impl ClusterNetwork {
             self.late_updates().clone(),
             shutdown.clone(),
         );
-        let policies = policies::run(store, self.clone(), delays, shutdown);
+        let network = policies::Network {
+            namespace: self.namespace(),
+            attached: &|| self.attached(),
+            coverage: self.coverage(),
+            faults: self.faults(),
+            met_delays: self.met_delays(),
+        };
+        let policies = policies::run(store, network, delays, shutdown);
         let (served, (), (), ()) = tokio::join!(dns, outside, services, policies);
         served
     }

@@ -6,7 +6,7 @@
 //! The host's interfaces, routes and firewall are neither needed nor changed, and clusters may use equal addresses
 //! side by side.
 //!
-//! - [`address`]: the address plan
+//! - [`address`]: the address plan; [`address_set`]: sets of addresses
 //! - [`ipam`]: which pod addresses are taken
 //! - [`cluster`]: the cluster's namespace, pods' attachment to it, sockets inside it
 //! - [`services`]: Services and EndpointSlices compiled to nftables
@@ -16,9 +16,12 @@
 //! - [`outside`]: simulated hosts outside the cluster; [`egress`]: real ones
 //! - [`sweep`]: removes what a dead process left
 //! - [`netns`], [`netlink`], [`nft`]: the system calls
+//! - `delays`: how long rules and DNS take to follow a change
 
 pub mod address;
+pub mod address_set;
 pub mod cluster;
+mod delays;
 pub mod dns;
 pub mod egress;
 mod error;
@@ -33,5 +36,6 @@ pub mod services;
 pub mod sweep;
 
 pub use address::NodeIndex;
-pub use cluster::{ClusterNetwork, Delays, PodAttachment};
+pub use cluster::{ClusterNetwork, PodAttachment};
+pub use delays::Delays;
 pub use error::{Error, Result};

@@ -7,11 +7,15 @@
 //! - [`runtime`]: containers under `runc`: root file systems, processes, commands inside them, logs
 //! - [`agent`]: the kubelet: pods from watches to status, probes, volumes, environment
 //! - [`server`]: what the API server asks of nodes: logs, commands, forwarded ports, metrics
+//! - `port`: the port of that server
 
 pub mod agent;
 pub mod image;
+mod port;
 pub mod probe;
 pub mod programs;
 pub mod registration;
 pub mod runtime;
 pub mod server;
+
+pub use port::PORT;

@@ -17,11 +17,12 @@ use tokio::sync::mpsc;
 
 use super::pki::{ADMINISTRATORS, Pki};
 use super::program::{Place, Program};
-use super::{Programs, client, flags, start_api};
+use super::{client, flags, start_api};
+use crate::config::Programs;
 use crate::error::{Doing, Error, Result};
 use crate::protocol::{LONE, SUBCOMMAND};
 use crate::state::write_whole;
-use crate::supervisor::termination_signal;
+use crate::termination::termination_signal;
 
 /// A running API server. It ends when this is dropped.
 pub struct LoneApiServer {

@@ -20,7 +20,6 @@ use std::time::Duration;
 use embedded_apimachinery::client::Client;
 use embedded_network::address::{CONTROL_PLANE, KUBERNETES_SERVICE};
 use embedded_network::netns::NetNs;
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::sync::mpsc;
 
@@ -44,18 +43,6 @@ const API_NAMES: [&str; 6] = [
 
 /// The interval between checks whether a program has started. Neither a socket nor `/readyz` can be watched.
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
-
-/// The programs of one version of Kubernetes on this machine.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Programs {
-    /// As in `1.34.3`.
-    pub version: String,
-    pub etcd: PathBuf,
-    pub api_server: PathBuf,
-    pub controller_manager: PathBuf,
-    pub scheduler: PathBuf,
-}
 
 /// The control plane of a cluster.
 pub(crate) struct ControlPlane {

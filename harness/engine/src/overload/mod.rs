@@ -14,17 +14,15 @@ mod timeouts;
 pub(crate) use late_rules::LateRules;
 
 use crate::bus::now_us;
-use crate::context::ScenarioContext;
 use gauntlet_cluster::{Access, Cluster, ready};
 use gauntlet_core::finding::RELIEF;
 use gauntlet_core::words::list;
-use gauntlet_core::{Capability, CheckResult, Finding, Outcome, findings};
+use gauntlet_core::{Capability, CheckResult, Finding, findings};
 use k8s_openapi::api::core::v1::{Event, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use pressure::{Reading, Readings};
-use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::MissedTickBehavior;
@@ -67,7 +65,7 @@ impl Processors {
         limits::unless_start_overloaded(result, &readings, self.begun.as_microsecond().unsigned_abs(), now_us())
     }
 
-    fn unless_pods_starved(&self, result: CheckResult) -> CheckResult {
+    pub fn unless_pods_starved(&self, result: CheckResult) -> CheckResult {
         limits::unless_pods_starved(result, &self.readings.lock().unwrap_or_else(PoisonError::into_inner), now_us())
     }
 
@@ -125,32 +123,6 @@ fn why_late(
         runnable: whole(pressure.runnable),
         processors: u32::try_from(pressure.processors).unwrap_or(u32::MAX),
     }))
-}
-
-impl ScenarioContext {
-    /// Changes the outcome to unknown if the check is broken only because these pods' probes timed out on an overloaded
-    /// machine since the scenario began, or after a minute of extreme pressure.
-    pub async fn unless_overloaded(
-        &self,
-        result: CheckResult,
-        namespace: &str,
-        pods: &BTreeSet<String>,
-    ) -> CheckResult {
-        if !result.is_broken() || pods.is_empty() {
-            return result;
-        }
-        let snapshot = self.view().snapshot();
-        let is_its = |pod: &&Arc<Pod>| pod.namespace().as_deref() == Some(namespace) && pods.contains(&pod.name_any());
-        let present: Vec<Arc<Pod>> = snapshot.pods.iter().filter(is_its).cloned().collect();
-        // The cause cannot be determined for a deleted pod.
-        if present.len() < pods.len() {
-            return result;
-        }
-        match self.processors.why_late(self.access(), namespace, &present, self.begun).await {
-            Some(finding) => CheckResult { outcome: Outcome::Unknown, finding, ..result },
-            None => self.processors.unless_pods_starved(result),
-        }
-    }
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Determines whether pods were only slow: their probes timed out, or their containers are still being created. Pure.
 
-use crate::noticed::{restarts, terminated};
+use crate::containers::{restarts, terminated};
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Event, Pod, Probe};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;

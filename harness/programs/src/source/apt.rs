@@ -1,9 +1,11 @@
 //! Installing Debian packages without starting the services that come with them.
 
-use super::{Source, last_lines};
+use super::last_lines;
 use crate::Release;
 use crate::lock::alone;
+use crate::machine::installed;
 use crate::notice::notice;
+use crate::release::Source;
 use async_trait::async_trait;
 use gauntlet_core::Error;
 use gauntlet_core::duration::HumanDuration;
@@ -44,7 +46,7 @@ impl Source for Debian {
     }
 
     fn unavailable(&self) -> Option<String> {
-        let can = nix::unistd::geteuid().is_root() && crate::find("apt-get").is_some();
+        let can = nix::unistd::geteuid().is_root() && installed("apt-get").is_some();
         (!can).then(|| "it needs root and apt-get".to_owned())
     }
 

@@ -1,7 +1,9 @@
 //! Packages of conda-forge, through the machine's own client and with its settings for mirrors and proxies.
 
-use super::{Source, run, take};
-use crate::{Release, find};
+use super::{run, take};
+use crate::Release;
+use crate::machine::installed;
+use crate::release::Source;
 use async_trait::async_trait;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -21,7 +23,7 @@ impl Conda {
 }
 
 fn client() -> Option<PathBuf> {
-    CLIENTS.into_iter().find_map(find)
+    CLIENTS.into_iter().find_map(installed)
 }
 
 #[async_trait]

@@ -5,30 +5,10 @@ pub mod conda;
 pub mod pypi;
 pub mod upstream;
 
-use crate::Release;
-use async_trait::async_trait;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use std::path::Path;
 use tokio::process::Command;
-
-/// One place that has a release.
-#[async_trait]
-pub trait Source: Send + Sync {
-    /// As it follows "from" in a sentence.
-    fn name(&self) -> String;
-
-    /// Why it cannot be tried on this machine.
-    fn unavailable(&self) -> Option<String>;
-
-    /// Puts the release's programs into an empty `folder`, or installs them on the machine.
-    async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), Error>;
-
-    /// The files that a person can download instead.
-    fn urls(&self) -> Vec<String> {
-        Vec::new()
-    }
-}
 
 /// Runs a package client to its end. The error has its last line.
 async fn run(command: &mut Command) -> Result<(), Error> {

@@ -1,7 +1,9 @@
 //! Prebuilt programs on PyPI. Third parties publish them, so they are the last source, pinned by digest.
 
-use super::{Source, apt, run, take};
-use crate::{Release, find};
+use super::{apt, run, take};
+use crate::Release;
+use crate::machine::installed;
+use crate::release::Source;
 use async_trait::async_trait;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -25,7 +27,7 @@ impl Source for Pypi {
     }
 
     fn unavailable(&self) -> Option<String> {
-        (find("python3").is_none() && apt::Debian("python3-pip").unavailable().is_some())
+        (installed("python3").is_none() && apt::Debian("python3-pip").unavailable().is_some())
             .then(|| "python3 is not installed".to_owned())
     }
 

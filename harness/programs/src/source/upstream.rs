@@ -1,7 +1,7 @@
 //! The releases of a program's upstream project, each checked against the checksum that is published beside it.
 
-use super::Source;
 use crate::Release;
+use crate::release::Source;
 use async_trait::async_trait;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;

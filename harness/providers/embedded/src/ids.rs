@@ -1,8 +1,9 @@
 //! User and group ids that pods need. Rootless clusters can map only a limited number, so they are configured
 //! explicitly.
 
-use gauntlet_cluster::images::{containers, pod_spec_path};
+use gauntlet_cluster::images::containers;
 use gauntlet_core::Error;
+use gauntlet_core::manifests::pod_template::spec_path;
 use gauntlet_embedded::{Config, preflight};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -80,7 +81,7 @@ fn beyond(objects: &[Value], highest: [u64; 2]) -> Option<Error> {
 
 /// The ids that an object's pods run with, each with its field name.
 fn asked(object: &Value) -> Vec<(&'static str, u64)> {
-    let Some(spec) = pod_spec_path(object).and_then(|path| object.pointer(path)) else { return vec![] };
+    let Some(spec) = spec_path(object).and_then(|path| object.pointer(path)) else { return vec![] };
     let of_pod = &spec["securityContext"];
     let of_containers = containers(object).flat_map(|container| {
         ["runAsUser", "runAsGroup"].map(|field| {

@@ -1,8 +1,9 @@
 //! Settings that Kubernetes accepts and that embedded nodes do not carry out.
 
 use gauntlet_cluster::apply::name_of;
-use gauntlet_cluster::images::{containers, pod_spec_path};
+use gauntlet_cluster::images::containers;
 use gauntlet_core::manifests::list;
+use gauntlet_core::manifests::pod_template::spec_path;
 use gauntlet_core::{Finding, findings};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -24,7 +25,7 @@ pub fn remark(objects: &[Value]) -> Option<Finding> {
 }
 
 fn of(object: &Value) -> impl Iterator<Item = &'static str> {
-    let pod = pod_spec_path(object).and_then(|path| object.pointer(path)).unwrap_or(&Value::Null);
+    let pod = spec_path(object).and_then(|path| object.pointer(path)).unwrap_or(&Value::Null);
     let is_local = |policy: &str| object["kind"] == "Service" && object["spec"][policy] == "Local";
     let has_host_port =
         containers(object).flat_map(|it| list(it, "ports")).any(|port| port["hostPort"].as_u64() > Some(0));

@@ -24,11 +24,12 @@ mod silence;
 use async_trait::async_trait;
 use cluster::Running;
 use gauntlet_cluster::host::programs;
-use gauntlet_cluster::images::{containers, is_listener, pod_spec_path};
+use gauntlet_cluster::images::{containers, is_listener};
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::{Access, Cluster, Provider};
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::manifests::placement::place_anywhere;
+use gauntlet_core::manifests::pod_template::spec_path;
 use gauntlet_core::supply::Supplies;
 use gauntlet_core::{Contract, Error, Finding, Seed};
 use gauntlet_embedded::{ClusterInfo, ClusterStatus, Config};
@@ -270,7 +271,7 @@ fn on_pod_network(mut object: Value) -> Value {
     if !containers(&object).all(is_listener) {
         return object;
     }
-    let spec = pod_spec_path(&object).and_then(|path| object.pointer_mut(path));
+    let spec = spec_path(&object).and_then(|path| object.pointer_mut(path));
     if let Some(spec) = spec.filter(|spec| spec["hostNetwork"] == true) {
         spec["hostNetwork"] = false.into();
         for list in ["initContainers", "containers"] {

@@ -3,10 +3,11 @@
 use super::convert_error;
 use futures::future::join_all;
 use gauntlet_cluster::host::programs;
-use gauntlet_cluster::images::{self, pod_spec_path};
+use gauntlet_cluster::images;
 use gauntlet_cluster::notice::notice;
 use gauntlet_core::contract::workload::Image as Entry;
 use gauntlet_core::manifests::list;
+use gauntlet_core::manifests::pod_template::spec_path;
 use gauntlet_core::proposal::{is_at_hand, is_packaged};
 use gauntlet_core::supply::{Supplies, Supply};
 use gauntlet_core::{Error, bytes};
@@ -41,7 +42,7 @@ impl Wanted {
 
 /// The pull secrets of an object's pods, or else of their service account, as far as the manifests have them.
 fn pull_secrets(object: &Value, objects: &[Value]) -> Vec<String> {
-    let Some(spec) = pod_spec_path(object).and_then(|path| object.pointer(path)) else { return vec![] };
+    let Some(spec) = spec_path(object).and_then(|path| object.pointer(path)) else { return vec![] };
     let find = |kind: &str, name: &str| {
         let is_it = |it: &&Value| it["kind"] == kind && it["metadata"]["name"] == name;
         objects.iter().filter(is_it).find(|it| it["metadata"]["namespace"] == object["metadata"]["namespace"])

@@ -55,8 +55,8 @@ pub fn passages(run: &RunModel) -> Vec<Passage> {
 }
 
 /// Path of the contract, if the run saved it.
-pub fn contract(files: &[super::scenario::FileView]) -> Option<&'static str> {
-    files.iter().any(|file| file.path == CONTRACT).then_some(CONTRACT)
+pub fn contract<'a>(mut saved: impl Iterator<Item = &'a str>) -> Option<&'static str> {
+    saved.any(|path| path == CONTRACT).then_some(CONTRACT)
 }
 
 fn passage(promised: &Promised, document: Option<&str>) -> Passage {
@@ -100,7 +100,7 @@ fn address(url: &str, at: Option<&str>) -> String {
 
 /// The HTML id of a promise.
 fn anchor(promise: &str) -> String {
-    format!("promise-{}", super::view::id(promise))
+    format!("promise-{}", super::anchors::id(promise))
 }
 
 #[cfg(test)]

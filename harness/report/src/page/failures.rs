@@ -1,7 +1,7 @@
 //! The top of the page: every broken promise, and everything else that did not pass.
 
+use super::anchors::anchor;
 use super::document::Citation;
-use super::view::anchor;
 use crate::broken::{self, Broken};
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text::check::summary;

@@ -5,7 +5,9 @@
 //! - [`view`], [`failures`], [`promises`], [`document`], [`scenario`], [`skipped`]: view models for the templates
 //! - [`inline_code`]: backticks in messages
 //! - [`assets`]: embedded styles and scripts
+//! - `anchors`: HTML ids
 
+mod anchors;
 mod assets;
 mod document;
 mod failures;

@@ -1,9 +1,10 @@
 //! The page's table of promises: each result, its reason, and the scenarios that checked it.
 
+use super::anchors::anchor;
 use super::document::Citation;
-use super::view::anchor;
 use crate::model::RunModel;
-use crate::promises::{self, PromiseResult, by_section};
+use crate::promise_result::PromiseResult;
+use crate::promises::{self, by_section};
 use crate::text;
 use gauntlet_core::words::plural;
 use gauntlet_core::{CheckResult, Outcome};
@@ -62,7 +63,7 @@ pub struct Section {
 
 /// The contract's promises by document section, followed by the expectations that were checked.
 pub fn sections(run: &RunModel) -> Vec<Section> {
-    let promises = run.judged_promises();
+    let promises = promises::of(run);
     let of_contract = by_section(&promises).into_iter().map(|(name, promises)| Section {
         name: name.to_owned(),
         promises: promises.iter().map(|it| row(run, &it.promised.id, &it.result)).collect(),

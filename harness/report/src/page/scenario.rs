@@ -1,21 +1,23 @@
 //! The view model of one scenario.
 
+use super::anchors::anchor;
 use super::document::Citation;
 use super::matrix::MatrixView;
 use super::skipped::has_section;
 use super::timeline::{self, Timeline};
-use super::view::{anchor, duration};
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text;
 use crate::text::verdict::{claimed, control, reasons};
 use crate::timeline::{ScenarioTimeline, moments, offset};
 use chrono::DateTime;
 use gauntlet_core::check::Moment;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::history::OperationGroup;
 use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::verdict::{Claim, FaultRecord};
 use gauntlet_core::words::{number, sentence};
 use gauntlet_core::{CheckResult, Metric, Observations, Outcome, Verdict};
+use std::time::Duration;
 
 pub struct Scenario {
     pub name: String,
@@ -326,6 +328,10 @@ fn scaled(bytes: u64) -> (String, &'static str) {
         1024..1_048_576 => (format!("{:.1}", bytes as f64 / 1024.0), "KiB"),
         _ => (format!("{:.1}", bytes as f64 / 1_048_576.0), "MiB"),
     }
+}
+
+pub fn duration(ms: u64) -> String {
+    HumanDuration(Duration::from_millis(ms)).to_string()
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! The table of skipped scenarios, grouped by reason.
 
-use super::view::anchor;
+use super::anchors::anchor;
 use crate::model::{RunModel, ScenarioOutcome};
 use gauntlet_core::Verdict;
 use gauntlet_core::words::{plural, was};

@@ -1,26 +1,25 @@
 //! The view model of a whole run: verdicts first, by promise.
 
+use super::anchors::anchor;
 use super::assets;
 use super::document::{Citation, Passage, contract, passages};
 use super::failures::{Failure, failures};
 use super::inline_code::inline_code;
 use super::promises::{Section, sections};
-use super::scenario::{self, FileView, Scenario, Searched};
+use super::scenario::{self, FileView, Scenario, Searched, duration};
 use super::skipped::{SkippedGroup, skipped};
-use crate::baseline;
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::repeats::{self, Repeated, Repetition};
 use crate::text;
 use crate::times::PHASES;
+use crate::{baseline, promises};
 use askama::Template;
 use chrono::DateTime;
 use gauntlet_core::baseline::{Change, Comparison, MetricComparison};
-use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::verdict::Reason;
 use gauntlet_core::words::{plural, sentence};
 use gauntlet_core::{CheckResult, ExitCode, Outcome, Verdict};
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 #[derive(Template)]
 #[template(path = "page.html")]
@@ -107,7 +106,7 @@ impl Page {
             title: format!("{word}: {name}"),
             word,
             headline,
-            judged: text::promise::headline(&run.judged_promises()),
+            judged: text::promise::headline(&promises::of(run)),
             caveats: caveats(run),
             failures: failures(run),
             compared: run.compared.as_ref().map(compared),
@@ -121,7 +120,7 @@ impl Page {
             repeats: repeats::of(run).into_iter().map(repeat).collect(),
             times: run.outcomes.iter().map(|outcome| times(run, outcome)).collect(),
             notes: run.notes.iter().map(|(_, text)| text.clone()).collect(),
-            contract: contract(&setup_files),
+            contract: contract(setup_files.iter().map(|file| file.path.as_str())),
             passages: passages(run),
             setup_searched: Searched::of(&setup_files),
             setup_files,
@@ -179,23 +178,9 @@ fn times(run: &RunModel, outcome: &ScenarioOutcome) -> TimesRow {
     }
 }
 
-pub fn duration(ms: u64) -> String {
-    HumanDuration(Duration::from_millis(ms)).to_string()
-}
-
 fn caveats(run: &RunModel) -> Vec<String> {
     let known = run.caveats();
     run.unexpected().chain(known.iter().map(String::as_str)).map(sentence).collect()
-}
-
-/// The HTML id of a scenario.
-pub fn anchor(scenario: &str) -> String {
-    format!("scenario-{}", id(scenario))
-}
-
-/// Sanitizes a name for use in an HTML id.
-pub fn id(name: &str) -> String {
-    name.replace(|c: char| !c.is_ascii_alphanumeric() && c != '.' && c != '-', "-")
 }
 
 /// The headline of a run in which every scenario was skipped.

@@ -1,7 +1,7 @@
 //! Text for the results of promises in a run.
 
 use super::verdict::skipped;
-use crate::promises::{JudgedPromise, NotJudged, PromiseResult};
+use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
 use gauntlet_core::accepted::Accepted;
 use gauntlet_core::event::RunHeader;
 use gauntlet_core::words::list;

@@ -14,7 +14,7 @@ use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_engine::folder::RunRecord;
 use gauntlet_engine::plan::{self as engine_plan, Planned};
 use gauntlet_engine::retained;
-use gauntlet_engine::setup::System;
+use gauntlet_engine::system::System;
 use gauntlet_provider_embedded::default_state_dir;
 use gauntlet_provider_kubeconfig::{Kubeconfig, default_file};
 use scenarios::procedures::section::Procedure;

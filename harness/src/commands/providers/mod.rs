@@ -14,7 +14,7 @@ use gauntlet_cluster::Provider;
 use gauntlet_core::{Error, suggest};
 use gauntlet_engine::clean::Cleaned;
 use gauntlet_engine::plan::Planned;
-use gauntlet_engine::setup::System;
+use gauntlet_engine::system::System;
 use gauntlet_provider_embedded::{ControlPlane, Embedded};
 use std::sync::Arc;
 

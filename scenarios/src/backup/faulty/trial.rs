@@ -8,12 +8,12 @@ use crate::backup::damaged::{
     INCOMPLETE_BACKUP_REPORTED, INTACT_BACKUP_RESTORES, RestoredDamaged, TRUNCATED_BACKUP_REFUSED,
 };
 use crate::backup::dataset::TestDataset;
-use crate::backup::names as files;
 use crate::backup::restore;
 use crate::backup::settling::settled;
 use crate::backup::take::{self, BACKUP_JOB, BackupFiles, Entry, Target};
 use crate::backup::wipe::Wipe;
 use crate::driver::test_data::Outage;
+use crate::{job_end, steps};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use gauntlet_chaos::cut::CutFile;
@@ -144,7 +144,7 @@ impl<'a> BackupTrial<'a> {
         let fault = SmallVolume { namespace: namespace.to_owned(), name: name.clone(), job, need: healthy.need };
         let observe = async {
             let within = self.target.backup.within.0;
-            let ended = take::await_end(ctx, namespace, &name, within).await.ok();
+            let ended = job_end::await_end(ctx, namespace, &name, within).await.ok();
             let left = room::left(ctx, namespace, &name).await;
             let left = left.map(|all| checks::named_like_backups(&self.target.patterns(), &all.concat()));
             let check = self.check(INCOMPLETE_BACKUP_REPORTED).when(VOLUME_FULL);
@@ -264,7 +264,7 @@ impl<'a> BackupTrial<'a> {
     /// Restores with each file truncated in turn, and then with all files intact.
     async fn truncated(&self, time: &str, control: &Control) -> Result<(), Error> {
         for (number, pattern) in self.target.patterns().iter().enumerate() {
-            let file = files::fill(pattern, time);
+            let file = steps::fill(pattern, time);
             let claim = self.target.claim(self.ctx).await?;
             let fault = CutFile::new(claim, &file);
             let observe = async {

@@ -9,12 +9,13 @@ mod instance;
 mod meant;
 mod table;
 
+use super::answers::{SilentRoutes, silent, undeclared};
+use super::kinds::{CORS_AS_SET, RATE_LIMITED, ROUTES_ANSWER};
 use super::proxy::Proxy;
-use super::routes::{ROUTES_ANSWER, SilentRoutes, silent, undeclared};
-use super::settings::{CORS_AS_SET, RATE_LIMITED, answers_preflights, limits};
+use super::results::qualified;
+use super::settings::{answers_preflights, limits};
 use super::table::{Owner, Route, subject};
 use super::{cors, rate::Limit};
-use crate::unimplemented;
 use crate::workload::component_pod::PodIdentity;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::object::ObjectFields;
@@ -177,7 +178,7 @@ impl IngressRoute<'_> {
     /// Records a result, unless a setting of the route that was left out could change it.
     fn record(&self, result: CheckResult) {
         let settings = self.rules.iter().flat_map(|rule| rule.unimplemented.clone());
-        self.ctx.record(unimplemented::qualified(result, "the deployment's Traefik", settings));
+        self.ctx.record(qualified(result, "the deployment's Traefik", settings));
     }
 
     /// The namespaces and names of the route's middlewares: those deployed and those in the contract.

@@ -292,8 +292,7 @@ mod tests {
         };
         assert_eq!(differences.len(), 1);
         assert_eq!(differences[0].property, "clients without TLS on port 1");
-        let pods = vec!["b".to_owned(), "c".to_owned()];
-        assert_eq!(differences[0].found, format!("served by {}", pods.join(", ")));
+        assert_eq!(differences[0].found, "served by b, c");
     }
 
     #[test]

@@ -5,7 +5,6 @@ mod dataset;
 mod dump;
 pub mod link;
 mod peers;
-mod read_back;
 mod workload;
 
 use anyhow::Result;

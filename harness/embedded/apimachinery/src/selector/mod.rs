@@ -2,5 +2,6 @@
 
 mod label;
 mod parser;
+mod requirement;
 
 pub use label::LabelSelector;

@@ -1,6 +1,6 @@
 //! The string form of label selectors. Errors are worded as in k8s.io/apimachinery/pkg/labels.
 
-use super::label::Requirement;
+use super::requirement::Requirement;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Token {

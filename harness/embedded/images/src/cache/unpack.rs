@@ -7,28 +7,15 @@ use std::io::{self, BufReader, BufWriter, Read};
 use std::os::unix::fs::{PermissionsExt, lchown, symlink};
 use std::path::{Component, Path, PathBuf};
 
+use crate::compression::BUFFER;
 use rustix::fs::{AtFlags, CWD, FileType, Mode, Timespec, Timestamps, XattrFlags, lsetxattr, mknodat, utimensat};
 use tar::{Entry, EntryType};
 
 /// What an entry takes on a disk beside its content, so that a limit also holds for empty files.
 const BLOCK: u64 = 4096;
 
-const BUFFER: usize = 128 << 10;
-
 /// The prefix of a name that hides a file of lower layers, and the rest of the one that hides all of a directory.
 const WHITEOUT: (&str, &str) = (".wh.", ".wh..opq");
-
-/// The content of a stream, and whether it was compressed. Media types are often wrong, so the first bytes decide.
-pub fn decompressed<'a>(mut stream: impl Read + 'a) -> io::Result<(Box<dyn Read + 'a>, bool)> {
-    let mut magic = Vec::new();
-    stream.by_ref().take(4).read_to_end(&mut magic)?;
-    let stream = BufReader::with_capacity(BUFFER, io::Cursor::new(magic.clone()).chain(stream));
-    Ok(match magic[..] {
-        [0x1f, 0x8b, ..] => (Box::new(flate2::bufread::MultiGzDecoder::new(stream)), true),
-        [0x28, 0xb5, 0x2f, 0xfd] => (Box::new(zstd::Decoder::with_buffer(stream)?), true),
-        _ => (Box::new(stream), false),
-    })
-}
 
 /// Returns the size of the files in bytes, which is at most `limit`.
 pub fn unpack(layer: impl Read, limit: u64) -> io::Result<u64> {

@@ -10,7 +10,8 @@ use std::process::ExitCode;
 use nix::sys::stat::{Mode, umask};
 use rustix::process::{Resource, Rlimit, fchdir, setrlimit};
 
-use super::unpack::{decompressed, unpack};
+use super::unpack::unpack;
+use crate::compression::decompressed;
 use crate::digest;
 
 /// In bytes. A header may announce a name of any length, which is read into memory.

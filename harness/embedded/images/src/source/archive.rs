@@ -15,7 +15,7 @@ use serde::Deserialize;
 use tokio::io::{AsyncReadExt, BufReader};
 
 use super::{Blob, Content, Offer, Source, offer, read, resolve};
-use crate::cache::unpack::decompressed;
+use crate::compression::decompressed;
 use crate::{Failure, Origin, digest};
 
 /// The annotations of an index that name an image: containerd's, and the specification's, which may be a tag alone.

@@ -4,7 +4,7 @@ use embedded_traffic::{Effect, Party, TrafficFault};
 
 use super::block;
 use crate::address::POD_CIDR;
-use crate::policies::addresses::Addresses;
+use crate::address_set::Addresses;
 
 /// Rejects a fault that is impossible or has no effect, with a message that names the problem.
 pub fn check(name: &str, fault: &TrafficFault) -> Result<(), String> {

@@ -23,10 +23,10 @@ use embedded_traffic::{Counters, Effect, Party, TrafficFault, rules};
 use tokio::sync::Mutex;
 
 use crate::address::{CONTROL_PLANE, NODE_CIDR, NodeIndex};
+use crate::address_set::Addresses;
 use crate::error::{Doing, Result};
 use crate::netns::NetNs;
 use crate::nft as tables;
-use crate::policies::addresses::Addresses;
 use check::{check, check_name};
 use delay::{Detour, Wait};
 

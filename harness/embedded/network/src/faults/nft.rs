@@ -7,8 +7,8 @@ use embedded_traffic::{Effect, TrafficFault, rules};
 use super::Sides;
 use super::delay::{Detour, PREFIX};
 use crate::address::POD_CIDR;
+use crate::address_set::Addresses;
 use crate::nft::{replace_table, set};
-use crate::policies::addresses::Addresses;
 
 /// The table that belongs to a fault.
 pub fn table(name: &str) -> String {

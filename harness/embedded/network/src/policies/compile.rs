@@ -6,9 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-use super::addresses::Addresses;
 use super::model::{Cluster, Peer, Pod, Policy, Port, PortNumber, Rule};
 use super::rules::{Allow, Chain, Direction, PortRange, Rules};
+use crate::address_set::Addresses;
 
 pub fn compile(cluster: &Cluster) -> Rules {
     let mut rules = Rules::default();

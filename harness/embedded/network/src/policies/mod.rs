@@ -1,6 +1,6 @@
 //! NetworkPolicies: compiled to one nftables table, changed in one transaction when a policy, a namespace or a pod does.
 //!
-//! - [`model`]: the compiler's input; [`addresses`]: sets of addresses
+//! - [`model`]: the compiler's input
 //! - [`compile()`]: the rules for a cluster (pure), whose meaning [`rules`] defines
 //! - [`nft`]: the table for those rules (pure)
 //! - `pods`: which pods are attached to the network, and what policies see of them
@@ -17,7 +17,6 @@
 //! A pod is never briefly open: addresses that were not compiled are denied, and attaching a pod waits until it is
 //! compiled.
 
-pub mod addresses;
 mod compile;
 pub mod model;
 mod newcomers;
@@ -26,6 +25,7 @@ mod pods;
 pub mod rules;
 
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -38,9 +38,11 @@ use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 
 use crate::address::DNS_SERVER;
-use crate::cluster::{ClusterNetwork, Delays};
+use crate::delays::Delays;
 use crate::dns::server::PORT as DNS_PORT;
 use crate::error::{Doing, Result};
+use crate::faults::Faults;
+use crate::netns::NetNs;
 use crate::nft::LoadedTable;
 use model::{Cluster, NamedPort, Pod, Policy, Protocol};
 use newcomers::Newcomers;
@@ -60,17 +62,27 @@ const RETRY: Duration = Duration::from_secs(1);
 /// How long a pod that starts waits for the rules that cover it.
 const COVERED_WITHIN: Duration = Duration::from_secs(20);
 
+/// The parts of a cluster's network that policies read and change.
+pub(crate) struct Network<'a> {
+    pub namespace: &'a NetNs,
+    /// Lists the attached pods with their addresses.
+    pub attached: &'a (dyn Fn() -> Vec<(String, Ipv4Addr)> + Sync),
+    pub coverage: &'a Coverage,
+    pub faults: &'a Faults,
+    pub met_delays: &'a MetDelays,
+}
+
 /// Keeps the network's rules in sync with its policies, until `shutdown`.
-pub(crate) async fn run(store: Arc<Store>, network: ClusterNetwork, delays: Delays, shutdown: CancellationToken) {
-    let _enforcing = network.coverage().enforce();
+pub(crate) async fn run(store: Arc<Store>, network: Network<'_>, delays: Delays, shutdown: CancellationToken) {
+    let _enforcing = network.coverage.enforce();
     let (mut watcher, mut changes) = (store.watch(&[NETWORK_POLICIES, NAMESPACES, PODS]), Vec::new());
     let (mut known, mut table) = (Known::default(), LoadedTable::new(WHAT));
     let mut newcomers = Newcomers::new(delays.peer_delay, delays.draw);
-    let mut membership = network.coverage().membership();
+    let mut membership = network.coverage.membership();
     loop {
         // The order matters: the object of an attached pod is then already among the changes.
         let wanted = *membership.borrow_and_update();
-        let attached = (known.membership != Some(wanted)).then(|| network.attached());
+        let attached = (known.membership != Some(wanted)).then(|| (network.attached)());
         changes.extend(watcher.drain());
         let mut outdated = !table.is_known();
         outdated |= known.take_in(&changes, &store);
@@ -81,19 +93,19 @@ pub(crate) async fn run(store: Arc<Store>, network: ClusterNetwork, delays: Dela
         }
         let now = Instant::now();
         outdated |= newcomers.take_in(known.pods.starts(), now);
-        note_delays(&known.pods, &newcomers, network.met_delays());
+        note_delays(&known.pods, &newcomers, network.met_delays);
         let mut wait = newcomers.next_within(now);
         if outdated {
             known.cluster.newcomers.clone_from(newcomers.addresses());
             known.cluster.pods = known.pods.all().cloned().chain([dns()]).collect();
-            network.faults().follow(network.namespace(), known.pods.addresses()).await;
-            if let Err(error) = table.load(network.namespace(), nft::table(&compile(&known.cluster))).await {
+            network.faults.follow(network.namespace, known.pods.addresses()).await;
+            if let Err(error) = table.load(network.namespace, nft::table(&compile(&known.cluster))).await {
                 tracing::error!(%error, "network policies are not up to date");
                 wait = wait.min(RETRY);
             }
         }
         if table.is_known() {
-            network.coverage().covered(wanted);
+            network.coverage.covered(wanted);
         }
         let changed = async {
             tokio::select! {

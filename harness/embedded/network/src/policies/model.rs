@@ -4,11 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
+use crate::address_set::Addresses;
 use embedded_apimachinery::object::{self, int_at, list_at, str_at};
 use embedded_apimachinery::selector::LabelSelector;
 use serde_json::Value;
-
-use super::addresses::Addresses;
 
 pub type Labels = BTreeMap<String, String>;
 

@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-use super::addresses::Addresses;
 use super::model::Protocol;
+use crate::address_set::Addresses;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Rules {

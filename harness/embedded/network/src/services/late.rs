@@ -8,9 +8,8 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use crate::delays::Delays;
 use parking_lot::Mutex;
-
-use crate::cluster::Delays;
 
 /// How long loading the rules may take, beyond the simulated delays.
 const LOADED_WITHIN: Duration = Duration::from_secs(1);

@@ -20,7 +20,7 @@ use embedded_apimachinery::resource::{ENDPOINT_SLICES, SERVICES};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use crate::cluster::Delays;
+use crate::delays::Delays;
 use crate::netns::NetNs;
 use crate::nft::LoadedTable;
 use late::LateUpdates;

@@ -15,8 +15,8 @@ use super::NodeAgent;
 use super::launch;
 use super::power::Phase;
 use super::slot::{self, Slot, State};
+use crate::port;
 use crate::runtime::ContainerRuntime;
-use crate::server;
 
 /// The number of output chunks buffered for a slow client.
 const BACKLOG: usize = 16;
@@ -84,7 +84,7 @@ impl NodeAgent {
         let node = self.nodes.get(object::str_at(pod, "/spec/nodeName"));
         let Some(node) = node.filter(|node| node.power.phase() != Phase::On) else { return Ok(()) };
         let (namespace, name) = (object::namespace(pod), object::name(pod));
-        let at = SocketAddr::new(node.address, server::PORT);
+        let at = SocketAddr::new(node.address, port::PORT);
         let text = format!("Get \"https://{at}/{what}/{namespace}/{name}\": dial tcp {at}: i/o timeout");
         Err(Status::internal(text))
     }

@@ -19,11 +19,12 @@ use super::env::Lookup;
 use super::network::PodNetwork;
 use super::power::Power;
 use super::pulls::Pulls;
+use super::slot::Directory;
 use super::speed::Speeds;
+use super::volumes::Volumes;
 use super::volumes::attached::AttachedVolumes;
 use super::volumes::host_path::HostPaths;
 use super::volumes::synced::SyncedFiles;
-use super::worker::Directory;
 use crate::image::Catalogue;
 use crate::runtime::ContainerRuntime;
 
@@ -82,6 +83,13 @@ impl Node {
             still: Mutex::default(),
             remains: Mutex::default(),
         }
+    }
+
+    /// The volumes of a pod on this node, none of them mounted yet.
+    pub fn volumes_of(&self, pod: &Value) -> Volumes {
+        let (machine, uid) = (&self.machine, object::uid(pod));
+        let (directory, mounts) = (self.directory_of(uid).join("volumes"), machine.directory.join("mounts").join(uid));
+        Volumes::new(&self.name, pod, machine.host_paths.clone(), machine.synced.clone(), directory, mounts)
     }
 
     /// An event about a container.

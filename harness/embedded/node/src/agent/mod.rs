@@ -11,6 +11,7 @@
 //! - [`metrics`]: resource usage of pods and nodes; [`mod@load`]: simulated CPU load
 //! - `references`: the objects that a pod uses; `access`: logs, commands and port-forwarding for the API server
 //! - [`context`], [`network`]: the kubelet's dependencies
+//! - `message`: the events that a worker handles
 
 mod access;
 mod backoff;
@@ -23,6 +24,7 @@ mod ids;
 mod images;
 mod launch;
 pub mod load;
+mod message;
 pub mod metrics;
 mod mounts;
 pub mod network;
@@ -55,10 +57,12 @@ use tokio_util::task::TaskTracker;
 
 use context::{Machine, Node};
 use load::Load;
+use message::Message;
 use metrics::Measured;
 use power::Phase;
 use references::References;
-use worker::{Directory, Message, Worker};
+use slot::Directory;
+use worker::Worker;
 
 /// The kubelets of all nodes of one cluster.
 #[derive(Clone)]

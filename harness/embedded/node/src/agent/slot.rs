@@ -1,9 +1,12 @@
 //! The kubelet's state for each container of a pod.
 
+use std::collections::HashMap;
+use std::sync::Arc;
 use std::time::Instant;
 
 use chrono::{DateTime, Utc};
 use embedded_apimachinery::object;
+use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::watch;
 
@@ -198,3 +201,6 @@ pub fn container<'a>(pod: &'a Value, name: &str) -> Option<&'a Value> {
         .into_iter()
         .find_map(|pointer| object::list_at(pod, pointer).iter().find(|c| object::str_at(c, "/name") == name))
 }
+
+/// A shared snapshot of a pod's containers, for logs and exec.
+pub type Directory = Arc<Mutex<HashMap<String, Slot>>>;

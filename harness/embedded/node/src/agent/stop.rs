@@ -8,10 +8,11 @@ use futures::future::join_all;
 
 use super::context::Node;
 use super::hooks;
+use super::message::Message;
 use super::power::Phase;
 use super::slot::{self, Role, Slot};
 use super::storage;
-use super::worker::{Message, Next, Worker};
+use super::worker::{Next, Worker};
 use crate::probe::ProbeTarget;
 
 /// A container gets this long after its `preStop` hook, even if that used the grace period up

@@ -17,7 +17,7 @@ use tokio::sync::mpsc;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::context::Node;
-use super::worker::Message;
+use super::message::Message;
 
 /// `status.reason` of an evicted pod, and the reason of the event about it.
 pub const EVICTED: &str = "Evicted";

@@ -12,15 +12,16 @@ use super::fields::NodeFacts;
 use super::hooks;
 use super::images;
 use super::launch::{self, NotStarted, Sandbox};
+use super::message::Message;
 use super::network::Attachment;
 use super::power::Phase;
 use super::references::References;
 use super::slot::{self, Role, Slot, State};
 use super::storage;
+use super::volumes;
 use super::volumes::attached::{self, Host, InUse};
 use super::volumes::payload::Sources;
-use super::volumes::{self, Volumes};
-use super::worker::{Message, Next, Worker};
+use super::worker::{Next, Worker};
 use crate::probe::{self, ProbeTarget};
 
 /// How long to wait before retrying a container that could not be started. The most common cause, a missing ConfigMap
@@ -138,7 +139,7 @@ impl Worker {
             return Err(until.map_or(Next::Wait, Next::At));
         }
         self.tokens.renew(self.node.machine.api.as_ref(), &self.pod).await;
-        let mut volumes = Volumes::new(&self.node, &self.pod);
+        let mut volumes = self.node.volumes_of(&self.pod);
         let facts = NodeFacts { host_ip: self.node.address, pod_ip: None, allocatable: self.node.allocatable.clone() };
         let mounted = with_sources(self, &facts, |sources, worker| {
             volumes.mount_all(worker.node.machine.store.as_ref(), sources)

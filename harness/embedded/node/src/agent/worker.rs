@@ -14,60 +14,20 @@ use embedded_apimachinery::delays::{Delay, DelayKind};
 use embedded_apimachinery::object::{self, Object};
 use embedded_apimachinery::resource::PODS;
 use embedded_apimachinery::timestamp;
-use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::AbortHandle;
 
 use super::context::Node;
 use super::launch::{self, Sandbox};
+use super::message::Message;
 use super::power::Phase;
 use super::reporter::Reporter;
-use super::slot::{self, Slot, State, Terminated};
+use super::slot::{self, Directory, Slot, State, Terminated};
 use super::status::{self, PodFacts};
 use super::storage;
 use super::tokens::Tokens;
 use crate::probe::Report;
 use crate::runtime::Exit;
-
-/// An event for a pod worker.
-pub enum Message {
-    /// The Pod object changed.
-    Pod(Object),
-    /// The Pod object was deleted: terminate immediately.
-    Removed,
-    /// A ConfigMap, a Secret or a claim that it uses has changed.
-    Sources,
-    /// A container exited. `id` is the runtime's container id.
-    Exited {
-        container: String,
-        id: String,
-    },
-    Probed {
-        container: String,
-        id: String,
-        report: Report,
-    },
-    /// The pod exceeds a storage limit; the message says which.
-    Evict(String),
-    /// Kill a container and keep it down.
-    Hold {
-        container: String,
-        done: oneshot::Sender<Result<(), String>>,
-    },
-    Release {
-        container: String,
-        done: oneshot::Sender<Result<(), String>>,
-    },
-}
-
-impl Message {
-    fn is_from_api(&self) -> bool {
-        matches!(self, Self::Pod(_) | Self::Removed | Self::Sources)
-    }
-}
-
-/// A shared snapshot of a pod's containers, for logs and exec.
-pub type Directory = Arc<Mutex<HashMap<String, Slot>>>;
 
 pub struct Worker {
     pub(super) node: Arc<Node>,

@@ -1,8 +1,7 @@
 //! The built-in image recipes.
 
+use super::base::{PATH, image};
 use super::{ImageSpec, busybox};
-
-pub(super) const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /// Where Debian has the programs of PostgreSQL, the newest release first.
 pub(super) const POSTGRES_PATH: &str = "/usr/lib/postgresql/18/bin:/usr/lib/postgresql/17/bin:/usr/lib/postgresql/16/bin:\
@@ -86,15 +85,6 @@ pub fn recipes() -> Vec<ImageSpec> {
 
 fn tool(program: &str, name: &str) -> ImageSpec {
     ImageSpec { requires: vec![program.to_owned()], is_tool: true, ..image(&[name]) }
-}
-
-pub(super) fn image(names: &[&str]) -> ImageSpec {
-    ImageSpec {
-        images: names.iter().map(|name| (*name).to_owned()).collect(),
-        env: vec![("PATH".into(), PATH.into())],
-        working_dir: "/".into(),
-        ..ImageSpec::default()
-    }
 }
 
 /// A shell script as an entrypoint; arguments follow it.

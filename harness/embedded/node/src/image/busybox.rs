@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
 
-use super::builtin::{PATH, image};
+use super::base::{PATH, image};
 use super::{ImageSpec, RecipeFile, normalise};
 
 /// Container directory for BusyBox commands whose Debian namesakes take different options.

@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 
 use super::ImageSpec;
-use super::builtin::{PATH, POSTGRES_PATH, image, script};
+use super::base::{PATH, image};
+use super::builtin::{POSTGRES_PATH, script};
 
 pub fn recipes() -> Vec<ImageSpec> {
     let patroni = ImageSpec {

@@ -5,8 +5,10 @@
 //! - `catalogue`: which of them runs for a name
 //! - `builtin`, `databases`, `busybox`: the recipes of packaged programs
 //! - `accounts`: users and groups
+//! - `base`: what every built-in recipe starts from
 
 mod accounts;
+mod base;
 mod builtin;
 pub(crate) mod busybox;
 mod catalogue;
@@ -75,7 +77,7 @@ impl ImageSpec {
         let mut volumes: Vec<PathBuf> = config.volumes.into_iter().flatten().map(PathBuf::from).collect();
         volumes.sort();
         let variable = |text: &String| text.split_once('=').map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let default = ("PATH".to_owned(), builtin::PATH.to_owned());
+        let default = ("PATH".to_owned(), base::PATH.to_owned());
         Self {
             real: Some(RealImage {
                 digest,

@@ -1,24 +1,15 @@
 //! One attempt of a probe or a lifecycle hook.
 
 use std::collections::BTreeMap;
-use std::fmt;
-use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use embedded_apimachinery::object::{int_at, list_at, str_at};
 use serde_json::Value;
-use tokio::net::TcpStream;
 
+use super::attempt::{Address, Dialer, Outcome, ProbeFuture, within};
 use super::{exec, grpc, http};
 use crate::runtime::ContainerRuntime;
-
-/// Connections from the node to its pods. The caller sets deadlines.
-#[async_trait]
-pub trait Dialer: Send + Sync {
-    async fn connect(&self, to: SocketAddr) -> io::Result<TcpStream>;
-}
 
 /// The container to probe.
 #[derive(Clone, Debug)]
@@ -50,16 +41,6 @@ fn number(port: &Value) -> Option<u16> {
     port.as_u64().and_then(|port| u16::try_from(port).ok()).filter(|port| *port > 0)
 }
 
-/// The result of one probe attempt.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outcome {
-    Success,
-    /// The Kubernetes message that follows `Readiness probe failed: ` in an event.
-    Failure(String),
-    /// The attempt could not be made: it says nothing of the container.
-    Errored(String),
-}
-
 /// Probes once. `handler` is a probe or a lifecycle hook: it has one of `exec`, `httpGet`, `tcpSocket`, `grpc`.
 ///
 /// The limit is `timeoutSeconds`; without one (hooks have none) the caller sets it by dropping the future.
@@ -87,53 +68,12 @@ pub async fn check(
     ask(action, address, network, limit).await
 }
 
-/// The address to probe.
-#[derive(Clone, Debug)]
-pub(super) struct Address {
-    /// As the handler names it; the pod's address by default.
-    pub host: String,
-    ip: IpAddr,
-    pub port: u16,
-}
-
-impl Address {
-    /// `dial tcp 10.1.2.3:80: connect: connection refused`, as Go says it.
-    pub async fn dial(&self, network: &dyn Dialer) -> Result<TcpStream, String> {
-        let ip = self.host.parse().unwrap_or(self.ip);
-        let to = SocketAddr::new(ip, self.port);
-        network.connect(to).await.map_err(|error| format!("dial tcp {to}: {}", reason(&error)))
-    }
-}
-
-impl fmt::Display for Address {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.host.contains(':') {
-            true => write!(f, "[{}]:{}", self.host, self.port),
-            false => write!(f, "{}:{}", self.host, self.port),
-        }
-    }
-}
-
 fn host(action: &Value, pod_ip: IpAddr) -> String {
     match str_at(action, "/host") {
         "" => pod_ip.to_string(),
         host => host.to_owned(),
     }
 }
-
-fn reason(error: &io::Error) -> String {
-    match error.kind() {
-        io::ErrorKind::ConnectionRefused => "connect: connection refused".into(),
-        io::ErrorKind::ConnectionReset => "connect: connection reset by peer".into(),
-        io::ErrorKind::HostUnreachable => "connect: no route to host".into(),
-        io::ErrorKind::NetworkUnreachable => "connect: network is unreachable".into(),
-        io::ErrorKind::TimedOut => "i/o timeout".into(),
-        _ => error.to_string(),
-    }
-}
-
-/// The future that every network probe returns.
-pub(super) type ProbeFuture<'a> = std::pin::Pin<Box<dyn Future<Output = Outcome> + Send + 'a>>;
 
 fn tcp_boxed<'a>(_: &'a Value, to: Address, network: &'a dyn Dialer, limit: Option<Duration>) -> ProbeFuture<'a> {
     Box::pin(async move {
@@ -143,14 +83,6 @@ fn tcp_boxed<'a>(_: &'a Value, to: Address, network: &'a dyn Dialer, limit: Opti
             None => Outcome::Failure(format!("dial tcp {to}: i/o timeout")),
         }
     })
-}
-
-/// Runs `attempt` with an optional timeout; `None` if it timed out.
-pub(super) async fn within<T>(limit: Option<Duration>, attempt: impl Future<Output = T>) -> Option<T> {
-    match limit {
-        Some(limit) => tokio::time::timeout(limit, attempt).await.ok(),
-        None => Some(attempt.await),
-    }
 }
 
 #[cfg(test)]

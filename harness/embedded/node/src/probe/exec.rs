@@ -6,7 +6,7 @@ use crate::runtime::session::{ExecOptions, ExecOutput, ExecSession};
 use embedded_apimachinery::object::list_at;
 use serde_json::Value;
 
-use super::check::{Outcome, within};
+use super::attempt::{Outcome, within};
 use crate::runtime::ContainerRuntime;
 
 /// Bytes of output that are kept, as the kubelet keeps them.

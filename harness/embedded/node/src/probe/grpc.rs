@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::attempt::{Address, Dialer, Outcome, ProbeFuture, within};
 use embedded_apimachinery::object::str_at;
 use hyper_util::rt::TokioIo;
 use serde_json::Value;
@@ -11,8 +12,6 @@ use tonic::{Code, Status};
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
-
-use super::check::{Address, Dialer, Outcome, ProbeFuture, within};
 
 pub fn check<'a>(action: &'a Value, to: Address, network: &'a dyn Dialer, limit: Option<Duration>) -> ProbeFuture<'a> {
     Box::pin(async move {

@@ -10,7 +10,7 @@ use hyper_util::rt::TokioIo;
 use serde_json::Value;
 use tokio::io::{AsyncRead, AsyncWrite};
 
-use super::check::{Address, Dialer, Outcome, ProbeFuture, within};
+use super::attempt::{Address, Dialer, Outcome, ProbeFuture, within};
 use super::tls;
 
 const AGENT: &str = "kube-probe/1.34";

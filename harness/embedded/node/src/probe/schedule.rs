@@ -10,7 +10,8 @@ use serde_json::Value;
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::time::{Instant, MissedTickBehavior};
 
-use super::check::{Dialer, Outcome, ProbeTarget, check};
+use super::attempt::{Dialer, Outcome};
+use super::check::{ProbeTarget, check};
 use super::tracker::{Changed, Kind, Tracker};
 use crate::runtime::ContainerRuntime;
 

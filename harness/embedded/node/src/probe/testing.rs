@@ -13,7 +13,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{mpsc, oneshot};
 
-use super::check::Dialer;
+use super::attempt::Dialer;
 use crate::runtime::{ContainerConfig, ContainerRuntime, RuntimeError, Started};
 
 /// The test's own network.

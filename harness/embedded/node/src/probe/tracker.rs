@@ -2,10 +2,9 @@
 
 use std::fmt;
 
+use super::attempt::Outcome;
 use embedded_apimachinery::object::int_at;
 use serde_json::Value;
-
-use super::check::Outcome;
 
 /// The kind of a probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -81,7 +81,7 @@ pub fn status(spec: &NodeSpec, host: &HostInfo) -> Value {
             {"type": "InternalIP", "address": spec.address.to_string()},
             {"type": "Hostname", "address": spec.name},
         ],
-        "daemonEndpoints": {"kubeletEndpoint": {"Port": crate::server::PORT}},
+        "daemonEndpoints": {"kubeletEndpoint": {"Port": crate::port::PORT}},
         "nodeInfo": {
             "machineID": host.machine_id,
             "systemUUID": host.machine_id,

@@ -12,10 +12,12 @@
 //! - `standstill`: freezing containers with signals, where cgroups are not writable
 //! - `syncs`: observing container syncs, to simulate power loss; `renames`: files that replace others
 //! - `socket`: receiving file descriptors from the runtime program
+//! - `child`: handles and exit status of child processes
 
 pub mod api;
 mod attach;
 mod cgroup;
+mod child;
 pub mod config;
 mod console;
 mod exec;

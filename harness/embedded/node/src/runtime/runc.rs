@@ -13,9 +13,6 @@ use std::time::{Duration, SystemTime};
 
 use crate::runtime::session::{ExecOptions, ExecOutput, ExecSession, LogOptions, LogStream};
 use async_trait::async_trait;
-use nix::errno::Errno;
-use nix::sys::wait::{WaitStatus, waitpid};
-use nix::unistd::Pid;
 use parking_lot::Mutex;
 use tokio::fs::File;
 use tokio::net::unix::pipe;
@@ -26,6 +23,7 @@ use tokio::task::JoinHandle;
 use super::api::{ContainerRuntime, RuntimeError, Started};
 use super::attach::Streams;
 use super::cgroup::Cgroups;
+use super::child::{handle_of, reap};
 use super::config::{ContainerConfig, Exit, Interaction, Root, SyncObserver};
 use super::log::{self, Logs};
 use super::socket::RuntimeSocket;
@@ -428,25 +426,6 @@ impl ContainerRuntime for Runc {
     async fn logs(&self, path: &Path, options: &LogOptions) -> Result<LogStream, RuntimeError> {
         let followed = if options.follow { self.logs.follow(path) } else { None };
         log::read(path, options, followed).map_err(RuntimeError::io(format!("reading {}", path.display())))
-    }
-}
-
-/// Opens a pidfd. `pid` must be a child that has not been reaped, so the PID cannot have been reused.
-pub(super) fn handle_of(pid: i32) -> std::io::Result<OwnedFd> {
-    let pid = rustix::process::Pid::from_raw(pid).ok_or(std::io::ErrorKind::InvalidInput)?;
-    Ok(rustix::process::pidfd_open(pid, rustix::process::PidfdFlags::empty())?)
-}
-
-/// Blocks until the process exits. Returns the exit code in shell convention, and the signal if one killed it.
-pub(super) fn reap(pid: i32) -> (i32, Option<i32>) {
-    loop {
-        return match waitpid(Pid::from_raw(pid), None) {
-            Ok(WaitStatus::Exited(_, code)) => (code, None),
-            Ok(WaitStatus::Signaled(_, signal, _)) => (128 + signal as i32, Some(signal as i32)),
-            Ok(_) | Err(Errno::EINTR) => continue,
-            // Reaped elsewhere: the exit status is lost.
-            Err(_) => (255, None),
-        };
     }
 }
 

@@ -9,7 +9,6 @@ use rustix::thread::CapabilitySet;
 use serde_json::{Value, json};
 
 use super::config::{Capabilities, ContainerConfig, Limits, Mount, MountKind, Processes, Root};
-use super::syncs;
 
 /// containerd's default set.
 const DEFAULT_CAPABILITIES: [&str; 14] = [
@@ -93,6 +92,9 @@ const MASKED: [&str; 10] = [
 ];
 
 const READ_ONLY: [&str; 5] = ["/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"];
+
+/// The intercepted system calls. `sync_file_range` is not one: it guarantees nothing on power loss.
+pub const SYNC_CALLS: [&str; 8] = ["fdatasync", "fsync", "msync", "rename", "renameat", "renameat2", "sync", "syncfs"];
 
 /// System calls that containers without `CAP_SYS_ADMIN` are refused: they load code into the kernel, change mounts,
 /// namespaces, clocks or swap, or read other processes' keys. The profile is shorter than containerd's, which names what
@@ -179,7 +181,7 @@ pub fn notify_syncs(spec: &mut Value, listener: &Path) {
     }
     seccomp["listenerPath"] = json!(listener);
     if let Some(rules) = seccomp["syscalls"].as_array_mut() {
-        rules.push(json!({"names": syncs::SYSTEM_CALLS, "action": "SCMP_ACT_NOTIFY"}));
+        rules.push(json!({"names": SYNC_CALLS, "action": "SCMP_ACT_NOTIFY"}));
     }
 }
 

@@ -19,10 +19,6 @@ use super::renames::{self, Name};
 use super::socket::RuntimeSocket;
 use super::spec;
 
-/// The intercepted system calls. `sync_file_range` is not one: it guarantees nothing on power loss.
-pub const SYSTEM_CALLS: [&str; 8] =
-    ["fdatasync", "fsync", "msync", "rename", "renameat", "renameat2", "sync", "syncfs"];
-
 /// `SECCOMP_USER_NOTIF_FLAG_CONTINUE`: the kernel does what the process has asked for.
 const CONTINUE: u32 = 1;
 

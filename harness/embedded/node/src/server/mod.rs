@@ -27,9 +27,6 @@ use tokio_rustls::TlsAcceptor;
 
 use crate::agent::NodeAgent;
 
-/// The port of every kubelet.
-pub const PORT: u16 = 10250;
-
 /// How long a client may take for its TLS handshake.
 const HANDSHAKE: Duration = Duration::from_secs(10);
 

@@ -16,7 +16,7 @@ use tokio::sync::mpsc;
 
 use super::claim::persistent_volume;
 use super::host_path::HostPaths;
-use crate::agent::worker::Message;
+use crate::agent::message::Message;
 
 /// How long an unready node keeps the volume of a deleted pod, since it may still write to it
 /// (`maxWaitForUnmountDuration`).

@@ -36,7 +36,6 @@ use nix::mount::{MntFlags, MsFlags, mount, umount2};
 use nix::sys::stat::Mode;
 use serde_json::{Value, json};
 
-use super::context::Node;
 use beneath::Links;
 use binds::Binds;
 pub use claim::await_binding;
@@ -84,14 +83,21 @@ impl Failure {
 }
 
 impl Volumes {
-    pub fn new(node: &Node, pod: &Value) -> Self {
-        let (machine, uid) = (&node.machine, object::uid(pod));
+    /// `directory` is for the volumes of this pod alone, `mounts` for its bind mounts.
+    pub fn new(
+        node: &str,
+        pod: &Value,
+        host_paths: HostPaths,
+        synced: Arc<SyncedFiles>,
+        directory: PathBuf,
+        mounts: PathBuf,
+    ) -> Self {
         Self {
-            node: node.name.clone(),
-            host_paths: machine.host_paths.clone(),
-            synced: machine.synced.clone(),
-            directory: node.directory_of(uid).join("volumes"),
-            binds: Binds::new(machine.directory.join("mounts").join(uid)),
+            node: node.to_owned(),
+            host_paths,
+            synced,
+            directory,
+            binds: Binds::new(mounts),
             fs_group: object::int_at(pod, "/spec/securityContext/fsGroup").and_then(|gid| u32::try_from(gid).ok()),
             mounted: HashMap::new(),
             written: HashMap::new(),

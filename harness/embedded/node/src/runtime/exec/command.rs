@@ -12,8 +12,8 @@ use tokio::net::unix::pipe;
 use tokio::sync::oneshot;
 
 use super::launcher::{Descriptors, Launcher, Reply, Request};
+use crate::runtime::child::{handle_of, reap};
 use crate::runtime::config::ContainerConfig;
-use crate::runtime::runc::{handle_of, reap};
 use crate::runtime::spec;
 
 /// Where a command is to run.

@@ -3,6 +3,8 @@
 //! A publish whose outcome is unknown is tried again under the same `Nats-Msg-Id`, as a careful client does: within
 //! the stream's duplicate window that must not store it twice.
 
+mod read_back;
+
 use async_trait::async_trait;
 use serde::Deserialize;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -17,7 +19,6 @@ use tokio_util::sync::CancellationToken;
 
 use super::consumer::ConsumerClient;
 use super::peers;
-use super::read_back;
 use crate::lifecycle;
 use crate::settings::env;
 use crate::stores::nats::link::{NatsSettings, stored};

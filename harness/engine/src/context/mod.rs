@@ -1,8 +1,15 @@
 //! The scenario context: the cluster, the contract, the seed and the recording of results.
+//!
+//! - `releases`: the deployed release, and the one to upgrade to
+//! - `noticed`: background checks that run in every scenario
+//! - `excuses`: causes of a failure that are not the system's
+
+mod excuses;
+pub(crate) mod noticed;
+mod releases;
 
 use crate::bus::Emitter;
 use crate::diagnostics_session::DiagnosticsSession;
-use crate::noticed::{PodAddresses, ReadyPods, ServingPods, Warnings};
 use crate::overload::{LateRules, Processors};
 use crate::release::Release;
 use gauntlet_chaos::disturbance::Disturbance;
@@ -20,6 +27,7 @@ use gauntlet_core::scenario::Info;
 use gauntlet_core::timeline::{self, Action};
 use gauntlet_core::{Contract, Error, Finding, Observations, Redactor, Seed};
 use k8s_openapi::jiff::Timestamp;
+use noticed::{PodAddresses, ReadyPods, ServingPods, Warnings};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -267,32 +275,5 @@ impl ScenarioContext {
 
     pub(crate) fn observe<T>(&self, change: impl FnOnce(&mut Observations) -> T) -> T {
         change(&mut self.observations.lock().unwrap_or_else(PoisonError::into_inner))
-    }
-}
-
-/// Emits progress reports as events.
-pub(crate) struct EventProgress {
-    pub emitter: Emitter,
-    pub scenario: Option<String>,
-}
-
-impl Progress for EventProgress {
-    fn waiting(&self, what: &str, last_seen: &str, waited: Duration, deadline: Duration) {
-        let ms = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
-        self.emitter.emit(Event::Waiting {
-            scenario: self.scenario.clone(),
-            what: what.to_owned(),
-            last_seen: last_seen.to_owned(),
-            waited_ms: ms(waited),
-            deadline_ms: ms(deadline),
-        });
-    }
-
-    fn note(&self, text: &str) {
-        self.emitter.emit(Event::Note { scenario: self.scenario.clone(), text: text.to_owned() });
-    }
-
-    fn acted(&self, action: &Action) {
-        self.emitter.emit(Event::Action { scenario: self.scenario.clone(), action: action.clone() });
     }
 }

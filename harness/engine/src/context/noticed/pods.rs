@@ -1,5 +1,6 @@
 //! Detects pods that lose readiness or are replaced.
 
+use crate::containers::restarts;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
@@ -74,12 +75,6 @@ impl ReadyPods {
 /// A pod evicted by the kubelet remains in the API in phase `Failed`.
 fn has_failed(pod: &Pod) -> bool {
     pod.status.as_ref().is_some_and(|status| status.phase.as_deref() == Some("Failed"))
-}
-
-/// The total restart count of the pod's containers.
-pub fn restarts(pod: &Pod) -> i32 {
-    let statuses = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
-    statuses.map(|status| status.restart_count).sum()
 }
 
 /// When the pod became ready, in whole seconds.

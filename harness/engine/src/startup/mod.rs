@@ -1,12 +1,13 @@
 //! Waits until a deployment is up or certain to fail, and reports the causes as check results.
 
+mod logs;
+
 use crate::bus::Emitter;
 use crate::invented::{excuse_dependents, unless_invented};
 use crate::overload::Processors;
 use crate::release::Release;
-use crate::setup::System;
-use crate::start_logs::StartLogs;
 use crate::supplies::{self, Failing};
+use crate::system::System;
 use gauntlet_cluster::apply::Refusal;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::images;
@@ -27,6 +28,7 @@ use gauntlet_core::supply::Supply;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Redactor, Situation, Subject, expectation, findings};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+use logs::StartLogs;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -450,7 +452,7 @@ mod tests {
 
     #[test]
     fn a_startup_failure_breaks_the_workloads_promise_or_the_general_expectation() {
-        let text = include_str!("../../../scenarios/systems/cordum/system.yaml");
+        let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
         let contract = Contract::parse("system.yaml", text).unwrap();
         let deployment = contract.deployment(None).unwrap();
         for (name, promise) in [("cordum-scheduler", "inventory"), ("unknown", expectation::STARTS.id)] {

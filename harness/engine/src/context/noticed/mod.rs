@@ -13,11 +13,12 @@ use gauntlet_core::checks::findings::NoLongerReady;
 use gauntlet_core::checks::kinds::STAYS_READY;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::words::list;
-pub(crate) use pods::{ReadyPods, restarts};
+pub(crate) use pods::ReadyPods;
 pub(crate) use serving::ServingPods;
 use warnings::Repeated;
 pub(crate) use warnings::Warnings;
 
+use crate::containers::terminated;
 use crate::context::ScenarioContext;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::Workload;
@@ -199,13 +200,6 @@ fn first_end(
 
 fn is_oom_killed(_: &Pod, end: &ContainerStateTerminated) -> bool {
     end.reason.as_deref() == Some(OUT_OF_MEMORY)
-}
-
-/// The terminated states of the pod's containers, both current and last.
-pub(crate) fn terminated(pod: &Pod) -> Vec<&ContainerStateTerminated> {
-    let statuses = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
-    let states = statuses.flat_map(|status| [&status.state, &status.last_state]);
-    states.flatten().filter_map(|state| state.terminated.as_ref()).collect()
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ use gauntlet_core::checkers::nats_consumer::STALE_ANSWERS;
 use gauntlet_core::history::{Dump, Observation};
 use tokio::time::Instant;
 
-use super::workload::NatsWorkload;
+use super::NatsWorkload;
 use crate::workload::recorder::Recorder;
 
 /// Number of concurrent message requests.

@@ -1,7 +1,7 @@
 //! Reads logs while a deployment starts: those of crashing containers for the user, who need not wait for the verdict
 //! to see them, and those of starting workloads for signs of progress.
 
-use crate::startup::{Start, last_lines};
+use super::{Start, last_lines};
 use gauntlet_cluster::Progress;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::startup::{Startup, Workload};

@@ -1,0 +1,42 @@
+//! The events that a pod worker handles.
+
+use crate::probe::Report;
+use embedded_apimachinery::object::Object;
+use tokio::sync::oneshot;
+
+/// An event for a pod worker.
+pub enum Message {
+    /// The Pod object changed.
+    Pod(Object),
+    /// The Pod object was deleted: terminate immediately.
+    Removed,
+    /// A ConfigMap, a Secret or a claim that it uses has changed.
+    Sources,
+    /// A container exited. `id` is the runtime's container id.
+    Exited {
+        container: String,
+        id: String,
+    },
+    Probed {
+        container: String,
+        id: String,
+        report: Report,
+    },
+    /// The pod exceeds a storage limit; the message says which.
+    Evict(String),
+    /// Kill a container and keep it down.
+    Hold {
+        container: String,
+        done: oneshot::Sender<Result<(), String>>,
+    },
+    Release {
+        container: String,
+        done: oneshot::Sender<Result<(), String>>,
+    },
+}
+
+impl Message {
+    pub(super) fn is_from_api(&self) -> bool {
+        matches!(self, Self::Pod(_) | Self::Removed | Self::Sources)
+    }
+}

@@ -1,0 +1,56 @@
+//! The configuration of a run.
+
+use crate::diagnostics;
+use crate::folder::Folder;
+use crate::plan::Planned;
+use crate::rerun::RerunCommand;
+use crate::retained::Keep;
+use crate::scenario::Scenario;
+use crate::system::System;
+use gauntlet_cluster::Provider;
+use gauntlet_cluster::validation::Validator;
+use gauntlet_core::baseline::Baseline;
+use gauntlet_core::digest::Expected;
+use gauntlet_core::{Redactor, RunId, Seed};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+/// The configuration of a run.
+pub struct Options {
+    pub run: RunId,
+    pub system: System,
+    pub provider: Arc<dyn Provider>,
+    /// Validates objects without a cluster.
+    pub validator: Arc<dyn Validator>,
+    pub scenarios: Vec<Planned>,
+    /// All scenarios, also those that are not selected: reports name the ones that a promise lacks.
+    pub known_scenarios: Vec<&'static dyn Scenario>,
+    pub seed: Seed,
+    /// Number of clusters that run concurrently.
+    pub parallel: usize,
+    /// Number of worker nodes per cluster.
+    pub workers: Option<u8>,
+    /// Which clusters are retained after the run.
+    pub keep: Keep,
+    /// Start no further scenario after one has failed or was inconclusive.
+    pub until_fail: bool,
+    /// Smoke test: scenarios run only their most important part.
+    pub is_smoke_test: bool,
+    /// Exit successfully even if every scenario was skipped.
+    pub allow_empty: bool,
+    pub folder: Folder,
+    /// Removes secrets from all output.
+    pub redactor: Redactor,
+    pub state_dir: PathBuf,
+    pub versions: BTreeMap<String, String>,
+    /// The command that started the run.
+    pub rerun: RerunCommand,
+    /// The expected digests of the deployment.
+    pub expected: Expected,
+    /// The placement of the run that is repeated, as [`gauntlet_core::placement::encode`] wrote it.
+    pub expected_placement: Option<String>,
+    pub diagnostics: diagnostics::DiagnosticsOptions,
+    /// The baseline that metrics are compared with at the end of the run.
+    pub baseline: Option<Baseline>,
+}

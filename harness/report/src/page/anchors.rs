@@ -1,0 +1,11 @@
+//! The HTML ids that links within the page lead to.
+
+/// Sanitizes a name for use in an HTML id.
+pub fn id(name: &str) -> String {
+    name.replace(|c: char| !c.is_ascii_alphanumeric() && c != '.' && c != '-', "-")
+}
+
+/// The HTML id of a scenario.
+pub fn anchor(scenario: &str) -> String {
+    format!("scenario-{}", id(scenario))
+}

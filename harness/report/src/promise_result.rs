@@ -1,0 +1,103 @@
+//! The results that a promise can have in a run.
+
+use gauntlet_core::accepted::Accepted;
+use gauntlet_core::event::Promised;
+use gauntlet_core::verdict::SkipReason;
+use gauntlet_core::{Capability, CheckResult};
+use std::collections::BTreeSet;
+
+/// A promise of the contract with its result in the run.
+#[derive(Debug, Clone, PartialEq)]
+pub struct JudgedPromise<'a> {
+    pub promised: &'a Promised,
+    pub result: PromiseResult<'a>,
+}
+
+impl JudgedPromise<'_> {
+    /// Whether the promise applies to this overlay.
+    pub fn is_of_overlay(&self) -> bool {
+        !matches!(self.result, PromiseResult::NotJudged(NotJudged::OtherSystem { .. }))
+    }
+
+    pub fn is_judged(&self) -> bool {
+        !matches!(self.result, PromiseResult::NotJudged(_))
+    }
+
+    /// The document section from the promise's reference: `Security` for `guide.md, Security; Scaling`.
+    pub fn section(&self) -> &str {
+        section(&self.promised.reference)
+    }
+}
+
+/// The combined result of a promise's checks.
+#[derive(Debug, Clone, PartialEq)]
+pub enum PromiseResult<'a> {
+    Held,
+    /// All judged checks held, but `open` could not be judged.
+    HeldInPart {
+        open: &'a CheckResult,
+    },
+    /// All judged checks held, but these scenarios judge it too and have no result for it.
+    HeldWithout {
+        scenarios: BTreeSet<&'a str>,
+    },
+    /// The settings are as promised, but the program that enforces them did not run.
+    Configured {
+        program: &'a str,
+    },
+    Broken {
+        scenarios: BTreeSet<&'a str>,
+    },
+    /// Broken, which is known and accepted.
+    Accepted {
+        failure: &'a CheckResult,
+        entry: Option<&'a Accepted>,
+    },
+    NotJudged(NotJudged<'a>),
+}
+
+/// Why a promise was not judged.
+#[derive(Debug, Clone, PartialEq)]
+pub enum NotJudged<'a> {
+    /// No entry of the contract refers to it on this overlay.
+    NoEntry,
+    /// The contract of this bundled system judges it.
+    OtherSystem {
+        system: &'a str,
+    },
+    /// None of the scenarios that judge it was selected.
+    NotSelected {
+        scenarios: BTreeSet<&'a str>,
+    },
+    /// The cluster cannot do what these scenarios need.
+    Capabilities {
+        scenarios: BTreeSet<&'a str>,
+        missing: BTreeSet<Capability>,
+    },
+    Skipped {
+        scenario: &'a str,
+        reason: &'a SkipReason,
+    },
+    Inconclusive {
+        scenarios: BTreeSet<&'a str>,
+    },
+    /// Judging it needs the real program or more time.
+    Open {
+        check: &'a CheckResult,
+    },
+    /// The promise is unconfirmed.
+    Unconfirmed,
+    /// The run ended before these scenarios.
+    Ended {
+        scenarios: BTreeSet<&'a str>,
+    },
+    /// These scenarios ran, but found nothing to check for it.
+    NothingFound {
+        scenarios: BTreeSet<&'a str>,
+    },
+}
+
+fn section(reference: &str) -> &str {
+    let behind_document = reference.split_once(", ").map_or(reference, |(_, place)| place);
+    behind_document.split([',', ';']).next().unwrap_or_default().trim()
+}

@@ -1,0 +1,92 @@
+//! The checks of an Ingress under the contract's promises, and the recording of their results.
+
+use super::answers::SilentRoutes;
+use super::left_out;
+use super::table::{ANNOTATIONS, Owner, is_about, subject};
+use crate::unimplemented::{self, Setting};
+use gauntlet_core::contract::policy::Ingress;
+use gauntlet_core::finding::{AsExpected, by_name};
+use gauntlet_core::{Check, CheckKind, CheckResult, Finding, Outcome, Situation, expectation, findings};
+use gauntlet_engine::ScenarioContext;
+use std::collections::BTreeMap;
+
+findings! {
+    pub IngressMistake { mistake: Finding } = "ingress-mistake" => &mistake.message;
+    pub IngressMistakes { mistakes: BTreeMap<String, Vec<Finding>> } = "ingress-mistakes"
+        => by_name(mistakes)
+        => "{finding}";
+}
+
+/// The entries of the contract for an Ingress.
+pub fn entries<'a>(ctx: &'a ScenarioContext, ingress: Owner<'_>) -> Vec<&'a Ingress> {
+    ctx.deployment().ingresses().filter(|entry| is_about(entry, ctx.deployed_objects(), ingress)).collect()
+}
+
+pub fn check(
+    ctx: &ScenarioContext,
+    ingress: Owner<'_>,
+    name: CheckKind,
+    is_promised: impl Fn(&Ingress) -> bool,
+) -> Check {
+    let mut promised = entries(ctx, ingress).into_iter();
+    let promise = promised.find(|promised| is_promised(promised)).and_then(|ingress| ingress.promise.as_ref());
+    let check = ctx.check(name, promise.map_or(expectation::INGRESS_SETTINGS.id, |promise| promise.as_str()));
+    check.when(Situation::NoFault).about(subject(ctx.deployed_objects(), "Ingress", ingress))
+}
+
+pub fn has(annotation: &str) -> impl Fn(&Ingress) -> bool {
+    let name = format!("{ANNOTATIONS}{annotation}");
+    move |ingress: &Ingress| ingress.annotations.contains_key(&name)
+}
+
+/// Whether nothing is wrong on any address or host.
+pub fn as_set(check: &Check, mistakes: BTreeMap<String, Vec<Finding>>) -> CheckResult {
+    match mistakes.is_empty() {
+        true => check.held(AsExpected),
+        false => check.broken(IngressMistakes { mistakes }),
+    }
+}
+
+/// Records a result that was seen through nginx, unless a setting that it leaves out could change it.
+pub fn record(ctx: &ScenarioContext, ingress: Owner<'_>, result: CheckResult) {
+    let settings = left_out::affecting(ctx.deployed_objects(), ingress, result.check.id.name());
+    ctx.record(qualified(result, "the ingress controller", settings));
+}
+
+/// See [`unimplemented::qualified`]. No setting repairs a failure that is certain.
+pub fn qualified(result: CheckResult, controller: &str, settings: impl IntoIterator<Item = Setting>) -> CheckResult {
+    match result.outcome == Outcome::Broken && is_certain(&result.finding) {
+        true => result,
+        false => unimplemented::qualified(result, controller, settings),
+    }
+}
+
+/// Whether a failure was read from the manifests, and not observed through the imitation.
+fn is_certain(finding: &Finding) -> bool {
+    finding.is::<IngressMistake>() || finding.read::<SilentRoutes>().is_some_and(|routes| !routes.mistakes.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ingress::kinds::ROUTES_ANSWER;
+    use crate::ingress::table::MissingBackend;
+
+    #[test]
+    fn a_result_stands_only_if_no_setting_that_was_left_out_could_change_it() {
+        let check = Check::new("ingress.routes", ROUTES_ANSWER, "routes");
+        let mistakes = [("/".to_owned(), Finding::from(MissingBackend))].into();
+        let certain = check.broken(SilentRoutes { mistakes, last_seen: [].into() });
+        let (held, observed) = (check.held(AsExpected), check.broken(Finding::quote("502")));
+        for (result, can_repair, expected) in [
+            (&held, None, Outcome::Held),
+            (&held, Some(false), Outcome::NotJudged),
+            (&observed, Some(false), Outcome::Broken),
+            (&observed, Some(true), Outcome::NotJudged),
+            (&certain, Some(true), Outcome::Broken),
+        ] {
+            let setting = can_repair.map(|can_repair| Setting { name: "a".to_owned(), can_repair });
+            assert_eq!(qualified(result.clone(), "nginx", setting).outcome, expected, "{result:?} {can_repair:?}");
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! A pod that takes part in the matrix, before and after it runs.
+
+use super::parties::CONTAINER;
+use super::plan::Who;
+use super::policies::{End, Subject};
+
+/// A pod that takes part in the matrix, and its identity for policies.
+#[derive(Debug, Clone)]
+pub struct Member {
+    pub who: Who,
+    pub namespace: String,
+    pub pod: String,
+    /// The container that has the agent.
+    pub container: String,
+    pub address: String,
+    pub node: String,
+    pub subject: Subject,
+    pub role: Role,
+}
+
+impl Member {
+    /// The member as one end of a connection.
+    pub fn end(&self) -> End {
+        End { pod: Some(self.subject.clone()), address: self.address.parse().ok() }
+    }
+}
+
+/// Whether a member is a source, a destination or both.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Role {
+    Both,
+    /// A stand-in pod: only a source, with the identity of the pods that it replaces.
+    Asks,
+    /// A real pod that rejected the ephemeral container: only a destination.
+    Answers,
+}
+
+/// A pod, and the container in it that is awaited.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ProbeSource {
+    pub who: Who,
+    pub namespace: String,
+    pub pod: String,
+    pub container: String,
+    pub role: Role,
+}
+
+impl ProbeSource {
+    /// The agent container of a harness pod.
+    pub fn own(who: Who, namespace: &str, pod: &str, role: Role) -> Self {
+        Self { who, namespace: namespace.to_owned(), pod: pod.to_owned(), container: CONTAINER.to_owned(), role }
+    }
+}
