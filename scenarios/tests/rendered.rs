@@ -12,7 +12,9 @@ async fn rendered_copies_are_current() {
     live_test::require(host::ensure_helm(false).await.is_ok(), "needs Helm");
     let mut compared = 0;
     for system in systems::names().unwrap() {
-        let found = systems::load(&system, &scenarios::registry::sections()).unwrap();
+        // By its name, a system would be unpacked into the cache.
+        let folder = format!("{}/systems/{system}", env!("CARGO_MANIFEST_DIR"));
+        let found = systems::load(&folder, &scenarios::registry::sections()).unwrap();
         for (name, overlay) in &found.contract.overlays {
             let Some(copy) = overlay.rendered.as_ref().map(|copy| found.folder.join(&copy.value)) else {
                 let is_file = found.folder.join(&overlay.path.value).is_file();

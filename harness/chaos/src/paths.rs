@@ -19,7 +19,7 @@ findings! {
         => format!("packets dropped: {} of {}", count(*dropped), count(*of));
     pub ConnectionsDelayed { connections: Connections, us: u64, packets: u64 } = "connections-delayed"
         => format!("{} take {} or more; packets delayed: {}", tried(connections), milliseconds(*us), count(*packets));
-    pub AnsweredAgain { connections: Connections, within_us: Option<u64> } = "answered-again"
+    pub AnsweredAfterHealing { connections: Connections, within_us: Option<u64> } = "answered-again"
         => format!("{} are answered{} again", tried(connections), within(*within_us));
     pub NoAnswerBefore { within_us: Option<u64> } = "no-answer-before"
         => format!("no connection was answered{} before the fault, so there is nothing to compare", within(*within_us));

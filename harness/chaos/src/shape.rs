@@ -9,7 +9,7 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use crate::outage::from_others;
 use crate::paths::{
-    AnsweredAgain, ConnectionsDelayed, NoAnswerBefore, NothingDelayed, PacketsDropped, Path, connections, paths,
+    AnsweredAfterHealing, ConnectionsDelayed, NoAnswerBefore, NothingDelayed, PacketsDropped, Path, connections, paths,
 };
 use crate::traffic::describe_effect;
 use async_trait::async_trait;
@@ -104,7 +104,7 @@ impl ShapeNode {
             return Err(ShapingState { node: self.node.clone(), is_shaped: true }.into());
         }
         dialling::reconnected(fault_context, self.paths.clone(), FLOWS_WITHIN).await?;
-        let Some(soon) = self.soon() else { return Ok(AnsweredAgain { connections, within_us: None }.into()) };
+        let Some(soon) = self.soon() else { return Ok(AnsweredAfterHealing { connections, within_us: None }.into()) };
         let are_fast = async || {
             let fast = dialling::answered_within(fault_context, self.paths.clone(), soon).await;
             match fast.len() == self.paths.len() {
@@ -114,7 +114,7 @@ impl ShapeNode {
         };
         let left = until.saturating_duration_since(Instant::now());
         poll_until(&Logged, "the delay to end", left, are_fast).await?;
-        Ok(AnsweredAgain { connections, within_us: Some(micros(soon)) }.into())
+        Ok(AnsweredAfterHealing { connections, within_us: Some(micros(soon)) }.into())
     }
 }
 

@@ -8,7 +8,7 @@ use crate::dialling;
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use crate::paths::{
-    AnsweredAgain, Connections, ConnectionsDelayed, NothingDelayed, PacketsDropped, Path, connections, paths,
+    AnsweredAfterHealing, Connections, ConnectionsDelayed, NothingDelayed, PacketsDropped, Path, connections, paths,
     unanswered,
 };
 use async_trait::async_trait;
@@ -93,7 +93,7 @@ impl DisturbTraffic {
     async fn flows(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
         let connections = connections(&self.paths)?;
         dialling::reconnected(fault_context, self.paths.clone(), FLOWS_WITHIN).await?;
-        Ok(AnsweredAgain { connections, within_us: None }.into())
+        Ok(AnsweredAfterHealing { connections, within_us: None }.into())
     }
 
     /// Generates traffic until packets are dropped.

@@ -24,7 +24,7 @@ fn an_id_has_the_scenario_and_the_name() {
 fn a_result_is_flat_in_its_event() {
     let result = result("c", Some(Subject::pod("r-1")), Outcome::Held).with(Metric::seconds("t", 1.5).limit(2.0));
     let text = serde_json::to_string(&result).unwrap();
-    let expected = r#"{"id":"s/c","promise":"p","subject":{"kind":"pod","name":"r-1"},"outcome":"held","finding":{"kind":"as-expected"},"metrics":[{"id":"t","value":1.5,"unit":"s","limit":2.0}]}"#;
+    let expected = r#"{"id":"s/c","promise":"p","subject":{"kind":"pod","name":"r-1"},"title":"c","outcome":"held","finding":{"code":"as-expected","values":{},"message":"as expected"},"metrics":[{"id":"t","value":1.5,"unit":"s","limit":2.0}]}"#;
     assert_eq!(text, expected);
     assert_eq!(serde_json::from_str::<CheckResult>(&text).unwrap(), result);
 }
@@ -48,23 +48,9 @@ fn subjects_that_have_names_of_their_own_pair_only_with_themselves() {
 }
 
 #[test]
-fn objects_and_entries_pair_with_the_workloads_that_older_runs_recorded_for_them() {
-    let old = [result("c", Some(Subject::workload("shop")), Outcome::Held)];
-    for (subject, is_paired) in [
-        (Subject::object("shop"), true),
-        (Subject::entry("shop"), true),
-        (Subject::object("blog"), false),
-        (Subject::store("shop"), false),
-    ] {
-        let new = [result("c", Some(subject), Outcome::Held)];
-        assert_eq!(pairs(&old, &new)[0].0.is_some(), is_paired, "{new:?}");
-    }
-}
-
-#[test]
 fn results_without_a_subject_pair_in_order() {
     let old = [result("c", None, Outcome::Broken), result("c", None, Outcome::Held)];
-    let new = [result("c", Some(Subject::client("x")), Outcome::Held)];
+    let new = [result("c", None, Outcome::Held)];
     let pairs = pairs(&old, &new);
     assert_eq!(pairs[0].0.unwrap().outcome, Outcome::Broken);
     assert_eq!(pairs[1], (Some(&old[1]), None));

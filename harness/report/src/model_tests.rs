@@ -41,7 +41,8 @@ const UNTRUSTED_TEXT: &str = "after 9.1 s, allowed are 12 s <&> \u{1b}[31m";
 pub(crate) fn observations(outcome: Outcome) -> Observations {
     let shown = || Proof::Shown(Finding::quote("seen"));
     let fault = FaultRecord::new(FaultId::new("kill", 1), "kill a", shown().into());
-    let check = Check::new("a", "replica-takeover", "redis.failover");
+    let title = "a replica takes over from the lost primary".into();
+    let check = Check { title, ..Check::new("a", "replica-takeover", "redis.failover") };
     let failover = Metric::seconds(names::FAILOVER_TIME, 9.1).limit(12.0);
     Observations {
         faults: vec![FaultRecord { effect: shown(), healed: shown(), ..fault }],

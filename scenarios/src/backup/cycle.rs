@@ -6,7 +6,7 @@ use super::section::Backup;
 use super::settling::settled;
 use super::take::{self, BACKUP_JOB, BackupFiles, Target};
 use super::wipe::Wipe;
-use crate::workload::checks::SERVED_AGAIN;
+use crate::workload::checks::SERVED_AFTER_FAULT;
 use crate::workload::{ClientsStalled, Fleet, Load, checks, now_us};
 use gauntlet_chaos::Fault;
 use gauntlet_chaos::volumes::LoseVolumes;
@@ -262,7 +262,7 @@ impl BackupCycle<'_> {
 
     /// Whether clients work again: readable data does not prove that writes succeed or that jobs are processed.
     async fn check_served(&self) -> Result<bool, Error> {
-        let (ctx, check) = (self.ctx, self.check(SERVED_AGAIN));
+        let (ctx, check) = (self.ctx, self.check(SERVED_AFTER_FAULT));
         let fleet = Fleet::start(ctx, &format!("after-{}", self.number), Load::every_ms(50)).await?;
         let served = fleet.await_progress(|_| true, AT_WORK, AT_WORK_WITHIN).await?;
         ctx.record(match &served {

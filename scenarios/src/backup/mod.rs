@@ -10,7 +10,7 @@
 //! - [`cycle`]: one cycle of backup, data loss and restore
 //! - `damaged`: restores of damaged backups, which must fail; `outage`: a backup while the servers are down
 //! - `undocumented`, `programs`: backup and restore with a store's own programs
-//! - [`round_trip`]: the scenario that each kind of store has
+//! - [`scenario`]: the scenario that each kind of store has
 //! - [`faulty`]: the scenario `backup.faulty`
 
 pub mod cycle;
@@ -21,7 +21,7 @@ pub mod names;
 mod outage;
 mod programs;
 pub mod restore;
-pub mod round_trip;
+pub mod scenario;
 pub mod section;
 pub mod settling;
 pub mod take;
@@ -30,4 +30,4 @@ pub mod wipe;
 
 pub use damaged::detectable;
 pub use faulty::BackupFaulty;
-pub use round_trip::RoundTrip;
+pub use scenario::BackupScenario;

@@ -5,7 +5,7 @@
 use super::api_client::{self, ApiClient};
 use super::members::Members;
 use super::restarts::Restarts;
-use crate::workload::checks::{self, Allowance, SERVED_AGAIN, Served};
+use crate::workload::checks::{self, Allowance, SERVED_AFTER_FAULT, Served};
 use crate::workload::{ClientsStalled, Histories, now_us, start_asking};
 use gauntlet_chaos::control_plane::ControlPlaneOutage;
 use gauntlet_core::checkers::TimeWindow;
@@ -196,7 +196,7 @@ fn judge_writes(ctx: &ScenarioContext, objective: &ControlPlane, written: &Histo
     for Window { situation, served, within, unserved, .. } in windows {
         let metric = Some(names::LONGEST_UNAVAILABILITY);
         let served = Served { client, groups: None, window: *served, limit: *within, metric };
-        checks::served(ctx, written, check(SERVED_AGAIN).when(situation.clone()), served);
+        checks::served(ctx, written, check(SERVED_AFTER_FAULT).when(situation.clone()), served);
         if let Some(unserved) = *unserved {
             let check = check(WRITES_NEED_QUORUM).when(situation.clone());
             checks::needs_quorum(ctx, written, client, check, (unserved, OperationGroup::writes("etcd")));

@@ -231,14 +231,14 @@ mod tests {
         let times = Times::new(&alert, &rules(None));
         for (succeeded, text, outcome, expected) in [
             (true, "  SUCCESS\n".to_owned(), Outcome::Held, ""),
-            (false, failed(SILENT) + &failed(WAITS), Outcome::Broken, "WithoutCause"),
-            (false, failed(WAITS), Outcome::Broken, "TooEarly { promised_us: 300000000 }"),
-            (false, failed(FIRES), Outcome::Broken, "TooLate { after_us: 600000000, promised_us: 300000000 }"),
+            (false, failed(SILENT) + &failed(WAITS), Outcome::Broken, "its cause is absent"),
+            (false, failed(WAITS), Outcome::Broken, "it fires before its cause has lasted for 5m"),
+            (false, failed(FIRES), Outcome::Broken, "has lasted for 10m, promised 5m"),
             (false, "rules.json: parse error".to_owned(), Outcome::Unknown, "parse error"),
         ] {
             let result = result(&check, &alert, &times, succeeded, &text);
             assert_eq!(result.outcome, outcome, "{text}");
-            assert!(format!("{:?}", result.finding).contains(expected), "{:?}", result.finding);
+            assert!(result.finding.message.contains(expected), "{:?}", result.finding);
         }
     }
 }

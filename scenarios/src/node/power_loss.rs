@@ -7,7 +7,7 @@
 
 use crate::driver::{self, NO_LOSS};
 use crate::volumes::own::OwnVolumes;
-use crate::workload::checks::{self, Allowance, MESSAGES_INTACT, SERVED_AGAIN, Served};
+use crate::workload::checks::{self, Allowance, MESSAGES_INTACT, SERVED_AFTER_FAULT, Served};
 use crate::workload::writers::{SYNC_LAG, allowed, may_lose};
 use crate::workload::{Client, Histories, Writers, now_us};
 use gauntlet_chaos::outage::{NodeOutage, Outage};
@@ -286,7 +286,7 @@ fn judge(
     let check = |name| ctx.check(name, store.promise()).when(POWER_CUT).about(Subject::client(store.name()));
     let metric = Some(names::LONGEST_UNAVAILABILITY);
     let served = Served { client: store.name(), groups: None, window, limit, metric };
-    checks::served(ctx, histories, check(SERVED_AGAIN), served);
+    checks::served(ctx, histories, check(SERVED_AFTER_FAULT), served);
     // Such a store may lose all that its client wrote before the cut, however often the power is cut.
     let may_lose_all = store.may_lose >= WRITTEN_BACK;
     if may_lose_all || !cuts.iter().any(|cut| cut.is_conclusive(store.may_lose)) {

@@ -4,7 +4,7 @@ use crate::driver::checks::NoStore;
 use crate::driver::{self, Members};
 use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
 use crate::workload::Load;
-use crate::workload::checks::{self, SERVED_AGAIN, Served};
+use crate::workload::checks::{self, SERVED_AFTER_FAULT, Served};
 use gauntlet_chaos::replace::{KillPods, PodId};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_core::contract::Deployment;
@@ -79,7 +79,7 @@ impl Experiment for PodsLost<'_> {
         checks::committed_rows(ctx, &record.histories, store, promise);
         let metric = Some(names::LONGEST_UNAVAILABILITY);
         let served = Served { client, groups: None, window: record.during, limit: self.within, metric };
-        let check = ctx.check(SERVED_AGAIN, promise).when(Situation::PodsKilled).about(Subject::client(client));
+        let check = ctx.check(SERVED_AFTER_FAULT, promise).when(Situation::PodsKilled).about(Subject::client(client));
         checks::served(ctx, &record.histories, check, served);
     }
 }

@@ -260,7 +260,12 @@ mod tests {
     #[test]
     fn a_system_needs_the_programs_of_its_stores_once() {
         let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
-        let contract = Contract::parse("c", text).unwrap();
+        let mut contract = Contract::parse("c", text).unwrap();
+        for store in &mut contract.stores {
+            let is_redis = store.name.as_str().contains("redis");
+            store.kind.image = if is_redis { "redis" } else { "nats" };
+            store.kind.exporter = is_redis.then_some("oliver006/redis_exporter");
+        }
         let names: Vec<&str> = needed(&contract, &[], &Tool::ALL, &[]).iter().map(|program| program.name).collect();
         assert_eq!(
             names,

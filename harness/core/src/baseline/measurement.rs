@@ -184,20 +184,6 @@ mod tests {
     }
 
     #[test]
-    fn a_file_of_the_first_version_is_compared_with_new_runs() {
-        let old = r#"{"system":"shop","overlay":"production","provider":"embedded","scenario":"redis.failover","figure":"redis: acknowledged writes lost","unit":"%","run":"r1","round":3,"value":0.5}"#;
-        let lost = Metric::new(names::ACKNOWLEDGED_WRITES_LOST, 0.5, Unit::Percent);
-        let lost = Metric { subject: Some(Subject::client("redis")), ..lost };
-        let origin = |run: &str| Origin {
-            system: "shop".into(),
-            overlay: "production".into(),
-            provider: "embedded".into(),
-            run: run.into(),
-        };
-        assert_eq!(parse(old).unwrap(), origin("r1").measurements("redis.failover#3", &[lost]));
-    }
-
-    #[test]
     fn metrics_that_do_not_measure_the_system_are_not_compared() {
         let metrics = [
             Metric::seconds(names::PROBE_TIME, 9.0),

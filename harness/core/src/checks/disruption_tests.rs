@@ -67,10 +67,7 @@ fn no_grant_is_expected_if_no_pod_may_be_evicted() {
 #[test]
 fn excess_eviction_records_its_time() {
     let results = evictions(&[1_000_000, 1_400_000], false, 1).check();
-    assert_eq!(
-        results[0].failure().unwrap(),
-        "2 of 3 pods of the system were evicted within 0.4 s; its budget allows 1"
-    );
+    assert_eq!(results[0].failure().unwrap(), "2 of 3 pods of nats were evicted within 0.4 s; its budget allows 1");
     assert_eq!(moments(&results), [Some(1_400), Some(1_400), None]);
 }
 
@@ -116,7 +113,7 @@ fn quorum_is_judged_only_at_evictions() {
 #[test]
 fn lost_quorum_records_eviction_time_and_disruption() {
     let result = quorum(&[(0, 3, ""), (2_000_000, 2, "n-0"), (13_300_000, 1, "n-1"), (20_000_000, 0, "")]).check();
-    let expected = "12.3 s into the drain of n2 only 1 of 3 the system was ready; 2 are a quorum";
+    let expected = "12.3 s into the drain of n2 only 1 of 3 nats was ready; 2 are a quorum";
     assert_eq!(result.failure().unwrap(), expected);
     assert_eq!(result.moment.unwrap().at_ms, 13_300);
     assert_eq!(result.metrics[0].value, 0.0);

@@ -103,18 +103,6 @@ fn lost_and_duplicated_jobs_are_judged_separately() {
     }
 }
 
-#[test]
-fn jobs_of_an_older_recorded_run_have_one_result() {
-    let input = CheckInput::Jobs(Jobs { check: check("jobs-end-once"), client: "jobs".into(), faults: None });
-    for first in [job("0", None, false, 0), job("0", Some("SUCCEEDED"), true, 2)] {
-        let history = submitted(&[first]);
-        let checked = input.check(|_| Some(&history));
-        assert_eq!(outcomes(&checked), [Outcome::Broken]);
-        assert_eq!(checked.results[0].check, check("jobs-end-once"));
-    }
-    assert_eq!(outcomes(&input.check(|_| None)), [Outcome::Unknown]);
-}
-
 fn shard(name: &str) -> OperationGroup {
     OperationGroup::Shard(name.into())
 }

@@ -99,13 +99,13 @@ fn every_kind_of_difference_is_found_for_its_promise() {
             "ServiceMonitor/cordum-redis",
             "/metadata/namespace",
             json!("monitoring"),
-            "monitoring scraped cordum-redis: selector is NotSelected",
+            "monitoring scraped cordum-redis: selector is no match",
         ),
         (
             "ConfigMap/cordum-pools",
             "/data/pools.yaml",
             json!("API_KEY: opensesame\n"),
-            "secrets secret-values ConfigMap cordum-pools: entry pools.yaml is PlainText",
+            "secrets secret-values ConfigMap cordum-pools: entry pools.yaml is in plain text",
         ),
         (
             "CronJob/cordum-redis-backup",
@@ -136,7 +136,7 @@ fn every_kind_of_difference_is_found_for_its_promise() {
             gateway,
             "/spec/template/spec/automountServiceAccountToken",
             json!(true),
-            "security.hardened security cordum-api-gateway: API token is Mounted",
+            "security.hardened security cordum-api-gateway: API token is mounted",
         ),
         (
             "ResourceQuota/cordum-quota",
@@ -205,7 +205,7 @@ fn unlisted_workloads_must_meet_the_security_context() {
     objects.push(
         json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "helper", "namespace": "cordum"}, "spec": pod}),
     );
-    let expected = "security.token security helper: runAsNonRoot of main is Absent, promised true";
+    let expected = "security.token security helper: runAsNonRoot of main is nothing, promised true";
     assert_eq!(broken(&objects), [expected]);
 }
 
@@ -216,7 +216,7 @@ fn an_account_that_needs_no_api_has_no_roles() {
         "metadata": {"name": "all"}, "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"},
         "subjects": [{"kind": "ServiceAccount", "name": "cordum", "namespace": "cordum"}]}));
     let expected = "security.hardened security cordum-scheduler: roles of its ServiceAccount is cluster-admin \
-                    (ClusterRoleBinding all), promised Empty";
+                    (ClusterRoleBinding all), promised none";
     assert!(broken(&objects).iter().any(|one| one == expected), "{:#?}", broken(&objects));
 }
 
@@ -228,7 +228,7 @@ fn required_secret_must_not_be_optional() {
     let env = dashboard.unwrap().pointer_mut("/spec/template/spec/containers/0/env").and_then(Value::as_array_mut);
     let key = env.unwrap().iter_mut().find(|variable| variable["name"] == "API_KEY");
     key.unwrap()["valueFrom"]["secretKeyRef"]["optional"] = json!(true);
-    let expected = "secrets secret cordum-api-key: pods that start without it is cordum-dashboard, promised Empty";
+    let expected = "secrets secret cordum-api-key: pods that start without it is cordum-dashboard, promised none";
     assert_eq!(broken(&objects), [expected]);
 }
 
@@ -245,7 +245,7 @@ fn a_workload_of_another_kind_or_none_is_found() {
     objects.retain(|object| object["metadata"]["name"] != "cordum-dashboard");
     assert!(
         broken(&objects)
-            .contains(&"inventory workload cordum-dashboard: Deployment is Absent, promised Present".to_owned())
+            .contains(&"inventory workload cordum-dashboard: Deployment is nothing, promised to exist".to_owned())
     );
 }
 
@@ -290,7 +290,7 @@ fn misfits_are_found_without_a_promise() {
     assert_eq!(found(&|set| set["spec"]["replicas"] = 3.into()), ["cordum-redis replicas: 3 for 6"]);
     assert_eq!(
         found(&|set| set["metadata"]["name"] = "other".into()),
-        ["cordum-redis StatefulSet: Absent for Present"]
+        ["cordum-redis StatefulSet: nothing for to exist"]
     );
 }
 

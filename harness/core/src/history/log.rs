@@ -165,8 +165,8 @@ impl Builder {
 mod tests {
     use super::*;
 
-    const INVOKE: &str = r#"{"kind":"invoke","client":"a","process":0,"id":1,"at":{"mono_us":1,"wall_us":2},"op":{"type":"redis_write","key":"k","value":"v","wait":null}}"#;
-    const COMPLETE: &str = r#"{"kind":"complete","client":"a","id":1,"at":{"mono_us":3,"wall_us":4},"outcome":"ok","reply":{"type":"redis_write","replicas":null}}"#;
+    const INVOKE: &str = r#"{"kind":"invoke","client":"a","process":0,"id":1,"at":{"mono_us":1,"wall_us":2},"op":{"type":"write","key":"k","value":"v","wait":null}}"#;
+    const COMPLETE: &str = r#"{"kind":"complete","client":"a","id":1,"at":{"mono_us":3,"wall_us":4},"outcome":"ok","reply":{"type":"write","replicas":null}}"#;
 
     #[test]
     fn completion_joins_its_invocation() {

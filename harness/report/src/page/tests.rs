@@ -242,7 +242,7 @@ fn a_promise_that_no_client_saw_broken_is_drawn_when_it_was_broken() {
     assert!(page.contains(&format!("<h3>+1.2 s: {what}</h3>")), "the fault was at 2 s");
     assert!(!page.contains("Client ;") && !page.contains("Operations around the moment"));
     let moments = format!(
-        r#""moments":[{{"at":1250,"text":"{what} (a replica takes over from the lost primary)","exact":true}},{{"at":2000,"text":"found later","exact":false}}]"#
+        r#""moments":[{{"at":1250,"text":"{what} (a replica takes over from the lost primary)","exact":true}},{{"at":2000,"text":"found-later","exact":false}}]"#
     );
     assert!(page.contains(&moments), "{}", &page[page.find("\"moments\"").unwrap()..][..400]);
 }

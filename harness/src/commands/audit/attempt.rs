@@ -81,7 +81,7 @@ mod tests {
     use super::*;
     use gauntlet_core::Event;
 
-    const INTERRUPTED: &str = r#"{"schema":2,"at_ms":5,"event":"interrupted"}"#;
+    const INTERRUPTED: &str = r#"{"schema":3,"at_ms":5,"event":"interrupted"}"#;
 
     fn shell(script: &str) -> Command {
         let mut command = Command::new("sh");
@@ -110,7 +110,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_truncated_line_is_ignored_and_an_invalid_line_is_an_error() {
-        let cut = format!("{INTERRUPTED}\n{{\"schema\":2,\"at_");
+        let cut = format!("{INTERRUPTED}\n{{\"schema\":3,\"at_");
         assert_eq!(read(cut.as_bytes(), |_| ()).await.unwrap(), [Record::new(5, Event::Interrupted)]);
         let error = read(format!("hello\n{INTERRUPTED}\n").as_bytes(), |_| ()).await.unwrap_err();
         assert!(error.message.starts_with("not an event"), "{error}");

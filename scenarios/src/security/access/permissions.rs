@@ -226,8 +226,8 @@ mod tests {
         };
         assert_eq!(reported(READS, reads), [""; 0]);
         assert_eq!(reported("[]", |_, _, _| false), [""; 0]);
-        assert_eq!(reported("[]", reads), ["secrets in shop: get, list, promised Absent"]);
-        assert_eq!(reported(READS, |_, _, _| false), ["secrets in shop: Absent, promised get, list"]);
+        assert_eq!(reported("[]", reads), ["secrets in shop: get, list, promised nothing"]);
+        assert_eq!(reported(READS, |_, _, _| false), ["secrets in shop: nothing, promised get, list"]);
     }
 
     #[test]
@@ -235,11 +235,11 @@ mod tests {
         let in_bank = |verb: &str, resource: &str, namespace: &str| {
             (verb, resource, namespace) == ("create", "pods/exec", "bank")
         };
-        assert_eq!(reported("[]", in_bank), ["pods/exec in bank: create, promised Absent"]);
+        assert_eq!(reported("[]", in_bank), ["pods/exec in bank: create, promised nothing"]);
         let in_all = |verb: &str, resource: &str, _: &str| (verb, resource) == ("delete", "pods");
-        assert_eq!(reported("[]", in_all), ["pods in all namespaces: delete, promised Absent"]);
+        assert_eq!(reported("[]", in_all), ["pods in all namespaces: delete, promised nothing"]);
         let nodes = |verb: &str, resource: &str, _: &str| (verb, resource) == ("get", "nodes/proxy");
-        assert_eq!(reported("[]", nodes), ["nodes/proxy: get, promised Absent"]);
+        assert_eq!(reported("[]", nodes), ["nodes/proxy: get, promised nothing"]);
     }
 
     #[test]
@@ -252,7 +252,7 @@ mod tests {
         let named = "[{verbs: [get], resources: [secrets], names: [key]}]";
         let any =
             |verb: &str, resource: &str, namespace: &str| (verb, resource, namespace) == ("get", "secrets", "shop");
-        assert_eq!(reported(named, any), ["secrets in shop: get, promised Absent"], "it may read the others too");
+        assert_eq!(reported(named, any), ["secrets in shop: get, promised nothing"], "it may read the others too");
         let owner = "[{verbs: ['*'], resources: ['*']}]";
         assert_eq!(reported(owner, |_, _, namespace| namespace == "shop"), [""; 0]);
     }

@@ -8,7 +8,7 @@ use crate::driver::checks::{MEMBERS_AGREE, MEMBERS_CATCH_UP, NoStore, NoWorkload
 use crate::driver::{self, Members};
 use crate::experiment::{self, Stage};
 use crate::stores::consensus::{Consensus, Limits, Loss, Voters, Window};
-use crate::workload::checks::{self, SERVED_AGAIN, Served};
+use crate::workload::checks::{self, SERVED_AFTER_FAULT, Served};
 use crate::workload::{Histories, Load, now_us};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::checks::load::{READS_NEED_QUORUM, WRITES_NEED_QUORUM};
@@ -170,7 +170,7 @@ impl Voters for Terms<'_> {
             let check = |id| ctx.check(id, self.promise).about(Subject::client(client)).when(window.loss.situation());
             let metric = Some(names::LONGEST_UNAVAILABILITY);
             let served = Served { client, groups: None, window: window.served, limit: window.limit, metric };
-            checks::served(ctx, histories, check(SERVED_AGAIN), served);
+            checks::served(ctx, histories, check(SERVED_AFTER_FAULT), served);
             if matches!(window.loss, Loss::Quorum(_)) {
                 let (writes, reads) = (OperationGroup::writes("etcd"), OperationGroup::reads("etcd"));
                 checks::needs_quorum(ctx, histories, client, check(WRITES_NEED_QUORUM), (window.during, writes));

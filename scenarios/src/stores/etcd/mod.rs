@@ -1,4 +1,4 @@
-//! etcd.
+//! The driver and the scenarios of etcd.
 //!
 //! - [`answers`]: the status that members report about themselves and their leader
 //! - `member_loss`: the scenario `etcd.member-loss`
@@ -6,7 +6,7 @@
 pub mod answers;
 mod member_loss;
 
-use crate::backup::RoundTrip;
+use crate::backup::BackupScenario;
 use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::test_data::{Agent, TestData};
 use crate::driver::{self, Driver};
@@ -20,7 +20,7 @@ use gauntlet_engine::Scenario;
 
 pub const SCENARIOS: &[&dyn Scenario] = &[
     &member_loss::MemberLoss,
-    &RoundTrip {
+    &BackupScenario {
         name: "backup.etcd",
         summary: "an etcd is saved under load, lost, and restored: keys have value and revisions again, damaged snapshots are refused",
         kind: "etcd",

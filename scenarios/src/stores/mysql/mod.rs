@@ -1,7 +1,7 @@
 //! MySQL and MariaDB.
 
 use super::restart::Restart;
-use crate::backup::{self, RoundTrip};
+use crate::backup::{self, BackupScenario};
 use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::test_data::{DumpPrograms, TestData};
 use crate::driver::{self, Driver};
@@ -17,7 +17,7 @@ const KIND: &str = "MySQL or MariaDB";
 
 pub const SCENARIOS: &[&dyn Scenario] = &[
     &Restart { name: "mysql.restart", kind: KIND, is_meant: driver::is::<Mysql> },
-    &RoundTrip {
+    &BackupScenario {
         name: "backup.mysql",
         summary: "a database is dumped, its data deleted, and restored: every table has the same rows again",
         kind: KIND,

@@ -10,7 +10,7 @@ mod peers;
 mod test_data;
 mod voters;
 
-use crate::backup::RoundTrip;
+use crate::backup::BackupScenario;
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
 
@@ -34,7 +34,7 @@ pub const SCENARIOS: &[&dyn Scenario] = &[
     &losses::PEER_LOSS,
     &losses::QUORUM_LOSS,
     &losses::PARTITION,
-    &RoundTrip {
+    &BackupScenario {
         name: "backup.nats",
         summary: "every stream is backed up under load, lost, and restored: messages and consumers are as they were",
         kind: "JetStream cluster",

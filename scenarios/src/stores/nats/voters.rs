@@ -7,7 +7,7 @@ use crate::certificate_names::{NAMES_COVERED, NamesNotCovered};
 use crate::driver::{Members, NO_LOSS};
 use crate::experiment::Stage;
 use crate::stores::consensus::{LOST_QUORUM, Limits, Loss, Voters, Window};
-use crate::workload::checks::{self, SERVED_AGAIN, Served};
+use crate::workload::checks::{self, SERVED_AFTER_FAULT, Served};
 use crate::workload::{Client, Histories, now_us};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_core::checkers::TimeWindow;
@@ -210,7 +210,7 @@ impl<'a> Peers<'a> {
             checks::served(
                 ctx,
                 histories,
-                self.check(ctx, SERVED_AGAIN).about(subject).when(window.loss.situation()),
+                self.check(ctx, SERVED_AFTER_FAULT).about(subject).when(window.loss.situation()),
                 served,
             );
         }

@@ -9,7 +9,7 @@ use crate::driver::checks::{NoFailover, NoMemberAnswered, REPLICA_TAKEOVER, REPL
 use crate::driver::{self, Members};
 use crate::experiment::{self, Stage};
 use crate::stores::failover::{AT_WORK, Failover, Loss, Roles};
-use crate::workload::checks::{self, Allowance, SERVED_AGAIN, Served};
+use crate::workload::checks::{self, Allowance, SERVED_AFTER_FAULT, Served};
 use crate::workload::{Histories, Load};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::outage::NodeOutage;
@@ -250,7 +250,7 @@ impl Roles for Watched<'_> {
         let client = store.name.as_str();
         self.check_one_primary(ctx, check);
         let served = Served { client, groups: None, window, limit: within, metric: Some(names::FAILOVER_TIME) };
-        checks::served(ctx, histories, check.named(SERVED_AGAIN).about(Subject::client(client)), served);
+        checks::served(ctx, histories, check.named(SERVED_AFTER_FAULT).about(Subject::client(client)), served);
         match allowance {
             Some(allowance) => checks::rows(ctx, histories, store, allowance, promise),
             None => {

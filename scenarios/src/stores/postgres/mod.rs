@@ -10,7 +10,7 @@ mod roles;
 mod servers;
 
 use super::restart::Restart;
-use crate::backup::{self, RoundTrip};
+use crate::backup::{self, BackupScenario};
 use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::test_data::{DumpPrograms, TestData};
 use crate::driver::{self, Driver};
@@ -27,7 +27,7 @@ pub const SCENARIOS: &[&dyn Scenario] = &[
     &failover::SERVER,
     &connections::PostgresConnections,
     &failover::NODE,
-    &RoundTrip {
+    &BackupScenario {
         name: "backup.postgres",
         summary: "a database is backed up, its data deleted, and restored: every table has the same rows again",
         kind: "PostgreSQL",

@@ -24,7 +24,7 @@ use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 use std::time::Duration;
 
 check_kinds! {
-    pub SHARD_SERVED_AGAIN = "shard-served-again", "clients of the lost shard are served again in time";
+    pub SHARD_SERVED = "shard-served-again", "clients of the lost shard are served again in time";
 }
 
 findings! {
@@ -106,7 +106,7 @@ impl Roles for Shard<'_> {
         let shard = |group: &OperationGroup| matches!(group, OperationGroup::Shard(owner) if self.victim.owns(owner));
         let (groups, metric) = (Some(histories.groups(client, shard)), Some(names::FAILOVER_TIME));
         let served = Served { client, groups, window, limit: self.budget, metric };
-        checks::served(ctx, histories, check.named(SHARD_SERVED_AGAIN), served);
+        checks::served(ctx, histories, check.named(SHARD_SERVED), served);
         let allowance =
             Allowance { plain_percent: objective.plain_loss_percent, replicated: objective.replicated_loss };
         checks::acknowledged_data(ctx, histories, allowance, &objective.promise);

@@ -17,7 +17,7 @@ mod settings;
 mod test_data;
 pub mod topology;
 
-use crate::backup::RoundTrip;
+use crate::backup::BackupScenario;
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
 
@@ -49,7 +49,7 @@ pub struct Single {
 
 pub const SCENARIOS: &[&dyn Scenario] = &[
     &failover::RedisFailover,
-    &RoundTrip {
+    &BackupScenario {
         name: "backup.redis",
         summary: "every shard is backed up under load, lost, and restored: keys have type, value and expiry again",
         kind: "Redis Cluster",

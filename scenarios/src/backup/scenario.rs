@@ -28,7 +28,7 @@ findings! {
 const LAST_CYCLE: u32 = 3;
 
 /// The scenario for one kind of store.
-pub struct RoundTrip {
+pub struct BackupScenario {
     pub name: &'static str,
     pub summary: &'static str,
     /// The kind's name in messages.
@@ -40,7 +40,7 @@ pub struct RoundTrip {
     pub refuses: fn(&str) -> Vec<Damage>,
 }
 
-impl Scenario for RoundTrip {
+impl Scenario for BackupScenario {
     fn info(&self) -> Info {
         Info {
             name: self.name,
@@ -76,7 +76,7 @@ impl Scenario for RoundTrip {
     }
 }
 
-impl RoundTrip {
+impl BackupScenario {
     async fn run(&self, ctx: &ScenarioContext, target: Target<'_>) -> Result<(), Error> {
         if driver::of(target.store).test_data().recovers_to_moment() && !target.backup.is_to_moment() {
             ctx.note("recovery to a point in time is not applicable: the contract has no `{until}` in a restore");
