@@ -38,6 +38,7 @@ enum Command {
     /// Stand in for a service whose image is not available: only answer on its ports.
     Listener(listener::ListenerArgs),
     /// Generate load on a system and record the history.
+    #[command(mut_arg("kind", |kind| kind.value_parser([workload::OTHER_KINDS, stores::PROTOCOLS].concat())))]
     Workload(workload::WorkloadArgs),
     /// Send a command to a running workload.
     Control(workload::ControlArgs),

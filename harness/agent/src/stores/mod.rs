@@ -19,6 +19,8 @@ use crate::workload::{Config, Workload};
 /// Each module has a `Workload`, a `Command` and a function that runs it.
 macro_rules! protocols {
     ($($variant:ident: $module:ident,)*) => {
+        pub(crate) const PROTOCOLS: &[&str] = &[$(stringify!($module)),*];
+
         #[derive(Subcommand)]
         pub(crate) enum Command {
             $(#[command(subcommand)] $variant($module::Command),)*

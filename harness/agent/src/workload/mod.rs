@@ -66,6 +66,9 @@ pub(crate) trait Workload: Send + Sync {
     }
 }
 
+/// The workloads that are not those of a store.
+pub(crate) const OTHER_KINDS: &[&str] = &["pipeline", "services"];
+
 #[derive(Args)]
 pub struct WorkloadArgs {
     /// `pipeline`, `services`, or the protocol of a store.

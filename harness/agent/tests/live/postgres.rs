@@ -90,5 +90,5 @@ pub fn disabled_wal_archiving_is_reported() {
     require(&["pg_ctlcluster"]);
     let server = Server::start();
     let moment = AGENT.json(&["store", "postgres", "moment", "--within-seconds", "1"], &server.env());
-    assert_eq!(moment["unarchived"]["kind"], "disabled");
+    assert_eq!(moment["unarchived"]["code"], "archiving-disabled");
 }
