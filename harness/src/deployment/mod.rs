@@ -16,9 +16,10 @@ use gauntlet_cluster::host;
 use gauntlet_cluster::render::{Rendered, is_kustomization};
 use gauntlet_core::accepted::Accepted;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::Manifests;
 use gauntlet_core::manifests::apart;
+use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::proposal::{DefaultContract, Source, default_contract};
 use gauntlet_core::{Contract, Error, Finding, expectation, findings, lint, suggest};
 use gauntlet_engine::phases::Inputs;
@@ -198,7 +199,24 @@ async fn with_contract(name: &str, arguments: &RunArgs) -> Result<System, Error>
     let overlay = deployment.overlay_name.to_owned();
     let mut system = System::new(found.contract, found.folder, overlay, mutant.map(|mutant| mutant.folder));
     system.restrictor = arguments.render.restrictor();
+    if system.contract.workloads.is_empty() {
+        let workloads = workloads_of_manifests(&system).await?;
+        Arc::make_mut(&mut system.contract).workloads = workloads;
+    }
     Ok(system)
+}
+
+/// The workloads of a contract that lists none: those that a run without a contract would test.
+async fn workloads_of_manifests(system: &System) -> Result<Vec<Workload>, Error> {
+    let manifests = Manifest::rendered(&system.render().await?.objects);
+    let (name, overlay) = (system.contract.name.as_str(), system.overlay.as_str());
+    let source = Source { name, overlay, path: overlay, definitions: "", restrictor: system.restrictor };
+    Ok(contract_of(source, &manifests, false)?.contract.workloads)
+}
+
+fn contract_of(source: Source<'_>, manifests: &[Manifest], is_simulated: bool) -> Result<DefaultContract, Error> {
+    default_contract(source, manifests, is_simulated, &registry::sections())
+        .map_err(|problems| Error::input(format!("these manifests cannot be used:\n{problems}")))
 }
 
 /// The overlay of that name, or the default one.
@@ -263,9 +281,7 @@ async fn without_contract(paths: &[String], arguments: &RunArgs, pulls_images: b
     let name = read.system_name();
     let Read { manifests, by, overlay, restrictor, .. } = read;
     let source = Source { name: &name, overlay: &overlay, path, definitions: "", restrictor };
-    let DefaultContract { contract, objects, left_out, mut remarks } =
-        default_contract(source, &manifests, !pulls_images, &scenarios::registry::sections())
-            .map_err(|problems| Error::input(format!("these manifests cannot be used:\n{problems}")))?;
+    let DefaultContract { contract, objects, left_out, mut remarks } = contract_of(source, &manifests, !pulls_images)?;
     let mistakes = lint::mistakes(&Manifests::of(&manifests));
     let suggested = namespace::suggested(mistakes.iter().map(|mistake| &mistake.problem));
     remarks.extend(suggested.map(|namespace| Finding::from(OtherNamespace { namespace: namespace.to_owned() })));
@@ -287,4 +303,26 @@ fn unknown(named: &str) -> Error {
     }
     let known = systems::names().unwrap_or_default();
     suggest::sentence(named, known.iter().map(String::as_str)).into_iter().fold(error, Error::hint)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_cluster::render::Renderer;
+    use serde_json::json;
+
+    #[tokio::test]
+    async fn the_smallest_contract_gets_the_workloads_of_its_manifests() {
+        let text = "{name: shop, overlays: {production: {path: web.yaml}}, promises: [{id: up, says: It is up}]}";
+        let labels = json!({"app": "web"});
+        let template =
+            json!({"metadata": {"labels": labels}, "spec": {"containers": [{"name": "web", "image": "web"}]}});
+        let web = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web", "namespace": "shop"},
+            "spec": {"replicas": 2, "selector": {"matchLabels": labels}, "template": template}});
+        let rendered = Rendered { objects: vec![web], by: Renderer::File("web.yaml".into()) };
+        let system = System::of_rendered(registry::parse("c", text).unwrap(), "production".into(), rendered, vec![]);
+        let workloads = workloads_of_manifests(&system).await.unwrap();
+        let names: Vec<(&str, &str)> = workloads.iter().map(|it| (it.namespace.as_str(), it.name.as_str())).collect();
+        assert_eq!(names, [("shop", "web")]);
+    }
 }
