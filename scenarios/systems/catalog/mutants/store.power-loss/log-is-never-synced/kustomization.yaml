@@ -1,4 +1,4 @@
-# Commits are written to the log, which is synced only every few minutes.
+# Commits are written to the log in the page cache, which is synced only every few minutes.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
@@ -15,4 +15,4 @@ patches:
     patch: |
       - op: replace
         path: /spec/template/spec/containers/0/args
-        value: [--innodb-flush-log-at-trx-commit=2, --innodb-flush-log-at-timeout=300]
+        value: [--innodb-flush-log-at-trx-commit=2, --innodb-flush-log-at-timeout=300, --innodb-log-file-buffering=ON, --innodb-flush-method=fsync]
