@@ -126,7 +126,7 @@ pub fn not_done(history: &History, done: &str, within: Duration) -> Option<Findi
 }
 
 /// The states of the `last` accepted jobs, if there are none or more than `may_fail_percent` of them are not `done`. A
-/// job without a state counts as `unknown`. The finding is [`Finding::Insufficient`] if it depends on jobs that
+/// job without a state counts as `unknown`. The finding is a [`Shortfall`] if it depends on jobs that
 /// were not looked up.
 pub fn last_not_done(history: &History, done: &str, last: u64, may_fail_percent: u64) -> Option<Finding> {
     let mut accepted: Vec<(&str, u64)> = Report::default().accept(history).into_iter().collect();
