@@ -332,6 +332,11 @@ impl Check {
         self.with_outcome(Outcome::Broken, finding)
     }
 
+    /// Probably a defect: it fails only a run with `--strict`.
+    pub fn warning(&self, finding: impl Into<Finding>) -> CheckResult {
+        self.with_outcome(Outcome::Warning, finding)
+    }
+
     pub fn unknown(&self, finding: impl Into<Finding>) -> CheckResult {
         self.with_outcome(Outcome::Unknown, finding)
     }
@@ -394,6 +399,8 @@ impl Check {
 pub enum Outcome {
     Held,
     Broken,
+    /// Probably broken. It is reported and decides nothing; a run with `--strict` records it as broken.
+    Warning,
     /// The outcome could not be determined.
     Unknown,
     /// No person has confirmed the promise, so what was seen is reported and decides nothing.
@@ -446,10 +453,18 @@ impl CheckResult {
         Self { unconfirmed_outcome: Some(self.outcome), outcome: Outcome::Unconfirmed, ..self }
     }
 
-    /// This result when failures of the promise are accepted: a broken outcome no longer counts.
+    /// This result in a run that may be strict: a warning is then broken.
+    #[must_use]
+    pub fn strict(self, is_strict: bool) -> Self {
+        let outcome = if is_strict && self.outcome == Outcome::Warning { Outcome::Broken } else { self.outcome };
+        Self { outcome, ..self }
+    }
+
+    /// This result when failures of the promise are accepted: a broken outcome or a warning no longer counts.
     #[must_use]
     pub fn accepted(self) -> Self {
-        let outcome = if self.is_broken() { Outcome::Accepted } else { self.outcome };
+        let is_failure = matches!(self.outcome, Outcome::Broken | Outcome::Warning);
+        let outcome = if is_failure { Outcome::Accepted } else { self.outcome };
         Self { outcome, ..self }
     }
 

@@ -106,11 +106,18 @@ pub struct Problem {
     pub kind: Finding,
     /// The affected part of the object: a reference, a container or a field.
     pub about: String,
+    /// Probably a defect, but a correct deployment may look the same. It fails only with `--strict`.
+    pub is_warning: bool,
 }
 
 impl Problem {
     pub fn new(about: impl Into<String>, kind: impl Into<Finding>) -> Self {
-        Self { kind: kind.into(), about: about.into() }
+        Self { kind: kind.into(), about: about.into(), is_warning: false }
+    }
+
+    /// A problem that is [only a warning](Self::is_warning).
+    pub fn warning(about: impl Into<String>, kind: impl Into<Finding>) -> Self {
+        Self { is_warning: true, ..Self::new(about, kind) }
     }
 
     /// The problem as one that cannot be checked, if there is a creator that may supply what is missing.
@@ -124,6 +131,10 @@ impl Problem {
     }
 
     fn is_certain(&self) -> bool {
+        self.is_checked() && !self.is_warning
+    }
+
+    fn is_checked(&self) -> bool {
         !self.kind.is::<Unchecked>()
     }
 
@@ -152,6 +163,7 @@ pub type Refusals = Result<Vec<(usize, String)>, Error>;
 /// The result of `gauntlet lint` and of `deployment.manifests`.
 #[derive(Debug)]
 pub struct Findings<'a> {
+    /// Those that are certain, and warnings.
     pub mistakes: Vec<Mistake<'a>>,
     /// Mistakes only if nothing supplies what the manifests lack.
     pub unchecked: Vec<Mistake<'a>>,
@@ -164,11 +176,11 @@ pub fn check<'a>(manifests: &'a [Manifest], refused: &[(usize, String)]) -> Find
         Some(Mistake { breaks: ACCEPTED, manifest: manifests.get(*at)?, problem })
     });
     let all = refused.chain(by_rules(&Manifests::of(manifests)));
-    let (mistakes, unchecked) = all.partition(|mistake| mistake.problem.is_certain());
+    let (mistakes, unchecked) = all.partition(|mistake| mistake.problem.is_checked());
     Findings { mistakes, unchecked }
 }
 
-/// The mistakes of [`check`] apart from what the API refuses.
+/// The mistakes of [`check`] apart from warnings and what the API refuses.
 pub fn mistakes<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
     by_rules(manifests).into_iter().filter(|mistake| mistake.problem.is_certain()).collect()
 }

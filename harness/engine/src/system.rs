@@ -41,6 +41,8 @@ pub struct System {
     pub accepted: Arc<[Accepted]>,
     /// Ids of the expectations that are disabled for this system.
     pub disabled: Arc<BTreeSet<String>>,
+    /// Whether warnings are failures.
+    pub is_strict: bool,
     /// Custom resources that are not applied because their CRD is missing.
     pub left_out: Vec<Value>,
     /// The objects as they were read, where Gauntlet has added to them or left some out.
@@ -75,6 +77,7 @@ impl System {
             remarks,
             accepted,
             disabled,
+            is_strict: false,
             left_out,
             previous: None,
             is_previous_implied: false,
@@ -139,7 +142,10 @@ impl System {
         let is_disabled = |result: &CheckResult| self.disabled.contains(&result.check.promise);
         let (disabled, judged): (Vec<CheckResult>, Vec<CheckResult>) = results.into_iter().partition(is_disabled);
         Observations {
-            checks: judged.into_iter().map(|result| accepted::counted(&self.accepted, result)).collect(),
+            checks: judged
+                .into_iter()
+                .map(|result| accepted::counted(&self.accepted, result.strict(self.is_strict)))
+                .collect(),
             disabled: disabled.into_iter().map(|result| result.check.promise).collect(),
             ..Observations::default()
         }

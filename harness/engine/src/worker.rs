@@ -379,6 +379,7 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         overlay: shared.options.system.overlay.clone(),
         accepted: shared.options.system.accepted.clone(),
         disabled: shared.options.system.disabled.clone(),
+        is_strict: shared.options.system.is_strict,
         workloads: release.workloads_of_scenarios(),
         endpoints: match next {
             Some(next) => release::kept(&release.endpoints, &next.endpoints),

@@ -20,33 +20,48 @@ pub struct Located {
     pub problem: Problem,
 }
 
+impl Located {
+    /// Whether it fails the command: a warning does only with `--strict`.
+    pub fn fails(&self, is_strict: bool) -> bool {
+        is_strict || !self.problem.is_warning
+    }
+}
+
 /// Uses the `file:line:` format of compilers, which editors recognize.
 impl fmt::Display for Located {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (file, line, object, breaks) = (&self.file, self.line, &self.object, self.breaks.id);
-        let text = format!("{file}:{line}: {object}: {} [{breaks}]", self.problem.kind);
+        let level = if self.problem.is_warning { "warning: " } else { "" };
+        let text = format!("{file}:{line}: {level}{object}: {} [{breaks}]", self.problem.kind);
         // A name with a line break must not pass for a line of its own.
         f.write_str(&text.replace('\n', "\\n"))
     }
 }
 
-/// One test case per object with mistakes, or one passing test case if there are none.
+/// One test case per object with mistakes, or one passing test case if there are none. An object with warnings alone
+/// passes, with them as its output, unless `is_strict`.
 ///
 /// # Errors
 /// XML serialization failed.
-pub fn junit(found: &[Located]) -> Result<String, String> {
+pub fn junit(found: &[Located], is_strict: bool) -> Result<String, String> {
     let mut suite = TestSuite::new("gauntlet.lint");
     let mut objects: BTreeMap<(&str, &str), Vec<&Located>> = BTreeMap::new();
     for located in found {
         objects.entry((&located.file, &located.object)).or_default().push(located);
     }
     for ((file, object), mistakes) in objects {
-        let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
-        status.set_message(mistakes[0].problem.kind.to_string());
-        status.set_type(mistakes[0].breaks.id);
         let describe = |located: &&Located| format!("{located}\n  {}", located.breaks.url());
-        status.set_description(mistakes.iter().map(describe).collect::<Vec<String>>().join("\n"));
-        let mut case = TestCase::new(object, status);
+        let description = mistakes.iter().map(describe).collect::<Vec<String>>().join("\n");
+        let mut case = TestCase::new(object, TestCaseStatus::success());
+        if let Some(first) = mistakes.iter().find(|mistake| mistake.fails(is_strict)) {
+            case.status = TestCaseStatus::non_success(NonSuccessKind::Failure);
+            case.status
+                .set_message(first.problem.kind.to_string())
+                .set_type(first.breaks.id)
+                .set_description(description);
+        } else {
+            case.set_system_out(description);
+        }
         case.set_classname(file);
         suite.add_test_case(case);
     }
@@ -63,7 +78,8 @@ pub fn sarif(found: &[Located], version: &str) -> Value {
     let rule = |rule: &Expectation| json!({"id": rule.id, "shortDescription": {"text": rule.says}, "help": {"text": rule.reference}, "helpUri": rule.url()});
     let result = |located: &Located| {
         let place = json!({"artifactLocation": {"uri": located.file}, "region": {"startLine": located.line}});
-        json!({"ruleId": located.breaks.id, "level": "error", "locations": [{"physicalLocation": place}],
+        let level = if located.problem.is_warning { "warning" } else { "error" };
+        json!({"ruleId": located.breaks.id, "level": level, "locations": [{"physicalLocation": place}],
             "message": {"text": format!("{}: {}", located.object, located.problem.kind)}})
     };
     let driver = json!({"name": "gauntlet", "version": version, "rules": ALL.iter().map(rule).collect::<Vec<Value>>()});
@@ -79,7 +95,7 @@ mod tests {
 
     fn found() -> [Located; 1] {
         let (file, object) = ("deploy/web.yaml", "Service shop/web");
-        let problem = Problem { kind: Finding::quote("it selects no pods"), about: String::new() };
+        let problem = Problem::new("", Finding::quote("it selects no pods"));
         [Located { breaks: REFERS, file: file.into(), line: 7, object: object.into(), problem }]
     }
 
@@ -99,10 +115,22 @@ mod tests {
     }
 
     #[test]
+    fn a_warning_is_shown_everywhere_and_fails_only_when_strict() {
+        let mut found = found();
+        found[0].problem.is_warning = true;
+        assert!(found[0].to_string().starts_with("deploy/web.yaml:7: warning: Service"));
+        assert_eq!(sarif(&found, "1.0.0")["runs"][0]["results"][0]["level"], "warning");
+        for is_strict in [false, true] {
+            let xml = junit(&found, is_strict).unwrap();
+            assert_eq!((xml.contains("<failure"), xml.contains("selects no pods")), (is_strict, true), "{xml}");
+        }
+    }
+
+    #[test]
     fn junit_has_a_failure_for_each_object_and_is_never_empty() {
-        let xml = junit(&found()).unwrap();
+        let xml = junit(&found(), false).unwrap();
         assert!(xml.contains("failures=\"1\"") && xml.contains("Service shop/web"), "{xml}");
         assert!(xml.contains("https://kubernetes.io/docs/"), "{xml}");
-        assert!(junit(&[]).unwrap().contains("tests=\"1\""));
+        assert!(junit(&[], false).unwrap().contains("tests=\"1\""));
     }
 }

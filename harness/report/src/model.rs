@@ -215,7 +215,7 @@ impl RunModel {
     pub fn caveats(&self) -> Vec<String> {
         let Some(header) = &self.header else { return vec![] };
         let (unconfirmed, all) = (header.unconfirmed(), header.of_contract().count());
-        let mut caveats = Vec::new();
+        let mut caveats = Vec::from_iter(self.warnings());
         if !self.outcomes.is_empty() && self.count("skipped") == self.outcomes.len() {
             caveats.push("nothing was judged: every scenario was skipped".to_owned());
         }
@@ -277,6 +277,16 @@ impl RunModel {
             ));
         }
         caveats
+    }
+
+    /// The distinct warnings of all scenarios, each with its promise.
+    pub fn warnings(&self) -> BTreeSet<String> {
+        let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
+        let line = |result: &CheckResult| match result.failure() {
+            Some(failure) => format!("warning: {failure} ({})", result.check.promise),
+            None => looks(result),
+        };
+        checks.filter(|result| result.outcome == Outcome::Warning).map(line).collect()
     }
 
     /// The distinct reasons why checks were not judged, each with its promise.

@@ -48,6 +48,10 @@ pub enum PromiseResult<'a> {
     Broken {
         scenarios: BTreeSet<&'a str>,
     },
+    /// Probably broken.
+    Warned {
+        warning: &'a CheckResult,
+    },
     /// Broken, which is known and accepted.
     Accepted {
         failure: &'a CheckResult,

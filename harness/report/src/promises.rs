@@ -47,6 +47,9 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
         let mut entries = run.header.iter().flat_map(|header| &header.accepted);
         return PromiseResult::Accepted { failure, entry: entries.find(|entry| entry.accepts(failure)) };
     }
+    if let Some(warning) = first(Outcome::Warning) {
+        return PromiseResult::Warned { warning };
+    }
     let held = seen.iter().filter(|(outcome, result)| result.outcome == Outcome::Held && is_proven(outcome));
     // The program that was absent, for each check that held.
     let absent: Vec<Option<&str>> = held.map(|(_, result)| run.header.as_ref()?.absent_program(result)).collect();

@@ -210,6 +210,10 @@ pub struct LintArgs {
     #[arg(long, short, value_parser = self::namespace)]
     pub namespace: Option<String>,
 
+    /// Fail on warnings too
+    #[arg(long)]
+    pub strict: bool,
+
     /// Leave out mistakes against an expectation, such as kubernetes.drains (can be repeated)
     #[arg(long, value_name = "EXPECTATION")]
     pub disable: Vec<String>,

@@ -60,6 +60,12 @@ pub struct RunArgs {
     #[arg(long, conflicts_with = "only")]
     pub smoke: bool,
 
+    /// Fail on warnings too
+    ///
+    /// A warning is probably a defect, but a correct deployment may look the same.
+    #[arg(long, hide_short_help = true)]
+    pub strict: bool,
+
     /// Match --only and --skip against whole names
     #[arg(long, hide_short_help = true)]
     pub exact: bool,

@@ -75,11 +75,11 @@ pub async fn lint(arguments: &LintArgs) -> Result<ExitCode, Error> {
         say("hint: --rules-only needs no API server");
     }
     let scope = if arguments.rules_only || refusals.is_err() { " (rules only)" } else { "" };
-    say(summary(manifests.len(), found.len(), unchecked.len()) + scope);
-    Ok(match (found.is_empty(), refusals) {
-        (false, _) => ExitCode::Failed,
-        (true, Ok(_)) => ExitCode::Passed,
-        (true, Err(_)) => ExitCode::Inconclusive,
+    say(summary(manifests.len(), &found, unchecked.len()) + scope);
+    Ok(match (found.iter().any(|mistake| mistake.fails(arguments.strict)), refusals) {
+        (true, _) => ExitCode::Failed,
+        (false, Ok(_)) => ExitCode::Passed,
+        (false, Err(_)) => ExitCode::Inconclusive,
     })
 }
 
@@ -97,7 +97,7 @@ fn report(arguments: &LintArgs, found: &[Located], advice: Option<&str>) -> Resu
         say(format!("hint: {advice}"));
     }
     if let Some(path) = &arguments.junit {
-        write(path, &junit(found).map_err(Error::harness)?)?;
+        write(path, &junit(found, arguments.strict).map_err(Error::harness)?)?;
     }
     if let Some(path) = &arguments.sarif {
         write(path, &format!("{:#}\n", sarif(found, env!("CARGO_PKG_VERSION"))))?;
@@ -105,8 +105,14 @@ fn report(arguments: &LintArgs, found: &[Located], advice: Option<&str>) -> Resu
     Ok(())
 }
 
-fn summary(objects: usize, mistakes: usize, unchecked: usize) -> String {
-    let mistakes = if mistakes == 0 { "no mistakes".to_owned() } else { plural(mistakes, "mistake") };
+fn summary(objects: usize, found: &[Located], unchecked: usize) -> String {
+    let warnings = found.iter().filter(|mistake| mistake.problem.is_warning).count();
+    let mistakes = match (found.len() - warnings, warnings) {
+        (0, 0) => "no mistakes".to_owned(),
+        (0, _) => plural(warnings, "warning"),
+        (certain, 0) => plural(certain, "mistake"),
+        (certain, _) => format!("{}, {}", plural(certain, "mistake"), plural(warnings, "warning")),
+    };
     match unchecked {
         0 => format!("{objects} objects, {mistakes}"),
         _ => format!("{objects} objects, {mistakes}, {} not checked", plural(unchecked, "reference")),

@@ -25,6 +25,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.options("--overlay", overlay);
     words.options("--accept", &arguments.accept);
     words.options("--disable", &arguments.disable);
+    words.0.extend(arguments.strict.then(|| "--strict".to_owned()));
     words.option("--cluster", &cluster.cluster);
     words.options("--nodes", arguments.nodes);
     words.options("--context", &cluster.context);

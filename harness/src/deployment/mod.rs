@@ -44,6 +44,7 @@ findings! {
 /// The deployment does not exist or cannot be read.
 pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
     let mut system = named(arguments, pulls_images).await?;
+    system.is_strict = arguments.strict;
     if let Some(from) = &arguments.from {
         system.previous = Some(Arc::new(previous(from, &system, arguments, pulls_images).await?));
     }

@@ -50,6 +50,7 @@ impl Scenario for Manifests {
         let mut manifests = Manifest::rendered(objects);
         manifests.extend(deployment.claims().map(claim));
         let Findings { mistakes, unchecked } = lint::check(&manifests, refusals.as_deref().unwrap_or_default());
+        let (warnings, mistakes): (Vec<_>, Vec<_>) = mistakes.into_iter().partition(|it| it.problem.is_warning);
         let results = |expected: Expectation| {
             let promise = deployment.contract.promise_of(expected.id);
             let check = Check::new(self.info().name, MANIFESTS_CONSISTENT, promise).when(Situation::NoFault);
@@ -64,6 +65,7 @@ impl Scenario for Manifests {
             });
             judged
                 .into_iter()
+                .chain(finding(&warnings, expected).map(|finding| check.warning(finding)))
                 .chain(unasked)
                 .chain(finding(&unchecked, expected).map(|finding| check.not_judged(finding)))
         };

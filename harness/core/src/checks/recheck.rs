@@ -82,7 +82,7 @@ fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
         }
         Some(Outcome::Unconfirmed) => new.clone().unconfirmed(),
         Some(Outcome::Accepted) => new.clone().accepted(),
-        _ => new.clone(),
+        old => new.clone().strict(old == Some(Outcome::Broken)),
     }
 }
 

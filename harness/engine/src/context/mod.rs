@@ -49,6 +49,7 @@ pub struct ScenarioContext {
     pub(crate) accepted: Arc<[Accepted]>,
     /// Ids of expectations that are not judged.
     pub(crate) disabled: Arc<BTreeSet<String>>,
+    pub(crate) is_strict: bool,
     /// All workloads of the deployment, including those that the manifests do not create directly.
     pub workloads: Arc<[Workload]>,
     /// The deployment's Services, as clients reach them.

@@ -200,7 +200,7 @@ fn checks(run: &RunModel, results: &[CheckResult]) -> Vec<CheckView> {
     let mut sorted: Vec<&CheckResult> = results.iter().collect();
     sorted.sort_by_key(|result| match result.outcome {
         Outcome::Broken => 0,
-        Outcome::Unknown => 1,
+        Outcome::Unknown | Outcome::Warning => 1,
         Outcome::Unconfirmed => 2,
         Outcome::Accepted => 3,
         Outcome::NotJudged => 4,
@@ -211,9 +211,7 @@ fn checks(run: &RunModel, results: &[CheckResult]) -> Vec<CheckView> {
         let word = match result.outcome {
             Outcome::Held if absent_program.is_none() => "held",
             Outcome::Broken => "broken",
-            Outcome::Held | Outcome::Unknown | Outcome::Unconfirmed | Outcome::Accepted | Outcome::NotJudged => {
-                "unknown"
-            }
+            _ => "unknown",
         };
         CheckView {
             word,

@@ -234,7 +234,11 @@ fn headline(run: &RunModel) -> (&'static str, String) {
     };
     let what = if is_only_configured(run, &held) { format!("is {}", text::promise::CONFIGURED) } else { "held".into() };
     let (checks, manifests) = (plural(held.len(), "check"), run.passed_what());
-    ("passed", format!("Every promise that was tried {what}{but}{manifests}: {passed}, {checks}.{skipped}"))
+    let warnings = match run.warnings().len() {
+        0 => String::new(),
+        count => format!(", {}", plural(count, "warning")),
+    };
+    ("passed", format!("Every promise that was tried {what}{but}{manifests}: {passed}, {checks}{warnings}.{skipped}"))
 }
 
 /// Whether the responsible program was absent for every check that held. If that applies only to some promises, the

@@ -9,11 +9,12 @@ pub fn word(result: &CheckResult) -> &'static str {
     match (result.outcome, result.unconfirmed_outcome) {
         (Outcome::Held, _) => "held",
         (Outcome::Broken, _) => "broken",
+        (Outcome::Warning, _) => "warning",
         (Outcome::Unknown, _) => "unknown",
         (Outcome::Accepted, _) => "accepted failure",
         (Outcome::NotJudged, _) => "not judged",
         (Outcome::Unconfirmed, Some(Outcome::Held)) => "unconfirmed, looks held",
-        (Outcome::Unconfirmed, Some(Outcome::Broken)) => "unconfirmed, looks broken",
+        (Outcome::Unconfirmed, Some(Outcome::Broken | Outcome::Warning)) => "unconfirmed, looks broken",
         (Outcome::Unconfirmed, _) => "unconfirmed, unknown",
     }
 }
@@ -23,7 +24,7 @@ pub fn word(result: &CheckResult) -> &'static str {
 pub fn summary(result: &CheckResult) -> Option<String> {
     let not_started = result.finding.read::<NotStarted>().map(|it| it.summary(&result.check));
     match (result.seen_outcome(), result.outcome) {
-        (Outcome::Broken, _) => result.failure().or(not_started),
+        (Outcome::Broken | Outcome::Warning, _) => result.failure().or(not_started),
         // A startup failure is reported even if it might have been transient.
         (_, Outcome::Unknown) => not_started,
         _ => None,

@@ -11,6 +11,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Label of a promise whose settings are as promised, but whose enforcing program did not run.
 pub const CONFIGURED: &str = "configured, not proven";
 
+const WARNED: &str = "with a warning";
+
 const PARTLY: &str = "partly judged";
 
 /// The label of a promise whose failures are all accepted.
@@ -23,6 +25,7 @@ pub fn word(result: &PromiseResult<'_>) -> &'static str {
         PromiseResult::HeldInPart { .. } | PromiseResult::HeldWithout { .. } => PARTLY,
         PromiseResult::Configured { .. } => CONFIGURED,
         PromiseResult::Broken { .. } => "broken",
+        PromiseResult::Warned { .. } => WARNED,
         PromiseResult::Accepted { .. } => ACCEPTED,
         PromiseResult::NotJudged(NotJudged::Unconfirmed) => "unconfirmed",
         PromiseResult::NotJudged(_) => "not judged",
@@ -48,6 +51,7 @@ pub fn why(result: &PromiseResult<'_>) -> Option<String> {
         }
         PromiseResult::Configured { program } => Some(format!("{program} enforces it, but did not run")),
         PromiseResult::Broken { scenarios } => Some(format!("in {}", names(scenarios))),
+        PromiseResult::Warned { warning } => Some(warning.finding.to_string()),
         PromiseResult::Accepted { failure, entry } => {
             Some(format!("{}; seen: {}", entry.map(acceptance).unwrap_or_default(), failure.finding))
         }
@@ -92,7 +96,7 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
         0 => String::new(),
         count => format!("; {count} of them {label}"),
     };
-    let caveats = [ACCEPTED, PARTLY, CONFIGURED].map(of_them).concat();
+    let caveats = [ACCEPTED, WARNED, PARTLY, CONFIGURED].map(of_them).concat();
     let elsewhere = match promises.len() - of_overlay {
         0 => String::new(),
         count => format!("; {count} more left to another system"),
