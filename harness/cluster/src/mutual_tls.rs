@@ -5,7 +5,7 @@
 mod names;
 mod protocol;
 
-pub use protocol::Protocol;
+pub use protocol::{Protocol, Response};
 
 use crate::access::{Access, retry};
 use crate::forward::{self, Port};
@@ -330,7 +330,9 @@ mod tests {
     }
 
     fn attempt(credentials: Credentials) -> Attempt<'static> {
-        Attempt { protocol: Protocol::Redis, credentials, host: "redis.shop.svc", verifies_name: true }
+        let response = Response::Line { prefixes: &["-"], refusals: &[] };
+        let protocol = Protocol { has_greeting: false, request: b"PING\r\n", response };
+        Attempt { protocol, credentials, host: "redis.shop.svc", verifies_name: true }
     }
 
     #[tokio::test]

@@ -114,6 +114,8 @@ pub struct PeerPort {
     pub name: &'static str,
     /// Its number if no port has that name.
     pub usual: Option<u16>,
+    /// Whether members verify the names in each other's certificates.
+    pub verifies_names: bool,
 }
 
 /// The kind of a store that has this driver.

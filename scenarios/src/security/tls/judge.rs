@@ -185,8 +185,8 @@ mod tests {
     use super::super::questions::Question;
     use super::*;
     use crate::security::tls::MUTUAL_TLS;
+    use crate::stores::redis;
     use Credentials::{Expired, NoCertificate, OtherAuthority, PlainText, RightCertificate};
-    use gauntlet_cluster::mutual_tls::Protocol;
     use gauntlet_core::{Finding, Outcome};
     use std::time::Duration;
 
@@ -195,7 +195,7 @@ mod tests {
     }
 
     fn asked(pod: &str, credentials: Credentials, reply: Result<Reply, String>) -> Asked {
-        let question = Question { port: 1, protocol: Protocol::Redis, credentials, is_promised: true, name: None };
+        let question = Question { port: 1, protocol: redis::tls::CLIENTS, credentials, is_promised: true, name: None };
         Asked { pod: pod.to_owned(), question, reply }
     }
 

@@ -60,9 +60,11 @@ pub(super) fn questions(promised: Promised<'_>, pod: &Pod, dialled: &[String], h
     questions
 }
 
-/// One probe for each name by which the peers of a NATS server dial it. Redis nodes verify no names on their bus.
+/// One probe for each name by which the peers of a member dial it, if they verify names.
 pub(super) fn of_routes(promised: Promised<'_>, pod: &Pod, objects: &[Value]) -> Vec<Question> {
-    let Some((port, protocol @ Protocol::NatsRoute)) = peer_port(promised, pod) else { return vec![] };
+    let peers = driver::of(promised.store).mutual_tls(promised.store).and_then(|it| it.peers);
+    let verifies_names = peers.is_some_and(|peers| peers.verifies_names);
+    let Some((port, protocol)) = peer_port(promised, pod).filter(|_| verifies_names) else { return vec![] };
     let credentials = Credentials::RightCertificate;
     let question = |name| Question { port, protocol, credentials, is_promised: true, name: Some(name) };
     dialled::routes(objects, pod, port).into_iter().map(question).collect()
@@ -76,7 +78,7 @@ pub(super) fn encrypted_ports(promised: Promised<'_>, pod: &Pod) -> Vec<(u16, Pr
 /// The store's peer port: found by name in the contract or the pod, or else the default port, even if it is not
 /// declared.
 fn peer_port(promised: Promised<'_>, pod: &Pod) -> Option<(u16, Protocol)> {
-    let PeerPort { protocol, name, usual } = driver::of(promised.store).mutual_tls(promised.store)?.peers?;
+    let PeerPort { protocol, name, usual, .. } = driver::of(promised.store).mutual_tls(promised.store)?.peers?;
     let in_contract = promised.workload.ports.iter().map(|port| (port.name.as_str(), port.port.value));
     // Also `tcp-cluster` and the like.
     let named = in_contract.chain(tcp_ports(pod)).find(|(known, _)| known.split('-').any(|word| word == name));
@@ -115,6 +117,7 @@ fn host_names(promised: Promised<'_>, pod: &str, dialled: &[String]) -> Vec<Stri
 mod tests {
     use super::super::promised;
     use super::*;
+    use crate::stores::{nats, redis};
     use gauntlet_core::Contract;
     use serde_json::{from_value, json};
 
@@ -158,10 +161,10 @@ mod tests {
         contract.workloads.iter_mut().for_each(|workload| workload.ports.clear());
         let none: &[(&str, u16)] = &[];
         for (store, ports, expected) in [
-            ("redis", none, (16379, Protocol::RedisBus)),
-            ("redis", &[("tcp-redis-bus", 7000)], (7000, Protocol::RedisBus)),
-            ("nats", none, (6222, Protocol::NatsRoute)),
-            ("nats", &[("client", 4222), ("cluster", 5222)], (5222, Protocol::NatsRoute)),
+            ("redis", none, (16379, redis::tls::BUS)),
+            ("redis", &[("tcp-redis-bus", 7000)], (7000, redis::tls::BUS)),
+            ("nats", none, (6222, nats::tls::ROUTES)),
+            ("nats", &[("client", 4222), ("cluster", 5222)], (5222, nats::tls::ROUTES)),
         ] {
             assert_eq!(peer_port(of(&contract, store), &pod("p", ports)), Some(expected), "{store}: {ports:?}");
         }

@@ -1,11 +1,11 @@
 //! The driver of JetStream.
 
 use super::JetStream;
+use super::tls;
 use crate::driver::client::{CONSUMER, ClientSpec, Connection};
 use crate::driver::setting::{SYNC_INTERVAL, Setting};
 use crate::driver::test_data::TestData;
 use crate::driver::{Driver, MutualTls, PeerPort};
-use gauntlet_cluster::mutual_tls::Protocol;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
@@ -84,8 +84,12 @@ impl Driver for JetStream {
     }
 
     fn mutual_tls(&self, _: &Store) -> Option<MutualTls> {
-        let routes =
-            PeerPort { protocol: Protocol::NatsRoute, name: "cluster", usual: (self.servers > 1).then_some(ROUTES) };
-        Some(MutualTls { clients: Protocol::Nats, peers: Some(routes) })
+        let routes = PeerPort {
+            protocol: tls::ROUTES,
+            name: "cluster",
+            usual: (self.servers > 1).then_some(ROUTES),
+            verifies_names: true,
+        };
+        Some(MutualTls { clients: tls::CLIENTS, peers: Some(routes) })
     }
 }

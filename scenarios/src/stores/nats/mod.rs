@@ -1,6 +1,6 @@
 //! NATS with JetStream.
 //!
-//! - `driver`, `test_data`: the kind
+//! - `driver`, `test_data`, [`tls`]: the kind
 //! - `peers`: replica state as reported by stream leaders
 //! - `voters`: the checks of its scenarios; `losses`: the scenarios
 
@@ -8,6 +8,7 @@ mod driver;
 mod losses;
 mod peers;
 mod test_data;
+pub mod tls;
 mod voters;
 
 use crate::backup::BackupScenario;

@@ -2,6 +2,7 @@
 
 use super::live::Nodes;
 use super::placement::PlacedCluster;
+use super::tls;
 use super::{Cluster, Single, replication, settings};
 use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::replication::{Placement, Replication};
@@ -9,7 +10,6 @@ use crate::driver::setting::Setting;
 use crate::driver::test_data::TestData;
 use crate::driver::{self, Driver, Members, MutualTls, NO_LOSS, PeerPort};
 use async_trait::async_trait;
-use gauntlet_cluster::mutual_tls::Protocol;
 use gauntlet_core::Error;
 use gauntlet_core::checks::input::{Allowance, Model};
 use gauntlet_core::contract::Deployment;
@@ -91,9 +91,13 @@ impl Driver for Cluster {
     }
 
     fn mutual_tls(&self, store: &Store) -> Option<MutualTls> {
-        let bus =
-            PeerPort { protocol: Protocol::RedisBus, name: "bus", usual: store.port.value.checked_add(BUS_OFFSET) };
-        Some(MutualTls { clients: Protocol::Redis, peers: Some(bus) })
+        let bus = PeerPort {
+            protocol: tls::BUS,
+            name: "bus",
+            usual: store.port.value.checked_add(BUS_OFFSET),
+            verifies_names: false,
+        };
+        Some(MutualTls { clients: tls::CLIENTS, peers: Some(bus) })
     }
 
     fn replication(&self) -> Option<&dyn Replication> {
@@ -158,7 +162,7 @@ impl Driver for Single {
     }
 
     fn mutual_tls(&self, _: &Store) -> Option<MutualTls> {
-        Some(MutualTls { clients: Protocol::Redis, peers: None })
+        Some(MutualTls { clients: tls::CLIENTS, peers: None })
     }
 }
 

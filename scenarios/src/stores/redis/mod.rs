@@ -1,6 +1,6 @@
 //! Redis, as a cluster or a single server.
 //!
-//! - `driver`, `test_data`: the two kinds
+//! - `driver`, `test_data`, [`tls`]: the two kinds
 //! - [`topology`]: one node's view of its cluster, and what several views agree on
 //! - `live`: querying the nodes
 //! - `replication`: whether replicas are in sync with their primaries
@@ -15,6 +15,7 @@ mod placement;
 mod replication;
 mod settings;
 mod test_data;
+pub mod tls;
 pub mod topology;
 
 use crate::backup::BackupScenario;

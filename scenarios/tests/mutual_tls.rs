@@ -1,6 +1,7 @@
 //! Clients with and without certificates, at real servers.
 
 use gauntlet_cluster::mutual_tls::{Attempt, Clients, Credentials, Identity, Protocol, Reply};
+use scenarios::stores::{nats, redis};
 use std::time::Duration;
 use test_servers::nats::Nats;
 use test_servers::redis::Cluster;
@@ -47,7 +48,7 @@ async fn assert_only_the_right_certificate_is_answered(pki: &Pki, ports: [(u16, 
 async fn redis_answers_only_the_right_certificate_on_its_bus_too() {
     require(&["redis-server", "redis-cli"]);
     let redis = Cluster::start(3, 0, false);
-    let ports = [(redis.nodes[0].port, Protocol::Redis), (redis.nodes[0].bus, Protocol::RedisBus)];
+    let ports = [(redis.nodes[0].port, redis::tls::CLIENTS), (redis.nodes[0].bus, redis::tls::BUS)];
     assert_only_the_right_certificate_is_answered(&redis.pki, ports).await;
 }
 
@@ -56,7 +57,7 @@ async fn nats_answers_only_the_right_certificate_on_its_routes_too() {
     require(&["nats-server"]);
     let nats = Nats::cluster(3);
     let (client, routes) = nats.ports(0);
-    let ports = [(client, Protocol::Nats), (routes, Protocol::NatsRoute)];
+    let ports = [(client, nats::tls::CLIENTS), (routes, nats::tls::ROUTES)];
     assert_only_the_right_certificate_is_answered(nats.pki(), ports).await;
 }
 
@@ -65,7 +66,7 @@ async fn a_nats_name_mismatch_reports_the_presented_names() {
     require(&["nats-server"]);
     let nats = Nats::cluster(3);
     let attempt = Attempt {
-        protocol: Protocol::Nats,
+        protocol: nats::tls::CLIENTS,
         credentials: Credentials::RightCertificate,
         host: "nats-0.nats.shop.svc",
         verifies_name: true,
@@ -76,7 +77,29 @@ async fn a_nats_name_mismatch_reports_the_presented_names() {
     assert_eq!(reply(&clients, port, Attempt { verifies_name: false, ..attempt }).await, Reply::Answered);
 }
 
+#[tokio::main(flavor = "current_thread")]
+async fn only_responses_of_the_protocol_are_answers() {
+    for (protocol, response, is_answer) in [
+        (redis::tls::CLIENTS, "+PONG\r\n", true),
+        (redis::tls::CLIENTS, "-NOAUTH Authentication required.\r\n", true),
+        (redis::tls::CLIENTS, "HTTP/1.1 400 Bad Request\r\n", false),
+        (redis::tls::BUS, "RCmb\0\0", true),
+        (redis::tls::BUS, "HTTP/1.1 400", false),
+        (redis::tls::BUS, "RC", false),
+        (nats::tls::CLIENTS, "INFO {\"tls_required\":true}\r\n", false),
+        (nats::tls::CLIENTS, "PONG\r\n", true),
+        (nats::tls::CLIENTS, "-ERR 'Authorization Violation'\r\n", true),
+        (nats::tls::CLIENTS, "-ERR 'Secure Connection - TLS Required'\r\n", false),
+        (nats::tls::ROUTES, "INFO {\"cluster\":\"c\"}\r\n", true),
+        (nats::tls::ROUTES, "-ERR 'Secure Connection - TLS Required'\r\n", false),
+    ] {
+        let server = tokio::io::join(response.as_bytes(), tokio::io::sink());
+        assert_eq!(protocol.ask(server).await.is_ok(), is_answer, "{response}");
+    }
+}
+
 live_test::main![
+    only_responses_of_the_protocol_are_answers,
     redis_answers_only_the_right_certificate_on_its_bus_too,
     nats_answers_only_the_right_certificate_on_its_routes_too,
     a_nats_name_mismatch_reports_the_presented_names,
