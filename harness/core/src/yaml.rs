@@ -235,7 +235,7 @@ pub fn problem(file: &str, error: &Error) -> Problem {
 const TOO_LARGE: &str = "it is too large or too deeply nested once its aliases are expanded";
 
 /// Fragments of parser errors, and the messages shown to the user instead.
-const PARSER: [(&str, &str); 14] = [
+const PARSER: [(&str, &str); 15] = [
     ("budget breached", TOO_LARGE),
     ("alias replay", TOO_LARGE),
     ("cannot deserialize null into string", "a key or a string is missing here"),
@@ -250,6 +250,7 @@ const PARSER: [(&str, &str); 14] = [
     ("flow mapping", "keys in `{ }` lack a comma"),
     ("unknown anchor", "`*` refers to an undefined anchor: put the value in quotes"),
     ("anchor or alias", "`*` and `&` have a meaning in YAML: put the value in quotes"),
+    ("unit enum variant", "this value has no settings: write its name alone"),
     ("expected string scalar", "a string is expected here"),
     ("expected sequence start", "a list is expected here"),
     ("expected mapping start", "keys with values are expected here"),

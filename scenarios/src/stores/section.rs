@@ -14,6 +14,9 @@ use serde::Deserialize;
 /// Gives each store its driver.
 pub const SECTION: Section = Section { key: "stores", read, validate, schema };
 
+const FORMS: &str =
+    "write a kind with settings as `kind: {redis: {appendOnly: true}}`, and one without as `kind: etcd`";
+
 #[derive(Deserialize)]
 struct File {
     stores: Vec<Entry>,
@@ -25,7 +28,10 @@ struct Entry {
 }
 
 fn read(file: &str, text: &str, contract: &mut Contract) -> Result<(), Box<Problem>> {
-    let File { stores } = yaml::parse(file, text)?;
+    let File { stores } = yaml::parse(file, text).map_err(|mut problem| {
+        problem.suggestion.get_or_insert_with(|| FORMS.to_owned());
+        problem
+    })?;
     contract.stores.iter_mut().zip(stores).for_each(|(store, entry)| store.kind = entry.kind.into());
     Ok(())
 }
@@ -70,6 +76,16 @@ mod tests {
     use super::*;
     use gauntlet_core::contract::store::StoreKind;
     use std::time::Duration;
+
+    #[test]
+    fn a_kind_in_the_wrong_form_is_answered_with_the_right_ones() {
+        let mut contract =
+            Contract::parse("c", "{name: a, overlays: {b: {path: b}}, promises: [{id: p, says: s}]}").unwrap();
+        for kind in ["redis", "{etcd: {}}"] {
+            let problem = read("c", &format!("stores: [{{kind: {kind}, port: 1}}]"), &mut contract).unwrap_err();
+            assert_eq!(problem.suggestion.as_deref(), Some(FORMS), "{kind}");
+        }
+    }
 
     #[test]
     fn a_store_writes_to_disk_as_often_as_its_settings_say() {
