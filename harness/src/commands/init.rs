@@ -149,8 +149,9 @@ fn print_summary(arguments: &InitArgs, contract: &Contract, files: &[(PathBuf, S
         say(format!("wrote {}", path.display()));
     }
     let listeners = contract.images.len();
+    let state = if contract.promises.is_empty() { "" } else { ", all of it unconfirmed" };
     say(format!(
-        "read {objects} objects; proposed, all of it unconfirmed: workloads {}, promises {}, images replaced by \
+        "read {objects} objects; proposed{state}: workloads {}, promises {}, images replaced by \
          stand-ins {listeners}",
         contract.workloads.len(),
         contract.promises.len(),
