@@ -200,19 +200,24 @@ async fn with_contract(name: &str, arguments: &RunArgs) -> Result<System, Error>
     let overlay = deployment.overlay_name.to_owned();
     let mut system = System::new(found.contract, found.folder, overlay, mutant.map(|mutant| mutant.folder));
     system.restrictor = arguments.render.restrictor();
-    if system.contract.workloads.is_empty() {
-        let workloads = workloads_of_manifests(&system).await?;
-        Arc::make_mut(&mut system.contract).workloads = workloads;
-    }
+    let unlisted = workloads_of_manifests(&system).await?;
+    Arc::make_mut(&mut system.contract).workloads.extend(unlisted);
     Ok(system)
 }
 
-/// The workloads of a contract that lists none: those that a run without a contract would test.
+/// The unlisted workloads of an overlay for which the contract lists none with long-running pods. Without them, the scenarios
+/// that disturb pods would be skipped.
 async fn workloads_of_manifests(system: &System) -> Result<Vec<Workload>, Error> {
+    let listed = overlay(&system.contract, Some(&system.overlay))?;
+    if listed.workloads().any(|workload| workload.kind.is_serving()) {
+        return Ok(vec![]);
+    }
     let manifests = Manifest::rendered(&system.render().await?.objects);
     let (name, overlay) = (system.contract.name.as_str(), system.overlay.as_str());
     let source = Source { name, overlay, path: overlay, definitions: "", restrictor: system.restrictor };
-    Ok(contract_of(source, &manifests, false)?.contract.workloads)
+    let all = contract_of(source, &manifests, false)?.contract.workloads.into_iter();
+    let unlisted = all.filter(|workload| listed.workload(&workload.name).is_none());
+    Ok(unlisted.map(|workload| Workload { is_unlisted: true, ..workload }).collect())
 }
 
 fn contract_of(source: Source<'_>, manifests: &[Manifest], is_simulated: bool) -> Result<DefaultContract, Error> {
@@ -313,17 +318,22 @@ mod tests {
     use serde_json::json;
 
     #[tokio::test]
-    async fn the_smallest_contract_gets_the_workloads_of_its_manifests() {
-        let text = "{name: shop, overlays: {production: {path: web.yaml}}, promises: [{id: up, says: It is up}]}";
+    async fn a_contract_without_long_running_pods_gets_the_workloads_of_its_manifests() {
+        let text = "name: shop\noverlays: {production: {path: web.yaml}}\npromises: [{id: up, says: It is up}]";
         let labels = json!({"app": "web"});
         let template =
             json!({"metadata": {"labels": labels}, "spec": {"containers": [{"name": "web", "image": "web"}]}});
         let web = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web", "namespace": "shop"},
             "spec": {"replicas": 2, "selector": {"matchLabels": labels}, "template": template}});
-        let rendered = Rendered { objects: vec![web], by: Renderer::File("web.yaml".into()) };
-        let system = System::of_rendered(registry::parse("c", text).unwrap(), "production".into(), rendered, vec![]);
-        let workloads = workloads_of_manifests(&system).await.unwrap();
-        let names: Vec<(&str, &str)> = workloads.iter().map(|it| (it.namespace.as_str(), it.name.as_str())).collect();
-        assert_eq!(names, [("shop", "web")]);
+        for more in ["", "workloads: [{name: dump, kind: CronJob, labels: {app: dump}}]"] {
+            let text = &format!("{text}\n{more}");
+            let rendered = Rendered { objects: vec![web.clone()], by: Renderer::File("web.yaml".into()) };
+            let system =
+                System::of_rendered(registry::parse("c", text).unwrap(), "production".into(), rendered, vec![]);
+            let workloads = workloads_of_manifests(&system).await.unwrap();
+            let names: Vec<(&str, &str)> =
+                workloads.iter().map(|it| (it.namespace.as_str(), it.name.as_str())).collect();
+            assert_eq!(names, [("shop", "web")], "{more}");
+        }
     }
 }

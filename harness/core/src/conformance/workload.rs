@@ -51,7 +51,7 @@ fn of_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
     let all = context.manifests.all.iter().copied();
     let all = all.filter_map(|manifest| Found::of(manifest).or_else(|| Found::of_pod(manifest)));
     let is_listed = |found: &Found<'_>| {
-        let mut listed = context.deployment.workloads();
+        let mut listed = context.deployment.workloads().filter(|it| !it.is_unlisted);
         listed.any(|it| (it.namespace.as_str(), it.name.as_str()) == (found.namespace, found.name))
     };
     let unlisted: Vec<Found<'_>> = all.filter(|found| !is_listed(found)).collect();

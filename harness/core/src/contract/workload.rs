@@ -52,6 +52,9 @@ pub struct Workload {
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
+    /// Whether the entry was taken from the manifests, and is not in the file.
+    #[serde(skip)]
+    pub is_unlisted: bool,
 }
 
 impl Workload {
