@@ -1,0 +1,1 @@
+autoscaling: {enabled: true, minReplicas: 2}

@@ -1,0 +1,2 @@
+banner: open
+footer: winter

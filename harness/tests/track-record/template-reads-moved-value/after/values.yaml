@@ -1,0 +1,1 @@
+monitoring: {enabled: true, team: platform}
