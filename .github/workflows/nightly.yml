@@ -105,7 +105,7 @@ jobs:
       - if: always()
         run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
-          cargo test --no-fail-fast -p gauntlet --test live --test kind --test cleanup -- --include-ignored --test-threads=1
+          cargo test --no-fail-fast -p gauntlet --test live --test kind --test cleanup --test defects -- --include-ignored --test-threads=1
       - if: always()
         run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
