@@ -9,6 +9,7 @@ use async_nats::jetstream::publish::PublishAck;
 use async_nats::jetstream::stream::{Config, DiscardPolicy, RetentionPolicy, StorageType};
 use async_nats::{Client, ConnectOptions, Event, ReconnectToServer, Server, ServerAddr, ServerInfo};
 
+use crate::settings::env;
 use crate::tls::TlsFiles;
 
 /// Rejects an acknowledgement with sequence 0: an earlier message with the same id is in flight and may never be
@@ -56,7 +57,12 @@ impl NatsSettings {
     /// # Errors
     /// The settings are invalid, or no server responds.
     pub async fn connect(&self, name: &str) -> Result<Client> {
-        self.connect_with(name, ConnectOptions::new()).await
+        let login = match ["USER", "PASSWORD", "TOKEN"].map(|part| env(&format!("GAUNTLET_NATS_{part}"))) {
+            [_, _, Some(token)] => ConnectOptions::with_token(token),
+            [Some(user), Some(password), _] => ConnectOptions::with_user_and_password(user, password),
+            _ => ConnectOptions::new(),
+        };
+        self.connect_with(name, login).await
     }
 
     /// As [`Self::connect`], with the credentials that `login` has.

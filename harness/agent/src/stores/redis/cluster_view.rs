@@ -133,7 +133,7 @@ fn read(address: &str, replication: &str, info: &str, nodes: &str, node_timeout_
     }
 }
 
-fn fields(text: &str) -> BTreeMap<&str, &str> {
+pub(super) fn fields(text: &str) -> BTreeMap<&str, &str> {
     text.lines().filter_map(|line| line.trim().split_once(':')).collect()
 }
 
@@ -161,7 +161,7 @@ async fn write_view(router: &Router, range: Range) -> WriteView {
     WriteView { from, to, owner, error: written.err().map(|error| format!("{error:#}")) }
 }
 
-async fn write(router: &Router, range: &Range) -> Result<()> {
+pub(super) async fn write(router: &Router, range: &Range) -> Result<()> {
     let key =
         key_within(range).with_context(|| format!("no key was found for slots {} to {}", range.from, range.to))?;
     let mut connection = router.connect(&range.owner).await?;

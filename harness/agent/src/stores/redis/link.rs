@@ -34,6 +34,9 @@ pub struct RedisSettings {
     pub url: String,
     /// `host:port` of cluster nodes; empty for a single server.
     pub cluster: Vec<String>,
+    /// `host:port` of Sentinels, which name the server for the workload.
+    pub sentinels: Vec<String>,
+    pub sentinel_password: Option<Secret>,
     pub password: Option<Secret>,
     pub tls: Option<TlsFiles>,
 }
@@ -46,15 +49,25 @@ pub struct Timeouts {
 }
 
 impl RedisSettings {
-    /// From `REDIS_URL`, `REDIS_CLUSTER_ADDRESSES`, `REDIS_PASSWORD` and `REDIS_TLS_*`, as `get` gives them.
+    /// From `REDIS_URL`, `REDIS_CLUSTER_ADDRESSES`, `REDIS_SENTINEL_*`, `REDIS_PASSWORD` and `REDIS_TLS_*`, as `get` gives them.
     ///
     /// # Errors
     /// As [`TlsFiles::from_env`].
     pub fn from_env(get: impl Fn(&str) -> Option<String>) -> Result<Self> {
-        let cluster = get("REDIS_CLUSTER_ADDRESSES").unwrap_or_default();
+        let addresses = |name: &str| -> Vec<String> {
+            get(name)
+                .unwrap_or_default()
+                .split(',')
+                .map(str::trim)
+                .filter(|node| !node.is_empty())
+                .map(str::to_owned)
+                .collect()
+        };
         Ok(Self {
             url: get("REDIS_URL").unwrap_or_else(|| "redis://redis:6379".into()),
-            cluster: cluster.split(',').map(str::trim).filter(|node| !node.is_empty()).map(str::to_owned).collect(),
+            cluster: addresses("REDIS_CLUSTER_ADDRESSES"),
+            sentinels: addresses("REDIS_SENTINEL_ADDRESSES"),
+            sentinel_password: get("REDIS_SENTINEL_PASSWORD").map(Secret),
             password: get("REDIS_PASSWORD").filter(|password| !password.is_empty()).map(Secret),
             tls: TlsFiles::from_env("REDIS", get)?,
         })

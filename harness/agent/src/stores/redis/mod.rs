@@ -4,8 +4,10 @@ mod cluster_view;
 mod dataset;
 mod dump;
 pub mod link;
+mod probe;
 mod read_back;
 mod router;
+mod sentinel;
 mod workload;
 
 use crate::output;
@@ -30,6 +32,11 @@ pub enum Command {
         #[arg(long)]
         prefix: Vec<String>,
     },
+    /// Check that every primary accepts a write, and print how the servers persist data.
+    Probe {
+        /// `host:port` of the servers among which the primaries must be.
+        members: Vec<String>,
+    },
     /// Print each node's view of the cluster, and the result of a write to each shard.
     ClusterView {
         /// Timeout of one query to one node, in milliseconds.
@@ -42,6 +49,7 @@ pub(super) async fn run(command: Command) -> Result<()> {
     match command {
         Command::Fill { cycle } => dataset::fill(OWN.trim_end_matches(':'), cycle).await,
         Command::Dump { prefix } => dump::dump(&[vec![OWN.to_owned()], prefix].concat()).await,
+        Command::Probe { members } => probe::probe(&members).await,
         Command::ClusterView { timeout_ms } => {
             output::json(&cluster_view::view(Duration::from_millis(timeout_ms)).await?)
         }

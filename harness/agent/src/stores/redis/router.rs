@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use futures::StreamExt;
+use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use redis::aio::MultiplexedConnection;
 use redis::{AsyncConnectionConfig, ConnectionAddr, FromRedisValue, IntoConnectionInfo, Value};
@@ -17,6 +18,7 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::sentinel::{self, Watched};
 use crate::stores::redis::link::{RedisSettings, Timeouts};
 
 /// How long to wait after the first response for nodes that may have a newer view.
@@ -91,7 +93,7 @@ impl Router {
     /// No node returns a slot map.
     pub async fn refresh(&self) -> Result<()> {
         if !self.settings.is_cluster() {
-            let range = Range { from: 0, to: u16::MAX, owner: single_address(&self.settings.url)? };
+            let range = Range { from: 0, to: u16::MAX, owner: self.only_primary().await? };
             *self.map.lock().unwrap_or_else(PoisonError::into_inner) = SlotMap { epoch: 0, ranges: vec![range] };
             return Ok(());
         }
@@ -120,6 +122,48 @@ impl Router {
         let mut current = self.map.lock().unwrap_or_else(PoisonError::into_inner);
         if rank(&map) >= (current.epoch, 0) {
             *current = map;
+        }
+        Ok(())
+    }
+
+    /// The single server, or the one that Sentinels have chosen last. A server that has since become a replica is refused.
+    async fn only_primary(&self) -> Result<String> {
+        let Some(Watched { primary, .. }) = self.watched().await?.into_iter().max_by_key(|it| it.epoch) else {
+            return single_address(&self.settings.url);
+        };
+        ensure!(
+            self.replication(&primary).await?.contains("role:master"),
+            "Sentinel names {primary}, which is a replica"
+        );
+        Ok(primary)
+    }
+
+    async fn replication(&self, node: &str) -> Result<String> {
+        Ok(redis::cmd("INFO").arg("replication").query_async(&mut self.connect(node).await?).await?)
+    }
+
+    /// The views of the Sentinels that answer.
+    ///
+    /// # Errors
+    /// There are Sentinels, and none answers.
+    pub async fn watched(&self) -> Result<Vec<Watched>> {
+        let mut asked = Vec::new();
+        for address in &self.settings.sentinels {
+            asked.push(tokio::time::timeout(self.timeouts.response, sentinel::ask(&self.settings, address)));
+        }
+        let answers = join_all(asked).await.into_iter().map(|answer| answer.context("it does not answer").flatten());
+        let (views, errors): (Vec<_>, Vec<_>) = answers.partition(Result::is_ok);
+        let answers = if views.is_empty() { errors } else { views };
+        answers.into_iter().collect::<Result<_>>().context("cannot ask a Sentinel")
+    }
+
+    /// # Errors
+    /// A Sentinel knows fewer replicas, or fewer are connected to the primary that it names.
+    pub async fn check_replicas_known(&self, replicas: u32) -> Result<()> {
+        for watched in self.watched().await? {
+            let online = self.replication(&watched.primary).await?.matches("state=online").count();
+            let known = watched.replicas.min(online as u64);
+            ensure!(known >= u64::from(replicas), "{known} of {replicas} replicas are connected and known to Sentinel");
         }
         Ok(())
     }

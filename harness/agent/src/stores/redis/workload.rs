@@ -26,6 +26,9 @@ use crate::workload::{Workers, Workload};
 /// Maximum number of redirects per write.
 const REDIRECTS: u32 = 3;
 
+/// Sentinel asks a primary for its replicas every 10 s, and cannot promote one that it does not know yet.
+const DISCOVERED_WITHIN: Duration = Duration::from_secs(25);
+
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct RedisConfig {
@@ -97,6 +100,11 @@ impl Workload for RedisWorkload {
             Ok(())
         })
         .await?;
+        let known = || self.router.check_replicas_known(self.config.wait_replicas);
+        // Replicas that stay unknown are the deployment's defect, which the fault will show.
+        if let Err(error) = lifecycle::reach("the replicas", DISCOVERED_WITHIN, &running, known).await {
+            tracing::warn!("{error:#}");
+        }
         tokio::spawn(self.router.clone().follow(running.clone()));
         let mut workers = Workers::new();
         let mut process = 0;
