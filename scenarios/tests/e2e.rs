@@ -388,6 +388,7 @@ fn results_of(
     let is_smoke_test = scenarios.len() > 1 && scenarios.iter().all(|scenario| scenario.info().is_smoke_test);
     let options = Options {
         known_scenarios: registry::all(),
+        confirm_stores: scenarios::stores::confirm,
         run: id,
         system,
         provider,

@@ -5,7 +5,7 @@ use crate::folder::Folder;
 use crate::plan::Planned;
 use crate::rerun::RerunCommand;
 use crate::retained::Keep;
-use crate::scenario::Scenario;
+use crate::scenario::{ConfirmStores, Scenario};
 use crate::system::System;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::validation::Validator;
@@ -26,6 +26,7 @@ pub struct Options {
     pub scenarios: Vec<Planned>,
     /// All scenarios, also those that are not selected: reports name the ones that a promise lacks.
     pub known_scenarios: Vec<&'static dyn Scenario>,
+    pub confirm_stores: ConfirmStores,
     pub seed: Seed,
     /// Number of clusters that run concurrently.
     pub parallel: usize,

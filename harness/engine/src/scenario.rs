@@ -6,7 +6,7 @@ use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::lint::Refusals;
-use gauntlet_core::{CheckResult, Error, Finding, Info, Subject};
+use gauntlet_core::{CheckResult, Contract, Error, Finding, Info, Subject};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -45,6 +45,9 @@ pub trait Scenario: Send + Sync {
         None
     }
 }
+
+/// Returns the context's contract with only those inferred stores that clients can use on its cluster.
+pub type ConfirmStores = fn(&ScenarioContext) -> BoxFuture<'_, Result<Contract, Error>>;
 
 type Work<'a> = Box<dyn FnOnce(&'a ScenarioContext) -> BoxFuture<'a, Result<(), Error>> + Send + 'a>;
 

@@ -14,6 +14,7 @@ use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::startup::{Created, Operators, Workload, workloads};
 use gauntlet_cluster::view::View;
 use gauntlet_cluster::{Access, Cluster, Provider, apply, node_loss, prerequisites};
+use gauntlet_core::Contract;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::manifests::{Manifest, custom};
 use gauntlet_core::{Error, Finding, findings};
@@ -21,6 +22,7 @@ use serde_json::Value;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
 
 findings! {
@@ -47,6 +49,8 @@ pub struct Deployed {
     pub used: bool,
     /// As they were right after the deployment.
     pub(crate) replicas: Replicas,
+    /// The contract once its inferred stores are confirmed on this cluster.
+    pub(crate) confirmed: Arc<OnceCell<Arc<Contract>>>,
 }
 
 /// Deploys a system on a cluster of its own.
@@ -122,7 +126,14 @@ impl Deployer<'_> {
         let cause = match installed {
             Ok(release) => {
                 let replicas = Replicas::of(&release.objects, &release.workloads, &view.snapshot());
-                return Ok(Deployed { cluster, view, release: Arc::new(release), used: false, replicas });
+                return Ok(Deployed {
+                    cluster,
+                    view,
+                    release: Arc::new(release),
+                    used: false,
+                    confirmed: Arc::default(),
+                    replicas,
+                });
             }
             Err(cause) => cause,
         };

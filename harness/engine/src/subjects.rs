@@ -1,11 +1,15 @@
 //! Runs the plans of one scenario, subject after subject, on one cluster.
 
 use crate::context::ScenarioContext;
-use crate::scenario::{Plan, Scenario};
+use crate::scenario::{ConfirmStores, Plan, Scenario};
+use crate::startup;
+use gauntlet_core::contract::store::Store;
 use gauntlet_core::event::Phase;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, check_kinds, findings};
+use gauntlet_core::{Check, CheckResult, Contract, Error, Finding, Subject, check_kinds, findings};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::OnceCell;
 
 check_kinds! {
     TESTED = "tested", "{subject} is tested";
@@ -19,13 +23,45 @@ findings! {
 /// Timeout for the steady state before each subject.
 const STEADY_WITHIN: Duration = Duration::from_secs(120);
 
+/// The context with only the inferred stores that are `confirmed` on its cluster. The first scenario that may use them finds out.
+///
+/// # Errors
+/// There is no steady state, or a client could not be started.
+pub(crate) async fn with_stores(
+    mut ctx: ScenarioContext,
+    confirm: ConfirmStores,
+    confirmed: Arc<OnceCell<Arc<Contract>>>,
+) -> Result<ScenarioContext, Error> {
+    if !ctx.contract.stores.iter().any(Store::is_inferred) {
+        return Ok(ctx);
+    }
+    if ctx.info.name == startup::SCENARIO {
+        Arc::make_mut(&mut ctx.contract).stores.clear();
+        return Ok(ctx);
+    }
+    let find = || async {
+        ctx.steady_state(STEADY_WITHIN).await?;
+        ctx.cluster().flush_dns_cache().await?;
+        confirm(&ctx).await.map(Arc::new)
+    };
+    let contract = confirmed.get_or_try_init(find).await.map_err(|error| error.doing("cannot confirm the stores"))?;
+    ctx.contract = contract.clone();
+    Ok(ctx)
+}
+
 /// Brings the system to its steady state before each subject. A subject that cannot be tested is recorded as not judged, so
 /// that the others do not stand for it.
 ///
 /// # Errors
 /// A subject could not be judged.
 pub(crate) async fn run(scenario: &dyn Scenario, first: ScenarioContext) -> Result<(), Error> {
-    let count = scenario.plan(first.deployment()).map_or(1, |plans| plans.len());
+    let count = match scenario.plan(first.deployment()) {
+        Ok(plans) => plans.len(),
+        Err(why) => {
+            first.inapplicable(why);
+            return Ok(());
+        }
+    };
     let mut skipped = Vec::new();
     for number in 0..count {
         let mut ctx = first.for_subject(number);

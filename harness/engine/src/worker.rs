@@ -302,7 +302,7 @@ async fn run_on(shared: &Shared, planned: &Planned, mut deployed: Deployed) -> O
     deployed.used = true;
     placement::record(shared, &ctx);
     let recorder = Recorder::start(&ctx, diagnostics::namespaces(&shared.options.system));
-    let result = match attempt(shared, planned, &ctx).await {
+    let result = match attempt(shared, planned, &deployed, &ctx).await {
         Ok(()) => Ok(()),
         Err(Broken::Off(error)) => Err(error),
         Err(Broken::Cluster(error)) => {
@@ -419,10 +419,14 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
 }
 
 /// Runs the scenario's code within its deadline. A panic becomes an ordinary error.
-async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> Result<(), Broken> {
+async fn attempt(shared: &Shared, planned: &Planned, deployed: &Deployed, ctx: &ScenarioContext) -> Result<(), Broken> {
     std::fs::create_dir_all(&ctx.folder)
         .map_err(|error| Broken::Off(Error::harness(format!("cannot create {}: {error}", ctx.folder.display()))))?;
-    let mut task = tokio::spawn(subjects::run(planned.scenario, ctx.clone()));
+    let (scenario, confirming) = (
+        planned.scenario,
+        subjects::with_stores(ctx.clone(), shared.options.confirm_stores, deployed.confirmed.clone()),
+    );
+    let mut task = tokio::spawn(async move { subjects::run(scenario, confirming.await?).await });
     let subjects = planned.scenario.plan(ctx.deployment()).map_or(1, |plans| plans.len());
     let deadline = HumanDuration(planned.scenario.info().deadline.0 * u32::try_from(subjects).unwrap_or(1));
     let progress = EventProgress { emitter: shared.emitter.clone(), scenario: None };

@@ -42,7 +42,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
         definitions: DEFINITIONS,
         restrictor: read.restrictor,
     };
-    let proposal = propose(source, &read.manifests);
+    let proposal = propose(source, &read.manifests, &scenarios::registry::sections());
     let contract = registry::parse(CONTRACT, &proposal.text).map_err(|problems| {
         Error::harness(format!("the proposed contract is invalid, and nothing was written:\n{problems}"))
             .hint("this is a bug in gauntlet: please report it with these manifests")

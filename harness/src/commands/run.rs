@@ -116,6 +116,7 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
     let validator = Arc::new(ControlPlane { version, no_install: arguments.no_install });
     let options = Options {
         known_scenarios: registry::all(),
+        confirm_stores: scenarios::stores::confirm,
         run: id,
         rerun,
         baseline,

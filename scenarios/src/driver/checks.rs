@@ -1,10 +1,13 @@
 //! The checks and findings that the scenarios of several kinds of stores share.
 
+use gauntlet_core::words::list;
 use gauntlet_core::{check_kinds, findings};
 
 check_kinds! {
     pub MEMBERS_AGREE = "members-agree", "all members of {subject} form one cluster with one leader";
     pub MEMBERS_CATCH_UP = "members-catch-up", "all members of {subject} have caught up{after}";
+    pub ONE_PRIMARY = "one-primary", "{subject} has one primary at a time",
+        "{subject} had several primaries, which accept different writes: {finding}";
     pub PRIMARY_REJOINS = "primary-rejoins", "the old primary rejoins as a replica in sync",
         "{subject} did not become an in-sync replica once it could start again: {finding}";
     pub REPLICAS_IN_SYNC = "replicas-in-sync", "every replica is in sync with its primary";
@@ -14,6 +17,10 @@ check_kinds! {
 }
 
 findings! {
+    pub Primaries { members: Vec<String> } = "primaries" => match &members[..] {
+        [one] => format!("{one} alone"),
+        all => format!("{} at the same time", list(all)),
+    };
     pub TakenOver { by: String } = "taken-over" => format!("{by} took over");
     pub NoMemberAnswered = "no-member-answered" => "no other node reported its view of the cluster";
     pub NoStore { store_type: &'static str } = "no-store" => format!("this overlay has no {store_type} that clients use");

@@ -2,6 +2,7 @@
 //!
 //! - [`members`]: the pods of a store
 //! - [`client`]: how a client connects
+//! - [`recognition`]: how its servers are found in manifests
 //! - [`test_data`]: the test dataset of backups and migrations
 //! - [`replication`]: an optional ability: whether replicas can take over
 //! - [`setting`]: server settings that the contract specifies
@@ -10,6 +11,7 @@
 pub mod checks;
 pub mod client;
 pub mod members;
+pub mod recognition;
 pub mod replication;
 pub mod setting;
 pub mod test_data;
@@ -23,6 +25,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::expectation;
+use gauntlet_core::manifests::container::{Container, Given};
 use replication::Replication;
 use setting::Setting;
 use std::any::Any;
@@ -49,6 +52,29 @@ pub trait Driver: Any + Send + Sync {
 
     fn test_data(&self) -> &dyn TestData;
 
+    /// For an inferred store: the secret variables of its client, each with the value that the server is given.
+    fn login(&self, _server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+        vec![]
+    }
+
+    /// Whether its client goes to addresses that servers name. The agent's `probe` then takes those of the members, and refuses others.
+    fn follows_addresses(&self) -> bool {
+        false
+    }
+
+    /// Corrects an inferred store by the output of the agent's `probe`.
+    ///
+    /// # Errors
+    /// The output cannot be read.
+    fn correct(&self, _store: &mut Store, _probed: &str) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Whether a store without an allowance keeps everything if its servers are stopped with SIGTERM.
+    fn saves_when_stopped(&self) -> bool {
+        false
+    }
+
     /// The longest time between acknowledging a write and syncing it to disk. Zero if writes are synced before they are
     /// acknowledged; `None` if no sync is promised.
     fn synced_within(&self) -> Option<Duration> {
@@ -56,9 +82,9 @@ pub trait Driver: Any + Send + Sync {
     }
 
     /// How many acknowledged writes may be lost with a pod or a node, and the promise that says so. `None` if the contract
-    /// does not say.
+    /// does not say, or the store is a cache.
     fn allowance<'a>(&self, _deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
-        Some((NO_LOSS, durability(store)))
+        (!store.is_cache()).then(|| (NO_LOSS, durability(store)))
     }
 
     /// The time whose writes may be lost with the power of one node, in addition to the allowance.
@@ -159,9 +185,9 @@ pub fn promises(store: &Store) -> impl Iterator<Item = &str> {
     store.promise.iter().chain(&store.durability_promise).map(|promise| promise.as_str())
 }
 
-/// The loss that the store's objective under `failover` allows, and its promise.
+/// The loss that the store's objective under `failover` allows, and its promise. Nobody has chosen that of an inferred store.
 pub fn failover_allowance<'a>(deployment: Deployment<'a>, store: &Store) -> Option<(Allowance, &'a str)> {
-    let objective = deployment.failover(&store.name.value)?;
+    let objective = deployment.failover(&store.name.value).filter(|_| !store.is_inferred())?;
     let allowance = Allowance { plain_percent: objective.plain_loss_percent, replicated: objective.replicated_loss };
     Some((allowance, objective.promise.as_str()))
 }
@@ -172,5 +198,5 @@ pub fn allowance_of_primary<'a>(deployment: Deployment<'a>, store: &'a Store) ->
     let workload = deployment.workload(&store.workload.value);
     let is_alone = workload.is_none_or(|workload| deployment.replicas(workload) == 1);
     let keeps_all = (is_alone || store.durability().is_some()).then(|| (NO_LOSS, durability(store)));
-    failover_allowance(deployment, store).or(keeps_all)
+    failover_allowance(deployment, store).or(keeps_all).filter(|_| !store.is_cache())
 }

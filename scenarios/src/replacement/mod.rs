@@ -78,7 +78,10 @@ impl Experiment for Replacement {
         Ok(is_steady)
     }
 
-    async fn recover(&mut self, _: &mut Stage<'_>, _: usize, observed: &Observed<bool>) -> Result<bool, Error> {
+    async fn recover(&mut self, on: &mut Stage<'_>, _: usize, observed: &Observed<bool>) -> Result<bool, Error> {
+        if let Some(writers) = on.writers.as_mut().filter(|_| self.situation.is_planned()) {
+            writers.stopped_in_order();
+        }
         Ok(observed.seen)
     }
 

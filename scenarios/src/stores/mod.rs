@@ -5,20 +5,26 @@
 //! - `failover`: the primary is lost
 //! - `consensus`: members that vote are lost or cut off
 
+mod confirmation;
 mod consensus;
 pub mod etcd;
 mod failover;
 pub mod mysql;
 pub mod nats;
 pub mod postgres;
+#[cfg(test)]
+mod recognition_tests;
 pub mod redis;
 mod restart;
 mod section;
 
+pub use confirmation::confirm;
 pub use section::SECTION;
 
 use crate::driver::bind;
+use gauntlet_core::contract::candidate::Candidate;
 use gauntlet_core::contract::store::StoreKind;
+use gauntlet_core::manifests::container::Container;
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
 
@@ -31,6 +37,8 @@ enum Kind {
     RedisCluster(redis::Cluster),
     /// A single Redis. Replicas of it are a workload of their own.
     Redis(redis::Single),
+    /// A Redis primary and its replicas in one workload, with Sentinel. `endpoints` lead to the Sentinels.
+    RedisSentinel(redis::Sentinel),
     /// PostgreSQL: one server, or several of which one is the primary. `endpoints` then lead to that one, whichever it
     /// is. Clients connect without TLS.
     Postgres(postgres::Postgres),
@@ -47,12 +55,19 @@ impl From<Kind> for StoreKind {
         match kind {
             Kind::RedisCluster(driver) => bind(driver),
             Kind::Redis(driver) => bind(driver),
+            Kind::RedisSentinel(driver) => bind(driver),
             Kind::Postgres(driver) => bind(driver),
             Kind::NatsJetstream(driver) => bind(driver),
             Kind::Etcd => bind(etcd::Etcd),
             Kind::Mysql(driver) => bind(driver),
         }
     }
+}
+
+/// The stores that a container may be the server of.
+fn recognise(server: &Container<'_>) -> Vec<Candidate> {
+    let kinds = [redis::recognise, nats::recognise, etcd::recognise, postgres::recognise, mysql::recognise];
+    kinds.into_iter().filter_map(|recognise| recognise(server)).collect()
 }
 
 /// The scenarios of all kinds.

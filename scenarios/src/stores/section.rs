@@ -1,6 +1,6 @@
 //! Reads the `kind` of each store of a contract, and validates the store against it.
 
-use super::Kind;
+use super::{Kind, recognise};
 use crate::driver;
 use gauntlet_core::Contract;
 use gauntlet_core::contract::check::Validation;
@@ -12,7 +12,7 @@ use schemars::{Schema, SchemaGenerator};
 use serde::Deserialize;
 
 /// Gives each store its driver.
-pub const SECTION: Section = Section { key: "stores", read, validate, schema };
+pub const SECTION: Section = Section { key: "stores", read, validate, schema, recognise };
 
 const FORMS: &str =
     "write a kind with settings as `kind: {redis: {appendOnly: true}}`, and one without as `kind: etcd`";

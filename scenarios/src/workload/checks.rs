@@ -61,6 +61,10 @@ findings! {
             "the machine was too busy for a verdict: the client sent a request every {every} instead of every {intended}"
         )
     };
+    LossNotJudged { store: String, is_cache: bool } = "loss-not-judged" => match is_cache {
+        true => format!("{store} has no volume claim, so it is taken for a cache: lost writes are not judged"),
+        false => format!("{store} may lose writes by design when a server fails: only a contract can say how many"),
+    };
     NoClients = "no-clients" => "the deployment has nothing that clients could use: only pods are watched";
 }
 
@@ -297,6 +301,14 @@ pub fn served(ctx: &ScenarioContext, histories: &Histories, check: Check, served
 
 /// The default unavailability limit of a Service if the contract sets none. Scenarios allow at least this.
 pub const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
+
+/// Says why the data of a store without an allowance is not judged.
+pub fn loss_not_judged(ctx: &ScenarioContext, store: &Store) {
+    match store.is_inferred() {
+        true => ctx.remark(LossNotJudged { store: store.name.value.clone(), is_cache: store.is_cache() }),
+        false => ctx.note(format!("{}: the contract does not say how much it may lose", store.name.value)),
+    }
+}
 
 /// Evaluates the control: whether the same clients, without a fault, saw nothing that could be blamed on one.
 pub fn control(ctx: &ScenarioContext, histories: &Histories) -> Control {

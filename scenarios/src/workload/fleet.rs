@@ -1,7 +1,7 @@
 //! Starts, monitors and stops a fleet of clients.
 
 use super::clients::{Client, Load, Placement, SecretOf};
-use super::pods;
+use super::{inferred, pods};
 use futures::future::try_join_all;
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
@@ -124,7 +124,7 @@ impl<'a> Fleet<'a> {
             objects.extend(pods::policies_of_services(&ctx.endpoints, &policies(ctx).await?));
         }
         objects.push(pods::namespace(&fleet.placement));
-        objects.extend(secret_copies(ctx, &fleet.clients, &fleet.placement).await?);
+        objects.extend(prerequisites(ctx, &fleet.clients, &fleet.placement).await?);
         objects.extend(fleet.clients.iter().map(|client| pods::pod(ctx.deployment(), client, &fleet.placement)));
         let created =
             own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, RUNNING_WITHIN, ctx.progress()).await;
@@ -379,11 +379,36 @@ impl<'a> Fleet<'a> {
     }
 }
 
-/// Copies of the secrets that the clients need, in their namespace.
+/// The Secrets that the clients need in their namespace, and the policies that admit them to inferred stores.
 ///
 /// # Errors
-/// A secret could not be read.
-pub async fn secret_copies(
+/// A Secret or a policy could not be read.
+pub async fn prerequisites(
+    ctx: &ScenarioContext,
+    clients: &[Client<'_>],
+    placement: &Placement,
+) -> Result<Vec<Value>, Error> {
+    let mut objects = Vec::new();
+    for client in clients {
+        if let Client::Store(store) = client
+            && store.is_inferred()
+        {
+            let login = inferred::login(ctx, store).await?;
+            objects.push(json!({"apiVersion": "v1", "kind": "Secret", "stringData": login,
+                "metadata": {"name": inferred::login_name(store), "namespace": placement.namespace()}}));
+        }
+    }
+    if !objects.is_empty() {
+        objects.extend(pods::policies_of_services(
+            &inferred::targets(ctx.deployment(), ctx.deployed_objects()),
+            &policies(ctx).await?,
+        ));
+    }
+    objects.extend(secret_copies(ctx, clients, placement).await?);
+    Ok(objects)
+}
+
+async fn secret_copies(
     ctx: &ScenarioContext,
     clients: &[Client<'_>],
     placement: &Placement,

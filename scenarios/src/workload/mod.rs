@@ -2,6 +2,7 @@
 //!
 //! - [`clients`]: the clients of a deployment
 //! - [`environment`]: a client's configuration
+//! - [`inferred`]: the login and the pods of a store that no contract names
 //! - [`pods`]: the Kubernetes objects of a fleet
 //! - [`fleet`]: starts, monitors and stops a fleet
 //! - [`checks`]: from histories to results
@@ -15,6 +16,7 @@ pub mod clients;
 pub mod component_pod;
 pub mod environment;
 pub mod fleet;
+pub mod inferred;
 pub mod pods;
 pub mod recovery;
 pub mod tool;

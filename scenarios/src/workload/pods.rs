@@ -2,6 +2,7 @@
 
 use super::clients::{Client, Placement};
 use super::environment::{TLS, environment};
+use super::inferred;
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::manifests::endpoint::Endpoint;
@@ -31,6 +32,9 @@ pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placemen
     let mut container = agent_pod::container("agent", &placement.image);
     container["args"] = json!(["workload", client.subcommand()]);
     container["env"] = environment(deployment, client, placement).into();
+    if let Some(store) = client.store().filter(|store| store.is_inferred()) {
+        container["envFrom"] = json!([{"secretRef": {"name": inferred::login_name(store)}}]);
+    }
     container["resources"] =
         json!({"requests": {"cpu": "50m", "memory": "32Mi"}, "limits": {"cpu": "500m", "memory": "256Mi"}});
     if let Client::Services(_) = client {

@@ -1,7 +1,7 @@
 //! A harness pod that reaches a store as its clients do, and runs one-off commands against it.
 
 use super::clients::{Client, Load, Placement};
-use super::fleet::secret_copies;
+use super::fleet::prerequisites;
 use super::pods;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::own_pods::{self, Namespaces};
@@ -56,7 +56,7 @@ impl<'a> Tool<'a> {
         };
         let mut objects = pods::policies(ctx.deployment(), std::slice::from_ref(client));
         objects.push(pods::namespace(&placement));
-        objects.extend(secret_copies(ctx, std::slice::from_ref(client), &placement).await?);
+        objects.extend(prerequisites(ctx, std::slice::from_ref(client), &placement).await?);
         objects.push(pods::pod(ctx.deployment(), client, &placement));
         Self::start(ctx, placement.namespace(), placement.pod_name(client), objects).await
     }

@@ -22,6 +22,7 @@ pub struct Writers<'a> {
     fleet: Fleet<'a>,
     /// Within this window, nodes lost their power.
     power_lost: Option<TimeWindow>,
+    is_orderly: bool,
 }
 
 impl<'a> Writers<'a> {
@@ -54,7 +55,7 @@ impl<'a> Writers<'a> {
             return Ok((asked, None));
         }
         let (control, fleet) = start_load_beside(ctx, load).await?;
-        Ok((control, Some(Self { ctx, fleet, power_lost: None })))
+        Ok((control, Some(Self { ctx, fleet, power_lost: None, is_orderly: false })))
     }
 
     /// Like [`Writers::start`], without a Services client. The control covers only the writers. They look up the
@@ -64,12 +65,17 @@ impl<'a> Writers<'a> {
     /// As [`Writers::start`].
     pub async fn alone(ctx: &'a ScenarioContext) -> Result<(Control, Self), Error> {
         let (control, fleet) = start_load(ctx, Load { looks_up: true, ..Load::every_ms(50) }).await?;
-        Ok((control, Self { ctx, fleet, power_lost: None }))
+        Ok((control, Self { ctx, fleet, power_lost: None, is_orderly: false }))
     }
 
     /// Notes that nodes lost their power within this window, which may cost a store its unsynced writes.
     pub fn lost_power(&mut self, window: TimeWindow) {
         self.power_lost = Some(window);
+    }
+
+    /// Notes that every pod that ended got SIGTERM and its grace period.
+    pub fn stopped_in_order(&mut self) {
+        self.is_orderly = true;
     }
 
     /// The clients, for querying their progress.
@@ -104,12 +110,16 @@ impl<'a> Writers<'a> {
     /// # Errors
     /// As [`Writers::conclude`].
     pub async fn judge(self, is_steady: bool) -> Result<Histories, Error> {
-        let Self { ctx, fleet, power_lost } = self;
+        let Self { ctx, fleet, power_lost, is_orderly } = self;
         let histories = fleet.finish_after_recovery(is_steady).await?;
         let deployment = ctx.deployment();
         for client in Client::all(deployment) {
-            let Some((allowance, promise)) = allowed(deployment, client) else {
-                ctx.note(format!("{}: the contract does not say how much it may lose", client.name()));
+            let saved = client.store().filter(|store| is_orderly && driver::of(store).saves_when_stopped());
+            let saved = saved.map(|store| (NO_LOSS, driver::durability(store)));
+            let Some((allowance, promise)) = allowed(deployment, client).or(saved) else {
+                if let Some(store) = client.store() {
+                    checks::loss_not_judged(ctx, store);
+                }
                 continue;
             };
             match power_lost.and_then(|window| unsynced(deployment, client, window)) {

@@ -81,6 +81,11 @@ pub struct Allowance {
     pub replicated: u64,
 }
 
+impl Allowance {
+    /// Only writes that no replica confirmed may be lost. Their number is not judged.
+    pub const ONLY_UNCONFIRMED: Self = Self { plain_percent: 100.0, replicated: 0 };
+}
+
 /// Checks that acknowledged writes are present, and that there are no phantom values.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Writes {

@@ -69,11 +69,12 @@ fn at_first(result: CheckResult, history: &History, client: &str, anomalies: &[A
 }
 
 impl Writes {
-    /// Replicated writes are checked only if the store has replicas.
+    /// Replicated writes are checked only if the store has replicas, and the others only if not all may be lost.
     pub(super) fn check(&self, history: Option<&History>) -> Vec<CheckResult> {
         let [replicated, acknowledged, unknown] = self.results(history);
         let replicated = self.has_replicas.then_some(replicated);
-        replicated.into_iter().chain([acknowledged, unknown]).collect()
+        let acknowledged = (self.allowance.plain_percent < 100.0).then_some(acknowledged);
+        replicated.into_iter().chain(acknowledged).chain([unknown]).collect()
     }
 
     fn results(&self, history: Option<&History>) -> [CheckResult; 3] {

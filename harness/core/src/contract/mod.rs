@@ -5,7 +5,7 @@
 //! - [`prerequisites`]: what must exist before the overlay is applied
 //! - [`workload`]: workloads, their ports and security; images
 //! - [`tokens`]: requests that need a valid token
-//! - [`store`]: data stores, and the steps of a restore
+//! - [`store`]: data stores, and the steps of a restore; [`candidate`]: a workload that looks like one
 //! - [`migration`]: migrations from one overlay to another
 //! - [`object`]: fields of single objects
 //! - [`policy`]: budgets, quorums, default limits, autoscaling, ingress, monitoring
@@ -22,6 +22,7 @@
 //!   doc comments of the types, which are therefore written for users
 
 pub mod accepted;
+pub mod candidate;
 pub mod cause;
 pub mod check;
 pub mod command;

@@ -2,10 +2,12 @@
 //!
 //! The owner implements [`Entry`] for the type of the key's entries, and names it with [`Section::of`].
 
+use super::candidate::Candidate;
 use super::check::Validation;
 use super::deployment::Deployment;
 use super::model::Contract;
 use super::reference::{Only, Ref, exists};
+use crate::manifests::container::Container;
 use crate::problem::Problem;
 use crate::yaml;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
@@ -46,12 +48,14 @@ pub struct Section {
     pub validate: fn(&mut Validation<'_>),
     /// The key's JSON schema; `None` if the section only adds definitions to a key of the kernel.
     pub schema: fn(&mut SchemaGenerator) -> Option<Schema>,
+    /// The stores that a container may be the server of.
+    pub recognise: fn(&Container<'_>) -> Vec<Candidate>,
 }
 
 impl Section {
     /// The section whose entries have this type.
     pub const fn of<T: Entry>() -> Self {
-        Self { key: T::KEY, read: read::<T>, validate: validate::<T>, schema: schema::<T> }
+        Self { key: T::KEY, read: read::<T>, validate: validate::<T>, schema: schema::<T>, recognise: |_| vec![] }
     }
 }
 

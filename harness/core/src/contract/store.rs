@@ -51,9 +51,34 @@ pub struct Store {
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: Only,
+    /// Set if no contract names the store.
+    #[serde(skip)]
+    pub inferred: Option<Inferred>,
+}
+
+/// What the manifests show of a store that was recognised in them.
+#[derive(Debug, Clone, Default)]
+pub struct Inferred {
+    /// The container of its server.
+    pub container: String,
+    /// The names that the server's process may have.
+    pub programs: &'static [&'static str],
+    /// Whether the container's command or image names the server. Otherwise it may be a proxy.
+    pub is_named: bool,
+    /// Whether it has no volume claim for its data.
+    pub is_cache: bool,
 }
 
 impl Store {
+    pub fn is_inferred(&self) -> bool {
+        self.inferred.is_some()
+    }
+
+    /// Whether it is inferred, and not meant to keep its data.
+    pub fn is_cache(&self) -> bool {
+        self.inferred.as_ref().is_some_and(|inferred| inferred.is_cache)
+    }
+
     /// The promise that acknowledged data is durable: replication, and when it is synced to disk.
     pub fn durability(&self) -> Option<&Ref> {
         self.durability_promise.as_ref().or(self.promise.as_ref())
@@ -69,6 +94,8 @@ pub struct StoreKind {
     pub exporter: Option<&'static str>,
     /// What diagnostics ask each member.
     pub status: &'static [StatusQuery],
+    /// Whether its endpoints are other servers, on a port of their own, that name the member to use.
+    pub is_indirect: bool,
     /// The driver with its settings, which only scenarios use.
     pub driver: Option<Arc<dyn Any + Send + Sync>>,
 }

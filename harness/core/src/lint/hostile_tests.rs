@@ -54,7 +54,7 @@ fn no_value_at_any_place_of_a_manifest_panics() {
             let objects = changed.as_array().unwrap();
             let manifests = Manifest::rendered(objects);
             lint::check(&manifests, &[]);
-            propose(source, &manifests);
+            propose(source, &manifests, &[]);
             let _ = default_contract(source, &manifests, true, &[]);
             apart::nodes_needed(objects);
             endpoint::endpoints(objects);

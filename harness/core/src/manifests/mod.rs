@@ -8,6 +8,7 @@ pub mod apart;
 pub mod autoscaler;
 pub mod budget;
 pub mod certificate;
+pub mod container;
 pub mod custom;
 pub mod endpoint;
 pub mod entrance;

@@ -1,4 +1,4 @@
-//! Detects which store a workload is from its containers' images, settings and variables.
+//! How well-known stores replicate, by their images and settings: their quorums, also for kinds that have no driver.
 
 use super::settings::Settings;
 use super::workload::{Workload, container_ports};
@@ -8,9 +8,7 @@ use serde_json::Value;
 /// The kind of store that a workload is.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Known {
-    RedisCluster {
-        replicas_per_primary: u64,
-    },
+    RedisCluster,
     /// One server, or a primary with replicas.
     Redis,
     /// Redis Sentinels, which elect the primary; also when Redis runs in the same pod.
@@ -72,7 +70,7 @@ pub fn known<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<F
     for (place, container) in workload.containers().enumerate() {
         // An application's cache sidecar is not a store of the system.
         let is_asked = place == 0 || workload.kind == "StatefulSet" || is_reached(manifests, workload, container);
-        if let Some(known) = is_asked.then(|| of_container(manifests, workload, container, &settings)).flatten() {
+        if let Some(known) = is_asked.then(|| of_container(workload, container, &settings)).flatten() {
             found.push(Found { known, container });
         }
     }
@@ -97,17 +95,12 @@ fn is_reached<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>, container:
     container_ports(container).any(|(_, port)| sent.contains(&port))
 }
 
-fn of_container<'a>(
-    manifests: &Manifests<'a>,
-    workload: &Workload<'a>,
-    container: &Value,
-    settings: &Settings,
-) -> Option<Known> {
+fn of_container(workload: &Workload<'_>, container: &Value, settings: &Settings) -> Option<Known> {
     match program(container) {
         "redis-sentinel" | "valkey-sentinel" => Some(Known::Sentinels),
         "redis" | "valkey" if is_sentinel(container) => Some(Known::Sentinels),
         "redis" | "redis-cluster" | "valkey" if settings.text.contains("cluster-enabled yes") => {
-            Some(Known::RedisCluster { replicas_per_primary: replicas_per_primary(manifests, workload) })
+            Some(Known::RedisCluster)
         }
         "redis" | "valkey" => Some(Known::Redis),
         "nats" => settings.is_jetstream().then_some(Known::JetStream),
@@ -130,16 +123,16 @@ pub fn is_store(container: &Value) -> bool {
 }
 
 /// Whether a container runs a PostgreSQL.
-pub fn is_postgres(container: &Value) -> bool {
+fn is_postgres(container: &Value) -> bool {
     let program = program(container);
     // Spilo has an image for each release, such as `spilo-17`.
     POSTGRES.contains(&program) || program.starts_with("spilo-")
 }
 
-/// The URL scheme and port of a container's client protocol.
+/// The URL scheme and port of a container's client protocol. A Sentinel has none, since it may name a server elsewhere.
 pub fn protocol(container: &Value) -> Option<(&'static str, u16)> {
     match program(container) {
-        "redis" | "valkey" if is_sentinel(container) => Some(("sentinel", 26379)),
+        "redis" | "valkey" if is_sentinel(container) => None,
         "redis" | "valkey" => Some(("redis", 6379)),
         "nats" => Some(("nats", 4222)),
         _ => None,
@@ -184,7 +177,7 @@ pub fn quorum(known: &Known, replicas: u64, program: &str) -> (u64, u64, String)
     let most = replicas / 2 + 1;
     match known {
         Known::Redis | Known::Primary => (2, 1, "one server has the data".to_owned()),
-        Known::RedisCluster { .. } => {
+        Known::RedisCluster => {
             (3, most, format!("a majority of {replicas} members must be available to agree on a failover"))
         }
         Known::Sentinels => (3, most, format!("a majority of {replicas} sentinels must agree on a failover")),
@@ -196,19 +189,4 @@ pub fn quorum(known: &Known, replicas: u64, program: &str) -> (u64, u64, String)
             (3, replicas.saturating_sub(1), "a majority of the usual three copies must be available".to_owned())
         }
     }
-}
-
-/// The Job that forms a cluster from the members.
-pub fn init_job<'m, 'a>(manifests: &'m Manifests<'a>, workload: &Workload<'a>) -> Option<&'m Workload<'a>> {
-    let jobs = manifests.workloads.iter().filter(|job| job.kind == "Job" && job.namespace == workload.namespace);
-    jobs.into_iter().find(|job| {
-        let job_settings = Settings::of(manifests, job).text;
-        job_settings.contains("cluster create") && job_settings.contains(workload.name)
-    })
-}
-
-fn replicas_per_primary(manifests: &Manifests<'_>, workload: &Workload<'_>) -> u64 {
-    let job_settings = init_job(manifests, workload).map(|job| Settings::of(manifests, job));
-    let number = job_settings.as_ref().and_then(|job_settings| job_settings.word_after("cluster-replicas"));
-    number.and_then(|number| number.parse().ok()).unwrap_or(1)
 }

@@ -59,7 +59,7 @@ pub fn default_contract(
     // Workloads with zero replicas have no pods to check.
     let (started, without_pods): (Vec<&Workload<'_>>, Vec<&Workload<'_>>) =
         known.workloads.iter().partition(|workload| workload.initial_replicas() > 0);
-    let workloads = started.into_iter().map(|workload| inventory::row(workload, &known, true)).collect();
+    let workloads = started.into_iter().map(|workload| inventory::row(workload, &known, true, sections)).collect();
     let without_pods: BTreeSet<&str> = without_pods.into_iter().map(|workload| workload.name).collect();
     let not_started = (!without_pods.is_empty()).then(|| Finding::from(NoReplicas { workloads: list(&without_pods) }));
     let mut namespaces = known.namespaces();
@@ -68,8 +68,6 @@ pub fn default_contract(
     let autoscalers: Vec<Value> = autoscalers.collect();
     let ingresses = known.of_kind("Ingress").map(|ingress| json!({"name": ingress.name(), "routes": []}));
     let ingresses: Vec<Value> = ingresses.collect();
-    let (stores, logins) = stores::replicated(&known);
-    let secrets: Vec<Value> = secrets.into_iter().chain(logins).collect();
     let text = json!({
         "name": source.name,
         "title": source.name,
@@ -83,14 +81,14 @@ pub fn default_contract(
             "secrets": secrets,
         },
         "workloads": entries(workloads),
-        "stores": stores,
         "autoscalers": autoscalers,
         "ingresses": ingresses,
         "endpoints": stores::endpoints(&known),
         "steadyState": {"within": format!("{}s", startup_timeout::steady_within(&known))},
         "objectives": {},
     });
-    let contract = Contract::parse_with(source.path, &text.to_string(), sections)?;
+    let mut contract = Contract::parse_with(source.path, &text.to_string(), sections)?;
+    let untested = stores::infer_stores(&mut contract, &known, sections)?;
     let left_out: Vec<&Manifest> = known.undefined().collect();
     let is_left_out = |manifest: &&Manifest| left_out.iter().any(|other| std::ptr::eq(*other, *manifest));
     let mut objects: Vec<Value> =
@@ -113,7 +111,7 @@ pub fn default_contract(
     objects.extend(priorities.into_iter().map(priority_class));
     objects.extend(runtimes.into_iter().map(runtime_class));
     let remarks = incomplete(generated, &left_out).into_iter().chain(stood_in);
-    let remarks = remarks.chain(not_started).chain(unasked(&known)).collect();
+    let remarks = remarks.chain(not_started).chain(unasked(&known)).chain(untested).collect();
     let left_out = left_out.into_iter().map(|manifest| manifest.object.clone()).collect();
     Ok(DefaultContract { contract, objects, left_out, remarks })
 }

@@ -1,6 +1,8 @@
 //! Workloads as a contract lists them.
 
 use super::row::Row;
+use super::stores::candidate;
+use crate::contract::section::Section;
 use crate::manifests::stores;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests};
@@ -8,15 +10,17 @@ use serde_json::{Value, json};
 
 const SCALED: &str = "The autoscaler's minimum replica count.";
 
-/// An entry with enough for scenarios to find the pods and, if `is_reached`, to connect to them.
-pub fn row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>, is_reached: bool) -> Row {
-    let row = named(workload, manifests);
-    if is_reached { reached(row, workload, manifests) } else { row }
+/// An entry with enough for scenarios to find the pods and, if it `is_reached` or a store, to connect to them.
+pub fn row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>, is_reached: bool, sections: &[Section]) -> Row {
+    let server = candidate(manifests, workload, sections).map(|it| Value::from(it.inferred.container));
+    let store = server.as_ref().or_else(|| stores::known(manifests, workload).map(|found| &found.container["name"]));
+    let row = named(workload, store);
+    if is_reached || store.is_some() { reached(row, workload, manifests) } else { row }
 }
 
-fn named<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>) -> Row {
-    let store = stores::known(manifests, workload).map(|found| &found.container["name"]);
-    let main = stores::main(manifests, workload).unwrap_or(&Value::Null);
+/// `store` is the name of the container that runs one.
+fn named(workload: &Workload<'_>, store: Option<&Value>) -> Row {
+    let main = store.unwrap_or(&workload.spec()["containers"][0]["name"]);
     // By default, commands in a store's pod run in the container named after the workload.
     let names_container = workload.containers().nth(1).is_some() || store.is_some_and(|name| name != workload.name);
     let (replicas, is_scaled) = (workload.replicas(), workload.replicas() != workload.stated_replicas());
@@ -26,7 +30,7 @@ fn named<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>) -> Row {
         .with("kind", workload.kind)
         .with("namespace", workload.namespace)
         .with("labels", json!(workload.labels()))
-        .with("container", if names_container { main["name"].clone() } else { Value::Null })
+        .with("container", if names_container { main.clone() } else { Value::Null })
         .with("replicas", (replicas != 1).then_some(replicas))
 }
 

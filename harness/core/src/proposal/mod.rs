@@ -4,7 +4,7 @@
 //! verdict.
 //!
 //! - [`inventory`], [`budgets`]: workloads; PodDisruptionBudgets and the quorums that they imply
-//! - [`stores`]: data stores recognised by their images, and their quorums
+//! - [`stores`]: data stores that their kinds recognise, and their quorums
 //! - [`network`]: NetworkPolicies as rows of a table
 //! - [`images`]: the stand-ins that `--stand-ins` adds
 //! - [`needs`]: objects that the manifests use but do not define; [`invented`]: values for such Secrets
@@ -32,11 +32,10 @@ pub use images::{
 };
 pub use row::LeftOut;
 pub use row::flow;
-pub use stores::services_of_stores;
-pub use stores::{NODE_TIMEOUT_MS, SYNC_INTERVAL};
+pub use stores::{StoreNotTested, infer_stores, services_of_stores};
 
 use crate::contract::model::LoadRestrictor;
-use crate::manifests::stores::known;
+use crate::contract::section::Section;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests};
 use row::{Draft, Row, section};
@@ -93,10 +92,10 @@ pub fn judged_anyway(manifests: &[Manifest]) -> BTreeMap<&str, usize> {
 }
 
 /// Proposes the contract that the manifests appear to satisfy.
-pub fn propose(source: Source<'_>, manifests: &[Manifest]) -> Proposal {
+pub fn propose(source: Source<'_>, manifests: &[Manifest], sections: &[Section]) -> Proposal {
     let manifests = Manifests::of(manifests);
     let (budgets, stores, network) =
-        (budgets::propose(&manifests), stores::propose(&manifests), network::propose(&manifests));
+        (budgets::propose(&manifests), stores::propose(&manifests, sections), network::propose(&manifests));
     let definitions = definitions::propose(&manifests);
     let quorums: Vec<Row> = stores.quorums.into_iter().chain(budgets.quorums).collect();
     let drains = quorums.iter().any(Row::is_on);
@@ -117,7 +116,7 @@ pub fn propose(source: Source<'_>, manifests: &[Manifest]) -> Proposal {
     }
     needs::write(&mut text, &manifests, (!definitions.is_empty()).then_some(source.definitions), stores.secrets);
     text.push_str("\n");
-    section(&mut text, "", "workloads", "", &workload_rows(&manifests, network.restricts()));
+    section(&mut text, "", "workloads", "", &workload_rows(&manifests, network.restricts(), sections));
     section(&mut text, "", "stores", "", &stores.stores);
     section(&mut text, "", "quorums", "", &quorums);
     section(&mut text, "", "budgets", "", &budgets);
@@ -175,11 +174,8 @@ fn needed(mut budgets: Vec<Row>, quorums: &[Row]) -> Vec<Row> {
 }
 
 /// The workload entries. Ports are included only for store clients and the network table.
-fn workload_rows<'a>(manifests: &Manifests<'a>, has_network: bool) -> Vec<Row> {
-    let row = |workload: &Workload<'a>| {
-        let is_reached = has_network || known(manifests, workload).is_some();
-        inventory::row(workload, manifests, is_reached)
-    };
+fn workload_rows<'a>(manifests: &Manifests<'a>, has_network: bool, sections: &[Section]) -> Vec<Row> {
+    let row = |workload: &Workload<'a>| inventory::row(workload, manifests, has_network, sections);
     let usable = manifests.workloads.iter().map(row);
     let others = manifests.unusable.iter().map(|(workload, why)| row(workload).off(why.clone()));
     usable.chain(others).collect()

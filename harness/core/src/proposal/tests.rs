@@ -99,7 +99,7 @@ fn manifests(text: &str) -> Vec<Manifest> {
 
 /// The proposed YAML and the contract parsed from it.
 fn proposed(text: &str) -> (String, Contract) {
-    let text = propose(SOURCE, &manifests(text)).text;
+    let text = propose(SOURCE, &manifests(text), &[]).text;
     match Contract::parse("system.yaml", &text) {
         Ok(contract) => (text, contract),
         Err(problems) => panic!("{problems}\n{text}"),
@@ -113,7 +113,7 @@ fn proposal_is_a_valid_contract_with_only_unconfirmed_promises() {
     let network = contract.network.as_ref().unwrap();
     assert!(network.rules().all(|rule| rule.unconfirmed), "{text}");
     let ids: Vec<&str> = contract.unconfirmed_promises().collect();
-    let expected = ["consensus.bus", "drain", "network"];
+    let expected = ["drain", "network"];
     assert_eq!(ids, expected);
     assert_eq!(contract.workloads.len(), 3);
     let quorums: Vec<(&str, u32)> =
@@ -136,13 +136,12 @@ fn entries_match_the_manifests() {
         "  - {name: web, kind: Deployment, namespace: shop, labels: {app: web}, replicas: 3,",
         "ports: [{name: http, port: 3000}, {name: port-3001, port: 3001}, {name: port-3002, port: 3002}]",
         "- {name: web-token, namespace: shop, values: {token: {random-hex: 32}}}",
-        "\"bus-0.bus.shop.svc:4222\"",
         "# ServiceAccount shop/web is used by Deployment web in deploy/all.yaml and not in the manifests",
     ] {
         assert!(text.contains(line), "{line}\nis not in\n{text}");
     }
     assert_eq!(contract.prerequisites.crds[0].path.value, "crds/custom-resources.yaml");
-    let definitions = propose(SOURCE, &manifests(SHOP)).definitions;
+    let definitions = propose(SOURCE, &manifests(SHOP), &[]).definitions;
     assert_eq!(definitions[0]["metadata"]["name"], "servicemonitors.monitoring.coreos.com");
 }
 
@@ -233,7 +232,7 @@ fn minimal_manifests_yield_a_contract() {
         assert_eq!(contract.workloads.len(), 1);
     }
     assert_eq!(super::workloads(&manifests("{apiVersion: v1, kind: Service, metadata: {name: a}}")), 0);
-    let unread: Vec<Value> = propose(SOURCE, &[]).definitions;
+    let unread: Vec<Value> = propose(SOURCE, &[], &[]).definitions;
     assert!(unread.is_empty());
 }
 

@@ -99,6 +99,7 @@ impl Scenario for MemberLoss {
             name: "etcd.member-loss",
             summary: "the leader of an etcd is lost, then its quorum: writes go on, or none is acknowledged, and nothing is lost",
             needs: &[HoldContainer::NEEDS],
+            needs_contract: false,
             ..Info::USUAL
         }
     }

@@ -5,6 +5,9 @@
 
 pub mod answers;
 mod member_loss;
+mod recognition;
+
+pub(super) use recognition::recognise;
 
 use crate::backup::BackupScenario;
 use crate::driver::client::{ClientSpec, Connection};

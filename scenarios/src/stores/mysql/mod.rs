@@ -1,5 +1,9 @@
 //! MySQL and MariaDB.
 
+mod recognition;
+
+pub(super) use recognition::recognise;
+
 use super::restart::Restart;
 use crate::backup::{self, BackupScenario};
 use crate::driver::client::{ClientSpec, Connection};
@@ -9,6 +13,7 @@ use gauntlet_core::checks::input::{Allowance, Model};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::manifests::container::{Container, Given};
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
 use serde_json::json;
@@ -63,6 +68,10 @@ impl Driver for Mysql {
             tls: None,
             settings: Some(json!({"table": connection.identifier.to_lowercase()})),
         }
+    }
+
+    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+        vec![("MYSQL_PWD", recognition::password(server, &self.user))]
     }
 
     fn test_data(&self) -> &dyn TestData {

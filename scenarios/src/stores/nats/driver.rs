@@ -1,7 +1,6 @@
 //! The driver of JetStream.
 
-use super::JetStream;
-use super::tls;
+use super::{DEFAULT_SYNC_INTERVAL, JetStream, recognition, tls};
 use crate::driver::client::{CONSUMER, ClientSpec, Connection};
 use crate::driver::setting::{SYNC_INTERVAL, Setting};
 use crate::driver::test_data::TestData;
@@ -10,7 +9,7 @@ use gauntlet_core::checks::input::Model;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::proposal;
+use gauntlet_core::manifests::container::{Container, Given};
 use serde_json::json;
 use std::time::Duration;
 
@@ -52,15 +51,23 @@ impl Driver for JetStream {
         }
     }
 
+    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+        recognition::login(server)
+    }
+
     fn test_data(&self) -> &dyn TestData {
         self
     }
 
     fn synced_within(&self) -> Option<Duration> {
-        match self.sync_interval.as_deref().unwrap_or(proposal::SYNC_INTERVAL) {
+        match self.sync_interval.as_deref().unwrap_or(DEFAULT_SYNC_INTERVAL) {
             "always" => Some(Duration::ZERO),
             interval => HumanDuration::parse(interval).map(|interval| interval.0),
         }
+    }
+
+    fn unsynced_on_node_loss(&self, _: Deployment<'_>, store: &Store) -> Option<Duration> {
+        self.synced_within().filter(|within| store.is_inferred() && self.servers == 1 && !within.is_zero())
     }
 
     fn votes(&self) -> bool {
@@ -78,7 +85,7 @@ impl Driver for JetStream {
     fn settings<'a>(&self, _: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
         let setting = |expected: &String| Setting {
             read: |all, _| all.sync_interval(),
-            ..Setting::new(SYNC_INTERVAL, "sync_interval", expected, proposal::SYNC_INTERVAL, store.durability())
+            ..Setting::new(SYNC_INTERVAL, "sync_interval", expected, DEFAULT_SYNC_INTERVAL, store.durability())
         };
         self.sync_interval.iter().map(setting).collect()
     }

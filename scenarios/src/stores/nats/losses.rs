@@ -66,7 +66,16 @@ pub const PARTITION: Losses = Losses {
 
 impl Scenario for Losses {
     fn info(&self) -> Info {
-        Info { name: self.name, summary: self.summary, needs: self.needs, ..Info::USUAL }
+        // Without a contract, only the loss of single servers runs unasked.
+        let takes_long = self.name != PEER_LOSS.name;
+        Info {
+            name: self.name,
+            summary: self.summary,
+            needs: self.needs,
+            needs_contract: false,
+            takes_long,
+            ..Info::USUAL
+        }
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {

@@ -7,13 +7,19 @@
 mod driver;
 mod losses;
 mod peers;
+mod recognition;
 mod test_data;
 pub mod tls;
 mod voters;
 
+pub(super) use recognition::recognise;
+
 use crate::backup::BackupScenario;
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
+
+/// How often JetStream syncs to disk without a `sync_interval`.
+const DEFAULT_SYNC_INTERVAL: &str = "2m";
 
 /// NATS servers with JetStream.
 #[derive(Debug, Deserialize, schemars::JsonSchema)]

@@ -155,6 +155,9 @@ impl<'a> Peers<'a> {
         let answer = self.await_current(on, HEALTHY_WITHIN).await;
         let answer =
             answer.map_err(|late| Error::harness(format!("the streams are not healthy before the fault: {late}")))?;
+        if self.jetstream.streams.is_empty() {
+            return Ok(answer);
+        }
         let (expected, streams) = (self.jetstream.stream_replicas, answer.replicas(&self.jetstream.streams));
         let is_kept = streams.values().all(|replicas| *replicas == Some(expected));
         let check = on.ctx.check(STREAM_REPLICAS, self.durability()).about(Subject::store(self.name()));

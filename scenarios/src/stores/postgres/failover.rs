@@ -5,7 +5,9 @@
 use super::Postgres;
 use super::roles::{self, Disorder, State};
 use super::servers::{Answers, Servers};
-use crate::driver::checks::{NoFailover, NoMemberAnswered, REPLICA_TAKEOVER, REPLICAS_IN_SYNC, TakenOver};
+use crate::driver::checks::{
+    NoFailover, NoMemberAnswered, ONE_PRIMARY, Primaries, REPLICA_TAKEOVER, REPLICAS_IN_SYNC, TakenOver,
+};
 use crate::driver::{self, Members};
 use crate::experiment::{self, Stage};
 use crate::stores::failover::{AT_WORK, Failover, Loss, Roles};
@@ -17,7 +19,7 @@ use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::finding::AsExpected;
-use gauntlet_core::words::{list, plural};
+use gauntlet_core::words::plural;
 use gauntlet_core::{
     Capability, Check, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings, names,
 };
@@ -28,15 +30,9 @@ check_kinds! {
     COMMITS_CONFIRMED = "commits-confirmed",
         "a replica of {subject} confirms each commit before it is acknowledged to clients",
         "losing the primary of {subject} may lose acknowledged writes: {finding}";
-    ONE_PRIMARY = "one-primary", "{subject} has one primary at a time",
-        "{subject} had several primaries, which accept different writes: {finding}";
 }
 
 findings! {
-    Primaries { members: Vec<String> } = "primaries" => match &members[..] {
-        [one] => format!("{one} alone"),
-        all => format!("{} at the same time", list(all)),
-    };
     Confirmations { replicas: u32, are_awaited: bool } = "confirmations" => match (replicas, are_awaited) {
         (0, _) => "no replica confirms what is committed".to_owned(),
         (_, false) => "the primary waits for no replica".to_owned(),
@@ -91,8 +87,8 @@ fn terms(deployment: Deployment<'_>) -> Vec<Terms<'_>> {
         let is_replicated = workload.is_some_and(|workload| deployment.replicas(workload) > 1);
         driver::is::<Postgres>(store) && is_replicated
     };
-    let terms =
-        deployment.stores().filter(has_replicas).filter_map(|store| match deployment.failover(&store.name.value) {
+    let terms = deployment.stores().filter(has_replicas).filter_map(|store| {
+        match deployment.failover(&store.name.value).filter(|_| !store.is_inferred()) {
             Some(objective) => Some(Terms {
                 store,
                 promise: objective.promise.as_str(),
@@ -111,7 +107,8 @@ fn terms(deployment: Deployment<'_>) -> Vec<Terms<'_>> {
                 allowance: None,
             }),
             None => None,
-        });
+        }
+    });
     terms.collect()
 }
 

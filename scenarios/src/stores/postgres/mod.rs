@@ -1,13 +1,18 @@
 //! PostgreSQL: one server, or a primary with replicas.
 //!
 //! - `roles`: the state that servers report, and which of them is the primary
+//! - `recognition`, `patroni`: finding it in manifests
 //! - `servers`: querying the servers
 //! - `failover`, `connections`: its own scenarios
 
 mod connections;
 mod failover;
+mod patroni;
+mod recognition;
 mod roles;
 mod servers;
+
+pub(super) use recognition::recognise;
 
 use super::restart::Restart;
 use crate::backup::{self, BackupScenario};
@@ -18,6 +23,7 @@ use gauntlet_core::checks::input::{Allowance, Model};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::dataset::damage::Damage;
+use gauntlet_core::manifests::container::{Container, Given};
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
 use serde_json::json;
@@ -74,6 +80,10 @@ impl Driver for Postgres {
             tls: None,
             settings: Some(json!({"table": connection.identifier.to_lowercase()})),
         }
+    }
+
+    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+        vec![("PGPASSWORD", recognition::password(server))]
     }
 
     fn test_data(&self) -> &dyn TestData {

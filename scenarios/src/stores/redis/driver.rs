@@ -1,9 +1,8 @@
-//! The drivers of a Redis Cluster and of a single Redis.
+//! The drivers of a Redis Cluster, of Redis with Sentinel and of a single Redis.
 
 use super::live::Nodes;
 use super::placement::PlacedCluster;
-use super::tls;
-use super::{Cluster, Single, replication, settings};
+use super::{Cluster, Sentinel, Single, recognition, replication, running, settings, tls};
 use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::replication::{Placement, Replication};
 use crate::driver::setting::Setting;
@@ -16,6 +15,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::objective::Drain;
 use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
+use gauntlet_core::manifests::container::{Container, Given};
 use serde_json::json;
 use std::time::Duration;
 
@@ -38,13 +38,25 @@ impl Driver for Cluster {
     }
 
     fn kind(&self) -> StoreKind {
-        StoreKind { image: "redis", exporter: Some("oliver006/redis_exporter"), status: STATUS, driver: None }
+        StoreKind { image: "redis", exporter: Some("oliver006/redis_exporter"), status: STATUS, ..StoreKind::default() }
     }
 
     fn client(&self, connection: &Connection<'_>) -> ClientSpec {
         let mut spec = client(connection);
         spec.variables.push(("REDIS_CLUSTER_ADDRESSES", connection.endpoints.join(",")));
         spec
+    }
+
+    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+        recognition::login(server)
+    }
+
+    fn correct(&self, store: &mut Store, probed: &str) -> Result<(), String> {
+        running::correct(store, probed)
+    }
+
+    fn follows_addresses(&self) -> bool {
+        true
     }
 
     fn test_data(&self) -> &dyn TestData {
@@ -56,11 +68,11 @@ impl Driver for Cluster {
     }
 
     fn allowance<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
-        objective(deployment, store, |_| true)
+        replicated(deployment, store, self.append_only, self.replicas_per_primary)
     }
 
     fn unsynced_on_node_loss(&self, deployment: Deployment<'_>, store: &Store) -> Option<Duration> {
-        self.synced_within().filter(|_| self.allowance(deployment, store).is_none())
+        self.synced_within().filter(|_| objective(deployment, store, |_| true).is_none())
     }
 
     fn confirms_by_replica(&self) -> bool {
@@ -101,7 +113,7 @@ impl Driver for Cluster {
     }
 
     fn replication(&self) -> Option<&dyn Replication> {
-        Some(self)
+        (self.replicas_per_primary > 0).then_some(self)
     }
 }
 
@@ -134,6 +146,14 @@ impl Driver for Single {
         client(connection)
     }
 
+    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+        recognition::login(server)
+    }
+
+    fn correct(&self, store: &mut Store, probed: &str) -> Result<(), String> {
+        running::correct(store, probed)
+    }
+
     fn test_data(&self) -> &dyn TestData {
         self
     }
@@ -145,8 +165,12 @@ impl Driver for Single {
     /// Without an append-only file it keeps nothing. With one and no objective, its promise of durability allows no loss but
     /// that of unsynced writes.
     fn allowance<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
-        let durability = store.durability().filter(|_| self.append_only);
-        self.objective(deployment, store).or(durability.map(|promise| (NO_LOSS, promise.as_str())))
+        let keeps = self.append_only && (store.durability().is_some() || (store.is_inferred() && !store.is_cache()));
+        self.objective(deployment, store).or(keeps.then(|| (NO_LOSS, driver::durability(store))))
+    }
+
+    fn saves_when_stopped(&self) -> bool {
+        self.saves
     }
 
     fn unsynced_on_node_loss(&self, deployment: Deployment<'_>, store: &Store) -> Option<Duration> {
@@ -173,6 +197,83 @@ impl Single {
             self.append_only && store.durability().is_none_or(|own| own.value == drain.promise.value)
         })
     }
+}
+
+impl Driver for Sentinel {
+    fn protocol(&self) -> &'static str {
+        "redis"
+    }
+
+    fn model(&self) -> Model {
+        Model::Writes
+    }
+
+    fn kind(&self) -> StoreKind {
+        StoreKind { image: "redis", status: &[StatusQuery::Cli(&["INFO"])], is_indirect: true, ..StoreKind::default() }
+    }
+
+    /// Any replica may be promoted, so a write counts as confirmed only once all have it.
+    fn client(&self, connection: &Connection<'_>) -> ClientSpec {
+        let mut spec = client(connection);
+        spec.variables.push(("REDIS_SENTINEL_ADDRESSES", connection.endpoints.join(",")));
+        ClientSpec { settings: Some(json!({"prefix": connection.pod, "wait_replicas": self.replicas})), ..spec }
+    }
+
+    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+        recognition::login(server)
+    }
+
+    fn correct(&self, store: &mut Store, probed: &str) -> Result<(), String> {
+        running::correct(store, probed)
+    }
+
+    fn follows_addresses(&self) -> bool {
+        true
+    }
+
+    fn test_data(&self) -> &dyn TestData {
+        self
+    }
+
+    fn synced_within(&self) -> Option<Duration> {
+        self.append_only.then_some(SYNC_INTERVAL)
+    }
+
+    fn allowance<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
+        replicated(deployment, store, self.append_only, self.replicas)
+    }
+
+    /// A primary that returns before it is replaced makes its replicas drop what it had not synced.
+    fn unsynced_on_node_loss(&self, _: Deployment<'_>, _: &Store) -> Option<Duration> {
+        self.synced_within()
+    }
+
+    fn confirms_by_replica(&self) -> bool {
+        self.append_only
+    }
+
+    fn size_problem(&self, members: u32) -> Option<String> {
+        let replicas = self.replicas;
+        (replicas == 0 || members.checked_sub(1) != Some(replicas)).then(|| {
+            format!("`replicas` is {replicas}, and must be at least 1 and one less than the {members} members")
+        })
+    }
+
+    fn settings<'a>(&self, _: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
+        settings::of_log(self.append_only, store)
+    }
+}
+
+/// The allowance of primaries with so many replicas. An inferred store with an append-only file keeps what they confirmed.
+fn replicated<'a>(
+    deployment: Deployment<'a>,
+    store: &'a Store,
+    append_only: bool,
+    replicas: u32,
+) -> Option<(Allowance, &'a str)> {
+    let allowance = if replicas == 0 { NO_LOSS } else { Allowance::ONLY_UNCONFIRMED };
+    let inferred = (store.is_inferred() && append_only).then(|| (allowance, driver::durability(store)));
+    objective(deployment, store, |_| true).or(inferred)
 }
 
 /// Redis replicates asynchronously, so some writes are lost by design: as many as the objective for a failover allows, or else

@@ -4,7 +4,7 @@
 
 use super::live::Nodes;
 use super::topology::{self, Node, Topology};
-use super::{Cluster, replication, settings};
+use super::{Cluster, Sentinel, replication, sentinel, settings};
 use crate::driver::checks::{NoCli, NoFailover, NoMemberAnswered, REPLICA_TAKEOVER, TakenOver};
 use crate::driver::{self, Members};
 use crate::experiment::{self, Stage};
@@ -39,20 +39,26 @@ impl Scenario for RedisFailover {
             name: "redis.failover",
             summary: "a primary is killed and kept down: a replica takes over in time and nothing replicated is lost",
             needs: &[HoldContainer::NEEDS],
+            needs_contract: false,
             ..Info::USUAL
         }
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        let plans = driver::each::<Cluster>(deployment).filter_map(|(store, cluster)| {
+        let plans = deployment.stores().filter_map(|store| {
             let (name, objective) = (store.name.as_str(), deployment.failover(&store.name.value)?);
-            let plan = match store.cli.is_empty() {
-                true => Plan::impossible(NoCli { store: name.to_owned() }),
-                false => Plan::new(move |ctx| run(ctx, store, cluster, objective)),
+            let plan = match driver::of_kind::<Cluster>(store) {
+                Some(cluster) if store.is_inferred() && cluster.replicas_per_primary == 0 => return None,
+                Some(cluster) => Plan::new(move |ctx| run(ctx, store, cluster, objective)),
+                None => {
+                    let kind = driver::of_kind::<Sentinel>(store)?;
+                    Plan::new(move |ctx| sentinel::run(ctx, store, kind, objective))
+                }
             };
+            let plan = if store.cli.is_empty() { Plan::impossible(NoCli { store: name.to_owned() }) } else { plan };
             Some(plan.about(Subject::store(name)).judges(driver::promises(store)).judges([&objective.promise]))
         });
-        any_of(plans, NoFailover { store_type: "Redis Cluster" })
+        any_of(plans, NoFailover { store_type: "Redis" })
     }
 }
 
@@ -62,7 +68,9 @@ async fn run(ctx: &ScenarioContext, store: &Store, cluster: &Cluster, objective:
     if !replication::check(&nodes, cluster.replicas_per_primary, &objective.promise).await {
         return Ok(());
     }
-    settings::check(&nodes).await?;
+    if !store.is_inferred() {
+        settings::check(&nodes).await?;
+    }
     let victim = choose(ctx, &nodes).await?;
     let budget = objective.budget.for_node_timeout(nodes.node_timeout(&victim.pod).await?);
     ctx.note(format!("victim: {} (node {}), budget {}", victim.pod, victim.node.id, HumanDuration(budget)));
@@ -109,6 +117,7 @@ impl Roles for Shard<'_> {
         checks::served(ctx, histories, check.named(SHARD_SERVED), served);
         let allowance =
             Allowance { plain_percent: objective.plain_loss_percent, replicated: objective.replicated_loss };
+        let allowance = if self.nodes.0.store.is_inferred() { Allowance::ONLY_UNCONFIRMED } else { allowance };
         checks::acknowledged_data(ctx, histories, allowance, &objective.promise);
     }
 }

@@ -1,26 +1,33 @@
-//! Redis, as a cluster or a single server.
+//! Redis, as a cluster, with Sentinel, or as a single server.
 //!
-//! - `driver`, `test_data`, [`tls`]: the two kinds
+//! - `driver`, `test_data`, [`tls`]: the three kinds
+//! - `recognition`, `running`: what manifests and servers show of an inferred one
 //! - [`topology`]: one node's view of its cluster, and what several views agree on
 //! - `live`: querying the nodes
 //! - `replication`: whether replicas are in sync with their primaries
 //! - `settings`: the promised settings, and whether nodes run with them
 //! - `placement`: whether they can fail over when a Kubernetes node is lost
-//! - `failover`: the scenario `redis.failover`
+//! - `failover`, `sentinel`: the scenario `redis.failover`
 
 mod driver;
 mod failover;
 mod live;
 mod placement;
+mod recognition;
 mod replication;
+mod running;
+mod sentinel;
 mod settings;
 mod test_data;
 pub mod tls;
 pub mod topology;
 
+pub(super) use recognition::recognise;
+
 use crate::backup::BackupScenario;
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
+use std::time::Duration;
 
 /// A Redis Cluster.
 #[derive(Debug, Deserialize, schemars::JsonSchema)]
@@ -46,6 +53,23 @@ pub struct Single {
     /// Whether it writes an append-only file and syncs it at least every second. Otherwise it is a cache, which may
     /// lose all data.
     append_only: bool,
+    /// Whether an inferred one has a volume claim, and saves a snapshot when it is stopped.
+    #[serde(skip)]
+    saves: bool,
+}
+
+/// A Redis primary with replicas, one of which Sentinel promotes when it is lost.
+#[derive(Debug, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[schemars(rename = "RedisSentinel")]
+pub struct Sentinel {
+    /// The number of replicas; at least 1.
+    replicas: u32,
+    /// Whether it writes an append-only file and syncs it at least every second.
+    append_only: bool,
+    /// The live `down-after-milliseconds` of an inferred one.
+    #[serde(skip)]
+    down_after: Option<Duration>,
 }
 
 pub const SCENARIOS: &[&dyn Scenario] = &[

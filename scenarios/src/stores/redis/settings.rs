@@ -8,7 +8,6 @@ use futures::future::join_all;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::property::{Compared, PropertyDifference};
-use gauntlet_core::proposal::NODE_TIMEOUT_MS;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject, check_kinds};
 
 check_kinds! {
@@ -17,6 +16,9 @@ check_kinds! {
     NODE_TIMEOUT = "node-timeout", "node timeout of {subject} as promised",
         "{subject} is not deployed as promised: {finding}";
 }
+
+/// The default `cluster-node-timeout`, after which nodes consider a peer failed.
+pub const NODE_TIMEOUT_MS: u64 = 15_000;
 
 /// The settings of the append-only file. A Redis with `appendOnly: false` may still write one.
 pub fn of_log(append_only: bool, store: &Store) -> Vec<Setting<'_>> {

@@ -2,7 +2,7 @@
 
 use super::live::Nodes;
 use super::topology::{Node, Topology};
-use super::{Cluster, Single};
+use super::{Cluster, Sentinel, Single};
 use crate::driver::Members;
 use crate::driver::checks::NoCli;
 use crate::driver::test_data::{Agent, Outage, PartialOutages, TestData};
@@ -22,6 +22,8 @@ const KINDS: usize = 6;
 
 /// It is only written and read, for migrations.
 impl TestData for Single {}
+
+impl TestData for Sentinel {}
 
 #[async_trait]
 impl TestData for Cluster {

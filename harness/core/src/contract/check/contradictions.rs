@@ -166,7 +166,7 @@ fn stores(validation: &mut Validation<'_>) {
             let port = endpoint.rsplit_once(':').and_then(|(_, port)| port.parse::<u16>().ok());
             match port {
                 None => validation.add(endpoint, format!("`{}` is not host:port", endpoint.value)),
-                Some(port) if port != store.port.value => validation
+                Some(port) if port != store.port.value && !store.kind.is_indirect => validation
                     .add(endpoint, format!("`{}` is not on the store's port {}", endpoint.value, store.port.value)),
                 Some(_) => {}
             }

@@ -1,7 +1,6 @@
-//! Tests of proposed stores, quorums and disruption budgets.
+//! Tests of proposed quorums and disruption budgets.
 
-use super::{SOURCE, budget, default_contract, deployment, manifests, proposed, store};
-use crate::duration::HumanDuration;
+use super::{budget, deployment, proposed, store};
 
 #[test]
 fn quorums_of_known_stores_are_recognised() {
@@ -29,132 +28,6 @@ fn quorums_of_known_stores_are_recognised() {
         let (text, contract) = proposed(&store("db", image, replicas, args, ""));
         let found = contract.quorums.first().map(|quorum| quorum.min_ready.value);
         assert_eq!(found, quorum, "{image} with {replicas} and {args}\n{text}");
-    }
-}
-
-#[test]
-fn a_store_that_clients_cannot_use_as_it_is_stays_a_comment() {
-    let cluster = "[\"--cluster-enabled\", \"yes\"]";
-    let locked = "[\"--cluster-enabled\", \"yes\", \"--requirepass\", \"x\"]";
-    for (image, replicas, args, why) in [
-        ("redis:7", 6, cluster, None),
-        ("redis:7", 6, locked, Some("its settings have requirepass")),
-        ("redis:7", 4, cluster, Some("4 members are not three or more primaries with 1 replicas each")),
-        ("bitnami/redis:7", 6, cluster, None),
-        ("redis:7", 3, "[]", Some("cannot determine which member is the primary")),
-    ] {
-        let (text, contract) = proposed(&store("db", image, replicas, args, ""));
-        assert_eq!(contract.stores.is_empty(), why.is_some(), "{text}");
-        if let Some(why) = why {
-            assert!(text.contains(&format!("# left out: {why}")), "{why} is not in\n{text}");
-        }
-        let promised = contract.unconfirmed_promises().any(|id| id == "failover.db");
-        assert_eq!(promised, why.is_none(), "a comment promises nothing\n{text}");
-    }
-}
-
-#[test]
-fn a_failover_may_take_as_long_as_its_node_timeout_needs() {
-    for (timeout, longest) in
-        [("", 32), (", \"--cluster-node-timeout\", \"5000\"", 15), (", \"--cluster-node-timeout\", \"15000\"", 32)]
-    {
-        let (text, contract) =
-            proposed(&store("db", "redis:7", 6, &format!("[\"--cluster-enabled\", \"yes\"{timeout}]"), ""));
-        let [failover] = &contract.objectives.failover[..] else { panic!("one failover\n{text}") };
-        assert_eq!(failover.budget.at_most, HumanDuration::from_secs(longest), "{text}");
-    }
-}
-
-/// A single server with the given environment and, maybe, a volume claim.
-fn single(image: &str, args: &str, env: &str, has_claim: bool) -> String {
-    let claim =
-        "  volumeClaimTemplates: [{metadata: {name: data}, spec: {resources: {requests: {storage: 1Gi}}}}]\n---";
-    let text = store("db", image, 1, args, "").replace("name: main,", &format!("name: main, env: [{env}],"));
-    if has_claim { text.replacen("---", claim, 1) } else { text }
-}
-
-#[test]
-fn a_single_server_promises_to_keep_data_only_where_it_can() {
-    let password = "{name: POSTGRES_PASSWORD, value: x}";
-    let log = "[\"--appendonly\", \"yes\"]";
-    for (image, args, env, has_claim, why) in [
-        ("postgres:16.3", "[]", password, true, None),
-        ("postgres:16.3", "[]", password, false, Some("it has no volume claim")),
-        ("postgres:16.3", "[]", "", true, Some("the manifests do not specify its POSTGRES_PASSWORD")),
-        ("postgres:16.3", "[]", "{name: POSTGRES_HOST_AUTH_METHOD, value: trust}", true, None),
-        ("redis:7", log, "", true, None),
-        ("redis:7", "[--appendonly, \"yes\", --appendfsync, \"no\"]", "", true, Some("without `appendonly yes`")),
-        ("redis:7", log, "", false, Some("it has no volume claim")),
-        ("redis:7", "[\"--save\", \"\", \"--appendonly\", \"no\"]", "", true, Some("without `appendonly yes`")),
-    ] {
-        let (text, contract) = proposed(&single(image, args, env, has_claim));
-        let promised = contract.unconfirmed_promises().any(|id| id == "store.db");
-        assert_eq!((promised, contract.stores.len()), (why.is_none(), usize::from(why.is_none())), "{text}");
-        assert!(why.is_none_or(|why| text.contains(&format!("# left out: {why}"))), "{why:?} is not in\n{text}");
-    }
-}
-
-#[test]
-fn clients_log_in_to_a_database_as_the_manifests_say() {
-    let of_secret = "{name: POSTGRES_PASSWORD, valueFrom: {secretKeyRef: {name: login, key: word}}}";
-    let secret = "---\n{apiVersion: v1, kind: Secret, metadata: {name: login, namespace: db}, stringData: {word: x}}\n";
-    let plain = "{name: POSTGRES_PASSWORD, value: x}";
-    for (env, further, database, user, (name, key, is_there)) in [
-        (plain.to_owned(), "", "postgres", "postgres", ("db-gauntlet", "password", false)),
-        (
-            format!("{plain}, {{name: POSTGRES_DB, value: shop}}"),
-            "",
-            "shop",
-            "postgres",
-            ("db-gauntlet", "password", false),
-        ),
-        (format!("{of_secret}, {{name: POSTGRES_USER, value: me}}"), "", "me", "me", ("login", "word", false)),
-        (of_secret.to_owned(), secret, "postgres", "postgres", ("login", "word", true)),
-    ] {
-        let (text, contract) = proposed(&format!("{}{further}", single("postgres:16.3", "[]", &env, true)));
-        let [store] = &contract.stores[..] else { panic!("one store\n{text}") };
-        let written: serde_json::Value = crate::yaml::parse("system.yaml", &text).unwrap();
-        assert_eq!(written["stores"][0]["kind"], serde_json::json!({"postgres": {"database": database, "user": user}}));
-        let password = store.password.as_ref().unwrap();
-        let found = (password.secret.as_str(), password.key.as_str(), password.in_manifests);
-        assert_eq!(found, (name, key, is_there), "{text}");
-    }
-}
-
-/// Three Patroni servers, a Service for the primary, and a PgBouncer that connects to `pooled_host`.
-fn replicated(image: &str, selector: &str, pooled_host: &str) -> String {
-    let password = "{name: PATRONI_SUPERUSER_PASSWORD, value: x}, {name: PATRONI_SCOPE, value: db-leader}";
-    let servers = store("db", image, 3, "[]", "").replace("name: main,", &format!("name: main, env: [{password}],"));
-    let servers = servers.replace("6379", "5432");
-    format!(
-        "{servers}---\n{{apiVersion: v1, kind: Service, metadata: {{name: db-leader, namespace: db}}, \
-         spec: {{{selector} ports: [{{port: 5432}}]}}}}\n---\n\
-         {{apiVersion: v1, kind: Service, metadata: {{name: pool, namespace: db}}, \
-         spec: {{selector: {{app: pool}}, ports: [{{port: 5432}}]}}}}\n---\n\
-         {{apiVersion: apps/v1, kind: Deployment, metadata: {{name: pool, namespace: db}}, spec: {{\
-         selector: {{matchLabels: {{app: pool}}}}, template: {{metadata: {{labels: {{app: pool}}}}, spec: {{containers: [\
-         {{name: pool, image: 'edoburu/pgbouncer:1', env: [{{name: DB_HOST, value: {pooled_host}}}]}}]}}}}}}}}\n"
-    )
-}
-
-#[test]
-fn clients_of_a_replicated_database_connect_to_its_primary() {
-    let of_role = "selector: {app: db, role: master},";
-    for (image, selector, pooled_host, endpoint) in [
-        ("patroni:3", of_role, "db-leader.db.svc", Some("pool.db.svc:5432")),
-        ("patroni:3", of_role, "elsewhere", Some("db-leader.db.svc:5432")),
-        ("patroni:3", "", "elsewhere", Some("db-leader.db.svc:5432")),
-        ("patroni:3", "selector: {app: db, role: replica},", "elsewhere", None),
-        ("postgres:16", of_role, "elsewhere", None),
-    ] {
-        let text = replicated(image, selector, pooled_host);
-        let (proposal, contract) = proposed(&text);
-        let run = default_contract(SOURCE, &manifests(&text), true, &[]).unwrap().contract;
-        for contract in [&contract, &run] {
-            let found = contract.stores.first().map(|store| store.endpoints[0].as_str());
-            assert_eq!(found, endpoint, "{image}, {selector}, {pooled_host}\n{proposal}");
-        }
-        assert_eq!(contract.objectives.failover.len(), usize::from(endpoint.is_some()), "{proposal}");
     }
 }
 
@@ -239,7 +112,7 @@ fn plain_stores_are_probed_with_their_own_protocol() {
         contract.endpoints.first().map(|endpoint| endpoint.url.as_ref().unwrap().value.clone())
     };
     assert_eq!(asked("redis:7", "[]", 6379).as_deref(), Some("redis://db.db.svc:6379"));
-    assert_eq!(asked("redis:7", "[redis-sentinel, /etc/s.conf]", 26379).as_deref(), Some("sentinel://db.db.svc:26379"));
+    assert_eq!(asked("redis:7", "[redis-sentinel, /etc/s.conf]", 26379), None);
     assert_eq!(asked("nats:2.10", "[]", 4222).as_deref(), Some("nats://db.db.svc:4222"));
     // Another port, a stand-in, and TLS without the certificates for it.
     assert_eq!(asked("nats:2.10", "[]", 8222), None);

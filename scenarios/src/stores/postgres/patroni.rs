@@ -1,9 +1,9 @@
 //! Patroni-managed PostgreSQL clusters: finds the address at which clients reach the current primary.
 
-use crate::manifests::settings::Settings;
-use crate::manifests::stores::program;
-use crate::manifests::workload::Workload;
-use crate::manifests::{Manifest, Manifests, list, target_port};
+use gauntlet_core::manifests::settings::Settings;
+use gauntlet_core::manifests::stores::program;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests, list, target_port};
 use serde_json::Value;
 
 /// Labels with which Patroni, or its callbacks, mark the primary's pod.
@@ -27,13 +27,18 @@ pub fn endpoint(manifests: &Manifests<'_>, workload: &Workload<'_>, container: &
     let mut services = manifests.of_kind("Service").filter(|service| service.namespace() == workload.namespace);
     let primary = services.find(|service| is_of_primary(service, workload, container))?;
     let poolers = manifests.workloads.iter().filter(|other| {
-        let is_pooler = other.containers().any(|container| program(container) == "pgbouncer");
-        is_pooler && other.namespace == workload.namespace && names(manifests, other, primary.name())
+        other.containers().any(is_pooler)
+            && other.namespace == workload.namespace
+            && names(manifests, other, primary.name())
     });
     let of_poolers = poolers.flat_map(|pooler| manifests.services(pooler).collect::<Vec<&Manifest>>());
     let mut candidates = of_poolers.chain([primary]);
     let found = candidates.find(|service| list(&service.object["spec"], "ports").any(|it| it["port"] == port))?;
     Some(format!("{}.{}.svc:{port}", found.name(), found.namespace()))
+}
+
+pub fn is_pooler(container: &Value) -> bool {
+    program(container) == "pgbouncer"
 }
 
 /// Whether a workload's settings mention this host.
@@ -47,7 +52,7 @@ fn is_of_primary(service: &Manifest, workload: &Workload<'_>, container: &Value)
     let sends = || list(spec, "ports").any(|port| workload.port(target_port(port)).is_some());
     let Some(selector) = spec["selector"].as_object().filter(|selector| !selector.is_empty()) else {
         let mut scopes = list(container, "env").filter(|it| SCOPES.iter().any(|name| it["name"] == *name));
-        return scopes.any(|scope| scope["value"] == service.name());
+        return spec["type"] != "ExternalName" && scopes.any(|scope| scope["value"] == service.name());
     };
     let labels = workload.labels();
     let is_role = |key: &str| ROLES.contains(&key);

@@ -1,0 +1,30 @@
+//! A workload that looks like a store in the manifests. The kinds of stores describe it, for `init` and for runs without a contract.
+
+use super::store::Inferred;
+use crate::manifests::container::Given;
+use serde_json::Value;
+
+#[derive(Default)]
+pub struct Candidate {
+    /// The `kind` of its entry.
+    pub kind: Value,
+    pub inferred: Inferred,
+    pub port: u16,
+    pub endpoints: Vec<String>,
+    /// As [`StoreKind::is_indirect`](super::store::StoreKind::is_indirect).
+    pub is_indirect: bool,
+    pub cli: Vec<String>,
+    pub init_job: Option<String>,
+    pub password: Option<Given>,
+    pub redundancy: Option<Redundancy>,
+    /// Why clients cannot use it.
+    pub obstacle: Option<String>,
+    /// Why a person has to complete its entry in a proposed contract. A run finds out on the cluster.
+    pub doubt: Option<String>,
+}
+
+/// How a store survives the loss of a member, with the usual limits of the objective of that name.
+pub enum Redundancy {
+    Failover(Vec<(&'static str, Value)>),
+    Consensus(Vec<(&'static str, Value)>),
+}

@@ -1,0 +1,289 @@
+//! What a container is given: its variables, its command line, and the files that it mounts from Secrets and ConfigMaps.
+
+use super::workload::Workload;
+use super::{Manifest, Manifests, image, list};
+use crate::bytes;
+use regex::Regex;
+use serde_json::Value;
+
+/// A container of a workload, with the objects that it may refer to.
+#[derive(Clone, Copy)]
+pub struct Container<'a> {
+    pub manifests: &'a Manifests<'a>,
+    pub workload: &'a Workload<'a>,
+    pub spec: &'a Value,
+}
+
+/// A value that a container is given. It has no `Debug`, since it may be a password.
+#[derive(Clone, Default)]
+pub struct Given {
+    /// `None` if it is in an object that the manifests lack.
+    pub text: Option<String>,
+    pub source: Source,
+    /// A word with which a shell in the container gets the value, without naming one that is secret.
+    pub shell: String,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub enum Source {
+    /// The pod's specification or a ConfigMap.
+    #[default]
+    Plain,
+    /// All of a Secret's key.
+    Secret { name: String, key: String },
+    /// A part of a Secret's key, or a source that is not known.
+    Hidden,
+}
+
+/// The two kinds of objects, each with its field in `valueFrom`, in `envFrom` and in a volume.
+const SOURCES: [[&str; 4]; 2] =
+    [["Secret", "secretKeyRef", "secretRef", "secret"], ["ConfigMap", "configMapKeyRef", "configMapRef", "configMap"]];
+
+impl<'a> Container<'a> {
+    pub fn all(manifests: &'a Manifests<'a>, workload: &'a Workload<'a>) -> impl Iterator<Item = Self> {
+        workload.containers().map(move |spec| Self { manifests, workload, spec })
+    }
+
+    pub fn name(&self) -> &'a str {
+        self.spec["name"].as_str().unwrap_or_default()
+    }
+
+    /// The last part of its image's name.
+    pub fn image(&self) -> &'a str {
+        image::program(self.spec["image"].as_str().unwrap_or_default())
+    }
+
+    /// The items of `command` and `args`.
+    pub fn arguments(&self) -> impl Iterator<Item = &'a str> + use<'a> {
+        list(self.spec, "command").chain(list(self.spec, "args")).filter_map(Value::as_str)
+    }
+
+    /// Whether its command line, or a script in it, starts one of these programs.
+    pub fn starts(&self, programs: &[&str]) -> bool {
+        let first = ["command", "args"].into_iter().filter_map(|key| self.spec[key][0].as_str());
+        let scripts = self.arguments().filter(|it| it.contains([' ', '\n']));
+        let commands = first.chain(scripts).flat_map(|script| script.split(['\n', ';', '&']));
+        let mut started = commands.filter_map(|it| it.split_whitespace().find(|word| *word != "exec"));
+        started.any(|path| programs.contains(&path.rsplit('/').next().unwrap_or(path)))
+    }
+
+    /// The first of these variables that has a value: its own, or that of the file that `NAME_FILE` names.
+    pub fn variable(&self, names: &[&str]) -> Option<Given> {
+        let of_file = |name: &str| self.file(&self.set(&format!("{name}_FILE"))?.text?);
+        let has_value = |given: &Given| given.text.as_deref() != Some("");
+        names.iter().find_map(|name| self.set(name).filter(has_value).or_else(|| of_file(name).filter(has_value)))
+    }
+
+    /// The value of an option on the command line, or else in a variable or a mounted file. The last one in each counts, and
+    /// a reference to a variable or a file is followed.
+    pub fn option(&self, name: &str) -> Option<Given> {
+        const VALUE: &str = r#""[^"\n]*"|'[^'\n]*'|\$\([^)\n]*\)|\$\{\w+\}|[^\s,;}"']+"#;
+        let key = regex::escape(name);
+        let pattern = format!(r#"(?:^|[\s{{,"'])-{{0,2}}{key}["']?(?:\s*[=:]\s*|\s+)({VALUE})"#);
+        let pattern = Regex::new(&pattern).ok()?;
+        self.texts().into_iter().find_map(|within| {
+            let lines = within.text.as_deref()?.lines().filter(|line| !line.trim_start().starts_with('#'));
+            let word = lines.flat_map(|line| pattern.captures_iter(line)).last()?.get(1)?.as_str();
+            let word = word.trim_matches(['"', '\'']);
+            if word.starts_with('$') {
+                return self.referenced(word);
+            }
+            if within.source == Source::Plain {
+                return Some(plain(word));
+            }
+            let shell =
+                format!(r#""$(printf '%s\n' {} | sed -n 's/^ *{name}  *//p' | tail -n 1 | xargs)""#, within.shell);
+            Some(Given { text: Some(word.to_owned()), source: Source::Hidden, shell })
+        })
+    }
+
+    /// Whether its command line, a variable or a mounted file has this text.
+    pub fn mentions(&self, part: &str) -> bool {
+        self.texts().into_iter().filter_map(|it| it.text).any(|text| text.contains(part))
+    }
+
+    /// Whether its pods have a volume claim that is not only another container's. One that nobody mounts was meant for this one.
+    pub fn has_claim(&self) -> bool {
+        let templates = list(&self.workload.manifest.object["spec"], "volumeClaimTemplates");
+        let claims = list(self.workload.spec(), "volumes").filter(|it| it["persistentVolumeClaim"].is_object());
+        templates.map(|it| &it["metadata"]["name"]).chain(claims.map(|it| &it["name"])).any(|name| {
+            let mount = |container: &'a Value| list(container, "volumeMounts").find(|it| it["name"] == *name);
+            let is_unused = || self.workload.containers().all(|other| mount(other).is_none());
+            mount(self.spec).map_or_else(is_unused, |own| own["readOnly"] != true)
+        })
+    }
+
+    fn texts(&self) -> Vec<Given> {
+        let (mut line, mut is_value) = (String::new(), false);
+        for item in self.arguments() {
+            let quote = if is_value && !item.starts_with('-') { "\"" } else { "" };
+            line.extend([" ", quote, item, quote]);
+            is_value = item.starts_with("--") && item != "--" && !item.contains([' ', '=']);
+        }
+        let variables = list(self.spec, "env").filter_map(|it| it["value"].as_str()).map(plain);
+        [plain(&line)].into_iter().chain(variables).chain(self.files().into_iter().map(|(_, file)| file)).collect()
+    }
+
+    /// The value of `$(NAME)`, `${NAME}`, `$NAME` or `$(cat FILE)`.
+    fn referenced(&self, word: &str) -> Option<Given> {
+        let inner = word.trim_matches(['$', '(', ')', '{', '}']);
+        match inner.strip_prefix("cat ").or_else(|| inner.strip_prefix('<')) {
+            Some(path) => self.file(path.trim()),
+            None => self.variable(&[inner]),
+        }
+    }
+
+    fn set(&self, name: &str) -> Option<Given> {
+        let all: Vec<&Value> = list(self.spec, "env").collect();
+        let mut wanted = name;
+        // `$(OTHER)` stands for an earlier variable.
+        let own = all.into_iter().rev().find_map(|variable| {
+            if variable["name"] != wanted {
+                return None;
+            }
+            let other = variable["value"].as_str().and_then(|text| text.strip_prefix("$(")?.strip_suffix(')'));
+            wanted = other.unwrap_or(wanted);
+            self.value_of(variable).filter(|_| other.is_none())
+        });
+        own.or_else(|| self.imported(wanted)).map(|given| Given { shell: format!("\"${name}\""), ..given })
+    }
+
+    fn value_of(&self, variable: &Value) -> Option<Given> {
+        let from = &variable["valueFrom"];
+        if from.is_null() {
+            return Some(plain(variable["value"].as_str().unwrap_or_default()));
+        }
+        let Some([kind, field, ..]) = SOURCES.into_iter().find(|[_, field, ..]| from[*field].is_object()) else {
+            return Some(Given { source: Source::Hidden, ..Given::default() });
+        };
+        let given = self.entry(kind, from[field]["name"].as_str()?, from[field]["key"].as_str()?);
+        (given.text.is_some() || from[field]["optional"] != true).then_some(given)
+    }
+
+    /// A variable of `envFrom`.
+    fn imported(&self, name: &str) -> Option<Given> {
+        let sources = list(self.spec, "envFrom").flat_map(|source| SOURCES.map(|fields| (source, fields)));
+        let values = sources.filter_map(|(source, [kind, _, field, _])| {
+            let key = name.strip_prefix(source["prefix"].as_str().unwrap_or_default())?;
+            Some(self.entry(kind, source[field]["name"].as_str()?, key)).filter(|it| it.text.is_some())
+        });
+        values.last()
+    }
+
+    /// A mounted file, without the line breaks at its end.
+    fn file(&self, path: &str) -> Option<Given> {
+        let (_, file) = self.files().into_iter().find(|(at, _)| at == path)?;
+        let text = file.text.as_deref().map(|text| text.trim_end_matches('\n').to_owned());
+        let is_part = text != file.text && file.source != Source::Plain;
+        Some(Given { text, source: if is_part { Source::Hidden } else { file.source }, shell: file.shell })
+    }
+
+    /// The mounted files by their paths.
+    fn files(&self) -> Vec<(String, Given)> {
+        let mut files = Vec::new();
+        for mount in list(self.spec, "volumeMounts") {
+            let at = mount["mountPath"].as_str().unwrap_or_default().trim_end_matches('/');
+            let volume = list(self.workload.spec(), "volumes").filter(|it| it["name"] == mount["name"]);
+            let parts = volume.flat_map(|volume| list(&volume["projected"], "sources").chain([volume]));
+            for (name, file) in parts.flat_map(|part| self.files_of(part)) {
+                let path = match mount["subPath"].as_str().unwrap_or_default() {
+                    "" => format!("{at}/{name}"),
+                    only if only == name => at.to_owned(),
+                    _ => continue,
+                };
+                let shell = format!("\"$(cat {})\"", plain(&path).shell);
+                files.push((path, Given { shell, ..file }));
+            }
+        }
+        files
+    }
+
+    fn files_of(&self, volume: &'a Value) -> Vec<(&'a str, Given)> {
+        let mut files = Vec::new();
+        for [kind, .., field] in SOURCES {
+            let source = &volume[field];
+            let Some(name) = source["secretName"].as_str().or(source["name"].as_str()) else { continue };
+            let items = list(source, "items").filter_map(|it| Some((it["path"].as_str()?, it["key"].as_str()?)));
+            let whole = self.object(kind, name).filter(|_| source["items"][0].is_null());
+            let maps = whole.into_iter().flat_map(|it| [&it.object["data"], &it.object["stringData"]]);
+            let keys = maps.filter_map(Value::as_object).flatten().map(|(key, _)| (key.as_str(), key.as_str()));
+            files.extend(items.chain(keys).map(|(path, key)| (path, self.entry(kind, name, key))));
+        }
+        files
+    }
+
+    fn object(&self, kind: &str, name: &str) -> Option<&'a Manifest> {
+        self.manifests.of_kind(kind).find(|it| it.namespace() == self.workload.namespace && it.name() == name)
+    }
+
+    fn entry(&self, kind: &str, name: &str, key: &str) -> Given {
+        let under = |field: &str| Some(self.object(kind, name)?.object[field][key].as_str()?.to_owned());
+        if kind != "Secret" {
+            return Given { text: under("data"), ..Given::default() };
+        }
+        let text = under("stringData").or_else(|| String::from_utf8(bytes::decode(&under("data")?).ok()?).ok());
+        Given { text, source: Source::Secret { name: name.to_owned(), key: key.to_owned() }, shell: String::new() }
+    }
+}
+
+fn plain(text: &str) -> Given {
+    Given { text: Some(text.to_owned()), source: Source::Plain, shell: format!("'{}'", text.replace('\'', r"'\''")) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of<T>(containers: &str, read: impl Fn(Container<'_>) -> T) -> T {
+        let text = format!(
+            r#"{{kind: Secret, metadata: {{name: s}}, data: {{WORD: c2VzYW1l}}, stringData: {{conf: "pass old\npass sesame\n# pass no\n"}}}}
+---
+{{kind: Deployment, metadata: {{name: db}}, spec: {{template: {{metadata: {{labels: {{a: b}}}}, spec: {{containers: [{{{containers}}}],
+  volumes: [{{name: s, secret: {{secretName: s}}}}, {{name: data, persistentVolumeClaim: {{claimName: data}}}},
+    {{name: p, projected: {{sources: [{{secret: {{name: s, items: [{{key: WORD, path: w}}]}}}}]}}}}]}}}}}}}}"#
+        );
+        let all = Manifest::rendered(&crate::yaml::parse_all("m", &text).unwrap());
+        let manifests = Manifests::of(&all);
+        read(Container::all(&manifests, &manifests.workloads[0]).next().unwrap())
+    }
+
+    #[test]
+    fn a_secret_is_found_wherever_a_container_takes_it_and_its_shell_word_does_not_name_it() {
+        for fields in [
+            "env: [{name: WORD, valueFrom: {secretKeyRef: {name: s, key: WORD}}}]",
+            "env: [{name: A, valueFrom: {secretKeyRef: {name: s, key: WORD}}}, {name: WORD, value: $(A)}]",
+            "envFrom: [{secretRef: {name: s}}]",
+            "env: [{name: WORD_FILE, value: /run/w}], volumeMounts: [{name: p, mountPath: /run/}]",
+            "args: [--pass, $(MY_WORD)], envFrom: [{prefix: MY_, secretRef: {name: s}}]",
+            "args: [-c, 'db --pass \"$(cat /w)\"'], volumeMounts: [{name: s, mountPath: /w, subPath: WORD}]",
+            "volumeMounts: [{name: s, mountPath: /etc/db}]",
+        ] {
+            let given = of(fields, |it| it.option("pass").or_else(|| it.variable(&["WORD"]))).expect(fields);
+            assert_eq!(given.text.as_deref(), Some("sesame"), "{fields}");
+            assert!(given.source != Source::Plain && !given.shell.contains("sesame"), "{fields}");
+        }
+    }
+
+    #[test]
+    fn a_program_is_started_only_where_a_command_begins_with_it() {
+        for (fields, expected) in [
+            ("command: [/usr/bin/postgres]", true),
+            ("command: [sh, -c, 'cd /; exec postgres -D /data']", true),
+            ("command: [psql, -U, postgres]", false),
+        ] {
+            assert_eq!(of(fields, |it| it.starts(&["postgres"])), expected, "{fields}");
+        }
+    }
+
+    #[test]
+    fn a_claim_counts_unless_it_is_read_only_or_another_containers() {
+        for (containers, expected) in [
+            ("volumeMounts: [{name: data}]", true),
+            ("name: forgetful", true),
+            ("volumeMounts: [{name: data, readOnly: true}]", false),
+            ("name: cache}, {volumeMounts: [{name: data}]", false),
+        ] {
+            assert_eq!(of(containers, |it| it.has_claim()), expected, "{containers}");
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! What the kinds of stores share to recognise their servers in manifests, and to find the addresses that lead to them.
+
+use gauntlet_core::contract::candidate::{Candidate, Redundancy};
+use gauntlet_core::contract::store::Inferred;
+use gauntlet_core::manifests::container::Container;
+use gauntlet_core::manifests::workload::{PROBES, container_ports};
+use gauntlet_core::manifests::{Manifest, list, target_port};
+use serde_json::{Value, json};
+
+/// No store has more members, and a manifest may state any number.
+const MOST_MEMBERS: u64 = 1_000;
+
+pub const UNKNOWN_PRIMARY: &str = "cannot determine which member is the primary";
+
+/// What suggests that a container is a server of one kind. Any one sign makes it a candidate.
+pub struct Signs {
+    /// The names of the server's process.
+    pub programs: &'static [&'static str],
+    /// Names of its ports and images.
+    pub names: &'static [&'static str],
+    /// Programs that its probes run.
+    pub probes: &'static [&'static str],
+    /// Its usual port.
+    pub port: u16,
+}
+
+impl Signs {
+    /// The container as a single server, without its `kind`. `None` if it shows no sign or has no port.
+    pub fn candidate(&self, server: &Container<'_>) -> Option<Candidate> {
+        // Some images have the release in their name, such as `postgresql-16`.
+        let image = server.image().trim_end_matches(|c: char| c.is_ascii_digit() || c == '-');
+        let is_named = server.starts(self.programs) || self.names.contains(&image);
+        let port = self.port_of(server, is_named)?;
+        let endpoints = Vec::from_iter(service(server, port));
+        let (container, is_cache) = (server.name().to_owned(), !server.has_claim());
+        Some(Candidate {
+            inferred: Inferred { container, programs: self.programs, is_named, is_cache },
+            port,
+            obstacle: endpoints.is_empty().then(|| "no Service leads to it".to_owned()),
+            endpoints,
+            ..Candidate::default()
+        })
+    }
+
+    fn port_of(&self, server: &Container<'_>, is_named: bool) -> Option<u16> {
+        let listed = server.workload.listed_ports();
+        let unlisted = server.manifests.ports(server.workload).into_iter().filter(|port| !listed.contains(port));
+        let ports: Vec<(String, u16)> = container_ports(server.spec).chain(unlisted).collect();
+        let commands = PROBES.map(|probe| server.spec[probe]["exec"].to_string()).concat();
+        // Applications ask their database in probes too, but seldom have a volume claim.
+        let is_probed = server.has_claim() && self.probes.iter().any(|program| commands.contains(program));
+        let usual = ports.iter().find(|(_, port)| *port == self.port);
+        let named = || ports.iter().find(|(name, _)| self.names.contains(&name.trim_start_matches("tcp-")));
+        usual.or_else(named).or(ports.first().filter(|_| is_named || is_probed)).map(|(_, port)| *port)
+    }
+}
+
+fn is_headless(service: &Manifest) -> bool {
+    service.object["spec"]["clusterIP"] == "None"
+}
+
+/// `host:port` of a Service that leads to this port and to no other workload; one with a cluster IP if there is any.
+fn service(server: &Container<'_>, port: u16) -> Option<String> {
+    let Container { manifests, workload, .. } = *server;
+    let is_own = |service: &&Manifest| {
+        let (spec, namespace) = (&service.object["spec"], service.namespace());
+        let selector = json!({"matchLabels": spec["selector"]});
+        let mut others = manifests.selected(namespace, &selector).filter(|it| it.name != workload.name);
+        spec["type"] != "ExternalName" && !others.any(|other| other.is_serving() && other.initial_replicas() > 0)
+    };
+    let address = |service: &Manifest| {
+        let sent = list(&service.object["spec"], "ports").find(|it| workload.port(target_port(it)) == Some(port));
+        let outside = if is_headless(service) { u64::from(port) } else { sent?["port"].as_u64()? };
+        Some((is_headless(service), format!("{}.{}.svc:{outside}", service.name(), service.namespace())))
+    };
+    let found = manifests.services(workload).filter(is_own).filter_map(address).min().map(|(_, address)| address);
+    found.or_else(|| members(server, port)?.into_iter().next())
+}
+
+/// `host:port` of each pod, if they have names in DNS.
+pub fn members(server: &Container<'_>, port: u16) -> Option<Vec<String>> {
+    let (workload, spec) = (server.workload, &server.workload.manifest.object["spec"]);
+    let service = server.manifests.services(workload).find(|it| is_headless(it) && spec["serviceName"] == it.name())?;
+    let ordinals = (0..workload.replicas().min(MOST_MEMBERS))
+        .map(|n| n.saturating_add(spec["ordinals"]["start"].as_u64().unwrap_or(0)));
+    Some(
+        ordinals
+            .map(|n| format!("{}-{n}.{}.{}.svc:{port}", workload.name, service.name(), workload.namespace))
+            .collect(),
+    )
+}
+
+/// The text of the first of these variables that is set. One that the manifests do not contain becomes the candidate's doubt.
+pub fn setting(server: &Container<'_>, names: &[&str], candidate: &mut Candidate) -> Option<String> {
+    let text = server.variable(names)?.text;
+    if text.is_none() {
+        candidate.doubt = Some(format!("the manifests do not specify its {}: put it into `kind`", names[0]));
+    }
+    text
+}
+
+/// The doubt about a server whose password is not found.
+pub fn no_password(variable: &str) -> String {
+    format!("the manifests do not specify its {variable}: add `password: {{secret: NAME, key: KEY}}`")
+}
+
+/// The usual limits of a failover that takes this `budget`.
+pub fn failover(budget: Value, plain_loss_percent: u8, rejoin_within: &str) -> Redundancy {
+    Redundancy::Failover(vec![
+        ("budget", budget),
+        ("plainLossPercent", plain_loss_percent.into()),
+        ("replicatedLoss", 0.into()),
+        ("rejoinWithin", rejoin_within.into()),
+    ])
+}
+
+/// The candidate as a store whose members vote, with the usual limits, if it has three and clients can reach each.
+pub fn voting(server: &Container<'_>, candidate: Candidate) -> Candidate {
+    let Some(endpoints) = members(server, candidate.port).filter(|members| members.len() >= 3) else {
+        let is_replicated = server.workload.replicas() > 1;
+        let why = is_replicated.then(|| "its pods are not three or more with names from a headless Service".to_owned());
+        return Candidate { obstacle: candidate.obstacle.or(why), ..candidate };
+    };
+    let limits = vec![
+        ("resume", json!({"elections": 2, "plus": "6s", "atMost": "30s"})),
+        ("restore", json!({"elections": 3, "plus": "34s", "atMost": "40s"})),
+        ("wholeWithin", "90s".into()),
+        ("forgottenAcksWithin", "1s".into()),
+    ];
+    Candidate { endpoints, redundancy: Some(Redundancy::Consensus(limits)), ..candidate }
+}

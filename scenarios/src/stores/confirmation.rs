@@ -1,0 +1,113 @@
+//! Confirms on a cluster that inferred stores are what they looked like in the manifests. Clients use only those that are.
+
+use super::section::SECTION;
+use crate::driver;
+use crate::workload::tool::Tool;
+use crate::workload::{Client, inferred};
+use futures::future::{BoxFuture, try_join_all};
+use gauntlet_cluster::exec::{self, ContainerRef};
+use gauntlet_cluster::images::has_stand_in;
+use gauntlet_core::contract::store::{Inferred, Store};
+use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::proposal::{StoreNotTested, infer_stores};
+use gauntlet_core::{Contract, Error};
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A server without a readiness probe is ready before it has created its database.
+const STARTS_WITHIN: Duration = Duration::from_secs(30);
+
+const ANSWERS_WITHIN: Duration = Duration::from_secs(15);
+
+/// Prints the names of a container's processes, with nothing but a shell.
+const PROCESSES: &str = r#"for it in /proc/[0-9]*/comm; do read -r name < "$it" && echo "$name"; done; true"#;
+
+/// The contract with only the stores that are confirmed, as they run. Each of the others gets a remark.
+pub fn confirm(ctx: &ScenarioContext) -> BoxFuture<'_, Result<Contract, Error>> {
+    Box::pin(async move {
+        let mut contract = ctx.deployment().contract.clone();
+        let planned = std::mem::take(&mut contract.stores);
+        let asked: Vec<_> = planned.iter().enumerate().map(|(number, store)| confirmed(ctx, store, number)).collect();
+        let answers = try_join_all(asked).await?;
+        for (store, answer) in planned.iter().zip(answers) {
+            match answer {
+                Ok(store) => contract.stores.push(store),
+                Err(why) => ctx.remark(StoreNotTested { store: store.name.value.clone(), why }),
+            }
+        }
+        Ok(contract)
+    })
+}
+
+/// The store as it runs, or why clients cannot use it.
+async fn confirmed(ctx: &ScenarioContext, planned: &Store, number: usize) -> Result<Result<Store, String>, Error> {
+    let Some(signs) = &planned.inferred else { return Ok(Ok(planned.clone())) };
+    if is_replaced(ctx, planned).await? {
+        return Ok(Err("a stand-in runs in its place".to_owned()));
+    }
+    let pods = inferred::pods(ctx, planned);
+    let (Some(pod), Some(mut store)) = (pods.first(), with_live_settings(ctx, planned).await?) else {
+        return Ok(Err("the release that runs does not have it at the same address".to_owned()));
+    };
+    let what = format!("{} to accept a write", planned.name.value);
+    if let Err(late) = ctx.poll_until(&what, STARTS_WITHIN, || runs_server(ctx, pod, signs)).await {
+        return Ok(Err(late.last_seen));
+    }
+    let asked = store.clone();
+    let (driver, tool) =
+        (driver::of(&asked), Tool::client_beside(ctx, &Client::Store(&asked), &format!("store{number}")).await?);
+    let mut words = vec!["store", driver.protocol(), "probe"];
+    let addresses = addresses(&pods, store.port.value);
+    if driver.follows_addresses() {
+        words.extend(addresses.iter().map(String::as_str));
+    }
+    Ok(match ctx.poll_until(&what, STARTS_WITHIN, || tool.tell(&words, ANSWERS_WITHIN)).await {
+        Ok(probed) => driver.correct(&mut store, &probed).map(|()| store),
+        Err(late) => {
+            let said = late.last_seen.rsplit("agent: ").next().unwrap_or_default();
+            Err(format!("it accepts no write from Gauntlet's client of {}: {said}", driver.protocol()))
+        }
+    })
+}
+
+fn addresses(pods: &[Arc<Pod>], port: u16) -> Vec<String> {
+    let ips = pods.iter().filter_map(|pod| pod.status.as_ref()?.pod_ip.as_ref()?.parse().ok());
+    ips.map(|ip| std::net::SocketAddr::new(ip, port).to_string()).collect()
+}
+
+async fn is_replaced(ctx: &ScenarioContext, store: &Store) -> Result<bool, Error> {
+    let all = Manifest::rendered(ctx.rendered_objects().await?);
+    let manifests = Manifests::of(&all);
+    let image = inferred::server(&manifests, store).and_then(|server| server.spec["image"].as_str());
+    Ok(image.is_some_and(|image| has_stand_in(image, &ctx.deployment().contract.images)))
+}
+
+/// The store as it is recognised with the cluster's Secrets, which may hold the names of its user and its database.
+async fn with_live_settings(ctx: &ScenarioContext, planned: &Store) -> Result<Option<Store>, Error> {
+    let (all, mut contract) = (inferred::live_manifests(ctx, planned).await?, ctx.deployment().contract.clone());
+    infer_stores(&mut contract, &Manifests::of(&all), &[SECTION]).map_err(|it| Error::harness(it.to_string()))?;
+    // During an upgrade, the planned store is that of the next release.
+    let is_same = |store: &Store| {
+        let stays = |endpoint: &str| planned.endpoints.iter().any(|it| it.value == endpoint);
+        store.name.value == planned.name.value && store.endpoints.iter().all(|it| stays(it))
+    };
+    Ok(contract.stores.into_iter().find(is_same))
+}
+
+/// A proxy speaks the protocol too, and may lead to a store that the run has not deployed. In an image without a shell, the
+/// command or the image has to name the server.
+async fn runs_server(ctx: &ScenarioContext, pod: &Pod, signs: &Inferred) -> Result<(), String> {
+    let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+    let place = ContainerRef { namespace: &namespace, pod: &name, container: &signs.container };
+    let listed = exec::exec(ctx.access(), place, &["sh", "-c", PROCESSES], ANSWERS_WITHIN).await;
+    let programs = signs.programs.join(" or ");
+    match listed.ok().filter(exec::Output::success) {
+        Some(output) if output.stdout.lines().any(|name| signs.programs.contains(&name)) => Ok(()),
+        Some(_) => Err(format!("no {programs} runs in its container {}", signs.container)),
+        None if signs.is_named => Ok(()),
+        None => Err(format!("its processes cannot be listed, and its command is not {programs}")),
+    }
+}

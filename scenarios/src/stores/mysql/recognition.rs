@@ -1,0 +1,40 @@
+//! Recognises MySQL and MariaDB in manifests, and finds their login.
+
+use crate::driver::recognition::{Signs, UNKNOWN_PRIMARY, no_password, setting};
+use gauntlet_core::contract::candidate::Candidate;
+use gauntlet_core::manifests::container::{Container, Given};
+use serde_json::json;
+
+const SIGNS: Signs = Signs {
+    programs: &["mysqld", "mariadbd"],
+    names: &["mysql", "mariadb", "percona"],
+    probes: &["mysqladmin", "mariadb-admin"],
+    port: 3306,
+};
+
+pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
+    let mut candidate = SIGNS.candidate(server)?;
+    let database = setting(server, &["MARIADB_DATABASE", "MYSQL_DATABASE"], &mut candidate);
+    // The images give this user rights in that database only.
+    let user = setting(server, &["MARIADB_USER", "MYSQL_USER"], &mut candidate);
+    let user = user.filter(|user| database.is_some() && password(server, user).is_some());
+    let user = user.as_deref().unwrap_or("root");
+    candidate.kind = json!({"mysql": {"database": database.as_deref().unwrap_or("mysql"), "user": user}});
+    candidate.password = password(server, user);
+    if database.is_none() {
+        candidate.doubt = Some("the manifests name no database: put the application's into `kind`".to_owned());
+    } else if candidate.password.is_none() {
+        candidate.doubt = Some(no_password("MYSQL_ROOT_PASSWORD"));
+    }
+    if server.workload.replicas() > 1 {
+        candidate.obstacle = Some(UNKNOWN_PRIMARY.to_owned());
+    }
+    Some(candidate)
+}
+
+pub fn password(server: &Container<'_>, user: &str) -> Option<Given> {
+    match user {
+        "root" => server.variable(&["MARIADB_ROOT_PASSWORD", "MYSQL_ROOT_PASSWORD"]),
+        _ => server.variable(&["MARIADB_PASSWORD", "MYSQL_PASSWORD"]),
+    }
+}

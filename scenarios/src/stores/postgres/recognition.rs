@@ -1,0 +1,50 @@
+//! Recognises PostgreSQL in manifests, and finds its login.
+
+use super::patroni;
+use crate::driver::recognition::{self, Signs, UNKNOWN_PRIMARY, no_password, setting};
+use gauntlet_core::contract::candidate::Candidate;
+use gauntlet_core::manifests::container::{Container, Given};
+use gauntlet_core::manifests::settings::Settings;
+use serde_json::json;
+
+const SIGNS: Signs = Signs {
+    programs: &["postgres", "postmaster"],
+    names: &["postgres", "postgresql", "patroni", "spilo", "timescaledb"],
+    probes: &["pg_isready"],
+    port: 5432,
+};
+
+/// The variables of the official image, and of those of Bitnami, Red Hat, Patroni and Spilo.
+const USERS: &[&str] =
+    &["POSTGRES_USER", "POSTGRESQL_USERNAME", "POSTGRESQL_USER", "PATRONI_SUPERUSER_USERNAME", "PGUSER_SUPERUSER"];
+const PASSWORDS: &[&str] =
+    &["POSTGRES_PASSWORD", "POSTGRESQL_PASSWORD", "PATRONI_SUPERUSER_PASSWORD", "PGPASSWORD_SUPERUSER", "PGPASSWORD"];
+const DATABASES: &[&str] = &["POSTGRES_DB", "POSTGRES_DATABASE", "POSTGRESQL_DATABASE"];
+
+pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
+    let Container { manifests, workload, spec } = *server;
+    let mut candidate = SIGNS.candidate(server).filter(|_| !patroni::is_pooler(spec))?;
+    let user = setting(server, USERS, &mut candidate).unwrap_or_else(|| "postgres".to_owned());
+    let database = setting(server, DATABASES, &mut candidate).unwrap_or_else(|| user.clone());
+    candidate.kind = json!({"postgres": {"database": database, "user": user}});
+    candidate.password = password(server);
+    let method = server.variable(&["POSTGRES_HOST_AUTH_METHOD"]).and_then(|it| it.text);
+    if candidate.password.is_none() && method.as_deref() != Some("trust") {
+        candidate.doubt = Some(no_password(PASSWORDS[0]));
+    }
+    if workload.replicas() > 1 {
+        let primary =
+            patroni::endpoint(manifests, workload, spec, candidate.port).filter(|_| patroni::decides(workload, spec));
+        candidate.obstacle = primary.is_none().then(|| UNKNOWN_PRIMARY.to_owned());
+        candidate.inferred.is_named |= primary.is_some();
+        candidate.endpoints = Vec::from_iter(primary);
+        let may_lose = !Settings::of(manifests, workload).has("synchronous.mode: true");
+        // Longer than Patroni's default 30 s lease plus its next check.
+        candidate.redundancy = Some(recognition::failover(json!({"atMost": "60s"}), may_lose.into(), "2m"));
+    }
+    Some(candidate)
+}
+
+pub fn password(server: &Container<'_>) -> Option<Given> {
+    server.variable(PASSWORDS)
+}

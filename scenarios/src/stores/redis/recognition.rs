@@ -1,0 +1,133 @@
+//! Recognises the three kinds of Redis in manifests, and finds their passwords.
+
+use super::settings::NODE_TIMEOUT_MS;
+use crate::driver::recognition::{Signs, UNKNOWN_PRIMARY, failover, members, no_password};
+use gauntlet_core::contract::candidate::Candidate;
+use gauntlet_core::manifests::container::{Container, Given};
+use gauntlet_core::manifests::settings::Settings;
+use gauntlet_core::manifests::workload::container_ports;
+use serde_json::json;
+
+const SERVER: Signs = Signs {
+    programs: &["redis-server", "valkey-server", "keydb-server"],
+    names: &["redis", "redis-cluster", "valkey"],
+    probes: &["redis-cli", "valkey-cli"],
+    port: 6379,
+};
+
+const SENTINEL: Signs = Signs {
+    programs: &["redis-sentinel", "valkey-sentinel", "redis-server", "valkey-server"],
+    names: &["sentinel", "redis-sentinel", "valkey-sentinel"],
+    probes: &[],
+    port: 26379,
+};
+
+pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
+    let mut candidate = SERVER.candidate(server).filter(|_| !is_sentinel(server))?;
+    let settings = Settings::of(server.manifests, server.workload);
+    let directive = |name| settings.directive(name).map(str::to_owned).or_else(|| server.option(name)?.text);
+    let is = |name, value: &str| directive(name).as_deref() == Some(value);
+    let append_only = is("appendonly", "yes") && !is("appendfsync", "no");
+    candidate.kind = json!({"redis": {"appendOnly": append_only}});
+    candidate.password = password(server);
+    candidate.cli = cli(server, &candidate);
+    let (pods, sentinel) = (server.workload.replicas(), sentinel_of(server));
+    if is("cluster-enabled", "yes") || server.variable(&["REDIS_NODES", "VALKEY_NODES"]).is_some() {
+        let timeout_ms = directive("cluster-node-timeout").and_then(|it| it.parse().ok()).unwrap_or(NODE_TIMEOUT_MS);
+        as_cluster(server, &mut candidate, append_only, timeout_ms);
+    } else if let Some(sentinel) = sentinel.filter(|it| pods > 1 || it.workload.name != server.workload.name) {
+        with_sentinel(&sentinel, &mut candidate, append_only, pods.saturating_sub(1));
+    } else if pods > 1 {
+        // Nothing changes the roles, and by convention the first pod is the primary.
+        candidate.endpoints = members(server, candidate.port).into_iter().flatten().take(1).collect();
+        candidate.doubt = Some(UNKNOWN_PRIMARY.to_owned());
+        candidate.obstacle = candidate.doubt.clone().filter(|_| candidate.endpoints.is_empty());
+    } else if !append_only {
+        let why = "without `appendonly yes`, or with `appendfsync no`, it may lose acknowledged writes, so nothing is promised";
+        candidate.doubt = Some(why.to_owned());
+    }
+    if directive("tls-port").is_some() {
+        candidate.doubt = Some("its settings have tls-port: add `clientTls`, then uncomment this entry".to_owned());
+    } else if candidate.password.is_none() && directive("requirepass").is_some() {
+        candidate.doubt = Some(no_password("requirepass"));
+    }
+    Some(candidate)
+}
+
+fn as_cluster(server: &Container<'_>, candidate: &mut Candidate, append_only: bool, timeout_ms: u64) {
+    let Container { manifests, workload, .. } = *server;
+    let jobs = manifests.workloads.iter().filter(|job| job.kind == "Job" && job.namespace == workload.namespace);
+    let mut jobs = jobs.map(|job| (job.name, Settings::of(manifests, job)));
+    let job = jobs.find(|(_, it)| it.text.contains("cluster create") && it.text.contains(workload.name));
+    let stated = job.as_ref().and_then(|(_, it)| it.word_after("cluster-replicas")?.parse::<u16>().ok());
+    let (pods, replicas) = (workload.replicas(), u64::from(stated.unwrap_or(1)));
+    let primaries = pods / (replicas + 1);
+    if primaries < 3 || !pods.is_multiple_of(replicas + 1) {
+        candidate.doubt = Some(format!("{pods} members are not three or more primaries with {replicas} replicas each"));
+    }
+    candidate.kind = json!({"redis-cluster":
+        {"primaries": primaries, "replicasPerPrimary": replicas, "nodeTimeoutMs": timeout_ms, "appendOnly": append_only}});
+    candidate.init_job = job.map(|(name, _)| name.to_owned());
+    if let Some(members) = members(server, candidate.port) {
+        candidate.endpoints = members;
+    }
+    // `atMost` must not cap the sum of the factor and `plus`, however long the node timeout is.
+    let at_most = timeout_ms.saturating_mul(2).saturating_add(2_000).div_ceil(1_000).clamp(15, 86_400);
+    let budget = json!({"nodeTimeoutFactor": 2, "plus": "2s", "atMost": format!("{at_most}s")});
+    candidate.redundancy = Some(failover(budget, 1, "60s"));
+}
+
+fn with_sentinel(sentinel: &Container<'_>, candidate: &mut Candidate, append_only: bool, replicas: u64) {
+    let endpoints = SENTINEL.candidate(sentinel).map(|it| members(sentinel, it.port).unwrap_or(it.endpoints));
+    candidate.kind = json!({"redis-sentinel": {"replicas": replicas, "appendOnly": append_only}});
+    candidate.endpoints = endpoints.unwrap_or_default();
+    candidate.is_indirect = true;
+    candidate.obstacle = match replicas {
+        0 => Some("Sentinel may move its primary to another workload".to_owned()),
+        _ => candidate.endpoints.is_empty().then(|| "no Service leads to its Sentinels".to_owned()),
+    };
+    // Twice Sentinel's default `down-after-milliseconds`.
+    candidate.redundancy = Some(failover(json!({"atMost": "60s"}), 1, "2m"));
+}
+
+fn is_sentinel(container: &Container<'_>) -> bool {
+    let ports: Vec<u16> = container_ports(container.spec).map(|(_, port)| port).collect();
+    container.starts(&SENTINEL.programs[..2])
+        || container.arguments().flat_map(str::split_whitespace).any(|word| word == "--sentinel")
+        || SENTINEL.names[1..].contains(&container.image())
+        || (ports.contains(&SENTINEL.port) && !ports.contains(&SERVER.port))
+}
+
+/// The Sentinel in the server's pod, or else one in a workload without a server whose settings name the server.
+fn sentinel_of<'a>(server: &Container<'a>) -> Option<Container<'a>> {
+    let Container { manifests, workload, .. } = *server;
+    let hosts: Vec<&str> = manifests.services(workload).map(|it| it.name()).collect();
+    let others = manifests.workloads.iter().filter(|other| {
+        let has_server =
+            || Container::all(manifests, other).any(|it| !is_sentinel(&it) && SERVER.candidate(&it).is_some());
+        let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '-';
+        let names_it = || Settings::of(manifests, other).text.split(is_separator).any(|word| hosts.contains(&word));
+        other.namespace == workload.namespace && other.is_serving() && !has_server() && names_it()
+    });
+    [workload].into_iter().chain(others).flat_map(|it| Container::all(manifests, it)).find(is_sentinel)
+}
+
+fn password(server: &Container<'_>) -> Option<Given> {
+    let of_variable = || server.variable(&["REDIS_PASSWORD", "VALKEY_PASSWORD", "REDISCLI_AUTH", "AUTH"]);
+    server.option("requirepass").or_else(of_variable).filter(|it| it.text.as_deref() != Some(""))
+}
+
+pub fn login(server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+    let of_sentinel = sentinel_of(server)
+        .and_then(|it| it.variable(&["REDIS_SENTINEL_PASSWORD", "SENTINELAUTH"]).or_else(|| password(&it)));
+    vec![("REDIS_PASSWORD", password(server)), ("REDIS_SENTINEL_PASSWORD", of_sentinel)]
+}
+
+/// The container reads the password itself, so that no command has it.
+fn cli(server: &Container<'_>, candidate: &Candidate) -> Vec<String> {
+    let is_valkey = server.starts(&["valkey-server"]) || server.image() == "valkey";
+    let (program, port) = (if is_valkey { "valkey-cli" } else { "redis-cli" }, candidate.port.to_string());
+    let script = candidate.password.as_ref().map(|it| format!(r#"REDISCLI_AUTH={} exec "$0" "$@""#, it.shell));
+    let shell = script.iter().flat_map(|script| ["sh", "-c", script.as_str()]);
+    shell.chain([program, "-p", &port]).map(str::to_owned).collect()
+}
