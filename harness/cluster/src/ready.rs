@@ -7,6 +7,7 @@ use k8s_openapi::api::batch::v1::{Job, JobCondition};
 use k8s_openapi::api::core::v1::{ContainerState, ContainerStateTerminated, ContainerStatus, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
+use serde_json::Value;
 use std::sync::Arc;
 
 /// The time by the clock of this machine.
@@ -154,8 +155,18 @@ pub fn was_oom_killed(pod: &Pod, container: &str) -> bool {
     terminations(pod, container).next().is_some_and(|end| end.reason.as_deref() == Some("OOMKilled"))
 }
 
-/// The latest first.
-fn terminations<'a>(pod: &'a Pod, container: &'a str) -> impl Iterator<Item = &'a ContainerStateTerminated> {
+/// The port of a pod by its number or its name. A pod that has no port of that name is not behind the Service.
+pub fn port_of(pod: &Pod, port: &Value) -> Option<u64> {
+    let Some(name) = port.as_str() else { return port.as_u64() };
+    let containers =
+        pod.spec.iter().flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
+    let mut ports = containers.flat_map(|container| container.ports.iter().flatten());
+    let listed = ports.find(|port| port.name.as_deref() == Some(name)).map(|port| port.container_port);
+    listed.and_then(|port| u64::try_from(port).ok()).or_else(|| name.parse().ok())
+}
+
+/// The known ends of a container, the latest first.
+pub fn terminations<'a>(pod: &'a Pod, container: &'a str) -> impl Iterator<Item = &'a ContainerStateTerminated> {
     let lists = pod.status.iter().flat_map(|status| [&status.init_container_statuses, &status.container_statuses]);
     let statuses = lists.flatten().flatten().filter(move |status| status.name == container);
     statuses.flat_map(|status| [&status.state, &status.last_state]).flatten().filter_map(|it| it.terminated.as_ref())

@@ -25,7 +25,7 @@
 //! - [`clean`]: healing what dead runs left
 //! - [`system`]: the system under test, and its rendered objects
 //! - `stages`: stages and progress as events
-//! - `containers`: ends and restarts of containers
+//! - `containers`: ends and restarts of containers; `killed`: why one was killed
 //! - `options`: the configuration of a run
 //! - `shared`: what the workers of a run share
 
@@ -41,6 +41,7 @@ pub mod folder;
 mod header;
 pub mod histories;
 pub mod invented;
+mod killed;
 mod listing;
 mod options;
 mod outside;

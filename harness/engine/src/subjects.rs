@@ -76,7 +76,7 @@ pub(crate) async fn run(scenario: &dyn Scenario, first: ScenarioContext) -> Resu
                 let ended = work(&ctx).await;
                 ctx.check_undisturbed().await;
                 ctx.check_memory();
-                ctx.report_bystanders();
+                ctx.report_bystanders().await;
                 ended?;
                 ctx.observe(|observations| observations.inapplicable.take())
             }

@@ -9,7 +9,7 @@ use super::ports::{self, REQUESTS_PER_SECOND};
 use crate::driver::replication;
 use crate::running::{self, Restarted, Running};
 use crate::workload::ask_once;
-use gauntlet_cluster::ready::{self, is_ready};
+use gauntlet_cluster::ready::{self, is_ready, port_of};
 use gauntlet_cluster::startup::{
     Existing, Problem, Workload, late_policies, may_be_too_early, met_delays, problems, unmet_conditions, unready,
 };
@@ -345,16 +345,6 @@ fn reached(members: &Members, snapshot: &Snapshot) -> Vec<Endpoint> {
         })
     };
     snapshot.pods.iter().filter(|pod| is_ready(pod)).filter(is_its).filter_map(endpoint).collect()
-}
-
-/// The port of a pod by its number or its name. A pod that has no port of that name is not behind the Service.
-fn port_of(pod: &Pod, port: &Value) -> Option<u64> {
-    let Some(name) = port.as_str() else { return port.as_u64() };
-    let containers =
-        pod.spec.iter().flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
-    let mut ports = containers.flat_map(|container| container.ports.iter().flatten());
-    let listed = ports.find(|port| port.name.as_deref() == Some(name)).map(|port| port.container_port);
-    listed.and_then(|port| u64::try_from(port).ok()).or_else(|| name.parse().ok())
 }
 
 impl Ready {

@@ -1,17 +1,20 @@
 //! Causes of a failure that are not the system's: an overloaded machine, and values that Gauntlet invented.
 
 use super::ScenarioContext;
-use gauntlet_cluster::startup::Problem;
+use crate::killed;
+use crate::startup::{NotUp, Start};
+use gauntlet_cluster::startup::{Problem, Workload};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{CheckResult, Outcome};
+use gauntlet_core::{Check, CheckResult, Finding, Outcome};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 impl ScenarioContext {
     /// Changes the outcome to unknown if the check is broken only because these pods' probes timed out on an overloaded
-    /// machine since the scenario began, or after a minute of extreme pressure.
+    /// machine since the scenario began, or after a minute of extreme pressure. Otherwise adds why a container was killed.
     pub async fn unless_overloaded(
         &self,
         result: CheckResult,
@@ -28,9 +31,39 @@ impl ScenarioContext {
         if present.len() < pods.len() {
             return result;
         }
+        let mut kill = None;
+        for pod in &present {
+            kill = killed::why(self.access(), pod, None).await;
+            if kill.is_some() {
+                break;
+            }
+        }
         match self.processors.why_late(self.access(), namespace, &present, self.begun).await {
             Some(finding) => CheckResult { outcome: Outcome::Unknown, finding, ..result },
-            None => self.processors.unless_pods_starved(result),
+            None => self.processors.unless_pods_starved(killed::explained(result, kill)),
+        }
+    }
+
+    /// The result for a Job that has not succeeded `within` its time: broken, with its cause and log. It is not judged if the Job
+    /// might succeed elsewhere: with its real image and Secrets, or with hosts outside of the cluster.
+    pub async fn judge_failed_job(&self, check: &Check, job: &Workload, within: Duration) -> CheckResult {
+        let start = Start {
+            scenario: self.info.name,
+            system: &self.release.system,
+            workloads: std::slice::from_ref(job),
+            namespaces: &BTreeSet::from([job.namespace.clone()]),
+            has_given_size: false,
+            cluster: self.cluster(),
+            view: self.view(),
+            redactor: &self.redactor,
+        };
+        match start.explain(self.deployment(), within, &self.processors).await {
+            NotUp::Error(error) => check.not_judged(error),
+            NotUp::Broken(results) => match results.into_iter().next() {
+                Some(result) if result.is_broken() => check.broken(result.finding),
+                Some(result) => check.not_judged(result.finding),
+                None => check.unknown(Finding::quote(format!("the job {} succeeded late", job.name))),
+            },
         }
     }
 

@@ -4,6 +4,7 @@ mod logs;
 
 use crate::bus::Emitter;
 use crate::invented::{excuse_dependents, unless_invented};
+use crate::killed;
 use crate::overload::Processors;
 use crate::release::Release;
 use crate::supplies::{self, Failing};
@@ -146,13 +147,18 @@ impl Start<'_> {
                 Err(error) => NotUp::Error(error),
             }),
         };
+        Err(match self.explain(deployment, within, &processors).await {
+            NotUp::Broken(results) if results.is_empty() => NotUp::Error(timed_out),
+            not_up => not_up,
+        })
+    }
+
+    /// Why the workloads are not up, for a caller that has waited for them itself, up to `within`.
+    pub async fn explain(&self, deployment: Deployment<'_>, within: Duration, processors: &Processors) -> NotUp {
         let (snapshot, existing) = (self.view.snapshot(), Existing::read(self.access(), self.namespaces).await);
         let mut found = self.problems(&snapshot, &existing);
         found.extend(unready(self.workloads, &snapshot, &existing, &found, within));
-        if found.is_empty() {
-            return Err(NotUp::Error(timed_out));
-        }
-        Err(self.judge(deployment, jobs_first(found), None, &processors).await)
+        self.judge(deployment, jobs_first(found), None, processors).await
     }
 
     fn access(&self) -> &Access {
@@ -246,11 +252,15 @@ impl Start<'_> {
         all.truncate(NAMED);
         let mut results = Vec::new();
         for (problem, outcome) in all {
-            let mut log = last_lines(self.access(), &snapshot, self.redactor, &problem).await;
+            let log = last_lines(self.access(), &snapshot, self.redactor, &problem).await;
             let place = problem.pod_in(&snapshot).zip(problem.container.as_ref());
-            if place.is_some_and(|(pod, name)| ready::was_oom_killed(pod, name)) {
-                log.push("(OOMKilled: it has reached its memory limit)".to_owned());
-            } else if let Some(error) = self.excuse(&problem, &snapshot, &log).await {
+            let kill = match place {
+                Some((pod, name)) => killed::why(self.access(), pod, Some(name)).await,
+                None => None,
+            };
+            if !place.is_some_and(|(pod, name)| ready::was_oom_killed(pod, name))
+                && let Some(error) = self.excuse(&problem, &snapshot, &log).await
+            {
                 return NotUp::Error(error.doing(does_not_start(&problem.workload)));
             }
             let delays = met_delays(self.cluster, &problem, &snapshot, &policies).await;
@@ -260,7 +270,7 @@ impl Start<'_> {
             let result = unless_invented(result(self.scenario, deployment, problem, outcome, log, late), invented);
             results.push(match busy {
                 Some(finding) => CheckResult { outcome: Outcome::Unknown, finding, ..result },
-                None => processors.unless_start_overloaded(result),
+                None => processors.unless_start_overloaded(killed::explained(result, kill)),
             });
         }
         excuse_dependents(&mut results);

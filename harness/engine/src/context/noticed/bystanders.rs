@@ -3,8 +3,10 @@
 
 use super::{OUT_OF_MEMORY, first_end};
 use crate::context::ScenarioContext;
+use crate::killed;
 use gauntlet_core::findings;
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};
+use kube::ResourceExt;
 use std::sync::PoisonError;
 
 findings! {
@@ -16,13 +18,16 @@ findings! {
 
 impl ScenarioContext {
     /// Reports the first such container of each workload since the scenario began. OOM kills have their own check.
-    pub(crate) fn report_bystanders(&self) {
+    pub(crate) async fn report_bystanders(&self) {
         let disturbances = self.disturbances.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if disturbances.is_empty() {
             return;
         }
         let snapshot = self.view().snapshot();
-        for (workload, ready) in self.workloads.iter().zip(self.ready_pods.iter()).filter(|(it, _)| it.is_serving()) {
+        for (workload, ready) in self.workloads.iter().zip(self.ready_pods.iter()) {
+            if !workload.is_serving() {
+                continue;
+            }
             let is_bystander = |pod: &Pod, end: &ContainerStateTerminated| {
                 end.exit_code != 0
                     && end.reason.as_deref() != Some(OUT_OF_MEMORY)
@@ -30,7 +35,9 @@ impl ScenarioContext {
                     && !disturbances.iter().any(|disturbance| disturbance.may_end(pod))
             };
             let Some(ended) = first_end(workload, &snapshot, self.begun, is_bystander) else { continue };
-            self.remark(BystanderExited { pod: ended.pod, exit_code: ended.exit_code, scenario: self.name.clone() });
+            let Some(pod) = workload.pods(&snapshot).find(|pod| pod.name_any() == ended.pod) else { continue };
+            let exited = BystanderExited { pod: ended.pod, exit_code: ended.exit_code, scenario: self.name.clone() };
+            self.remark(killed::with_cause(exited.into(), killed::why(self.access(), pod, None).await));
         }
     }
 }

@@ -20,6 +20,7 @@ pub(crate) use warnings::Warnings;
 
 use crate::containers::terminated;
 use crate::context::ScenarioContext;
+use crate::killed;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
@@ -67,7 +68,8 @@ impl ScenarioContext {
             let Some(ended) = first_end(workload, &snapshot, self.begun, is_oom_killed) else { continue };
             let check = self.check(ENOUGH_MEMORY, expectation::HAS_MEMORY.id);
             let result = check.about(Subject::workload(&workload.name)).broken(ended.finding(Some(OUT_OF_MEMORY)));
-            self.record(ended.dated(result));
+            let pod = workload.pods(&snapshot).find(|pod| pod.name_any() == ended.pod);
+            self.record(ended.dated(killed::explained(result, pod.and_then(|pod| killed::cause(pod, None, &[])))));
         }
     }
 
