@@ -33,6 +33,7 @@ jobs:
       matrix:
         include:
           - {system: catalog, overlay: production}
+          - {system: catalog, overlay: unlisted-backup}
           - {system: cordum, overlay: base}
           - {system: cordum, overlay: helm}
           - {system: cordum, overlay: local}

@@ -34,6 +34,7 @@ const DISRUPTIONS: &[&dyn Scenario] = &[
     &replacement::ReleaseMigration,
     &replacement::ReleaseCanary,
     &replacement::PodKill,
+    &backup::BackupJobs,
     &procedures::ProceduresPrinted,
     &troubleshooting::TroubleshootingSymptoms,
     &autoscaler::AutoscalerLoad,

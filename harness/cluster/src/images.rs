@@ -152,6 +152,11 @@ pub fn has_stand_in(name: &str, images: &[Image]) -> bool {
     entry(name, images).is_some_and(|image| image.stand_in().is_some())
 }
 
+/// Whether a deployed container runs a stand-in, on any kind of cluster.
+pub fn is_substitute(container: &Value, images: &[Image]) -> bool {
+    container["command"][0] == PROGRAM || has_stand_in(container["image"].as_str().unwrap_or_default(), images)
+}
+
 /// The images of an object's containers.
 pub fn names(object: &Value) -> impl Iterator<Item = &str> {
     containers(object).filter_map(|container| container["image"].as_str()).filter(|name| !name.is_empty())

@@ -134,6 +134,22 @@ pub const BACKS_UP: Expectation = Expectation {
     page: "https://www.postgresql.org/docs/current/backup-dump.html",
 };
 
+pub const DUMPS: Expectation = Expectation {
+    id: "kubernetes.backup-jobs",
+    says: "A CronJob that dumps a store leaves a dump, and fails when it cannot take one",
+    reason: "Kubernetes knows only the exit code of a Job, so a hidden failure is neither retried nor reported",
+    reference: "Kubernetes documentation, Jobs, Handling Pod and container failures",
+    page: "concepts/workloads/controllers/job/#handling-pod-and-container-failures",
+};
+
+pub const STOPS: Expectation = Expectation {
+    id: "kubernetes.stops-gracefully",
+    says: "Containers exit within their grace period",
+    reason: "A container that ignores SIGTERM delays every rollout and drain, and is then killed in the middle of its work",
+    reference: "Kubernetes documentation, Pod Lifecycle, Termination of Pods",
+    page: "concepts/workloads/pods/pod-lifecycle/#pod-termination",
+};
+
 pub const HAS_MEMORY: Expectation = Expectation {
     id: "kubernetes.has-memory",
     says: "No container is OOM-killed",
@@ -183,7 +199,7 @@ pub const SPREADS: Expectation = Expectation {
 };
 
 /// All expectations.
-pub const ALL: [Expectation; 21] = [
+pub const ALL: [Expectation; 23] = [
     ACCEPTED,
     REFERS,
     STARTS,
@@ -200,6 +216,8 @@ pub const ALL: [Expectation; 21] = [
     REPLACES,
     KEEPS_DATA,
     BACKS_UP,
+    DUMPS,
+    STOPS,
     DRAINS,
     SCALES,
     SCALES_DOWN,

@@ -43,6 +43,9 @@ pub struct Info {
     pub is_smoke_test: bool,
     /// Runs without a contract, which should finish within minutes, omit it unless it is selected.
     pub takes_long: bool,
+    /// It starts jobs of the deployment that may change something outside of it. Runs on an existing cluster omit it unless it
+    /// is selected.
+    pub may_reach_outside: bool,
     /// It only observes the deployment: it injects no fault, and replaces and loads no pod.
     pub disturbs_nothing: bool,
     /// It runs the contract's migration, whose source overlay is then the default of `--from`.
@@ -62,6 +65,7 @@ impl Info {
         needs_contract: true,
         is_smoke_test: false,
         takes_long: false,
+        may_reach_outside: false,
         disturbs_nothing: false,
         migrates: false,
         asks_api_server: false,

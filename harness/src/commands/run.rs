@@ -9,7 +9,7 @@ use crate::{console, deployment, interrupt};
 use gauntlet_cluster::Kubernetes;
 use gauntlet_cluster::diagnostics::Bounds;
 use gauntlet_core::accepted::day;
-use gauntlet_core::{Error, ExitCode, Finding, RunId, Seed, Selection, findings};
+use gauntlet_core::{Error, ExitCode, Finding, Info, RunId, Seed, Selection, findings};
 use gauntlet_engine::diagnostics;
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::plan::{self, Planned};
@@ -28,6 +28,10 @@ use std::time::{SystemTime, UNIX_EPOCH};
 findings! {
     LongScenarios { scenarios: Vec<String> } = "long-scenarios"
         => format!("not run by default, since it takes longer: --only {}", scenarios.join(","));
+    MayReachOutside { scenarios: Vec<String> } = "may-reach-outside" => format!(
+        "not run by default on an existing cluster, since the jobs that it starts may reach outside of the run: --only {}",
+        scenarios.join(",")
+    );
 }
 
 /// Executes the run. With `--events`, an error is also written to the event stream.
@@ -75,7 +79,7 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
         baseline.map(|file| baseline::read(file, arguments.level, arguments.fail_on_regression)).transpose()?;
     let summary = arguments.summary.clone().map(markdown::Writer::open).transpose().map_err(Error::input)?;
     let system = deployment::chosen(&arguments, provider.pulls_images()).await?;
-    let (mut system, planned) = without_long_scenarios(system, planned, &arguments);
+    let (mut system, planned) = without_unasked(system, planned, &arguments);
     // On a shared cluster, only the requested overlay is deployed.
     if planned.iter().any(|it| it.scenario.info().migrates) && !arguments.smoke && provider.name() != "kubeconfig" {
         system = deployment::with_migration(system, arguments.no_install).await?;
@@ -157,18 +161,19 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
     Ok(())
 }
 
-/// Without a contract and without `--only`, leaves out long scenarios and notes that in the reports.
-fn without_long_scenarios(mut system: System, planned: Vec<Planned>, arguments: &RunArgs) -> (System, Vec<Planned>) {
-    if !system.contract.promises.is_empty() || !arguments.only.is_empty() {
-        return (system, planned);
-    }
-    let (long, planned): (Vec<Planned>, Vec<Planned>) =
-        planned.into_iter().partition(|it| it.scenario.info().takes_long);
-    let applies = |it: &&Planned| system.deployment().is_some_and(|deployment| it.scenario.plan(deployment).is_ok());
-    let names: BTreeSet<&str> = long.iter().filter(applies).map(|it| it.scenario.info().name).collect();
-    if !names.is_empty() {
-        system.remarks.push(Finding::from(LongScenarios { scenarios: names.into_iter().map(str::to_owned).collect() }));
-    }
+/// Without `--only`, leaves out the scenarios that must be asked for, and notes that in the reports: long ones without a
+/// contract, and on an existing cluster those that may reach outside of the run.
+fn without_unasked(mut system: System, mut planned: Vec<Planned>, arguments: &RunArgs) -> (System, Vec<Planned>) {
+    let mut leave_out = |is_meant: &dyn Fn(Info) -> bool| {
+        let left_out = planned.extract_if(.., |it| arguments.only.is_empty() && is_meant(it.scenario.info()));
+        let applies = |it: &Planned| system.deployment().is_some_and(|deployment| it.scenario.plan(deployment).is_ok());
+        let names: BTreeSet<&str> = left_out.filter(applies).map(|it| it.scenario.info().name).collect();
+        (!names.is_empty()).then(|| names.into_iter().map(str::to_owned).collect::<Vec<String>>())
+    };
+    let long = leave_out(&|info| info.takes_long && system.contract.promises.is_empty());
+    let reaching = leave_out(&|info| info.may_reach_outside && arguments.cluster.cluster == "kubeconfig");
+    system.remarks.extend(long.map(|scenarios| Finding::from(LongScenarios { scenarios })));
+    system.remarks.extend(reaching.map(|scenarios| Finding::from(MayReachOutside { scenarios })));
     (system, planned)
 }
 

@@ -12,6 +12,7 @@
 //! - `undocumented`, `programs`: backup and restore with a store's own programs
 //! - [`scenario`]: the scenario that each kind of store has
 //! - [`faulty`]: the scenario `backup.faulty`
+//! - `unlisted`: the scenario `backup.jobs`, for CronJobs that are not under `backups`
 
 pub mod cycle;
 mod damaged;
@@ -26,8 +27,10 @@ pub mod section;
 pub mod settling;
 pub mod take;
 mod undocumented;
+mod unlisted;
 pub mod wipe;
 
 pub use damaged::detectable;
 pub use faulty::BackupFaulty;
 pub use scenario::BackupScenario;
+pub use unlisted::BackupJobs;

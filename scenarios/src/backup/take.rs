@@ -52,6 +52,8 @@ pub struct Entry {
     pub path: String,
     pub folder: bool,
     pub size: u64,
+    /// In seconds since 1970.
+    pub changed: i64,
 }
 
 /// A backup, and its store and CronJob in the contract.
@@ -168,7 +170,15 @@ pub async fn remark_on_delays(ctx: &ScenarioContext, namespace: &str, name: &str
 /// # Errors
 /// It cannot be listed.
 pub async fn list(ctx: &ScenarioContext, target: Target<'_>) -> Result<Vec<Entry>, Error> {
-    let listed = target.claim(ctx).await?.run_dataset_command(ctx.access(), &["files", MOUNT]).await?;
+    entries(ctx, &target.claim(ctx).await?).await
+}
+
+/// As [`list`], for any claim.
+///
+/// # Errors
+/// It cannot be listed.
+pub async fn entries(ctx: &ScenarioContext, claim: &Claim) -> Result<Vec<Entry>, Error> {
+    let listed = claim.run_dataset_command(ctx.access(), &["files", MOUNT]).await?;
     serde_json::from_str(&listed).with_context(|| "the claim's list cannot be read")
 }
 
@@ -218,7 +228,7 @@ mod tests {
     use super::*;
 
     fn entry(path: &str, size: u64) -> Entry {
-        Entry { path: path.into(), folder: false, size }
+        Entry { path: path.into(), folder: false, size, changed: 0 }
     }
 
     fn ended() -> Ended {

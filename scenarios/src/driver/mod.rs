@@ -41,6 +41,11 @@ pub trait Driver: Any + Send + Sync {
     /// The name of its folder in the agent's `stores`.
     fn protocol(&self) -> &'static str;
 
+    /// The commands that take a dump from a running server, each as the words that a script must have.
+    fn dump_commands(&self) -> &'static [&'static str] {
+        &[]
+    }
+
     /// The operations of its client.
     fn model(&self) -> Model;
 

@@ -9,6 +9,11 @@ overlays:
   production:
     path: deploy
     rendered: rendered/production.yaml
+    default: true
+  # The same manifests, for which the contract does not describe the backup: `backup.jobs` finds it.
+  unlisted-backup:
+    path: deploy
+    rendered: rendered/production.yaml
 
 promises:
   - id: durability
@@ -17,6 +22,7 @@ promises:
   - id: backups
     says: A nightly dump restores everything, and a dump or restore that cannot be complete fails
     reference: Backups
+    overlays: [production]
 
 prerequisites:
   namespaces: [catalog]
@@ -57,3 +63,4 @@ backups:
       - run-job: {from: catalog-restore, env: {BACKUP: "{time}"}}
     within: 2m
     promise: backups
+    overlays: [production]

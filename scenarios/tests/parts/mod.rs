@@ -65,5 +65,6 @@ pub const ALL: &[Part] = &[
     part("ledger", "failover", &["postgres.failover", "postgres.node-failover"]),
     Part { overlay: Some("canary-standin"), ..part("kosmos", "canary", &["release.canary"]) },
     part("catalog", "database", &["mysql.restart", "store.power-loss", "backup.mysql"]),
+    Part { overlay: Some("unlisted-backup"), ..part("catalog", "dump", &["backup.jobs"]) },
     part("voting", "ready", &["deployment.ready"]),
 ];

@@ -1,5 +1,6 @@
 //! Lists the contents of a folder.
 
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use anyhow::{Context, Result};
@@ -7,8 +8,8 @@ use serde_json::{Value, json};
 
 use crate::output;
 
-/// Prints every entry below a folder: its relative path, whether it is a folder, and its size. A folder's size is the
-/// total of its files.
+/// Prints every entry below a folder: its relative path, whether it is a folder, its size, and when it last changed. A
+/// folder's size is the total of its files.
 pub fn list(folder: &Path) -> Result<()> {
     let mut entries = Vec::new();
     walk(folder, "", &mut entries)?;
@@ -21,14 +22,15 @@ fn walk(folder: &Path, below: &str, entries: &mut Vec<Value>) -> Result<u64> {
     for entry in std::fs::read_dir(folder).with_context(unreadable)? {
         let entry = entry.with_context(unreadable)?;
         let path = format!("{below}{}", entry.file_name().to_string_lossy());
-        let is_folder = entry.file_type().with_context(unreadable)?.is_dir();
-        let size = if is_folder {
-            walk(&entry.path(), &format!("{path}/"), entries)?
-        } else {
-            entry.metadata().with_context(unreadable)?.len()
-        };
+        // It belongs to the file system, and only root can list it.
+        if path == "lost+found" {
+            continue;
+        }
+        let metadata = entry.metadata().with_context(unreadable)?;
+        let is_folder = metadata.is_dir();
+        let size = if is_folder { walk(&entry.path(), &format!("{path}/"), entries)? } else { metadata.len() };
         total += size;
-        entries.push(json!({"path": path, "folder": is_folder, "size": size}));
+        entries.push(json!({"path": path, "folder": is_folder, "size": size, "changed": metadata.ctime()}));
     }
     Ok(total)
 }
@@ -44,6 +46,9 @@ mod tests {
         std::fs::write(folder.path().join("a/b"), "123").unwrap();
         let mut entries = Vec::new();
         walk(folder.path(), "", &mut entries).unwrap();
+        for entry in &mut entries {
+            assert!(entry.as_object_mut().unwrap().remove("changed").unwrap().as_i64() > Some(0));
+        }
         assert!(entries.contains(&json!({"path": "a/b", "folder": false, "size": 3})));
         assert!(entries.contains(&json!({"path": "a", "folder": true, "size": 3})));
     }

@@ -47,6 +47,10 @@ impl Driver for Etcd {
         "etcd"
     }
 
+    fn dump_commands(&self) -> &'static [&'static str] {
+        &["etcdctl snapshot save"]
+    }
+
     fn model(&self) -> Model {
         Model::Revisions
     }

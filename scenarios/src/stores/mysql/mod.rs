@@ -47,6 +47,10 @@ impl Driver for Mysql {
         "mysql"
     }
 
+    fn dump_commands(&self) -> &'static [&'static str] {
+        &["mysqldump", "mariadb-dump", "mysqlpump", "mydumper"]
+    }
+
     fn model(&self) -> Model {
         Model::Writes
     }

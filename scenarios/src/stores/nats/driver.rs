@@ -28,6 +28,10 @@ impl Driver for JetStream {
         "nats"
     }
 
+    fn dump_commands(&self) -> &'static [&'static str] {
+        &["nats stream backup", "nats account backup"]
+    }
+
     fn model(&self) -> Model {
         Model::Messages
     }

@@ -58,6 +58,10 @@ impl Driver for Postgres {
         "postgres"
     }
 
+    fn dump_commands(&self) -> &'static [&'static str] {
+        &["pg_dump", "pg_dumpall", "pg_basebackup"]
+    }
+
     fn model(&self) -> Model {
         Model::Transactions
     }

@@ -33,6 +33,10 @@ impl Driver for Cluster {
         "redis"
     }
 
+    fn dump_commands(&self) -> &'static [&'static str] {
+        &["--rdb", "--cluster backup"]
+    }
+
     fn model(&self) -> Model {
         Model::Writes
     }
@@ -132,6 +136,10 @@ impl Replication for Cluster {
 impl Driver for Single {
     fn protocol(&self) -> &'static str {
         "redis"
+    }
+
+    fn dump_commands(&self) -> &'static [&'static str] {
+        &["--rdb", "--cluster backup"]
     }
 
     fn model(&self) -> Model {
