@@ -4,8 +4,21 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
 
 const FILE: &str = "/data/visits";
+const SIGTERM: i32 = 15;
+
+unsafe extern "C" {
+    fn signal(number: i32, handler: extern "C" fn(i32)) -> usize;
+    safe fn _exit(code: i32) -> !;
+}
+
+extern "C" fn stop(_: i32) {
+    _exit(0)
+}
 
 fn main() {
+    // The first process of a container ignores SIGTERM unless it handles it.
+    // SAFETY: a signal handler may call `_exit`.
+    unsafe { signal(SIGTERM, stop) };
     if let Err(error) = std::fs::write(FILE, "0") {
         eprintln!("cannot write {FILE}: {error}");
         std::process::exit(1);

@@ -55,8 +55,9 @@ fn every_promise_has_a_mutant() {
     assert!(without.is_empty(), "name them in `gauntlet.test/breaks` of a mutant:\n{}", without.join("\n"));
 }
 
-/// Checks that never break: three controls, which hold or are unknown, and the one that names an untested subject.
-const NEVER_BROKEN: [&str; 4] = ["backup-with-room", "data-unreadable", "intact-backup-restores", "tested"];
+/// Checks that never break: three controls, which hold or are unknown, those that only warn, and the one that names an untested subject.
+const NEVER_BROKEN: [&str; 5] =
+    ["stops-in-time", "backup-with-room", "data-unreadable", "intact-backup-restores", "tested"];
 
 /// The names that `check_kinds!` declares in the sources below a path.
 fn declared_checks(path: &Path) -> Vec<String> {

@@ -10,7 +10,6 @@ spec:
     metadata:
       labels: {app: visits}
     spec:
-      terminationGracePeriodSeconds: 5
       containers:
         - name: visits
           image: visits:1
@@ -18,6 +17,7 @@ spec:
           readinessProbe:
             httpGet: {port: 8080}
             periodSeconds: 2
+          lifecycle: {preStop: {sleep: {seconds: 3}}}
           securityContext: {readOnlyRootFilesystem: true}
 ---
 apiVersion: v1

@@ -260,6 +260,17 @@ where
     store
 }
 
+/// Every version of every pod, also the last one before its deletion, which snapshots may miss.
+pub fn pod_changes(access: &Access) -> BoxStream<'static, Pod> {
+    let pods = watch_kind(access.client.clone(), ApiResource::erase::<Pod>(&())).filter_map(|event| async move {
+        match typed::<Pod>(event).inspect_err(|error| tracing::warn!(error, "a pod cannot be read")).ok()? {
+            Event::Apply(pod) | Event::InitApply(pod) | Event::Delete(pod) => Some(pod),
+            Event::Init | Event::InitDone => None,
+        }
+    });
+    pods.boxed()
+}
+
 /// All changes of a kind. The objects are given a type only afterwards: a watch of its own for every type is what most of
 /// this crate's code would be.
 fn watch_kind(client: Client, kind: ApiResource) -> BoxStream<'static, Event<DynamicObject>> {

@@ -7,6 +7,7 @@ use gauntlet_cluster::{apply, images, overlay, render};
 use gauntlet_core::accepted::{self, Accepted};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::LoadRestrictor;
+use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::lint::WITHOUT_NAME;
 use gauntlet_core::manifests::{Manifest, Manifests};
@@ -43,6 +44,8 @@ pub struct System {
     pub disabled: Arc<BTreeSet<String>>,
     /// Whether warnings are failures.
     pub is_strict: bool,
+    /// The share of requests that may fail in planned disruptions, if the command line sets one.
+    pub errors_at_most: Option<Percent>,
     /// Custom resources that are not applied because their CRD is missing.
     pub left_out: Vec<Value>,
     /// The objects as they were read, where Gauntlet has added to them or left some out.
@@ -78,6 +81,7 @@ impl System {
             accepted,
             disabled,
             is_strict: false,
+            errors_at_most: None,
             left_out,
             previous: None,
             is_previous_implied: false,

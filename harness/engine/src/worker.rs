@@ -380,6 +380,7 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         accepted: shared.options.system.accepted.clone(),
         disabled: shared.options.system.disabled.clone(),
         is_strict: shared.options.system.is_strict,
+        errors_at_most: shared.options.system.errors_at_most,
         workloads: release.workloads_of_scenarios(),
         endpoints: match next {
             Some(next) => release::kept(&release.endpoints, &next.endpoints),

@@ -5,6 +5,7 @@ use super::images::{IMAGES, replacement};
 use super::runs::level;
 use super::{ClusterArgs, ImageArgs, KindArgs, Level, RenderArgs};
 use clap::{Args, ValueEnum};
+use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::digest::Expected;
 use gauntlet_engine::diagnostics::DEFAULT_MIB;
 use std::path::PathBuf;
@@ -65,6 +66,13 @@ pub struct RunArgs {
     /// A warning is probably a defect, but a correct deployment may look the same.
     #[arg(long, hide_short_help = true)]
     pub strict: bool,
+
+    /// The share of requests that may fail during restarts, upgrades and drains, such as 1%
+    ///
+    /// It applies to Services with several replicas, except stores and those for which a contract sets a limit. By default none
+    /// may fail, or 1% where a stand-in or an Ingress answers.
+    #[arg(long, value_name = "PERCENT", hide_short_help = true)]
+    pub errors_at_most: Option<Percent>,
 
     /// Match --only and --skip against whole names
     #[arg(long, hide_short_help = true)]

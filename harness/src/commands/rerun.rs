@@ -26,6 +26,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.options("--accept", &arguments.accept);
     words.options("--disable", &arguments.disable);
     words.0.extend(arguments.strict.then(|| "--strict".to_owned()));
+    words.options("--errors-at-most", arguments.errors_at_most.map(|share| format!("{}%", share.0)));
     words.option("--cluster", &cluster.cluster);
     words.options("--nodes", arguments.nodes);
     words.options("--context", &cluster.context);

@@ -45,6 +45,7 @@ findings! {
 pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
     let mut system = named(arguments, pulls_images).await?;
     system.is_strict = arguments.strict;
+    system.errors_at_most = arguments.errors_at_most;
     if let Some(from) = &arguments.from {
         system.previous = Some(Arc::new(previous(from, &system, arguments, pulls_images).await?));
     }

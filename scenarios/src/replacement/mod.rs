@@ -11,6 +11,7 @@ mod migrate;
 mod moved_data;
 mod restart;
 mod rollback;
+mod termination;
 mod upgrade;
 
 pub use canary::ReleaseCanary;

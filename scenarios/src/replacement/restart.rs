@@ -1,7 +1,7 @@
 //! `release.restart`: all workloads are restarted at once, as in a release. Quorums that the contract promises during
 //! rollouts must stay ready.
 
-use super::{Replacement, keeping_quorums};
+use super::{Replacement, keeping_quorums, termination};
 use crate::experiment;
 use crate::lasting_pods::has_lasting_pods;
 use gauntlet_chaos::replace::RollingRestart;
@@ -28,11 +28,11 @@ impl Scenario for ReleaseRestart {
         has_lasting_pods(deployment)?;
         let quorums = deployment.quorums().filter(|quorum| quorum.during_rollouts).map(|quorum| &quorum.promise);
         let rollouts = deployment.endpoints().flat_map(|endpoint| &endpoint.rollouts).map(|rollouts| &rollouts.promise);
-        Ok(vec![
-            Plan::new(|ctx| self.run(ctx))
-                .judges(quorums.chain(rollouts))
-                .judges(deployment.promises_of(&[expectation::RESTARTS, expectation::SERVES])),
-        ])
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(quorums.chain(rollouts)).judges(deployment.promises_of(&[
+            expectation::RESTARTS,
+            expectation::SERVES,
+            expectation::STOPS,
+        ]))])
     }
 }
 
@@ -52,7 +52,7 @@ impl ReleaseRestart {
         let faults = experiment::faults([RollingRestart::new(workloads)]);
         let (situation, completes) = (Situation::Restarted, expectation::RESTARTS);
         let replacement = Replacement { faults, situation, completes };
-        keeping_quorums(ctx, &restarted, experiment::run(ctx, replacement)).await
+        termination::observed(ctx, Box::pin(keeping_quorums(ctx, &restarted, experiment::run(ctx, replacement)))).await
     }
 }
 

@@ -3,7 +3,7 @@
 
 use super::clients::{Client, Load, SERVICES};
 use super::fleet::Histories;
-use super::now_us;
+use super::{allowance, now_us};
 use crate::driver::client::CONSUMER;
 use crate::driver::{self, NO_LOSS};
 use gauntlet_cluster::view::Snapshot;
@@ -25,7 +25,6 @@ use gauntlet_core::history::{Attempt, History, Operation, OperationGroup, Reply}
 use gauntlet_core::lint::NoIngressAllowed;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::proposal::services_of_stores;
 use gauntlet_core::quantile::quantile;
 use gauntlet_core::words::milliseconds;
 use gauntlet_core::{
@@ -33,7 +32,6 @@ use gauntlet_core::{
 };
 use gauntlet_core::{check_kinds, findings, lint};
 use gauntlet_engine::ScenarioContext;
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 pub use gauntlet_core::checks::input::Allowance;
@@ -41,7 +39,7 @@ pub use gauntlet_core::checks::input::Allowance;
 check_kinds! {
     ANSWERS_IN_TIME = "answers-in-time", "{subject} answers in time{during}";
     CONSUMER_RESUMES = "consumer-resumes", "the consumer resumes where it left off";
-    pub FEW_REQUESTS_FAIL = "few-requests-fail", "hardly any request to {subject} fails{during}";
+    pub FEW_REQUESTS_FAIL = "few-requests-fail", "no more requests to {subject} fail than allowed{during}";
     JOBS_DONE = "jobs-done", "jobs are accepted and completed in time", "{subject} does not complete jobs: {finding}";
     pub MESSAGES_INTACT = "messages-intact", "messages acknowledged by {subject} are stored exactly once and in order";
     REVISIONS_KEPT = "revisions-kept", "every member of {subject} has each write in its revision";
@@ -469,18 +467,6 @@ fn slowness(begun_us: impl Iterator<Item = u64>, endpoint: &Endpoint) -> Option<
     (times.len() >= FEWEST && ms > configured * SLOWER_AT_MOST).then_some(reason)
 }
 
-/// Default share of requests that may fail during a planned disruption of a Service with several pods. Pods should
-/// serve until no client is routed to them. A single failure in a short window does not count as a percent.
-const FAILED_PERCENT: f64 = 1.0;
-
-/// Like `FAILED_PERCENT`, for stores: their clients retry, and stores exit immediately on SIGTERM.
-const REFUSED_PERCENT: f64 = 10.0;
-
-fn may_fail(stores: &BTreeSet<(String, String)>, endpoint: &Endpoint) -> f64 {
-    let is_store = stores.contains(&(endpoint.namespace.clone(), endpoint.service.clone()));
-    if is_store { REFUSED_PERCENT } else { FAILED_PERCENT }
-}
-
 /// Checks the longest unavailability in `window` of each Service that has several pods or an objective; `limit` is the
 /// default limit. Also checks [failures and latency](requests_served).
 pub fn services_served(
@@ -490,13 +476,10 @@ pub fn services_served(
     window: TimeWindow,
     limit: Duration,
 ) {
-    let stores = services_of_stores(ctx.deployed_objects());
     for endpoint in ctx.endpoints.iter() {
         let group = OperationGroup::Service(endpoint.name.clone());
         let objective = ctx.deployment().serving(endpoint);
-        let rollout = objective.and_then(|it| it.rollout_limit(situation));
-        let promise = rollout.map(|it| &it.promise).or(objective.and_then(|it| it.promise.as_ref()));
-        let promise = promise.map_or(expectation::SERVES.id, |it| it.as_str());
+        let promise = allowance::promise(ctx, endpoint, situation);
         let check = |name| {
             let check = ctx.check(name, promise).when(situation.clone());
             check.about(Subject::client(&endpoint.name))
@@ -513,9 +496,7 @@ pub fn services_served(
             always_a_pod(ctx, endpoint, check(ALWAYS_A_POD), window);
         }
         let limits = objective.map(|objective| objective.limits(situation.is_planned())).unwrap_or_default();
-        let expected = (endpoint.replicas > 1 && situation.is_planned()).then(|| Percent(may_fail(&stores, endpoint)));
-        let errors_at_most = rollout.map(|it| it.errors_at_most).or(limits.errors_at_most).or(expected);
-        let limits = RequestLimits { errors_at_most, ..limits };
+        let limits = RequestLimits { errors_at_most: allowance::errors_at_most(ctx, endpoint, situation), ..limits };
         requests_served(ctx, histories, endpoint, (limits, window), check);
         measure_reopened(ctx, histories, endpoint, window);
         let is_judged = endpoint.replicas > 1 || objective.is_some_and(|it| it.unavailable_at_most.is_some());
@@ -571,7 +552,8 @@ fn always_a_pod(ctx: &ScenarioContext, endpoint: &Endpoint, check: Check, window
     });
 }
 
-fn is_of(endpoint: &Endpoint) -> impl Fn(&Attempt) -> bool {
+/// Selects the requests to an endpoint.
+pub fn is_of(endpoint: &Endpoint) -> impl Fn(&Attempt) -> bool {
     let group = OperationGroup::Service(endpoint.name.clone());
     move |attempt| attempt.group.as_ref() == Some(&group)
 }

@@ -129,19 +129,21 @@ pub struct Load {
     pub services: bool,
     /// Whether store clients look up the members in DNS while they are not served.
     pub looks_up: bool,
+    /// Whether requests to an endpoint end once it stops answering.
+    pub until_failure: bool,
 }
 
 impl Load {
     /// Reads, writes and jobs, an operation of each worker every so many milliseconds.
     pub const fn every_ms(pause_ms: u64) -> Self {
-        Self { pause_ms, consume: false, pinned: false, services: false, looks_up: false }
+        Self { pause_ms, consume: false, pinned: false, services: false, looks_up: false, until_failure: false }
     }
 
     /// Five operations a second per worker, for faults that last minutes.
     pub const LIGHT: Self = Self::every_ms(200);
 
     /// Ten requests a second per worker, two workers per Service: enough to detect a 1% failure rate.
-    pub const SERVICES: Self = Self { pause_ms: 100, consume: false, pinned: false, services: true, looks_up: false };
+    pub const SERVICES: Self = Self { services: true, ..Self::every_ms(100) };
 }
 
 impl Placement {

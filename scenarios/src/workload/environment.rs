@@ -87,6 +87,7 @@ fn settings(client: &Client<'_>, placement: &Placement) -> Value {
                 json!({
                     "name": endpoint.name, "url": endpoint.url, "address": address, "expect": endpoint.expect,
                     "fails_on_server_errors": endpoint.is_from_contract, "pause_ms": pause_ms,
+                    "until_failure": placement.load.until_failure,
                     "certificate": endpoint.certificate, "header": endpoint.token.as_ref().and_then(|name| placement.tokens.get(name)),
                 })
             };

@@ -330,6 +330,16 @@ impl<'a> Fleet<'a> {
         Ok(Histories { stream: self.placement.stream(), load: self.placement.load, by_client })
     }
 
+    /// Like [`Fleet::finish`], for clients that write nothing and whose last requests are meant to fail: charts omit them.
+    ///
+    /// # Errors
+    /// A history could not be fetched.
+    pub async fn finish_without_series(self) -> Result<Histories, Error> {
+        self.send_to_all("stop").await?;
+        let histories = self.so_far("all").await?;
+        self.remove().await.map(|()| histories)
+    }
+
     /// The histories so far, while the clients keep running. They are saved in the scenario's folder under `part`.
     ///
     /// # Errors

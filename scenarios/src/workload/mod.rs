@@ -5,12 +5,13 @@
 //! - [`inferred`]: the login and the pods of a store that no contract names
 //! - [`pods`]: the Kubernetes objects of a fleet
 //! - [`fleet`]: starts, monitors and stops a fleet
-//! - [`checks`]: from histories to results
+//! - [`checks`]: from histories to results; [`allowance`]: how many requests may fail
 //! - [`recovery`]: checks that clients are served again after a fault
 //! - [`writers`]: clients of stores and pipelines, run beside the Services client
 //! - [`component_pod`]: a harness pod in place of a cluster component
 //! - [`tool`]: a harness pod that runs one-off commands
 
+pub mod allowance;
 pub mod checks;
 pub mod clients;
 pub mod component_pod;

@@ -61,6 +61,8 @@ pub struct ServiceConfig {
     pub fails_on_server_errors: bool,
     /// Overrides the pause between operations for this Service's workers.
     pub pause_ms: Option<u64>,
+    /// A worker stops at its first failure after a success: the address is a pod's, which another pod may get.
+    pub until_failure: bool,
 }
 
 #[derive(Clone, Debug, Deserialize)]

@@ -8,7 +8,7 @@ use std::collections::HashMap;
 use std::error::Error as _;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Chain, Result};
 use futures::TryFutureExt;
@@ -41,6 +41,9 @@ const ADMITTED_WITHIN: Duration = Duration::from_secs(3);
 
 /// Time without a response after which a connection counts as dead.
 const SILENT_AT_MOST: Duration = Duration::from_secs(3);
+
+/// A connection that closes this soon after a request may have been closed before the request arrived.
+const CROSSED_WITHIN: Duration = Duration::from_millis(250);
 
 /// Two clients: one that connects for each request, and one that keeps its connections.
 struct Clients {
@@ -135,17 +138,21 @@ impl ServicesWorkload {
         self.admitted(&service).await;
         // Requests start at a steady rate, regardless of earlier responses, so that one stuck on a dead pod does not
         // hide that other pods respond.
-        let mut under_way: Workers = JoinSet::new();
+        let (mut under_way, mut has_succeeded) = (JoinSet::new(), false);
         let mut turns = tokio::time::interval(service.pause_ms.map_or(self.pause, Duration::from_millis));
         turns.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        while !running.is_cancelled() {
+        'sending: while !running.is_cancelled() {
             while under_way.len() >= MAX_IN_FLIGHT {
                 ended(under_way.join_next().await)?;
             }
             under_way.spawn(self.clone().send_request(recorder.clone(), process, service.clone(), keeps));
             turns.tick().await;
             while let Some(end) = under_way.try_join_next() {
-                ended(Some(end))?;
+                let is_ok = ended(Some(end))?;
+                if service.until_failure && has_succeeded && !is_ok {
+                    break 'sending;
+                }
+                has_succeeded |= is_ok;
             }
         }
         while let Some(end) = under_way.join_next().await {
@@ -163,13 +170,14 @@ impl ServicesWorkload {
         }
     }
 
+    /// Returns whether the request succeeded.
     async fn send_request(
         self: Arc<Self>,
         recorder: Arc<Recorder>,
         process: u32,
         service: ServiceConfig,
         keeps: bool,
-    ) -> Result<()> {
+    ) -> Result<bool> {
         let group = OperationGroup::Service(service.name.clone());
         let scheme = service.url.split_once("://").map_or("", |(scheme, _)| scheme);
         let target = match scheme {
@@ -197,7 +205,8 @@ impl ServicesWorkload {
             "nats" => self.in_time(self.store_clients.nats(&service, keeps).map_ok(written)).await,
             _ => self.get(&service, keeps).await,
         };
-        recorder.complete(id, completion)
+        let is_ok = completion.error.is_none();
+        recorder.complete(id, completion).map(|()| is_ok)
     }
 
     async fn in_time(&self, work: impl Future<Output = Result<Reply>>) -> Completion {
@@ -272,13 +281,22 @@ impl ServicesWorkload {
         }
     }
 
+    /// A request is sent once more if its kept connection closes at that moment, as browsers and proxies do (RFC 9112, 9.3.1). No
+    /// server can close an idle connection without that race.
     async fn get(&self, service: &ServiceConfig, keeps: bool) -> Completion {
         let (clients, url) = match service.url.split_once("://") {
             Some(("h2c", rest)) => (&self.http2, format!("http://{rest}")),
             Some(("h2", rest)) => (&self.http2, format!("https://{rest}")),
             _ => (&self.http1, service.url.clone()),
         };
-        match with_header(clients.of(keeps).get(url), service).send().await {
+        let (send, begun) = (|keeps| with_header(clients.of(keeps).get(&url), service).send(), Instant::now());
+        let answer = match send(keeps).await {
+            Err(error) if keeps && !error.is_connect() && !error.is_timeout() && begun.elapsed() < CROSSED_WITHIN => {
+                send(false).await
+            }
+            answer => answer,
+        };
+        match answer {
             Ok(answer) if is_good(service, answer.status()) => {
                 Completion::ok(Reply::HttpProbe { status: answer.status().as_u16() })
             }
@@ -321,11 +339,12 @@ fn is_good(service: &ServiceConfig, status: StatusCode) -> bool {
     }
 }
 
+/// Whether a request has succeeded.
+///
 /// # Errors
-/// The request could not be recorded.
-fn ended(end: Option<Result<Result<()>, JoinError>>) -> Result<()> {
-    end.transpose()?.transpose()?;
-    Ok(())
+/// It could not be recorded.
+fn ended(end: Option<Result<Result<bool>, JoinError>>) -> Result<bool> {
+    Ok(end.transpose()?.transpose()? == Some(true))
 }
 
 #[cfg(test)]
@@ -465,6 +484,24 @@ mod tests {
             });
             let found = outcomes(&[service], PATIENT_MS).await;
             assert_eq!(found[0].1, expected, "{codes:?}: {found:?}");
+            server.abort();
+        }
+    }
+
+    #[tokio::test]
+    async fn only_a_client_that_keeps_connections_repeats_a_request_that_crossed_a_close() {
+        use tokio::io::AsyncReadExt;
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let workload = ServicesWorkload::new(&Config::default()).unwrap();
+        for keeps in [false, true] {
+            let bound = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let service =
+                ServiceConfig { url: format!("http://{}", bound.local_addr().unwrap()), ..Default::default() };
+            let server = tokio::spawn(async move {
+                bound.accept().await.unwrap().0.read_u8().await.unwrap();
+                axum::serve(bound, Router::new()).await.unwrap();
+            });
+            assert_eq!(workload.get(&service, keeps).await.error.is_none(), keeps);
             server.abort();
         }
     }

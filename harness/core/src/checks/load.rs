@@ -301,7 +301,7 @@ impl Failures {
         let finding =
             Finding::from(FailedRequests { failed, of: all, limit_percent: self.limit_percent, in_short_bursts });
         let is_planned = self.check.situation.as_ref().is_some_and(Situation::is_planned);
-        let finding = if in_short_bursts && is_planned { finding.hint(LEFT_TOO_EARLY) } else { finding };
+        let finding = if in_short_bursts && is_planned { finding.hint(PRE_STOP_PAUSE) } else { finding };
         match lost.get(lost.len() / 2).filter(|_| is_broken) {
             Some(amid_us) => self.check.broken(finding).at(amid_us / 1000).with(metric),
             None if is_broken => self.check.broken(finding).with(metric),
@@ -310,10 +310,13 @@ impl Failures {
     }
 }
 
-/// The hint for requests that may have been routed to terminated pods.
-const LEFT_TOO_EARLY: &str = "requests failed only in short bursts, as when a Service still routes to a terminated pod: \
-                              kube-proxy updates its rules about a second late. Add a preStop hook that sleeps for a few seconds \
-                              (an embedded cluster simulates that delay, and --ideal shows whether it is the cause)";
+/// The hint for requests that were, or may have been, routed to terminating pods.
+pub const PRE_STOP_PAUSE: &str = "\
+Services send requests to a terminating pod for a second or more. Delay SIGTERM in each container that serves, for longer \
+than that and its slowest request, and keep terminationGracePeriodSeconds above the delay:
+  lifecycle:
+    preStop:
+      sleep: {seconds: 5}";
 
 /// How long a node may keep routing connections to a terminating pod, in microseconds: kube-proxy syncs its rules at
 /// most once a second (`minSyncPeriod`), and learns of the termination after the kubelet.

@@ -245,10 +245,17 @@ impl Percent {
 
 impl<'de> Deserialize<'de> for Percent {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = String::deserialize(deserializer)?;
+        String::deserialize(deserializer)?.parse().map_err(D::Error::custom)
+    }
+}
+
+impl std::str::FromStr for Percent {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
         let share = text.strip_suffix('%').and_then(|number| number.trim().parse().ok());
         let share = share.filter(|share| (0.0..=100.0).contains(share));
-        share.map(Self).ok_or_else(|| D::Error::custom(format!("`{text}` is not a percentage from `0%` to `100%`")))
+        share.map(Self).ok_or_else(|| format!("`{text}` is not a percentage from `0%` to `100%`"))
     }
 }
 

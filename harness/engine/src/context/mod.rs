@@ -20,6 +20,7 @@ use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_cluster::{Access, Cluster, Progress, Provider, ready};
 use gauntlet_core::accepted::Accepted;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::event::{Event, Phase};
 use gauntlet_core::history::History;
 use gauntlet_core::manifests::endpoint::Endpoint;
@@ -50,6 +51,8 @@ pub struct ScenarioContext {
     /// Ids of expectations that are not judged.
     pub(crate) disabled: Arc<BTreeSet<String>>,
     pub(crate) is_strict: bool,
+    /// The share of requests that may fail in planned disruptions, if the command line sets one.
+    pub errors_at_most: Option<Percent>,
     /// All workloads of the deployment, including those that the manifests do not create directly.
     pub workloads: Arc<[Workload]>,
     /// The deployment's Services, as clients reach them.

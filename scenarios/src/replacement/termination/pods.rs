@@ -1,0 +1,126 @@
+//! When pods began to terminate, and whether a container was killed at the end of its grace period. Pure.
+
+use crate::running;
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::{Check, CheckResult, Finding, check_kinds, findings};
+use k8s_openapi::api::core::v1::{Container, ContainerStateTerminated, ContainerStatus, Pod};
+use kube::ResourceExt;
+use std::collections::BTreeMap;
+
+check_kinds! {
+    pub STOPS_IN_TIME = "stops-in-time", "containers of {subject} exit within their grace period";
+}
+
+findings! {
+    KilledAfterGrace { pod: String, container: String, seconds: i64 } = "killed-after-grace"
+        => format!("the container {container} of {pod} did not exit on SIGTERM within its grace period of {seconds} s, and was killed")
+        => format!("the container {container} of {{subject}} did not exit on SIGTERM, and was killed after {seconds} s");
+    EndNotSeen { pod: String } = "end-not-seen" => format!("{pod} was not seen to end");
+}
+
+const HANDLE_SIGTERM: &str = "the first process of a container ignores SIGTERM unless it handles it, and a shell does not pass it on: \
+                              start the program with `exec`, and handle the signal. If it needs longer, raise terminationGracePeriodSeconds";
+
+/// The exit code after SIGKILL.
+const KILLED: i32 = 137;
+
+/// The pods that have begun to terminate, by their uids.
+#[derive(Default)]
+pub struct Terminations(BTreeMap<String, Termination>);
+
+#[derive(Clone)]
+pub struct Termination {
+    /// In microseconds since 1970; less than a second late.
+    pub begun_us: u64,
+    grace_seconds: i64,
+    /// The end of the grace period, in seconds since 1970.
+    deadline: i64,
+    /// As it was last seen.
+    pod: Pod,
+}
+
+impl Terminations {
+    pub fn see(&mut self, pod: Pod, at_us: u64) {
+        let (Some(uid), Some(deadline)) = (pod.uid(), &pod.metadata.deletion_timestamp) else { return };
+        let (deadline, grace_seconds) =
+            (deadline.0.as_second(), pod.metadata.deletion_grace_period_seconds.unwrap_or(0));
+        // The node's final deletion changes both.
+        if let Some(known) = self.0.get_mut(&uid) {
+            known.pod = pod;
+            return;
+        }
+        // Timestamps are rounded down to seconds.
+        let latest_us = u64::try_from(deadline - grace_seconds + 1).map_or(at_us, |seconds| seconds * 1_000_000);
+        self.0.insert(uid, Termination { begun_us: at_us.min(latest_us), grace_seconds, deadline, pod });
+    }
+
+    pub fn of(&self, pod: &Pod) -> Option<&Termination> {
+        self.0.get(pod.metadata.uid.as_ref()?)
+    }
+}
+
+impl Termination {
+    /// Without a grace period a pod is removed before its node reports anything.
+    pub fn has_ended(&self) -> bool {
+        self.grace_seconds == 0 || running::statuses(&self.pod).iter().all(|status| end(status).is_some())
+    }
+
+    fn was_killed(&self, container: &Container) -> bool {
+        let status = running::statuses(&self.pod).iter().find(|status| status.name == container.name);
+        let killed_at = status.and_then(end).filter(|it| it.exit_code == KILLED).and_then(|it| it.finished_at.as_ref());
+        self.grace_seconds == 0 || killed_at.is_some_and(|at| at.0.as_second() >= self.deadline - 1)
+    }
+}
+
+fn end(status: &ContainerStatus) -> Option<&ContainerStateTerminated> {
+    status.state.as_ref()?.terminated.as_ref()
+}
+
+/// Judges the containers that `count` in the pods of one workload. `None` if no pod has begun to terminate.
+pub fn judge(check: &Check, pods: &[Termination], counts: impl Fn(&Container) -> bool) -> Option<CheckResult> {
+    let killed = pods.iter().find_map(|it| {
+        let container = it.pod.spec.as_ref()?.containers.iter().find(|own| counts(own) && it.was_killed(own))?;
+        Some(KilledAfterGrace { pod: it.pod.name_any(), container: container.name.clone(), seconds: it.grace_seconds })
+    });
+    Some(match killed {
+        Some(killed) => check.warning(Finding::from(killed).hint(HANDLE_SIGTERM)),
+        None if pods.iter().any(Termination::has_ended) => check.held(AsExpected),
+        None => check.not_judged(EndNotSeen { pod: pods.first()?.pod.name_any() }),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::Outcome;
+    use serde_json::{Value, json};
+
+    fn pod(grace: i64, state: &Value) -> Pod {
+        let status =
+            json!({"name": "c", "image": "i", "imageID": "", "ready": false, "restartCount": 0, "state": state});
+        let metadata = json!({"uid": "u", "deletionGracePeriodSeconds": grace,
+            "deletionTimestamp": format!("1970-01-01T00:00:{}Z", 10 + grace)});
+        let pod = json!({"metadata": metadata, "spec": {"containers": [{"name": "c"}]}, "status": {"containerStatuses": [status]}});
+        serde_json::from_value(pod).unwrap()
+    }
+
+    #[test]
+    fn only_a_kill_at_the_end_of_the_grace_period_is_a_warning() {
+        let ended = |code: i32, second: u8| json!({"terminated": {"exitCode": code, "finishedAt": format!("1970-01-01T00:00:{second}Z")}});
+        let runs = json!({"running": {}});
+        for (state, counts, expected) in [
+            (ended(137, 40), true, Outcome::Warning),
+            (ended(137, 40), false, Outcome::Held),
+            (ended(137, 12), true, Outcome::Held),
+            (ended(143, 40), true, Outcome::Held),
+            (runs.clone(), true, Outcome::NotJudged),
+        ] {
+            let mut seen = Terminations::default();
+            seen.see(pod(30, &runs), 13_000_000);
+            seen.see(pod(0, &state), 41_000_000);
+            let pods: Vec<Termination> = seen.0.into_values().collect();
+            assert_eq!(pods[0].begun_us, 11_000_000);
+            assert_eq!(judge(&Check::new("s", "c", "p"), &pods, |_| counts).unwrap().outcome, expected, "{state}");
+        }
+    }
+}

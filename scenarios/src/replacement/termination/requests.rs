@@ -1,0 +1,93 @@
+//! Judges the requests that were sent directly to a pod around the beginning of its termination. Pure.
+
+use gauntlet_core::checks::load::PRE_STOP_PAUSE;
+use gauntlet_core::history::{Attempt, Outcome};
+use gauntlet_core::{Check, CheckResult, Finding, check_kinds, findings};
+
+check_kinds! {
+    pub SERVES_WHILE_TERMINATING = "serves-while-terminating",
+        "a terminating pod of {subject} answers every request that Services may still send it";
+}
+
+findings! {
+    AnsweredWhileTerminating { pod: String, requests: usize } = "answered-while-terminating"
+        => format!("{pod} answered the {requests} requests that it had, or got in the first second of its termination");
+    FailedWhileTerminating { pod: String, was_refused: bool, error: String } = "failed-while-terminating"
+        => format!("requests to {pod} failed: it {} ({error})", failure(*was_refused))
+        => format!("requests to {{subject}} fail whenever a pod is replaced: the pod {}", failure(*was_refused));
+    NoDirectAnswers { pod: String } = "no-direct-answers"
+        => format!("{pod} did not answer requests to its own address up to its termination");
+}
+
+/// How long Services may send new connections to a terminating pod, even on a small and idle cluster: kube-proxy updates its
+/// rules at most once a second.
+const ROUTED_FOR_US: u64 = 1_000_000;
+
+/// How much sooner than Gauntlet a node may learn of the termination.
+const SEEN_LATE_US: u64 = 1_000_000;
+
+fn failure(was_refused: bool) -> &'static str {
+    match was_refused {
+        true => "refused connections in the first second of its termination, while Services still send them",
+        false => "did not finish a request that it had, or got in the first second of its termination",
+    }
+}
+
+/// The last request that ended well before `begun_us` is the control.
+pub fn judge(check: &Check, pod: &str, attempts: &[&Attempt], begun_us: u64) -> CheckResult {
+    let ended_before = |attempt: &Attempt, us: u64| attempt.completed.is_some_and(|at| at.wall_us < us);
+    let routed = attempts.iter().copied().filter(|it| it.invoked.wall_us < begun_us + ROUTED_FOR_US);
+    let (control, late): (Vec<&Attempt>, Vec<&Attempt>) =
+        routed.partition(|it| ended_before(it, begun_us.saturating_sub(SEEN_LATE_US)));
+    let (pod, requests) = (pod.to_owned(), late.iter().filter(|it| !ended_before(it, begun_us)).count());
+    let is_controlled = control.last().is_some_and(|it| it.is_ok());
+    match late.iter().find(|it| !it.is_ok()) {
+        Some(failed) if is_controlled => {
+            let (was_refused, error) = (failed.outcome == Outcome::Refused, failed.error.clone().unwrap_or_default());
+            let finding = Finding::from(FailedWhileTerminating { pod, was_refused, error });
+            check.broken(finding.hint(PRE_STOP_PAUSE)).at(failed.invoked.wall_us.max(begun_us) / 1000)
+        }
+        None if requests > 0 => check.held(AnsweredWhileTerminating { pod, requests }),
+        _ => check.not_judged(NoDirectAnswers { pod }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::Outcome::{Broken, Held, NotJudged};
+    use gauntlet_core::history::{Operation, Stamp};
+
+    fn attempt((from_ms, to_ms, outcome): (u64, u64, Outcome)) -> Attempt {
+        let at = |ms: u64| Stamp { wall_us: ms * 1000, mono_us: ms * 1000 };
+        Attempt {
+            client: String::new(),
+            process: 0,
+            id: 0,
+            group: None,
+            op: Operation::Connect { target: String::new() },
+            invoked: at(from_ms),
+            completed: Some(at(to_ms)),
+            outcome,
+            reply: None,
+            error: None,
+        }
+    }
+
+    #[test]
+    fn a_pod_must_answer_what_it_has_and_what_it_gets_in_the_first_second() {
+        let (ok, refused) = (|ms| (ms, ms, Outcome::Ok), |ms| (ms, ms, Outcome::Refused));
+        for (why, requests, expected) in [
+            ("it pauses", vec![ok(1000), ok(5900), refused(6100)], Held),
+            ("it exits at once", vec![ok(1000), refused(5100)], Broken),
+            ("its node was quicker than the watch", vec![ok(1000), refused(4900)], Broken),
+            ("it cuts a slow request", vec![ok(1000), (5500, 7000, Outcome::Unknown)], Broken),
+            ("it never answered", vec![refused(1000), refused(5100)], NotJudged),
+            ("the client had stopped", vec![ok(1000)], NotJudged),
+        ] {
+            let attempts: Vec<Attempt> = requests.into_iter().map(attempt).collect();
+            let result = judge(&Check::new("s", "c", "p"), "web", &attempts.iter().collect::<Vec<_>>(), 5_000_000);
+            assert_eq!(result.outcome, expected, "{why}");
+        }
+    }
+}
