@@ -13,6 +13,7 @@ use async_trait::async_trait;
 use embedded_apimachinery::delays::Delay;
 use embedded_node::agent::load::Load;
 use embedded_node::image::{Catalogue, LateImages};
+use embedded_traffic::activity::Activity;
 use embedded_traffic::{Counters, TrafficFault};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -74,6 +75,10 @@ pub enum Request {
     MetDelays { namespace: String, pod: String },
     /// The hosts outside of the cluster that a pod has looked for in vain; the reply is a list of names.
     MissedHosts { namespace: String, pod: String },
+    /// What pods have tried to reach; the reply is an [`Activity`].
+    Activity,
+    /// Empties that record.
+    ForgetActivity,
     /// The images that were first asked for after the start; the reply is [`LateImages`].
     LateImages,
     /// When the rules of Services were overdue; the reply is a list of time ranges.
@@ -187,6 +192,14 @@ impl Client {
 
     pub async fn missed_hosts(&self, namespace: &str, pod: &str) -> Result<Vec<String>> {
         self.ask(&Request::MissedHosts { namespace: namespace.to_owned(), pod: pod.to_owned() }).await
+    }
+
+    pub async fn activity(&self) -> Result<Activity> {
+        self.ask(&Request::Activity).await
+    }
+
+    pub async fn forget_activity(&self) -> Result<()> {
+        self.ask(&Request::ForgetActivity).await
     }
 
     pub async fn late_images(&self) -> Result<LateImages> {
@@ -345,6 +358,8 @@ impl Server {
             Request::NetworkRules => self.network.rules().await.and_then(value),
             Request::MetDelays { namespace, pod } => value(self.network.met_delays(&namespace, &pod)),
             Request::MissedHosts { namespace, pod } => value(self.network.missed_hosts(&namespace, &pod)),
+            Request::Activity => self.network.activity().await.and_then(value),
+            Request::ForgetActivity => self.network.forget_activity().await.and_then(value),
             Request::LateImages => value(self.images.late()),
             Request::LateServiceRules => value(self.network.late_service_rules()),
             Request::FlushDnsCache => {
@@ -403,6 +418,14 @@ mod tests {
 
         fn late_service_rules(&self) -> Vec<Range<SystemTime>> {
             vec![SystemTime::UNIX_EPOCH..SystemTime::UNIX_EPOCH]
+        }
+
+        async fn activity(&self) -> Result<Activity, String> {
+            Ok(Activity::default())
+        }
+
+        async fn forget_activity(&self) -> Result<(), String> {
+            Ok(())
         }
 
         fn flush_dns_cache(&self) {}

@@ -24,6 +24,7 @@ use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
+use crate::audit_log::AuditLog;
 use crate::config::Config;
 use crate::control_plane::ControlPlane;
 use crate::control_plane::outage::Outage;
@@ -85,8 +86,9 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
         nodes: info.nodes.clone(),
         without_api: Default::default(),
     });
-    let (socket, faults) =
-        (listen_to_user(config, &paths.admin_socket())?, Arc::new(PodNetwork { store: store.clone(), network }));
+    let socket = listen_to_user(config, &paths.admin_socket())?;
+    let faults =
+        Arc::new(PodNetwork { store: store.clone(), network, audit_log: AuditLog::new(&paths.control_plane()) });
     let admin = admin::serve(socket, info.clone(), nodes.faults(), faults, outage, catalogue, shutdown.clone());
     parts.add("admin socket", always_ok(admin));
     parts.add("pulls", pulls);

@@ -14,6 +14,7 @@
 //! - `supervisor`, `server`: the processes; `protocol`: their reports to the launcher
 //! - `compose`: the parts put together; `nodes`: the nodes among them; `power`: stopping and freezing them; `provisioner`: their volumes; `bootstrap`: the objects every cluster has; `readiness`: when it can be used
 //! - `control_plane`: Kubernetes' own programs, also as a [`LoneApiServer`]; `reach`: the cluster's access to programs
+//! - `audit_log`: the requests of pods that the API server denied
 //! - [`sweep`]: finding and removing a cluster's leftovers
 //! - `termination`: the signals that end a process
 //!
@@ -22,6 +23,7 @@
 use std::process::ExitCode;
 
 pub mod admin;
+mod audit_log;
 mod bootstrap;
 mod cgroups;
 pub mod clean;

@@ -10,10 +10,13 @@ use async_trait::async_trait;
 use embedded_apimachinery::delays::Delay;
 use embedded_apimachinery::resource::PODS;
 use embedded_apimachinery::{Store, object};
-use embedded_network::ClusterNetwork;
+use embedded_network::{ClusterNetwork, attempts};
+use embedded_traffic::activity::Activity;
 use embedded_traffic::{Counters, TrafficFault};
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
+
+use crate::audit_log::AuditLog;
 
 /// A connection to be tried from inside a pod's network.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,6 +60,11 @@ pub trait NetworkFaults: Send + Sync {
     /// The hosts outside of the cluster that a pod has looked for in vain.
     fn missed_hosts(&self, namespace: &str, pod: &str) -> Vec<String>;
 
+    /// What pods have tried to reach, since it was last forgotten.
+    async fn activity(&self) -> Result<Activity, String>;
+
+    async fn forget_activity(&self) -> Result<(), String>;
+
     /// When the rules of Services were overdue.
     fn late_service_rules(&self) -> Vec<Range<SystemTime>>;
 
@@ -68,6 +76,7 @@ pub trait NetworkFaults: Send + Sync {
 pub(crate) struct PodNetwork {
     pub store: Arc<Store>,
     pub network: ClusterNetwork,
+    pub audit_log: AuditLog,
 }
 
 #[async_trait]
@@ -98,6 +107,18 @@ impl NetworkFaults for PodNetwork {
 
     fn late_service_rules(&self) -> Vec<Range<SystemTime>> {
         self.network.late_updates().all()
+    }
+
+    async fn activity(&self) -> Result<Activity, String> {
+        let attempts = attempts::read(self.network.namespace()).await.map_err(|error| error.to_string())?;
+        let denied = self.audit_log.denied().await.map_err(|error| format!("cannot read the audit log: {error}"))?;
+        Ok(Activity { attempts, unresolved: self.network.dns_misses().unresolved(&self.store), denied })
+    }
+
+    async fn forget_activity(&self) -> Result<(), String> {
+        self.network.dns_misses().forget();
+        self.audit_log.forget().map_err(|error| format!("cannot read the audit log: {error}"))?;
+        attempts::forget(self.network.namespace()).await.map_err(|error| error.to_string())
     }
 
     fn flush_dns_cache(&self) {

@@ -32,7 +32,7 @@ use crate::netns::NetNs;
 use crate::policies::rules::Rules;
 use crate::policies::{self, Coverage};
 use crate::services::late::LateUpdates;
-use crate::{dns, nft, outside, services};
+use crate::{attempts, dns, nft, outside, services};
 
 /// The name of the file that the cluster's namespace is mounted on.
 const CLUSTER_FILE: &str = "cluster";
@@ -69,6 +69,7 @@ struct Shared {
     met: MetDelays,
     late_updates: LateUpdates,
     dns_cache: dns::Cache,
+    dns_misses: dns::Misses,
     egress: Egress,
 }
 
@@ -99,6 +100,7 @@ impl ClusterNetwork {
                 met: MetDelays::default(),
                 late_updates: LateUpdates::default(),
                 dns_cache: dns::Cache::default(),
+                dns_misses: dns::Misses::default(),
                 egress: Egress::default(),
             }),
         };
@@ -113,6 +115,7 @@ impl ClusterNetwork {
     async fn first_rules(&self) -> Result<()> {
         let services = services::nft::table(&[]).render();
         nft::load(self.namespace(), services::WHAT, services).await?;
+        attempts::record(self.namespace()).await?;
         // Denies all pods until policies are compiled.
         let policies = policies::nft::table(&Rules::default()).render();
         nft::load(self.namespace(), policies::WHAT, policies).await
@@ -237,6 +240,10 @@ impl ClusterNetwork {
         &self.shared.egress
     }
 
+    pub fn dns_misses(&self) -> &dns::Misses {
+        &self.shared.dns_misses
+    }
+
     /// Makes DNS forget its cached answers.
     pub fn flush_dns_cache(&self) {
         self.shared.dns_cache.flush();
@@ -278,7 +285,7 @@ impl ClusterNetwork {
             delays.dns_cache,
             self.met_delays().clone(),
         );
-        let answers = answers.with_egress(self.egress().clone());
+        let answers = answers.with_egress(self.egress().clone()).with_misses(self.dns_misses().clone());
         let dns = dns::serve(answers, self.namespace(), at, shutdown.clone()).await?;
         let outside = outside::serve(self.namespace(), shutdown.clone()).await?;
         let services = services::run(

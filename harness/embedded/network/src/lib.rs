@@ -11,6 +11,7 @@
 //! - [`cluster`]: the cluster's namespace, pods' attachment to it, sockets inside it
 //! - [`services`]: Services and EndpointSlices compiled to nftables
 //! - [`policies`]: NetworkPolicies compiled to nftables
+//! - [`attempts`]: the record of the connections that pods open
 //! - [`faults`]: cuts, packet loss, delays and rate limits
 //! - [`dns`]: the `cluster.local` zone
 //! - [`outside`]: simulated hosts outside the cluster; [`egress`]: real ones
@@ -20,6 +21,7 @@
 
 pub mod address;
 pub mod address_set;
+pub mod attempts;
 pub mod cluster;
 mod delays;
 pub mod dns;

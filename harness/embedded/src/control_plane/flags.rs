@@ -7,6 +7,7 @@ use std::net::SocketAddr;
 use embedded_network::address::SERVICE_CIDR;
 
 use super::pki::API_CLIENT;
+use crate::audit_log::{FILE, POLICY_FILE};
 
 /// A Unix socket in the folder, which no pod can reach. etcd wants its name in the form of a host and a port.
 pub(super) const ETCD_SOCKET: &str = "etcd:0";
@@ -44,7 +45,8 @@ pub(super) fn api_server(at: SocketAddr) -> Vec<String> {
             proxy-client-cert-file=client.crt proxy-client-key-file=client.key
             requestheader-client-ca-file=internal-ca.crt requestheader-allowed-names={API_CLIENT}
             requestheader-username-headers=X-Remote-User requestheader-group-headers=X-Remote-Group
-            requestheader-extra-headers-prefix=X-Remote-Extra-"
+            requestheader-extra-headers-prefix=X-Remote-Extra-
+            audit-policy-file={POLICY_FILE} audit-log-path={FILE} audit-log-maxsize=20 audit-log-maxbackup=1"
         ),
     )
 }

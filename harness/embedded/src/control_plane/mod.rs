@@ -23,8 +23,10 @@ use embedded_network::netns::NetNs;
 use serde_json::Value;
 use tokio::sync::mpsc;
 
+use crate::audit_log::{POLICY, POLICY_FILE};
 use crate::config::Config;
 use crate::error::{Doing, Error, Result};
+use crate::state::write_whole;
 use pki::{ADMINISTRATORS, Pki};
 use program::{Place, Program};
 
@@ -66,6 +68,7 @@ impl ControlPlane {
         for program in ["kube-controller-manager", "kube-scheduler"] {
             pki.write_kubeconfig(program, &format!("https://{API}"))?;
         }
+        write_whole(&folder.join(POLICY_FILE), 0o600, POLICY)?;
         let (deaths, died) = mpsc::unbounded_channel();
         let place = Place { folder: folder.clone(), network: Some(network), deaths };
         let program = |name, path, flags| Program::new(name, path, flags, &place);

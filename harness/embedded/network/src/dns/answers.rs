@@ -9,10 +9,11 @@ use std::time::{Duration, Instant};
 use embedded_apimachinery::Store;
 use embedded_apimachinery::delays::{Delay, DelayKind, MetDelays};
 use embedded_apimachinery::object::{self, Object, bool_at, str_at};
-use embedded_apimachinery::resource::{NAMESPACES, PODS};
+use embedded_apimachinery::resource::PODS;
 use hickory_server::proto::rr::RecordType;
 use parking_lot::Mutex;
 
+use super::misses::{Misses, is_outside};
 use super::zone::{self, Answer, Data, Record};
 use crate::egress::Egress;
 
@@ -31,6 +32,7 @@ pub struct Answers {
     met: MetDelays,
     cache: Cache,
     egress: Egress,
+    misses: Misses,
 }
 
 /// The cached answers. Cheap to clone: clones share the same data.
@@ -53,7 +55,7 @@ struct Kept {
 
 impl Answers {
     pub fn new(store: Arc<Store>, cache: Cache, lasts: Duration, met: MetDelays) -> Self {
-        Self { store, lasts, met, cache, egress: Egress::default() }
+        Self { store, lasts, met, cache, egress: Egress::default(), misses: Misses::default() }
     }
 
     /// Lets it answer for allowed hosts outside of the cluster, and record the others.
@@ -62,10 +64,19 @@ impl Answers {
         Self { egress, ..self }
     }
 
+    /// Lets it record the queries for names that do not exist.
+    #[must_use]
+    pub fn with_misses(self, misses: Misses) -> Self {
+        Self { misses, ..self }
+    }
+
     /// The answer to a client at this address, and its TTL.
     pub fn give(&self, client: IpAddr, name: &str, kind: RecordType) -> (Answer, Duration) {
         let mut right = zone::resolve(self.store.as_ref(), name, kind);
         self.look_outside(client, name, kind, &mut right);
+        if !right.exists && kind == RecordType::A {
+            self.misses.note(client, name);
+        }
         if self.lasts.is_zero() {
             return (right, TTL);
         }
@@ -104,19 +115,11 @@ impl Answers {
         if let Some(address) = self.egress.address(&name) {
             answer.exists = true;
             answer.answers.extend((kind == RecordType::A).then_some(Record { name, data: Data::A(address) }));
-        } else if self.is_outside(&name)
+        } else if is_outside(&self.store, &name)
             && let Some(pod) = self.pod_at(client)
         {
             self.egress.note_missed(object::namespace(&pod), object::name(&pod), &name);
         }
-    }
-
-    /// A resolver also tries the short forms of a Service's name as they are, such as `db` and `db.shop`.
-    fn is_outside(&self, name: &str) -> bool {
-        let Some((_, last)) = name.rsplit_once('.') else { return false };
-        !["local", "svc", "arpa"].contains(&last)
-            && !name.contains(".svc.")
-            && self.store.get(&NAMESPACES, "", last).is_none()
     }
 
     fn note(&self, client: IpAddr, name: &str, age: Duration) {

@@ -2,13 +2,16 @@
 //!
 //! - [`zone`]: a name's records, computed from the API's objects at the time of the query (pure)
 //! - [`answers`]: the cache, whose answers may be stale
+//! - [`misses`]: the names that did not resolve
 //! - [`server`]: serves the answers over UDP and TCP
 //!
 //! Names outside the zone do not exist: nothing leaves the machine.
 
 pub mod answers;
+pub mod misses;
 pub mod server;
 pub mod zone;
 
 pub use answers::{Answers, Cache};
+pub use misses::Misses;
 pub use server::serve;

@@ -1,0 +1,94 @@
+//! The API server's audit log, from which the denied requests of pods are read.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use embedded_network::address::CONTROL_PLANE;
+use serde_json::Value;
+
+pub(crate) const FILE: &str = "audit.jsonl";
+pub(crate) const POLICY_FILE: &str = "audit-policy.yaml";
+
+/// Requests of service accounts, without their bodies.
+pub(crate) const POLICY: &str = "apiVersion: audit.k8s.io/v1
+kind: Policy
+omitStages: [RequestReceived]
+rules: [{level: Metadata, userGroups: ['system:serviceaccounts']}]
+";
+
+pub(crate) struct AuditLog {
+    path: PathBuf,
+    /// How many bytes at its start are forgotten.
+    skipped: AtomicU64,
+}
+
+impl AuditLog {
+    /// The log in the folder of the control plane.
+    pub fn new(folder: &Path) -> Self {
+        Self { path: folder.join(FILE), skipped: AtomicU64::new(0) }
+    }
+
+    pub async fn denied(&self) -> io::Result<BTreeSet<(IpAddr, String)>> {
+        let log = tokio::fs::read(&self.path).await?;
+        // A shorter log was rotated.
+        let new = usize::try_from(self.skipped.load(Ordering::Relaxed)).ok().and_then(|at| log.get(at..));
+        Ok(denied(&String::from_utf8_lossy(new.unwrap_or(&log))))
+    }
+
+    pub fn forget(&self) -> io::Result<()> {
+        self.skipped.store(self.path.metadata()?.len(), Ordering::Relaxed);
+        Ok(())
+    }
+}
+
+/// The requests that were denied at their last attempt: a pod may start before its role is bound.
+fn denied(log: &str) -> BTreeSet<(IpAddr, String)> {
+    let (mut denied, of_controllers) = (BTreeSet::new(), format!("[\"{CONTROL_PLANE}\"]"));
+    let lines = log.lines().filter(|line| !line.contains(&of_controllers));
+    // The first and the last line may be incomplete.
+    for event in lines.filter_map(|line| serde_json::from_str::<Value>(line).ok()) {
+        let Some(request) = request(&event) else { continue };
+        match event["responseStatus"]["code"] == 403 {
+            true => denied.insert(request),
+            false => denied.remove(&request),
+        };
+    }
+    denied
+}
+
+fn request(event: &Value) -> Option<(IpAddr, String)> {
+    let part = |before: &str, key: &str| event["objectRef"][key].as_str().map(|it| format!("{before}{it}"));
+    let what = match part("", "resource") {
+        Some(resource) => {
+            let scope = part(" in namespace ", "namespace").unwrap_or_else(|| " at the cluster scope".to_owned());
+            [Some(resource), part(".", "apiGroup"), part("/", "subresource"), Some(scope)]
+                .into_iter()
+                .flatten()
+                .collect()
+        }
+        None => event["requestURI"].as_str()?.split('?').next()?.to_owned(),
+    };
+    let source = event["sourceIPs"].as_array()?.last()?.as_str()?.parse().ok()?;
+    Some((source, format!("{} {what}", event["verb"].as_str()?)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_request_that_is_allowed_later_is_not_denied() {
+        let log = [("get", 403), ("create", 403), ("get", 200)].map(|(verb, code)| {
+            let object = json!({"resource": "jobs", "apiGroup": "batch", "namespace": "shop"});
+            let status = json!({"code": code});
+            json!({"verb": verb, "objectRef": object, "sourceIPs": ["10.244.1.2"], "responseStatus": status})
+                .to_string()
+        });
+        let expected = ("10.244.1.2".parse().unwrap(), "create jobs.batch in namespace shop".to_owned());
+        assert_eq!(denied(&log.join("\n")), BTreeSet::from([expected]));
+    }
+}
