@@ -307,6 +307,10 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         found: BTreeMap<String, String>,
     },
+    /// Who calls whom on one cluster, as far as it is known; recorded whenever that changes.
+    Connections {
+        graph: crate::connections::Graph,
+    },
     /// The nodes of each workload's pods when a scenario begins. The scheduler chooses them, and no seed fixes them.
     Placement {
         scenario: String,

@@ -18,6 +18,7 @@
 //! - [`expectation`]: expectations that apply to every deployment, regardless of its contract
 //! - [`scaling`]: when an autoscaler adds and removes pods, and whether it did
 //! - [`lint`]: mistakes in manifests that can be found without a cluster
+//! - [`address`], [`connections`]: addresses in settings, and the graph of who calls whom
 //! - [`matrix`]: expected and observed network connectivity
 //! - [`event`]: the events of a run, the only input of reports
 //! - [`node_agent`]: requests and responses of the node agent
@@ -40,6 +41,7 @@
 //! - [`dns`]: Kubernetes name validation
 
 pub mod accepted;
+pub mod address;
 pub mod baseline;
 pub mod bytes;
 pub mod capability;
@@ -48,6 +50,7 @@ pub mod checkers;
 pub mod checks;
 pub mod confinement;
 pub mod conformance;
+pub mod connections;
 pub mod contract;
 pub mod database_migration;
 pub mod dataset;

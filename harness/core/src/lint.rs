@@ -6,6 +6,7 @@
 mod addresses;
 mod autoscalers;
 mod budgets;
+mod calls;
 mod commands;
 mod creators;
 mod hook;
@@ -212,6 +213,7 @@ fn by_rules<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
         let Rule::Objects(kind, rule) = rule else { continue };
         all.extend(manifests.of_kind(kind).flat_map(|manifest| located(manifest, rule(&lint, manifest))));
     }
+    all.extend(lint.calls());
     all
 }
 

@@ -5,6 +5,7 @@ use crate::timeline::{At, ScenarioTimeline};
 use crate::times::Times;
 use gauntlet_core::accepted::Accepted;
 use gauntlet_core::baseline::{Comparison, Measurement};
+use gauntlet_core::connections::Graph;
 use gauntlet_core::digest::Digest;
 use gauntlet_core::event::{Event, Promised, Record, RunHeader, Stage};
 use gauntlet_core::supply::{Supplies, Supply};
@@ -28,6 +29,8 @@ pub struct RunModel {
     pub found: BTreeMap<String, String>,
     /// Each stage with its detail and duration, in order. Unfinished stages have no duration.
     pub stages: Vec<(Stage, String, Option<u64>)>,
+    /// Who calls whom, on all clusters of the run.
+    pub connections: Graph,
     /// Remarks in addition to those in the header.
     pub remarks: Vec<Finding>,
     /// Notes and diagnostics that belong to no scenario.
@@ -90,6 +93,7 @@ impl RunModel {
                 self.started_ms = at;
             }
             Event::DeploymentDigest { digest, differs } => self.deployed = Some((digest.clone(), differs.clone())),
+            Event::Connections { graph } => self.connections.add(graph.edges().iter().cloned()),
             Event::Placement { .. } => {}
             Event::Images { images } => self.supplies.extend(images.clone()),
             // Several scenarios may emit the same remark.

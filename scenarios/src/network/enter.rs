@@ -3,11 +3,11 @@
 
 use super::parties::{LIVES_FOR, Names, PREFIX, StandInPod};
 use super::plan::Who;
-use super::policies::Subject;
 use super::prober::{Member, ProbeSource, Role};
 use futures::future::join_all;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{probe, ready};
+use gauntlet_core::connections::policies::Subject;
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;

@@ -5,7 +5,6 @@
 use super::members::Members;
 use super::parties;
 use super::plan::{OWN_PORT, Plan, Planned};
-use super::policies::Policies;
 use super::prober::Member;
 use super::questions::{Questions, must_listen};
 use super::sweeps::{self, ProbeRequests, Sweep};
@@ -15,6 +14,7 @@ use crate::workload::fleet;
 use gauntlet_chaos::deny::{Canary, DenyIngress};
 use gauntlet_cluster::probe::Target;
 use gauntlet_core::checks::CheckInput;
+use gauntlet_core::connections::policies::Policies;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::network::{Network, Protocol};
 use gauntlet_core::duration::HumanDuration;
@@ -27,7 +27,6 @@ use gauntlet_core::{Capability, Control, Error, Finding, Info, Metric, Unit, che
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
-use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -167,8 +166,9 @@ impl Trial<'_> {
             (Api::all(client.clone()), Api::all(client.clone()));
         let policies = policies.list(&ListParams::default()).await.with_context(|| "cannot list NetworkPolicies")?;
         let namespaces = namespaces.list(&ListParams::default()).await.with_context(|| "cannot list namespaces")?;
-        let labels = |namespace: &Namespace| (namespace.name_any(), namespace.labels().clone());
-        Ok(Policies { items: policies.items, namespaces: namespaces.items.iter().map(labels).collect() })
+        let policies = policies.iter().map(|it| serde_json::json!(it));
+        let objects: Vec<_> = policies.chain(namespaces.iter().map(|it| serde_json::json!(it))).collect();
+        Ok(Policies::of(&objects))
     }
 
     fn canary(&self) -> Result<Canary, Error> {

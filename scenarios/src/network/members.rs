@@ -4,13 +4,13 @@
 use super::enter::{Refused, enter_pods, one_of_each};
 use super::parties::{self, Names, StandInPod};
 use super::plan::{Plan, Who};
-use super::policies::Subject;
 use super::prober::{Member, ProbeSource, Role};
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{apply, namespaces};
 use gauntlet_core::Error;
+use gauntlet_core::connections::policies::Subject;
 use gauntlet_core::contract::network::Network;
 use gauntlet_core::contract::workload::{Workload, WorkloadKind};
 use gauntlet_core::error::WithContext;

@@ -4,7 +4,6 @@
 //! - [`parties`], [`enter`], [`members`]: harness pods, ephemeral containers in the system's pods, and their deployment
 //! - [`targets`], [`sweeps`]: addresses, and probing from all sources concurrently
 //! - [`questions`]: which probes and control probes each member runs
-//! - [`policies`]: the NetworkPolicy objects that explain a difference
 //! - [`matrix`]: the scenario
 //! - [`prober`]: one pod that takes part
 
@@ -13,7 +12,6 @@ pub mod matrix;
 pub mod members;
 pub mod parties;
 pub mod plan;
-pub mod policies;
 pub mod prober;
 pub mod questions;
 pub mod sweeps;

@@ -2,7 +2,7 @@
 
 use super::parties::CONTAINER;
 use super::plan::Who;
-use super::policies::{End, Subject};
+use gauntlet_core::connections::policies::{End, Subject};
 
 /// A pod that takes part in the matrix, and its identity for policies.
 #[derive(Debug, Clone)]

@@ -2,10 +2,10 @@
 
 use super::members::Members;
 use super::plan::{Destination, ExternalHost, Plan, What};
-use super::policies::{End, Subject};
 use super::prober::Member;
 use gauntlet_cluster::probe::Target;
 use gauntlet_core::Error;
+use gauntlet_core::connections::policies::{End, Subject};
 use gauntlet_core::contract::network::Protocol;
 use gauntlet_core::error::WithContext;
 use gauntlet_engine::ScenarioContext;
@@ -83,7 +83,7 @@ async fn one(ctx: &ScenarioContext, destination: &Destination, members: &Members
             }
         }
         // Wherever DNS really runs, policies see it as the pods behind its Service.
-        What::Dns => Resolved { end: End { pod: Some(dns_pod()), address: None }, ..only(dns(ctx).await?) },
+        What::Dns => Resolved { end: End { pod: Some(Subject::dns()), address: None }, ..only(dns(ctx).await?) },
         What::ApiServer => only(get(ctx, "default", "kubernetes").await?.map(|service| host(&service, None))),
         What::Nodes => {
             let nodes = ctx.view().snapshot().nodes;
@@ -115,11 +115,6 @@ async fn dns(ctx: &ScenarioContext) -> Result<Option<String>, Error> {
     let api: Api<Service> = Api::namespaced(ctx.access().client.clone(), "kube-system");
     let list = api.list(&ListParams::default().labels("k8s-app=kube-dns")).await;
     Ok(list.with_context(|| "cannot look for the cluster's DNS")?.items.first().map(|service| host(service, None)))
-}
-
-fn dns_pod() -> Subject {
-    let labels = [("k8s-app".to_owned(), "kube-dns".to_owned())].into();
-    Subject { namespace: "kube-system".to_owned(), labels, ..Subject::default() }
 }
 
 /// The address of a Service, or its name where it has none.

@@ -5,6 +5,7 @@ use crate::ingress::table::{Route, routes};
 use crate::workload::component_pod::ComponentPod;
 use gauntlet_cluster::access::error_message;
 use gauntlet_core::Error;
+use gauntlet_core::address::{Address, service_names};
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, Service};
@@ -192,10 +193,9 @@ fn expect_done(answer: Result<Value, String>, done_state: &str) -> Result<(), No
 
 /// Name, namespace and port of the Service that `http://name.namespace.svc:port/…` leads to.
 fn address(url: &str) -> Option<(&str, &str, u16)> {
-    let authority = url.strip_prefix("http://")?.split('/').next()?;
-    let (host, port) = authority.split_once(':').unwrap_or((authority, "80"));
-    let (service, rest) = host.split_once('.')?;
-    Some((service, rest.split('.').next()?, port.parse().ok()?))
+    let address = Address::parse(url).filter(|it| it.scheme == Some("http") && it.host.contains('.'))?;
+    let name = service_names(address.host, "").pop()?;
+    Some((name.service, name.namespace, address.port_or_default()?))
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 use super::hook::sleep;
 use super::shell::{self, script};
 use super::{Lint, Problem, Reference, missing_port};
+use crate::address::Address;
 use crate::expectation::{Expectation, SERVES, STARTS};
 use crate::finding::Finding;
 use crate::manifests::workload::Workload;
@@ -139,17 +140,8 @@ fn target_of(command: &[&str]) -> Option<Awaited> {
 /// The host and the port of the only URL.
 fn address<'a>(operands: &[&'a str]) -> Option<(&'a str, Option<u64>)> {
     let [url] = operands else { return None };
-    let (rest, default) = match url.split_once("://") {
-        Some(("http", rest)) => (rest, 80),
-        Some(("https", rest)) => (rest, 443),
-        Some(_) => return None,
-        None => (*url, 80),
-    };
-    let host = rest.split(['/', '?']).next()?;
-    match host.split_once(':') {
-        Some((name, port)) => Some((name, Some(port.parse().ok()?))),
-        None => Some((host, Some(default))),
-    }
+    let address = Address::parse(url).filter(|it| matches!(it.scheme, None | Some("http" | "https")))?;
+    Some((address.host, Some(address.port_or_default().unwrap_or(80).into())))
 }
 
 /// The non-option arguments. `plain` lists option letters without a value, `valued` those with one. Returns `None` for

@@ -1,4 +1,4 @@
-//! NetworkPolicies for pods or ports that do not exist, and Services that policies block completely.
+//! NetworkPolicies for pods or ports that do not exist, and Services that policies block.
 
 use super::creators::Wanted;
 use super::{Creator, Lint, Pods, Problem};
@@ -13,6 +13,8 @@ use std::collections::BTreeMap;
 findings! {
     pub NoIngressAllowed { ports: Vec<String> } = "no-ingress-allowed"
         => format!("NetworkPolicies allow no ingress to its pods on port {}", ports.join(" or "));
+    PortNotAdmitted { port: u64 } = "port-not-admitted"
+        => format!("it offers port {port}, but the NetworkPolicies of its pods admit no client to it");
     pub SelectsNone = "selects-none" => "it selects no pods";
     MissingAdmittedPort { port: String } = "missing-admitted-port"
         => format!("it allows ingress to port {port}, which no container of its pods exposes");
@@ -114,13 +116,27 @@ impl<'a> Lint<'a, '_> {
         (!peers.is_empty()).then_some((peers, creator))
     }
 
-    /// A Service that policies block completely. If one of the policies has a mistake, only that is reported.
+    /// A Service that policies block. If one of the policies has a mistake, only that is reported.
     pub(super) fn admission(&self, service: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let mut policies = self.manifests.of_kind("NetworkPolicy").filter(|it| it.namespace() == service.namespace());
         if policies.any(|policy| self.policy(policy).iter().any(|(_, problem)| problem.is_certain())) {
             return vec![];
         }
-        self.closed(service).map(|problem| (ANSWERS, problem)).into_iter().collect()
+        let problems = self.closed(service).map_or_else(|| self.omitted_ports(service), |problem| vec![problem]);
+        problems.into_iter().map(|problem| (ANSWERS, problem)).collect()
+    }
+
+    /// Single ports of a Service that policies block. That may be intended, as for a port of metrics.
+    fn omitted_ports(&self, service: &Manifest) -> Vec<Problem> {
+        let selector = json!({"matchLabels": service.object["spec"]["selector"]});
+        let pods = self.selected(service.namespace(), &selector);
+        if pods.is_empty() || !is_specific(&selector) || self.has_other_policies() {
+            return vec![];
+        }
+        let blocked =
+            list(&service.object["spec"], "ports").filter(|port| pods.iter().all(|it| self.blocks_port(it, port)));
+        let warning = |port: u64| Problem::warning(port.to_string(), PortNotAdmitted { port });
+        blocked.filter_map(|port| port["port"].as_u64()).map(warning).collect()
     }
 
     /// Why a Service is unreachable: policies allow some ingress to its pods, but none on its target ports.

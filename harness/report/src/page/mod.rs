@@ -1,7 +1,7 @@
 //! The HTML report: a self-contained file, built from the run's events alone.
 //!
 //! - [`timeline`]: chart data
-//! - [`matrix`]: the network matrix as a grid
+//! - [`matrix`]: the network matrix as a grid; [`graph`]: who calls whom
 //! - [`view`], [`failures`], [`promises`], [`document`], [`scenario`], [`skipped`]: view models for the templates
 //! - [`inline_code`]: backticks in messages
 //! - [`assets`]: embedded styles and scripts
@@ -11,6 +11,7 @@ mod anchors;
 mod assets;
 mod document;
 mod failures;
+mod graph;
 mod inline_code;
 mod matrix;
 mod promises;

@@ -4,6 +4,7 @@ use super::anchors::anchor;
 use super::assets;
 use super::document::{Citation, Passage, contract, passages};
 use super::failures::{Failure, failures};
+use super::graph::Drawing;
 use super::inline_code::inline_code;
 use super::promises::{Section, sections};
 use super::scenario::{self, FileView, Scenario, Searched, duration};
@@ -46,6 +47,7 @@ pub struct Page {
     scenarios: Vec<Scenario>,
     /// How many scenarios were skipped, and which for which reason.
     skipped: Option<(String, Vec<SkippedGroup>)>,
+    graph: Option<Drawing>,
     facts: Vec<(String, String)>,
     stages: Vec<(String, String, String)>,
     phases: Vec<&'static str>,
@@ -114,6 +116,7 @@ impl Page {
             sections,
             scenarios,
             skipped: skipped(run),
+            graph: Drawing::of(&run.connections),
             facts: facts(run),
             stages: run.stages.iter().map(stage).collect(),
             phases: PHASES.iter().map(|phase| phase.title()).collect(),

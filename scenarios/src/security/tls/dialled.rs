@@ -1,6 +1,7 @@
 //! The host names that lead to a pod of a store: in TLS URLs of the containers' environment, and in the routes of NATS.
 //! Pure.
 
+use gauntlet_core::address::{self, Address};
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use k8s_openapi::api::core::v1::Pod;
@@ -95,9 +96,11 @@ fn leads_to(
         let target = entry.get("targetPort").unwrap_or(&entry["port"]);
         entry["port"] == from && server.port(target) == Some(port)
     };
-    let named = service_of(host, server.name, namespace);
+    let mut names = address::service_names(host, namespace);
+    names.retain(|name| name.pod.is_none_or(|pod| pod == server.name));
     manifests.services(server).any(|service| {
-        named == Some((service.name(), service.namespace())) && list(&service.object["spec"], "ports").any(forwards)
+        names.iter().any(|it| (it.service, it.namespace) == (service.name(), service.namespace()))
+            && list(&service.object["spec"], "ports").any(forwards)
     })
 }
 
@@ -108,32 +111,8 @@ fn overrides_name(variables: &BTreeMap<String, String>) -> bool {
 
 /// The host and port of each URL with one of these schemes in a value. Those with variable references are left out.
 fn addresses<'a>(value: &'a str, schemes: &[&str]) -> Vec<(&'a str, Option<u16>)> {
-    let words = value.split(|c: char| c.is_whitespace() || ",;\"'[]".contains(c));
-    words.filter_map(|word| address(word, schemes)).collect()
-}
-
-fn address<'a>(word: &'a str, schemes: &[&str]) -> Option<(&'a str, Option<u16>)> {
-    let (before, rest) = word.split_once("://")?;
-    let scheme = before.rsplit('=').next()?;
-    let address = rest.split(['/', '?']).next()?.rsplit('@').next()?;
-    let (host, port) = match address.split_once(':') {
-        Some((host, port)) => (host, Some(port.parse::<u16>().ok()?)),
-        None => (address, None),
-    };
-    let is_literal = host.chars().all(|c| c.is_ascii_alphanumeric() || ".-".contains(c));
-    (schemes.contains(&scheme) && is_literal).then_some((host, port))
-}
-
-/// The name and namespace of the Service that a host name means to a client in `namespace`. The name of the pod may
-/// precede that of the Service.
-fn service_of<'a>(host: &'a str, pod: &str, namespace: &'a str) -> Option<(&'a str, &'a str)> {
-    let host = host.strip_prefix(pod).and_then(|rest| rest.strip_prefix('.')).unwrap_or(host);
-    let labels: Vec<&str> = host.split('.').collect();
-    match labels[..] {
-        [name] => Some((name, namespace)),
-        [name, namespace] | [name, namespace, "svc", ..] => Some((name, namespace)),
-        _ => None,
-    }
+    let all = address::words(value).filter_map(Address::parse);
+    all.filter(|it| it.scheme.is_some_and(|scheme| schemes.contains(&scheme))).map(|it| (it.host, it.port)).collect()
 }
 
 #[cfg(test)]

@@ -1,10 +1,9 @@
 //! Table tests of policy evaluation, rule by rule.
 
 use super::*;
-use serde_json::{Value, json};
 
-fn policy(name: &str, spec: Value) -> NetworkPolicy {
-    serde_json::from_value(json!({"metadata": {"name": name, "namespace": "shop"}, "spec": spec})).unwrap()
+fn policy(name: &str, spec: Value) -> Value {
+    json!({"metadata": {"name": name, "namespace": "shop"}, "spec": spec})
 }
 
 fn pod(namespace: &str, app: &str, address: &str) -> End {
@@ -14,7 +13,7 @@ fn pod(namespace: &str, app: &str, address: &str) -> End {
     End { pod: Some(subject), address: address.parse().ok() }
 }
 
-fn policies(items: Vec<NetworkPolicy>) -> Policies {
+fn policies(items: Vec<Value>) -> Policies {
     let named = |name: &str, team: &str| (name.to_owned(), [("team".to_owned(), team.to_owned())].into());
     Policies { items, namespaces: [named("shop", "a"), named("other", "b")].into() }
 }
@@ -29,8 +28,8 @@ fn a_policy_acts_where_its_types_or_their_defaults_say() {
         (json!({"podSelector": all_pods, "policyTypes": ["Egress"]}), false, true),
     ] {
         let policy = policy("p", spec);
-        assert_eq!(acts_on(&policy, Direction::Ingress), ingress, "{policy:?}");
-        assert_eq!(acts_on(&policy, Direction::Egress), egress, "{policy:?}");
+        assert_eq!(acts_on(&policy, ConnectionEnd::Destination), ingress, "{policy:?}");
+        assert_eq!(acts_on(&policy, ConnectionEnd::Source), egress, "{policy:?}");
     }
 }
 

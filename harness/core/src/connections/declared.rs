@@ -1,0 +1,206 @@
+//! The calls that the settings of workloads declare, and what in the manifests is in their way.
+
+use super::mentions::{self, Mention};
+use super::policies::{End, Policies, Subject};
+use super::{Edge, Graph, Peer};
+use crate::address::{self, ServiceName};
+use crate::contract::network::Protocol;
+use crate::finding::Finding;
+use crate::findings;
+use crate::manifests::selector::service_selects;
+use crate::manifests::workload::Workload;
+use crate::manifests::{Manifest, Manifests, is_tcp, list, target_port};
+use serde::Deserialize;
+use serde_json::Value;
+
+findings! {
+    #[derive(Deserialize)]
+    pub NoService { call: String, service: String, namespace: String } = "no-service"
+        => format!("it calls {call}, but the manifests have no Service {service} in namespace {namespace}");
+    NoServicePort { call: String, service: String, ports: Vec<String> } = "no-service-port"
+        => format!("it calls {call}, but Service {service} has only port {}", ports.join(", "));
+    NotTranslated { call: String, service: String, port: u16 } = "port-not-translated"
+        => format!("it calls {call}, but Service {service} is headless and does not forward to its pods' port {port}");
+    NoPodName { call: String, set: String } = "no-pod-name"
+        => format!("it calls {call}, but that Service is not the serviceName of StatefulSet {set}");
+    pub CallBlocked { call: String, by: String } = "call-blocked" => format!("it calls {call}, which is blocked by {by}");
+}
+
+/// Everything in the manifests that runs pods.
+pub fn workloads<'a>(manifests: &Manifests<'a>) -> Vec<Workload<'a>> {
+    manifests.all.iter().filter_map(|it| Workload::of(it).or_else(|| Workload::of_pod(it))).collect()
+}
+
+pub fn graph(manifests: &Manifests<'_>) -> Graph {
+    let policies = Policies::of(manifests.all.iter().map(|manifest| &manifest.object));
+    let calls = Calls { manifests, workloads: workloads(manifests), policies };
+    let (mut graph, mut shared) = (Graph::default(), Vec::new());
+    for caller in &calls.workloads {
+        let mut uses_names = calls.is_meant_to_call(caller);
+        for mention in mentions::of(manifests, caller) {
+            let edges = calls.edges(caller, &mention);
+            uses_names |= edges.iter().any(|edge| !mention.may_be_shared || edge.obstacles.is_empty());
+            if mention.may_be_shared { shared.extend(edges) } else { graph.add(edges) }
+        }
+        graph.add(calls.blocked_dns(caller).filter(|_| uses_names));
+        graph.add(calls.blocked_api(caller));
+    }
+    // An address in a shared ConfigMap is meant for the workloads that the policies admit, if there are any.
+    let is_for_others = |edge: &Edge| {
+        let mut same =
+            shared.iter().filter(|it| (&it.setting, &it.to, it.port) == (&edge.setting, &edge.to, edge.port));
+        edge.obstacles.iter().any(Finding::is::<CallBlocked>) && same.any(|it| it.obstacles.is_empty())
+    };
+    graph.add(shared.iter().filter(|edge| !is_for_others(edge)).cloned());
+    graph
+}
+
+struct Calls<'a, 'm> {
+    manifests: &'m Manifests<'a>,
+    workloads: Vec<Workload<'a>>,
+    policies: Policies,
+}
+
+impl<'a> Calls<'a, '_> {
+    fn edges(&self, caller: &Workload<'a>, mention: &Mention) -> Vec<Edge> {
+        let names = address::service_names(&mention.host, caller.namespace);
+        let mut aliases = list(caller.spec(), "hostAliases").flat_map(|alias| list(alias, "hostnames"));
+        let is_api = |name: &ServiceName<'_>| (name.service, name.namespace) == ("kubernetes", "default");
+        if aliases.any(|alias| *alias == mention.host) || names.iter().any(is_api) {
+            return vec![];
+        }
+        let edges = match names.iter().find_map(|name| Some((self.service(name, &mention.host)?, name.pod))) {
+            Some((service, pod)) => self.through(caller, mention, service, pod),
+            None if mention.is_certain => {
+                let missing = names.iter().find(|name| self.is_expected(caller, name, &mention.host)).map(|name| {
+                    let (service, namespace) = (name.service.to_owned(), name.namespace.to_owned());
+                    NoService { call: call(mention), service, namespace }.into()
+                });
+                vec![edge(caller, Peer::host(&mention.host), mention.port.filter(|_| missing.is_none()), missing)]
+            }
+            None => vec![],
+        };
+        edges.into_iter().map(|edge| Edge { setting: Some(mention.setting.clone()), ..edge }).collect()
+    }
+
+    fn service(&self, name: &ServiceName<'_>, host: &str) -> Option<&'a Manifest> {
+        // Manifests without a namespace may be meant for the one in the name.
+        let is_there = |it: &Manifest| {
+            it.namespace() == name.namespace || (it.stated_namespace().is_none() && address::is_qualified(host))
+        };
+        let is_meant = name.pod.is_none_or(|pod| address::is_qualified(host) || self.set_of(pod).is_some());
+        self.manifests.of_kind("Service").find(|it| is_meant && it.name() == name.service && is_there(it))
+    }
+
+    /// The StatefulSet whose pods have such names.
+    fn set_of(&self, pod: &str) -> Option<&Workload<'a>> {
+        let (set, _) = pod.rsplit_once('-').filter(|(_, ordinal)| ordinal.parse::<u32>().is_ok())?;
+        self.workloads.iter().find(|it| (it.kind, it.name) == ("StatefulSet", set))
+    }
+
+    /// Whether the name is meant for a Service of these manifests, not for one of another deployment or an external host.
+    fn is_expected(&self, caller: &Workload<'a>, name: &ServiceName<'_>, host: &str) -> bool {
+        let is_own = self.workloads.iter().any(|it| it.namespace == name.namespace);
+        if address::is_qualified(host) {
+            return is_own || self.manifests.of_kind("Service").any(|it| it.name() == name.service);
+        }
+        is_own
+            && caller.spec()["dnsConfig"]["searches"].is_null()
+            && name.pod.is_none_or(|pod| self.set_of(pod).is_some())
+    }
+
+    /// The edges to the workloads behind a Service.
+    fn through(&self, caller: &Workload<'a>, mention: &Mention, service: &Manifest, pod: Option<&str>) -> Vec<Edge> {
+        let spec = &service.object["spec"];
+        let ends_here = |obstacle: Option<Finding>| vec![edge(caller, Peer::of(service), mention.port, obstacle)];
+        let set = pod.and_then(|pod| self.set_of(pod));
+        if let Some(set) = set.filter(|set| set.manifest.object["spec"]["serviceName"] != service.name()) {
+            return ends_here(Some(NoPodName { call: call(mention), set: set.name.to_owned() }.into()));
+        }
+        let is_direct = spec["clusterIP"] == "None" || spec["type"] == "ExternalName" || pod.is_some();
+        let ports: Vec<&Value> =
+            list(spec, "ports").filter(|it| mention.port.is_none_or(|port| it["port"] == port)).collect();
+        if ports.is_empty() && !is_direct {
+            let ports = list(spec, "ports").map(|it| it["port"].to_string()).collect();
+            return ends_here(Some(
+                NoServicePort { call: call(mention), service: service.name().to_owned(), ports }.into(),
+            ));
+        }
+        let is_behind = |it: &&Workload<'a>| {
+            it.namespace == service.namespace() && it.is_serving() && service_selects(&spec["selector"], &it.labels())
+        };
+        let behind = set.map_or_else(|| self.workloads.iter().filter(is_behind).collect(), |set| vec![set]);
+        if behind.is_empty() {
+            return ends_here(None);
+        }
+        let to = |callee: &Workload<'a>| {
+            let protocol = |port: &Value| if is_tcp(port) { Protocol::Tcp } else { Protocol::Udp };
+            let mut targets: Vec<_> =
+                ports.iter().filter_map(|it| Some((callee.port(target_port(it))?, protocol(it)))).collect();
+            if let Some(called) = mention.port.filter(|port| is_direct && targets.iter().all(|(it, _)| it != port)) {
+                let is_served = self.manifests.ports(callee).iter().any(|(_, port)| *port == called);
+                if let (Some((port, _)), false) = (targets.first(), is_served) {
+                    let obstacle =
+                        NotTranslated { call: call(mention), service: service.name().to_owned(), port: *port };
+                    return Some(edge(caller, Peer::of(callee.manifest), mention.port, Some(obstacle.into())));
+                }
+                targets = vec![(called, Protocol::Tcp)];
+            }
+            // A workload often knows its own address without calling it.
+            let is_own = std::ptr::eq(caller.manifest, callee.manifest) && !(is_direct && caller.replicas() > 1);
+            let obstacle = self.blocked(caller, &End::of(callee), &targets, &call(mention));
+            let port = targets.first().filter(|_| targets.len() == 1).map(|(port, _)| *port);
+            (!is_own).then(|| edge(caller, Peer::of(callee.manifest), port, obstacle))
+        };
+        behind.into_iter().filter_map(to).collect()
+    }
+
+    /// The obstacle if policies deny all of these ports.
+    fn blocked(&self, caller: &Workload<'a>, to: &End, ports: &[(u16, Protocol)], call: &str) -> Option<Finding> {
+        let denials = ports.iter().map(|(port, protocol)| self.policies.denial(&End::of(caller), to, *port, *protocol));
+        let by = denials.collect::<Option<Vec<String>>>()?.pop()?;
+        Some(CallBlocked { call: call.to_owned(), by }.into())
+    }
+
+    /// Whether an egress rule lets the workload call more than fixed addresses. The names may be in Secrets or in its image.
+    fn is_meant_to_call(&self, caller: &Workload<'a>) -> bool {
+        let policies = self.manifests.of_kind("NetworkPolicy").filter(|it| it.namespace() == caller.namespace);
+        let own = policies.map(|it| &it.object["spec"]).filter(|spec| caller.is_selected(&spec["podSelector"]));
+        own.flat_map(|spec| list(spec, "egress")).any(|rule| rule["to"][0]["ipBlock"].is_null())
+    }
+
+    fn blocked_dns(&self, caller: &Workload<'a>) -> Option<Edge> {
+        let dns = End { pod: Some(Subject::dns()), address: None };
+        let obstacle = self.blocked(caller, &dns, &[(53, Protocol::Udp)], "DNS on UDP port 53 to resolve names")?;
+        let has_own = ["None", "Default"].iter().any(|policy| caller.spec()["dnsPolicy"] == *policy);
+        (!has_own).then(|| edge(caller, Peer::dns(), Some(53), Some(obstacle)))
+    }
+
+    /// A workload that alone has the roles of an account is taken to call the API server.
+    fn blocked_api(&self, caller: &Workload<'a>) -> Option<Edge> {
+        let account = caller.spec()["serviceAccountName"].as_str()?;
+        let users = self.workloads.iter().filter(|it| it.spec()["serviceAccountName"] == account);
+        let bindings = self.manifests.of_kind("RoleBinding").chain(self.manifests.of_kind("ClusterRoleBinding"));
+        let is_bound = bindings.flat_map(|it| list(&it.object, "subjects")).any(|it| it["name"] == account);
+        let calls = is_bound && users.count() == 1 && caller.spec()["automountServiceAccountToken"] != false;
+        let ports = [443, 6443, 8443].map(|port| (port, Protocol::Tcp));
+        let call = format!("the API server (roles of ServiceAccount {account})");
+        let obstacle = self.blocked(caller, &End::default(), &ports, &call).filter(|_| calls)?;
+        Some(edge(caller, Peer::api_server(), None, Some(obstacle)))
+    }
+}
+
+fn edge(caller: &Workload<'_>, to: Peer, port: Option<u16>, obstacle: Option<Finding>) -> Edge {
+    Edge {
+        from: Peer::of(caller.manifest),
+        to,
+        port,
+        setting: None,
+        is_observed: false,
+        obstacles: Vec::from_iter(obstacle),
+    }
+}
+
+fn call(Mention { host, port, setting, .. }: &Mention) -> String {
+    format!("{host}{} ({setting})", port.map(|port| format!(":{port}")).unwrap_or_default())
+}

@@ -1,0 +1,176 @@
+//! The addresses in a workload's variables, arguments and mounted ConfigMaps. Secrets are not read.
+
+use crate::address::{self, Address};
+use crate::manifests::workload::Workload;
+use crate::manifests::{Manifests, list};
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// Endings of the names of settings whose value is a host, also without a port.
+const OF_HOSTS: [&str; 4] = ["host", "hosts", "addr", "address"];
+
+/// Endings of the names of settings whose value is an address if it has a port.
+const OF_ADDRESSES: [&str; 11] =
+    ["url", "urls", "uri", "endpoint", "endpoints", "server", "servers", "broker", "brokers", "addresses", "hostname"];
+
+/// Parts of the names of settings whose value is not called.
+const NOT_CALLED: [&str; 20] = [
+    "advertise",
+    "allow",
+    "audience",
+    "bind",
+    "callback",
+    "cors",
+    "image",
+    "issuer",
+    "listen",
+    "no_proxy",
+    "origin",
+    "password",
+    "public",
+    "redirect",
+    "san=",
+    "secret",
+    "trusted",
+    "vhost",
+    "virtual",
+    "whitelist",
+];
+
+/// Lower numbers after a name are more often versions, as in `redis:7`.
+const LOWEST_PORT: u16 = 21;
+
+/// What may be an address.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Mention {
+    pub host: String,
+    pub port: Option<u16>,
+    /// Where it stands, such as `variable DB_HOST`.
+    pub setting: String,
+    /// It is an address even if no Service has its name.
+    pub is_certain: bool,
+    /// It is in a ConfigMap that is used as a whole, and may be meant for another workload.
+    pub may_be_shared: bool,
+}
+
+pub(super) fn of(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Mention> {
+    let mut found = Vec::new();
+    for container in workload.all_containers() {
+        let mut variables = manifests.environment(workload.namespace, container);
+        let is_namespace = |it: &&Value| it["valueFrom"]["fieldRef"]["fieldPath"] == "metadata.namespace";
+        let names = list(container, "env").filter(is_namespace).filter_map(|it| it["name"].as_str());
+        variables.extend(names.map(|name| (name.to_owned(), workload.namespace.to_owned())));
+        for (name, value) in variables.iter().filter(|(name, _)| !is_disabled(name, &variables)) {
+            let may_be_shared = !list(container, "env").any(|it| it["name"] == *name);
+            let (setting, port) = (format!("variable {name}"), port_beside(name, &variables));
+            let mentions = in_line(name, &expanded(value, &variables), port, &setting);
+            found.extend(mentions.into_iter().map(|it| Mention { may_be_shared, ..it }));
+        }
+        let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(Value::as_str);
+        let command = expanded(&words.collect::<Vec<&str>>().join(" "), &variables);
+        found.extend(in_text(&command, &format!("command of {}", container["name"].as_str().unwrap_or_default())));
+    }
+    for (setting, text) in files(manifests, workload) {
+        // A file may define short names of its own, such as nginx's upstreams, which have no port.
+        let is_host = |it: &Mention| {
+            it.host.contains('.') || it.port.is_none_or(|port| text.contains(&format!("{}:{port}", it.host)))
+        };
+        found.extend(in_text(text, &setting).into_iter().filter(is_host).map(|it| {
+            let is_certain = it.is_certain
+                && (address::is_qualified(&it.host) || it.port.is_some_and(|it| ![80, 443].contains(&it)));
+            Mention { is_certain, may_be_shared: true, ..it }
+        }));
+    }
+    found
+}
+
+/// The entries of ConfigMaps that are mounted, each with its name.
+fn files<'a>(manifests: &Manifests<'a>, workload: &Workload<'_>) -> Vec<(String, &'a str)> {
+    let volumes = list(workload.spec(), "volumes").flat_map(|it| list(&it["projected"], "sources").chain([it]));
+    let mut found = Vec::new();
+    for source in volumes.map(|volume| &volume["configMap"]) {
+        let mut maps = manifests.of_kind("ConfigMap").filter(|it| it.namespace() == workload.namespace);
+        let Some(map) = maps.find(|it| source["name"] == it.name()) else { continue };
+        for (key, text) in map.object["data"].as_object().into_iter().flatten() {
+            if source["items"].is_null() || list(source, "items").any(|item| item["key"] == *key) {
+                found.extend(text.as_str().map(|text| (format!("{key} of ConfigMap {}", map.name()), text)));
+            }
+        }
+    }
+    found
+}
+
+/// Substitutes variables, as Kubernetes and shells write them.
+fn expanded(text: &str, variables: &BTreeMap<String, String>) -> String {
+    // References within values stay, so that the text cannot grow exponentially.
+    let used = variables.iter().filter(|(name, value)| text.contains(*name) && !value.contains('$'));
+    used.fold(text.to_owned(), |text, (name, value)| {
+        text.replace(&format!("$({name})"), value).replace(&format!("${{{name}}}"), value)
+    })
+}
+
+/// The value of `DB_PORT` for `DB_HOST`.
+fn port_beside(name: &str, variables: &BTreeMap<String, String>) -> Option<u16> {
+    let endings = ["HOST", "HOSTNAME", "ADDR", "ADDRESS", "SERVER", "URL"];
+    // `PORT` alone is where the program listens.
+    let stem = endings.iter().find_map(|ending| name.strip_suffix(ending)).filter(|stem| !stem.is_empty())?;
+    ["PORT", "PORT_NUMBER"].iter().find_map(|ending| variables.get(&format!("{stem}{ending}"))?.parse().ok())
+}
+
+/// Whether `TRACING_ENABLED` is off, for `TRACING_URL`.
+fn is_disabled(name: &str, variables: &BTreeMap<String, String>) -> bool {
+    let off =
+        variables.iter().filter(|(_, value)| ["false", "0", "no"].iter().any(|it| value.eq_ignore_ascii_case(it)));
+    let mut stems = off.filter_map(|(switch, _)| switch.strip_suffix("ENABLED").or(switch.strip_prefix("ENABLE_")));
+    stems.any(|stem| !stem.is_empty() && name.starts_with(stem))
+}
+
+fn in_text(text: &str, setting: &str) -> Vec<Mention> {
+    let lines = text.lines().map(str::trim).filter(|line| !["#", "//", ";"].iter().any(|it| line.starts_with(it)));
+    lines.flat_map(|line| in_line("", line.split(" # ").next().unwrap_or(line), None, setting)).collect()
+}
+
+/// The addresses in the value of the setting `name`. Options and keys within it name the words that follow them.
+fn in_line(name: &str, line: &str, port: Option<u16>, setting: &str) -> Vec<Mention> {
+    let (mut key, mut is_first, mut found) = (name.to_lowercase(), true, Vec::new());
+    let line = line.replace("\":", ":").replace(" = ", "=");
+    for word in address::words(&line) {
+        let (named, value) = match word.split("://").next().and_then(|start| start.rfind('=')) {
+            Some(at) => word.split_at(at + 1),
+            None if word.starts_with('-') || word.ends_with(':') => (word, ""),
+            None => ("", word),
+        };
+        if !named.is_empty() {
+            (key, is_first) = (format!("{name} {named}").to_lowercase(), true);
+        }
+        if !value.is_empty() && !NOT_CALLED.iter().any(|part| key.contains(part)) {
+            let has = |endings: &[&str]| endings.iter().any(|it| key.trim_end_matches(['=', ':']).ends_with(it));
+            let is_host = std::mem::take(&mut is_first) && (has(&OF_HOSTS) || port.is_some());
+            found.extend(mention(value, port, is_host, has(&OF_HOSTS) || has(&OF_ADDRESSES), setting));
+        }
+    }
+    found
+}
+
+/// `is_host` and `is_address` are what the name of its setting says about the word.
+fn mention(word: &str, port: Option<u16>, is_host: bool, is_address: bool, setting: &str) -> Option<Mention> {
+    let address = Address::parse(word.strip_prefix("dns:///").unwrap_or(word))?;
+    let (host, port) = (address.host, address.port.or(port));
+    let is_mail = address.scheme.is_none() && address.port.is_none() && word.contains('@');
+    let is_name =
+        host.starts_with(|c: char| c.is_ascii_alphabetic()) && !["localhost", "true", "false"].contains(&host);
+    let has_port = port.is_some_and(|port| port >= LOWEST_PORT);
+    // Words such as `auto` or `none` are values of such settings, too.
+    let is_certain = address.has_known_scheme()
+        || address::is_qualified(host)
+        || (is_address && has_port)
+        || (is_host && host == word && host.contains('-'));
+    let port = port.or(address.port_or_default());
+    (is_name && !is_mail && (is_certain || has_port || (is_host && host == word))).then(|| Mention {
+        host: host.to_owned(),
+        port,
+        setting: setting.to_owned(),
+        is_certain,
+        may_be_shared: false,
+    })
+}

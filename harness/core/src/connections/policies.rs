@@ -1,0 +1,221 @@
+//! Evaluates NetworkPolicies for one connection.
+
+#[cfg(test)]
+mod tests;
+
+use crate::contract::network::Protocol;
+use crate::manifests::list;
+use crate::manifests::selector::{Labels, matches};
+use crate::manifests::workload::Workload;
+use crate::matrix::{ConnectionEnd, Effect, PolicyEffect};
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+/// The label that every namespace has.
+const NAME: &str = "kubernetes.io/metadata.name";
+
+/// A pod as policies see it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Subject {
+    pub namespace: String,
+    pub labels: Labels,
+    /// Ports by the names that its containers give them.
+    pub ports: BTreeMap<String, u16>,
+}
+
+impl Subject {
+    pub fn of(pod: &impl Serialize) -> Self {
+        let pod = json!(pod);
+        let containers = list(&pod["spec"], "containers").chain(list(&pod["spec"], "initContainers"));
+        Self {
+            namespace: namespace(&pod).to_owned(),
+            labels: labels(&pod),
+            ports: containers.flat_map(named_ports).collect(),
+        }
+    }
+
+    /// The pods of the cluster's DNS, as most clusters have them.
+    pub fn dns() -> Self {
+        let labels = [("k8s-app".to_owned(), "kube-dns".to_owned())].into();
+        let ports = ["dns", "dns-tcp"].map(|name| (name.to_owned(), 53)).into();
+        Self { namespace: "kube-system".to_owned(), labels, ports }
+    }
+}
+
+fn named_ports(container: &Value) -> impl Iterator<Item = (String, u16)> {
+    let named =
+        |port: &Value| Some((port["name"].as_str()?.to_owned(), port["containerPort"].as_u64()?.try_into().ok()?));
+    list(container, "ports").filter_map(named)
+}
+
+/// One end of a connection. Both fields are `None` for an address that is rewritten in transit.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct End {
+    pub pod: Option<Subject>,
+    pub address: Option<IpAddr>,
+}
+
+impl End {
+    /// Any pod of a workload. Policies usually do not apply to those with `hostNetwork`.
+    pub fn of(workload: &Workload<'_>) -> Self {
+        let mut labels = workload.labels();
+        if workload.kind == "Job" {
+            labels.extend(["job-name", "batch.kubernetes.io/job-name"].map(|key| (key, workload.name)));
+        }
+        let pod = json!({"metadata": {"namespace": workload.namespace, "labels": labels}, "spec": workload.spec()});
+        Self { pod: (workload.spec()["hostNetwork"] != true).then(|| Subject::of(&pod)), address: None }
+    }
+}
+
+/// NetworkPolicies, and the labels of the namespaces, which they select by.
+#[derive(Debug)]
+pub struct Policies {
+    items: Vec<Value>,
+    namespaces: BTreeMap<String, Labels>,
+}
+
+impl Policies {
+    /// The NetworkPolicies and Namespaces among these objects. Other namespaces may have any label, except `kube-system`.
+    pub fn of<'a>(objects: impl IntoIterator<Item = &'a Value>) -> Self {
+        let (mut items, mut namespaces) = (Vec::new(), BTreeMap::from([("kube-system".to_owned(), Labels::new())]));
+        for object in objects {
+            if object["kind"] == "Namespace" {
+                namespaces.insert(name(object), labels(object));
+            } else if object["kind"] == "NetworkPolicy" && object["apiVersion"] == "networking.k8s.io/v1" {
+                items.push(object.clone());
+            }
+        }
+        Self { items, namespaces }
+    }
+
+    /// The effect of the policies on a connection, at each end that is a pod.
+    pub fn explain(&self, from: &End, to: &End, port: u16, protocol: Protocol) -> Vec<PolicyEffect> {
+        let has_port = |rule: &&Value| {
+            list(rule, "ports").next().is_none() || list(rule, "ports").any(|it| is_port(it, to, port, protocol))
+        };
+        let ends = [(from, to, ConnectionEnd::Source, "to"), (to, from, ConnectionEnd::Destination, "from")];
+        let effects = ends.into_iter().filter_map(|(own, other, end, peers)| {
+            let own = own.pod.as_ref()?;
+            let admits = |rule: &Value| match list(rule, peers).next() {
+                None => Some(true),
+                Some(_) => any(list(rule, peers).map(|peer| self.is_peer(peer, &own.namespace, other))),
+            };
+            let says = |policy: &Value| {
+                (name(policy), any(list(&policy["spec"], direction(end)).filter(has_port).map(admits)))
+            };
+            let selecting = self.items.iter().filter(|it| {
+                namespace(it) == own.namespace && acts_on(it, end) && matches(&it["spec"]["podSelector"], &own.labels)
+            });
+            Some(effect(end, &selecting.map(says).collect::<Vec<_>>()))
+        });
+        effects.collect()
+    }
+
+    /// The rules that certainly deny a connection, such as `the ingress rules of NetworkPolicy db`.
+    pub fn denial(&self, from: &End, to: &End, port: u16, protocol: Protocol) -> Option<String> {
+        let denied = self.explain(from, to, port, protocol).into_iter().filter(|it| it.effect == Effect::Denied);
+        let rules =
+            denied.map(|it| format!("the {} rules of NetworkPolicy {}", direction(it.end), it.policies.join(", ")));
+        rules.reduce(|egress, ingress| format!("{egress} and {ingress}"))
+    }
+
+    /// `None` if that depends on an address or a label that is not known.
+    fn is_peer(&self, peer: &Value, own: &str, end: &End) -> Option<bool> {
+        if let Some(cidr) = peer["ipBlock"]["cidr"].as_str() {
+            let mut except = list(&peer["ipBlock"], "except").filter_map(Value::as_str);
+            return match end.address {
+                Some(address) => Some(is_within(cidr, address) && !except.any(|it| is_within(it, address))),
+                // A block without the private networks is meant for the internet.
+                None => (end.pod.is_some() && except.any(|it| it == "10.0.0.0/8")).then_some(false),
+            };
+        }
+        let Some(pod) = &end.pod else { return end.address.map(|_| false) };
+        match &peer["namespaceSelector"] {
+            _ if !matches(&peer["podSelector"], &pod.labels) => Some(false),
+            Value::Null => Some(pod.namespace == own),
+            selector => self.selects_namespace(selector, &pod.namespace),
+        }
+    }
+
+    fn selects_namespace(&self, selector: &Value, namespace: &str) -> Option<bool> {
+        let is_by_name = selector["matchLabels"].as_object().into_iter().flatten().all(|(key, _)| key == NAME)
+            && list(selector, "matchExpressions").all(|it| it["key"] == NAME);
+        let mut labels = self.namespaces.get(namespace).cloned().or_else(|| is_by_name.then(Labels::new))?;
+        labels.insert(NAME.to_owned(), namespace.to_owned());
+        Some(matches(selector, &labels))
+    }
+}
+
+/// One policy that allows a connection is enough.
+fn effect(end: ConnectionEnd, says: &[(String, Option<bool>)]) -> PolicyEffect {
+    let decisive = any(says.iter().map(|(_, says)| *says));
+    let effect = match decisive {
+        _ if says.is_empty() => Effect::NotSelected,
+        Some(true) => Effect::Allowed,
+        Some(false) => Effect::Denied,
+        None => Effect::Unclear,
+    };
+    let policies = says.iter().filter(|(_, says)| *says == decisive).map(|(name, _)| name.clone());
+    PolicyEffect { end, effect, policies: policies.collect() }
+}
+
+/// Whether any is true; `None` if that depends on the unknown ones.
+fn any(answers: impl Iterator<Item = Option<bool>>) -> Option<bool> {
+    let answers: Vec<Option<bool>> = answers.collect();
+    Some(answers.contains(&Some(true))).filter(|is_any| *is_any || !answers.contains(&None))
+}
+
+fn direction(end: ConnectionEnd) -> &'static str {
+    match end {
+        ConnectionEnd::Source => "egress",
+        ConnectionEnd::Destination => "ingress",
+    }
+}
+
+fn name(object: &Value) -> String {
+    object["metadata"]["name"].as_str().unwrap_or_default().to_owned()
+}
+
+fn namespace(object: &Value) -> &str {
+    object["metadata"]["namespace"].as_str().unwrap_or("default")
+}
+
+fn labels(object: &Value) -> Labels {
+    let labels = object["metadata"]["labels"].as_object().into_iter().flatten();
+    labels.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned()))).collect()
+}
+
+/// Without `policyTypes` a policy is about ingress, and about egress if it has egress rules.
+fn acts_on(policy: &Value, end: ConnectionEnd) -> bool {
+    let mut types = list(&policy["spec"], "policyTypes").filter_map(Value::as_str).peekable();
+    match types.peek() {
+        Some(_) => types.any(|it| it.eq_ignore_ascii_case(direction(end))),
+        None => end == ConnectionEnd::Destination || list(&policy["spec"], "egress").next().is_some(),
+    }
+}
+
+/// Whether a policy port matches the destination port, by number, range or name.
+fn is_port(wanted: &Value, to: &End, port: u16, protocol: Protocol) -> bool {
+    let is_it = match &wanted["port"] {
+        Value::String(name) => to.pod.as_ref().is_some_and(|pod| pod.ports.get(name) == Some(&port)),
+        first => first
+            .as_u64()
+            .is_none_or(|first| (first..=wanted["endPort"].as_u64().unwrap_or(first)).contains(&u64::from(port))),
+    };
+    is_it && wanted["protocol"].as_str().unwrap_or("TCP").eq_ignore_ascii_case(&protocol.to_string())
+}
+
+/// Whether an address lies in `address/length`.
+fn is_within(cidr: &str, address: IpAddr) -> bool {
+    let Some((network, length)) = cidr.split_once('/') else { return false };
+    let (Ok(network), Ok(length)) = (network.parse::<IpAddr>(), length.parse::<u32>()) else { return false };
+    let bits = |address: IpAddr| match address {
+        IpAddr::V4(v4) => (32_u32, u128::from(v4.to_bits())),
+        IpAddr::V6(v6) => (128_u32, v6.to_bits()),
+    };
+    let ((width, network), (own_width, address)) = (bits(network), bits(address));
+    let shift = |number: u128| number.checked_shr(width.saturating_sub(length)).unwrap_or(0);
+    width == own_width && length <= width && shift(network) == shift(address)
+}

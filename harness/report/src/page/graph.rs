@@ -1,0 +1,69 @@
+//! The graph of connections as a drawing and a table. Callers are on the left and their peers on the right, so no line passes
+//! through a box, whatever cycles there are.
+
+use gauntlet_core::connections::{Edge, Graph, Peer};
+use gauntlet_core::words::shortened;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The height of a box with the gap below it, in pixels.
+const ROW: usize = 48;
+
+/// How many letters fit into a box.
+const LETTERS: usize = 34;
+
+pub struct Drawing {
+    pub height: usize,
+    pub boxes: Vec<PeerBox>,
+    pub lines: Vec<Line>,
+}
+
+pub struct PeerBox {
+    pub is_caller: bool,
+    /// Its middle.
+    pub y: usize,
+    pub name: String,
+    pub detail: String,
+}
+
+pub struct Line {
+    pub from_y: usize,
+    pub to_y: usize,
+    pub edge: Edge,
+}
+
+impl Drawing {
+    /// `None` for a graph without edges.
+    pub fn of(graph: &Graph) -> Option<Self> {
+        let edges = graph.edges();
+        let callers = Vec::from_iter(edges.iter().map(|edge| &edge.from).collect::<BTreeSet<_>>());
+        let mut peers = Vec::from_iter(edges.iter().map(|edge| &edge.to).collect::<BTreeSet<_>>());
+        let height = ROW * callers.len().max(peers.len());
+        let left = spread(&callers, height);
+        // Fewer lines cross if a peer is at the mean height of its callers.
+        peers.sort_by_cached_key(|peer| {
+            let heights: Vec<usize> =
+                edges.iter().filter(|edge| edge.to == **peer).map(|edge| left[&edge.from]).collect();
+            heights.iter().sum::<usize>() / heights.len()
+        });
+        let right = spread(&peers, height);
+        let boxes = [(true, &left), (false, &right)].into_iter().flat_map(|(is_caller, column)| {
+            column.iter().map(move |(peer, y)| {
+                let place = if peer.namespace.is_empty() { "" } else { " in " };
+                let detail = shortened(&format!("{}{place}{}", peer.kind, peer.namespace), LETTERS);
+                PeerBox { is_caller, y: *y, name: shortened(&peer.name, LETTERS), detail }
+            })
+        });
+        let line = |edge: &Edge| Line { from_y: left[&edge.from], to_y: right[&edge.to], edge: edge.clone() };
+        let mut lines: Vec<Line> = edges.iter().map(line).collect();
+        lines.sort_by_key(|line| line.edge.obstacles.is_empty());
+        (!edges.is_empty()).then(|| Self { height, boxes: boxes.collect(), lines })
+    }
+
+    pub fn has_obstacles(&self) -> bool {
+        self.lines.iter().any(|line| !line.edge.obstacles.is_empty())
+    }
+}
+
+fn spread<'a>(peers: &[&'a Peer], height: usize) -> BTreeMap<&'a Peer, usize> {
+    peers.iter().enumerate().map(|(row, peer)| (*peer, (2 * row + 1) * height / (2 * peers.len()))).collect()
+}
