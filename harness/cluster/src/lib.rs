@@ -17,6 +17,7 @@
 //! - [`exec`]: commands in pods, and their logs; [`forward`]: HTTP requests through port forwarding
 //! - [`mutual_tls`]: testing which client certificates a port accepts
 //! - [`tokens`]: tokens that a deployment should accept or reject
+//! - [`connections`]: the connections that pods open
 //! - [`probe`]: connections tried from inside pods
 //! - [`node_agent`]: capabilities that the Kubernetes API does not give, by an agent on every node
 //! - [`nodes`]: cordon, evict, drain; [`node_loss`]: loss of nodes and zones
@@ -32,6 +33,7 @@ pub mod apply;
 pub mod apply_order;
 pub mod chart;
 pub mod claims;
+pub mod connections;
 pub mod diagnostics;
 pub mod exec;
 pub mod forward;

@@ -1,5 +1,6 @@
 //! Types for a cluster's network: traffic faults and reachable external hosts.
 
+pub use embedded_traffic::activity::Activity;
 pub use embedded_traffic::{Counters, Effect, Party, TrafficFault};
 pub use gauntlet_core::node_agent::Dialled;
 use std::net::IpAddr;

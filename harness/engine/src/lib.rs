@@ -25,12 +25,14 @@
 //! - [`clean`]: healing what dead runs left
 //! - [`system`]: the system under test, and its rendered objects
 //! - `stages`: stages and progress as events
+//! - `connections`: the graph of who calls whom
 //! - `containers`: ends and restarts of containers; `killed`: why one was killed
 //! - `options`: the configuration of a run
 //! - `shared`: what the workers of a run share
 
 pub mod bus;
 pub mod clean;
+mod connections;
 mod containers;
 pub mod context;
 pub mod diagnostics;

@@ -1,6 +1,7 @@
 //! Deploys an overlay on a new cluster and waits for its steady state.
 
 use crate::bus::Emitter;
+use crate::connections::Connections;
 use crate::diagnostics::{self, Collector, Target};
 use crate::phases;
 use crate::release::Release;
@@ -49,6 +50,7 @@ pub struct Deployed {
     pub used: bool,
     /// As they were right after the deployment.
     pub(crate) replicas: Replicas,
+    pub(crate) connections: Arc<Connections>,
     /// The contract once its inferred stores are confirmed on this cluster.
     pub(crate) confirmed: Arc<OnceCell<Arc<Contract>>>,
 }
@@ -123,6 +125,9 @@ impl Deployer<'_> {
                 return Err(ended.into());
             }
         };
+        let release = installed.as_ref().unwrap_or(self.release);
+        let connections = Arc::new(Connections::new(cluster.clone(), release, self.emitter.clone()));
+        self.interrupted.run_until_cancelled(connections.record(installed.is_err())).await;
         let cause = match installed {
             Ok(release) => {
                 let replicas = Replicas::of(&release.objects, &release.workloads, &view.snapshot());
@@ -133,6 +138,7 @@ impl Deployer<'_> {
                     used: false,
                     confirmed: Arc::default(),
                     replicas,
+                    connections,
                 });
             }
             Err(cause) => cause,

@@ -322,6 +322,7 @@ async fn run_on(shared: &Shared, planned: &Planned, mut deployed: Deployed) -> O
     let observations = ctx.observations.lock().unwrap_or_else(PoisonError::into_inner).clone();
     let verdict = verdict(result, &unhealed, &observations);
     let clean = matches!(verdict, Verdict::Passed(_) | Verdict::Skipped { .. });
+    shared.interrupted.run_until_cancelled(deployed.connections.after_scenario(info, !clean)).await;
     let diagnostics = if (clean && !shared.options.diagnostics.all) || shared.interrupted.is_cancelled() {
         ctx.diagnostics.forget()
     } else {
@@ -330,6 +331,7 @@ async fn run_on(shared: &Shared, planned: &Planned, mut deployed: Deployed) -> O
     let word = verdict.word();
     finish(shared, (&name, planned), verdict, observations, elapsed_ms(started), diagnostics);
     if clean {
+        deployed.connections.forget().await;
         return Some(deployed);
     }
     retire(shared, &deployed, Some(&format!("{name} {word}"))).await;
@@ -389,6 +391,7 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         endpoints_without_address: Arc::default(),
         release: release.clone(),
         next: next.cloned(),
+        connections: deployed.connections.clone(),
         provider: shared.options.provider.clone(),
         begun: ready::now(),
         ready_pods: Arc::default(),

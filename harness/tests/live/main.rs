@@ -90,6 +90,7 @@ live_test::main_of_waiting_tests![
     init::a_folder_of_manifests_gets_a_kustomization_that_refers_to_them,
     remarks::mismatches_with_contract_or_cluster_are_reported_before_a_cluster_starts,
     remarks::a_contract_without_promises_is_compared_with_the_manifests_too,
+    setup_fails::a_failure_to_start_names_the_policy_the_port_the_name_and_the_request,
     setup_fails::an_overlay_that_does_not_render_is_invalid_input,
     setup_fails::a_deployment_with_a_manifest_that_the_api_refuses_has_failed,
     setup_fails::an_image_missing_from_the_embedded_cluster_is_an_error_not_a_failure,

@@ -68,6 +68,20 @@ pub fn an_image_missing_from_the_embedded_cluster_is_an_error_not_a_failure() {
     assert_reported(&place, "<error", &["cannot run the image"]);
 }
 
+pub fn a_failure_to_start_names_the_policy_the_port_the_name_and_the_request() {
+    live_test::only_when_asked();
+    live_test::require_root();
+    let place = Place::new();
+    std::fs::write(place.path("shop.yaml"), include_str!("connections.yaml")).unwrap();
+    let says = [
+        "dropped by the ingress rules of NetworkPolicy cart",
+        "port 81 of Service cart",
+        "the name baskets, which does not resolve",
+        "denied its request to list pods in namespace shop",
+    ];
+    assert_failed(&place, &place.gauntlet(&["run", "shop.yaml", "--only", "deployment.ready"]), 1, &says);
+}
+
 pub fn a_port_in_use_is_invalid_input() {
     live_test::require_root();
     let taken = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");

@@ -1,5 +1,6 @@
 //! The deployment itself, without any fault: whether it is what the contract says, and whether it comes up and stays so.
 
+mod calls;
 mod conformance;
 mod limits;
 mod manifests;

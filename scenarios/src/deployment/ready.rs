@@ -3,6 +3,7 @@
 //!
 //! Where the deployment does not even come up, this scenario is the first to run and has the reasons among its results.
 
+use super::calls;
 use super::limits;
 use super::manifests::{InManifests, MANIFESTS_CONSISTENT};
 use super::ports::{self, REQUESTS_PER_SECOND};
@@ -155,6 +156,7 @@ impl Ready {
         check_running_jobs(ctx).await;
         record_undeclared_probes(ctx);
         check_admission(ctx);
+        calls::check(ctx).await;
         for workload in watched {
             let (watched, pods) = (workload.workload, workload.disturbed(&failed));
             let Some(result) = workload.result(ctx, &failed) else { continue };

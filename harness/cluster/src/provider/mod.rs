@@ -8,7 +8,7 @@ pub mod beyond_api;
 use crate::access::Access;
 use crate::images::AGENT_IMAGE;
 use crate::progress::Progress;
-use crate::traffic::OutsideHost;
+use crate::traffic::{Activity, OutsideHost};
 use async_trait::async_trait;
 use beyond_api::{ApiLifecycle, Containers, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad, Traffic};
 use gauntlet_core::checkers::TimeWindow;
@@ -198,6 +198,15 @@ pub trait Cluster: Send + Sync {
     /// The hosts outside of the cluster that a pod has looked for, and that this cluster keeps it from.
     async fn missed_hosts(&self, _namespace: &str, _pod: &str) -> Vec<String> {
         vec![]
+    }
+
+    /// What pods have tried to reach since [`Self::forget_activity`]; `None` if the cluster keeps no such record.
+    async fn activity(&self) -> Result<Option<Activity>, Error> {
+        Ok(None)
+    }
+
+    async fn forget_activity(&self) -> Result<(), Error> {
+        Ok(())
     }
 
     /// What has run for images that no manifest names, such as those of an operator's pods.

@@ -9,6 +9,7 @@ pub(crate) mod noticed;
 mod releases;
 
 use crate::bus::Emitter;
+use crate::connections::Connections;
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::overload::{LateRules, Processors};
 use crate::release::Release;
@@ -19,6 +20,7 @@ use gauntlet_cluster::startup::{Workload, unmet_conditions};
 use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_cluster::{Access, Cluster, Progress, Provider, ready};
 use gauntlet_core::accepted::Accepted;
+use gauntlet_core::connections::Graph;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::event::{Event, Phase};
@@ -63,6 +65,7 @@ pub struct ScenarioContext {
     pub(crate) release: Arc<Release>,
     pub(crate) next: Option<Arc<Release>>,
     pub(crate) provider: Arc<dyn Provider>,
+    pub(crate) connections: Arc<Connections>,
     pub(crate) fault_context: FaultContext,
     /// When the system was first in its steady state.
     pub(crate) begun: Timestamp,
@@ -160,6 +163,19 @@ impl ScenarioContext {
     /// The manifests do not render.
     pub async fn rendered_objects(&self) -> Result<&[Value], Error> {
         Ok(&self.release.system.render().await?.objects)
+    }
+
+    /// Who calls whom: by the settings, and as seen on this cluster at the start and in scenarios without a fault.
+    pub fn connections(&self) -> Graph {
+        self.connections.graph()
+    }
+
+    /// The calls that pods have tried since the previous scenario on this cluster ended, or else since they started.
+    ///
+    /// # Errors
+    /// The cluster does not answer.
+    pub async fn recent_calls(&self) -> Result<Graph, Error> {
+        self.connections.observed().await
     }
 
     /// Custom resources that were not deployed because their CRD is missing.

@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use gauntlet_cluster::host::programs;
 use gauntlet_cluster::provider::Diagnostics;
 use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic};
-use gauntlet_cluster::traffic::{Counters, Dialled, OutsideHost, TrafficFault};
+use gauntlet_cluster::traffic::{Activity, Counters, Dialled, OutsideHost, TrafficFault};
 use gauntlet_cluster::{Access, Cluster, Progress};
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::duration::micros;
@@ -228,6 +228,14 @@ impl Cluster for Running {
         let doing = format!("cannot read which hosts {namespace}/{pod} has looked for");
         // They only excuse a failure, so it is still reported if they cannot be read.
         with_timeout(doing, self.admin().missed_hosts(namespace, pod)).await.unwrap_or_default()
+    }
+
+    async fn activity(&self) -> Result<Option<Activity>, Error> {
+        with_timeout("cannot read what pods have tried to reach".to_owned(), self.admin().activity()).await.map(Some)
+    }
+
+    async fn forget_activity(&self) -> Result<(), Error> {
+        with_timeout("cannot empty the record of connections".to_owned(), self.admin().forget_activity()).await
     }
 
     async fn late_images(&self) -> Result<Supplies, Error> {

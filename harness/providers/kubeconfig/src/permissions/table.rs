@@ -31,8 +31,8 @@ const ALWAYS: &[Row] = &[
     (&["list"], "storage.k8s.io", "storageclasses", ""),
     (&["list"], "storage.k8s.io", "csidrivers", ""),
     (&["list"], "networking.k8s.io", "ingressclasses", ""),
-    // The addresses that clients connect to.
-    (&["get"], "", "services", ""),
+    // The addresses that clients and pods connect to.
+    (&["get", "list"], "", "services", ""),
     // The system's namespaces, certificates and Secrets; Gauntlet's clients and the policies that admit them.
     (&OWNED, "", "namespaces", ""),
     (&["watch"], "", "namespaces", ""),
@@ -58,11 +58,10 @@ const DRAINS: &[Row] = &[
 /// Running the node agent on every node.
 const AGENTS: &[Row] = &[(&OWNED, "apps", "daemonsets", "")];
 
-/// Ephemeral containers in running pods; pods beside them, owned by a ConfigMap of Gauntlet's; and Service lookups.
+/// Ephemeral containers in running pods, and pods beside them, owned by a ConfigMap of Gauntlet's.
 const ENTERS: &[Row] = &[
     (&["patch"], "", "pods", "ephemeralcontainers"),
     (&OWNED, "", "configmaps", ""),
-    (&["get", "list"], "", "services", ""),
     (&["get"], "batch", "cronjobs", ""),
     (&["get"], "batch", "jobs", ""),
 ];

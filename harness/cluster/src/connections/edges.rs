@@ -1,0 +1,163 @@
+//! Turns what addresses have tried into edges between workloads. A policy is named only if no attempt passed, and its rules deny
+//! the connection. Pure.
+
+use embedded_traffic::activity::{Activity, Attempt};
+use gauntlet_core::connections::policies::{End, Policies, Subject};
+use gauntlet_core::connections::{Edge, Graph, Peer};
+use gauntlet_core::contract::network::Protocol;
+use gauntlet_core::manifests::selector::service_selects;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, list, target_port};
+use gauntlet_core::{Finding, findings};
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+findings! {
+    Dropped { to: String, port: u16, protocol: Protocol, by: String } = "connection-dropped"
+        => format!("its connections to {to} on port {port}/{protocol} were dropped by {by}");
+    NoSuchPort { service: String, port: u16 } = "no-such-port"
+        => format!("it called port {port} of Service {service}, which has no such port");
+    pub NotResolved { name: String } = "name-not-resolved" => format!("it looked up the name {name}, which does not resolve");
+    Denied { request: String, account: String } = "request-denied"
+        => format!("the API denied its request to {request}, as ServiceAccount {account}");
+}
+
+/// Generated names keep at least this much of their workload's name.
+const KEPT_OF_NAME: usize = 50;
+
+/// The objects of a cluster, by their addresses.
+pub(super) struct Live<'a> {
+    objects: &'a [Manifest],
+    /// The pods of the deployment, each with its workload.
+    pods: BTreeMap<IpAddr, (Workload<'a>, Peer)>,
+    policies: Policies,
+}
+
+impl<'a> Live<'a> {
+    pub fn new(objects: &'a [Manifest], workloads: &[Workload<'_>]) -> Self {
+        let pods = objects.iter().filter_map(Workload::of_pod).filter(|pod| pod.spec()["hostNetwork"] != true);
+        let mut pods: Vec<Workload<'a>> = pods.collect();
+        // A pod that has ended still shows its address, which a running one may have by now.
+        pods.sort_by_key(|pod| pod.manifest.object["status"]["phase"] == "Running");
+        let pods = pods.into_iter().filter_map(|pod| {
+            let address = pod.manifest.object["status"]["podIP"].as_str()?.parse().ok()?;
+            let owner = workloads.iter().filter(|it| owns(it, &pod)).max_by_key(|it| it.name.len())?;
+            Some((address, (pod, Peer::of(owner.manifest))))
+        });
+        Self { objects, pods: pods.collect(), policies: Policies::of(objects.iter().map(|it| &it.object)) }
+    }
+
+    pub fn one_pod_of_each(&self) -> Vec<&'a Manifest> {
+        let running = self.pods.values().filter(|(pod, _)| pod.manifest.object["status"]["phase"] == "Running");
+        running.map(|(pod, owner)| (owner, pod.manifest)).collect::<BTreeMap<_, _>>().into_values().collect()
+    }
+
+    pub fn graph(&self, activity: &Activity) -> Graph {
+        let mut graph = Graph::default();
+        graph.add(activity.attempts.iter().filter_map(|attempt| self.of_attempt(attempt)));
+        for (from, name) in &activity.unresolved {
+            graph.add(self.edge(*from, Peer::host(name), None, Some(NotResolved { name: name.clone() }.into())));
+        }
+        for (from, request) in &activity.denied {
+            let account = self.pods.get(from).and_then(|(pod, _)| pod.spec()["serviceAccountName"].as_str());
+            let denied = Denied { request: request.clone(), account: account.unwrap_or("default").to_owned() };
+            graph.add(self.edge(*from, Peer::api_server(), None, Some(denied.into())));
+        }
+        graph
+    }
+
+    fn edge(&self, from: IpAddr, to: Peer, port: Option<u16>, obstacle: Option<Finding>) -> Option<Edge> {
+        let from = self.pods.get(&from)?.1.clone();
+        Some(Edge { from, to, port, setting: None, is_observed: true, obstacles: Vec::from_iter(obstacle) })
+    }
+
+    fn of_attempt(&self, attempt: &Attempt) -> Option<Edge> {
+        let (address, port) = (attempt.to.ip(), attempt.to.port());
+        let text = address.to_string();
+        if let Some((_, owner)) = self.pods.get(&address) {
+            let obstacle = self.dropped(attempt, owner, &self.end(address), port);
+            return self.edge(attempt.from, owner.clone(), Some(port), obstacle).filter(|_| address != attempt.from);
+        }
+        if let Some(service) = self.objects.iter().find(|it| it.object["spec"]["clusterIP"] == text) {
+            return self.through(service, attempt);
+        }
+        if self.objects.iter().flat_map(|it| list(&it.object, "endpoints")).any(|it| it["addresses"][0] == text) {
+            let obstacle = self.dropped(attempt, &Peer::api_server(), &self.end(address), port);
+            return self.edge(attempt.from, Peer::api_server(), None, obstacle);
+        }
+        // Other addresses may be those of pods that are gone.
+        let dns = End { pod: Some(Subject::dns()), address: Some(address) };
+        let obstacle = self.dropped(attempt, &Peer::dns(), &dns, port).filter(|_| port == 53)?;
+        self.edge(attempt.from, Peer::dns(), Some(port), Some(obstacle))
+    }
+
+    fn through(&self, service: &Manifest, attempt: &Attempt) -> Option<Edge> {
+        let (spec, port, peer) = (&service.object["spec"], attempt.to.port(), Peer::of(service));
+        let Some(entry) = list(spec, "ports").find(|it| it["port"] == port) else {
+            let obstacle = NoSuchPort { service: service.name().to_owned(), port };
+            return self.edge(attempt.from, peer, Some(port), Some(obstacle.into()));
+        };
+        let behind = self.pods.iter().find_map(|(address, (pod, owner))| {
+            let is_behind = pod.namespace == service.namespace() && service_selects(&spec["selector"], &pod.labels());
+            pod.port(target_port(entry)).filter(|_| is_behind).map(|port| (*address, owner, port))
+        });
+        let Some((address, owner, port)) = behind else {
+            let port = Some(port).filter(|_| peer != Peer::api_server());
+            return self.edge(attempt.from, peer, port, None);
+        };
+        self.edge(attempt.from, owner.clone(), Some(port), self.dropped(attempt, owner, &self.end(address), port))
+    }
+
+    fn end(&self, address: IpAddr) -> End {
+        End { pod: self.pods.get(&address).map(|(pod, _)| Subject::of(&pod.manifest.object)), address: Some(address) }
+    }
+
+    fn dropped(&self, attempt: &Attempt, peer: &Peer, to: &End, port: u16) -> Option<Finding> {
+        if attempt.has_passed {
+            return None;
+        }
+        let protocol = if attempt.is_udp { Protocol::Udp } else { Protocol::Tcp };
+        let by = self.policies.denial(&self.end(attempt.from), to, port, protocol)?;
+        Some(Dropped { to: peer.to_string(), port, protocol, by }.into())
+    }
+}
+
+fn owns(workload: &Workload<'_>, pod: &Workload<'_>) -> bool {
+    let labels = pod.labels();
+    workload.namespace == pod.namespace
+        && pod.name.starts_with(workload.name.get(..KEPT_OF_NAME).unwrap_or(workload.name))
+        && workload.labels().iter().all(|(key, value)| labels.get(key) == Some(value))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::yaml;
+
+    const SHOP: &str = "
+{kind: Pod, metadata: {name: web, labels: {app: web}}, status: {podIP: 10.0.0.1}}
+---
+{kind: Pod, metadata: {name: db, labels: {app: db}}, status: {podIP: 10.0.0.2}}
+---
+{kind: Service, metadata: {name: db}, spec: {clusterIP: 10.1.0.1, selector: {app: db}, ports: [{port: 80, targetPort: 8080}]}}
+---
+{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: only}, spec: {ingress: [{ports: [{port: 8080}]}]}}";
+
+    #[test]
+    fn a_policy_is_named_only_if_it_denies_an_attempt_that_did_not_pass() {
+        let objects = Manifest::rendered(&yaml::parse_all("shop.yaml", SHOP).unwrap());
+        let live = Live::new(&objects, &Vec::from_iter(objects.iter().filter_map(Workload::of_pod)));
+        for (to, has_passed, expected) in [
+            ("10.0.0.2:81", false, "Pod db 81 connection-dropped"),
+            ("10.0.0.2:81", true, "Pod db 81"),
+            ("10.0.0.2:8080", false, "Pod db 8080"),
+            ("10.1.0.1:80", true, "Pod db 8080"),
+            ("10.1.0.1:81", false, "Service db 81 no-such-port"),
+        ] {
+            let attempt = Attempt { from: [10, 0, 0, 1].into(), to: to.parse().unwrap(), is_udp: false, has_passed };
+            let edge = live.of_attempt(&attempt).unwrap();
+            let codes: String = edge.obstacles.iter().map(|it| it.code.as_str()).collect();
+            assert_eq!(format!("{} {} {codes}", edge.to, edge.port.unwrap()).trim(), expected);
+        }
+    }
+}

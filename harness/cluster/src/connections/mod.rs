@@ -1,0 +1,65 @@
+//! The connections that pods really open.
+//!
+//! - `sockets`: a sample of them, for clusters that keep no record
+//! - `edges`: from addresses to workloads, and from failures to their causes
+
+mod edges;
+mod sockets;
+
+pub use edges::NotResolved;
+
+use crate::access::Access;
+use crate::agent_pod::AGENT_LABEL;
+use crate::provider::Cluster;
+use gauntlet_core::Error;
+use gauntlet_core::connections::{Graph, declared};
+use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::{Manifest, Manifests};
+use k8s_openapi::api::core::v1::{Namespace, Pod, Service};
+use k8s_openapi::api::discovery::v1::EndpointSlice;
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use kube::api::{Api, ListParams};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::fmt::Debug;
+
+/// The calls that the pods of these manifests have tried since [`Cluster::forget_activity`].
+///
+/// # Errors
+/// The cluster does not answer.
+pub async fn observed(cluster: &dyn Cluster, manifests: &Manifests<'_>) -> Result<Graph, Error> {
+    let workloads = declared::workloads(manifests);
+    let namespaces = workloads.iter().map(|workload| workload.namespace).collect();
+    let objects = Manifest::rendered(&objects(cluster.access(), namespaces).await?);
+    let live = edges::Live::new(&objects, &workloads);
+    let activity = match cluster.activity().await? {
+        Some(activity) => activity,
+        None => sockets::sample(cluster.access(), live.one_pod_of_each()).await,
+    };
+    Ok(live.graph(&activity))
+}
+
+/// The objects that give addresses their meaning.
+async fn objects(access: &Access, namespaces: BTreeSet<&str>) -> Result<Vec<Value>, Error> {
+    let client = || access.client.clone();
+    let mut objects = list::<Namespace>(Api::all(client())).await?;
+    for namespace in &namespaces {
+        objects.extend(list::<Pod>(Api::namespaced(client(), namespace)).await?);
+        objects.extend(list::<Service>(Api::namespaced(client(), namespace)).await?);
+        objects.extend(list::<NetworkPolicy>(Api::namespaced(client(), namespace)).await?);
+    }
+    // Without the permission to read these, calls to the API server are left out.
+    let (service, slice) =
+        (Api::<Service>::namespaced(client(), "default"), Api::<EndpointSlice>::namespaced(client(), "default"));
+    objects.extend(service.get("kubernetes").await.ok().map(|it| json!(it)));
+    objects.extend(slice.get("kubernetes").await.ok().map(|it| json!(it)));
+    Ok(objects)
+}
+
+/// All but Gauntlet's own.
+async fn list<K: Clone + Debug + DeserializeOwned + Serialize>(api: Api<K>) -> Result<Vec<Value>, Error> {
+    let listed = api.list(&ListParams::default().labels(&format!("!{AGENT_LABEL}"))).await;
+    Ok(listed.with_context(|| "cannot list the peers of connections")?.items.iter().map(|it| json!(it)).collect())
+}

@@ -1,0 +1,108 @@
+//! Keeps the graph of connections of a deployment on a cluster, and names the calls that failed when something does not pass.
+
+use crate::bus::Emitter;
+use crate::release::Release;
+use gauntlet_cluster::{Cluster, connections};
+use gauntlet_core::connections::{Edge, Graph, Peer, declared};
+use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::{Capability, Error, Event, Finding, Info, findings};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+findings! {
+    FailedCall { caller: String, obstacle: Finding } = "failed-call" => format!("possible cause: {caller}: {obstacle}");
+}
+
+/// The most failed calls that are named for one failure. The page has all.
+const NAMED: usize = 8;
+
+const READ_WITHIN: Duration = Duration::from_secs(15);
+
+pub(crate) struct Connections {
+    cluster: Arc<dyn Cluster>,
+    manifests: Vec<Manifest>,
+    emitter: Emitter,
+    graph: Mutex<Graph>,
+}
+
+impl Connections {
+    /// Begins with the calls that the settings declare.
+    pub fn new(cluster: Arc<dyn Cluster>, release: &Release, emitter: Emitter) -> Self {
+        // As rendered, since stand-ins have other arguments; and what operators have created.
+        let created = release.deployed.get(release.objects.len()..).unwrap_or_default();
+        let manifests = Manifest::rendered(&[release.system.known_objects(), created].concat());
+        let graph = declared::graph(&Manifests::of(&manifests));
+        let connections = Self { cluster, manifests, emitter, graph: Mutex::default() };
+        connections.add(graph.edges().to_vec());
+        connections
+    }
+
+    pub fn graph(&self) -> Graph {
+        self.graph.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    fn add(&self, edges: Vec<Edge>) {
+        let mut graph = self.graph.lock().unwrap_or_else(PoisonError::into_inner);
+        let before = graph.clone();
+        graph.add(edges);
+        if *graph != before {
+            self.emitter.emit(Event::Connections { graph: graph.clone() });
+        }
+    }
+
+    /// The calls that pods have tried since the previous scenario ended, or else since they started.
+    pub async fn observed(&self) -> Result<Graph, Error> {
+        let manifests = Manifests::of(&self.manifests);
+        let read = tokio::time::timeout(READ_WITHIN, connections::observed(self.cluster.as_ref(), &manifests)).await;
+        let read = read.unwrap_or_else(|_| Err(Error::harness("the cluster does not answer")));
+        read.map_err(|error| error.doing("cannot read the connections of pods"))
+    }
+
+    /// Adds the calls of an undisturbed deployment to the graph.
+    pub async fn record(&self, has_failed: bool) {
+        let edges = self.edges().await;
+        if has_failed {
+            self.explain(&edges);
+        }
+        self.add(edges);
+    }
+
+    /// To be called before diagnostics are collected, which look up names from inside pods.
+    pub async fn after_scenario(&self, info: Info, has_failed: bool) {
+        // Gauntlet's probes from inside pods cannot be distinguished from the pods' own calls.
+        if info.needs.contains(&Capability::EnterPods) {
+            return;
+        }
+        if info.disturbs_nothing {
+            self.record(has_failed).await;
+        } else if has_failed {
+            let mut edges = self.edges().await;
+            // Diagnostics may have been collected during a fault.
+            edges.retain(|edge| edge.to != Peer::dns());
+            self.explain(&edges);
+        }
+    }
+
+    /// Keeps what a scenario has caused from the next one.
+    pub async fn forget(&self) {
+        self.cluster.forget_activity().await.unwrap_or_else(|error| self.note(&error));
+    }
+
+    async fn edges(&self) -> Vec<Edge> {
+        self.observed().await.inspect_err(|error| self.note(error)).unwrap_or_default().edges().to_vec()
+    }
+
+    fn explain(&self, edges: &[Edge]) {
+        let calls = edges.iter().flat_map(|edge| {
+            edge.obstacles
+                .iter()
+                .map(|obstacle| FailedCall { caller: edge.from.to_string(), obstacle: obstacle.clone() })
+        });
+        calls.take(NAMED).for_each(|call| self.emitter.emit(Event::Remark { remark: call.into() }));
+    }
+
+    /// No verdict depends on the graph.
+    fn note(&self, error: &Error) {
+        self.emitter.emit(Event::Note { scenario: None, text: error.to_string() });
+    }
+}
