@@ -2,7 +2,7 @@
 
 use gauntlet_core::findings;
 use gauntlet_core::words::list;
-use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
+use k8s_openapi::api::core::v1::{Container, ContainerStatus, Pod, PodSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use serde::Serialize;
@@ -92,6 +92,12 @@ pub struct Restart {
     pub before: i32,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub now: Option<i32>,
+}
+
+/// The containers that run together: the regular ones, and init containers with `restartPolicy: Always`.
+pub fn containers_and_sidecars(spec: &PodSpec) -> impl Iterator<Item = &Container> {
+    let sidecars = spec.init_containers.iter().flatten().filter(|it| it.restart_policy.as_deref() == Some("Always"));
+    spec.containers.iter().chain(sidecars)
 }
 
 #[cfg(test)]

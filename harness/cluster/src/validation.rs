@@ -1,4 +1,4 @@
-//! Asks an API server that runs nothing which objects it refuses, by creating them as `kubectl create` would.
+//! Asks an API server that runs nothing which objects it refuses and how it defaults the others, by creating them.
 
 use crate::Kubernetes;
 use crate::access::{Access, error_message};
@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use futures::{StreamExt, TryStreamExt};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::lint::Refusals;
+use gauntlet_core::lint::Answers;
 use gauntlet_core::manifests::is_of_kubernetes;
 use kube::discovery::{Discovery, Scope};
 use serde_json::{Map, Value, json};
@@ -18,7 +18,7 @@ use std::net::IpAddr;
 #[async_trait]
 pub trait Validator: Send + Sync {
     /// What an API server of that version, or of its own choice, says of these objects.
-    async fn refusals(&self, objects: &[Value], version: Option<Kubernetes>) -> Refusals;
+    async fn answers(&self, objects: &[Value], version: Option<Kubernetes>) -> Answers;
 }
 
 /// Kinds that others depend on, in the order in which they are created.
@@ -39,14 +39,14 @@ const TRIED: [&str; 6] = [
 /// How many requests are sent at once. The server holds each for two seconds if its kind was just defined.
 const AT_ONCE: usize = 64;
 
-/// The objects that the server refuses. Namespaces and RuntimeClasses that they name are assumed to exist. Objects of
+/// The answer to each object. Namespaces and RuntimeClasses that they name are assumed to exist. Objects of
 /// undefined custom kinds are skipped, and duplicates are not reported.
 ///
 /// # Errors
 /// The server does not answer.
-pub async fn refusals(access: &Access, objects: &[Value]) -> Refusals {
+pub async fn answers(access: &Access, objects: &[Value]) -> Answers {
     let stage = |object: &Value| FIRST.iter().position(|kinds| kinds.iter().any(|kind| object["kind"] == *kind));
-    let (mut refused, mut kinds) = (Vec::new(), discover(access).await?);
+    let (mut all, mut kinds) = (vec![Ok(Value::Null); objects.len()], discover(access).await?);
     for current in [Some(0), Some(1), None] {
         // Services claim node ports, so the same one must be refused each time.
         let due = objects.iter().enumerate().filter(|(_, object)| stage(object) == current);
@@ -55,21 +55,20 @@ pub async fn refusals(access: &Access, objects: &[Value]) -> Refusals {
             let mut requests = Vec::new();
             for (at, object) in objects {
                 let kinds = &kinds;
-                requests.push(async move { Ok::<_, Error>(submit(access, kinds, object).await?.map(|why| (at, why))) });
+                requests.push(async move { Ok::<_, Error>((at, submit(access, kinds, object).await?)) });
             }
             let answers: Vec<_> = futures::stream::iter(requests).buffered(at_once).try_collect().await?;
-            refused.extend(answers.into_iter().flatten());
+            answers.into_iter().for_each(|(at, answer)| all[at] = answer);
         }
         if current == Some(0) {
             kinds = discover(access).await?;
             for object in assumed(objects) {
                 // An invalid name is reported for the objects that use it.
-                submit(access, &kinds, &object).await?;
+                let _ = submit(access, &kinds, &object).await?;
             }
         }
     }
-    refused.sort();
-    Ok(refused)
+    Ok(all)
 }
 
 async fn discover(access: &Access) -> Result<Discovery, Error> {
@@ -107,31 +106,36 @@ fn for_any_network(service: &Value) -> Value {
     service
 }
 
-/// The server's reason for refusing an object.
-async fn submit(access: &Access, kinds: &Discovery, object: &Value) -> Result<Option<String>, Error> {
+/// An object as the server stores it, or its reason for refusing it.
+async fn submit(access: &Access, kinds: &Discovery, object: &Value) -> Result<Result<Value, String>, Error> {
     let [version, kind] = ["apiVersion", "kind"].map(|key| object[key].as_str().unwrap_or_default());
     let Ok((resource, capabilities)) = resolve(kinds, object) else {
         let group = version.split_once('/').map_or("", |(group, _)| group);
         let is_known = is_of_kubernetes(group) || kinds.has_group(group);
-        return Ok(is_known.then(|| format!("no matches for kind \"{kind}\" in version \"{version}\"")));
+        return Ok(if is_known {
+            Err(format!("no matches for kind \"{kind}\" in version \"{version}\""))
+        } else {
+            Ok(Value::Null)
+        });
     };
     let is_namespaced = capabilities.scope == Scope::Namespaced;
     let namespace = object["metadata"]["namespace"].as_str().filter(|name| !name.is_empty()).unwrap_or("default");
     if is_namespaced && !namespace.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-') {
-        return Ok(Some(format!("invalid namespace \"{namespace}\"")));
+        return Ok(Err(format!("invalid namespace \"{namespace}\"")));
     }
     let url = api_for(access, &resource, is_namespaced.then_some(namespace), is_namespaced).resource_url().to_owned();
     if kind == "CustomResourceDefinition" {
-        return define(access, &url, object).await;
+        return Ok(define(access, &url, object).await?.map_or(Ok(Value::Null), Err));
     }
     let object = if (version, kind) == ("v1", "Service") { &for_any_network(object) } else { object };
     match send(access, http::Method::POST, &url, object, TRIED.contains(&kind)).await? {
         // Pod Security Admission validates and enforces the labels of the built-in namespaces too.
-        Some((409, _)) if kind == "Namespace" => {
+        Err((409, _)) if kind == "Namespace" => {
             let url = format!("{url}/{}", object["metadata"]["name"].as_str().unwrap_or_default());
-            Ok(send(access, http::Method::PUT, &url, object, false).await?.map(|(_, message)| message))
+            Ok(send(access, http::Method::PUT, &url, object, false).await?.map_err(|(_, message)| message))
         }
-        refusal => Ok(refusal.filter(|(code, _)| *code != 409).map(|(_, message)| message)),
+        Err((409, _)) => Ok(Ok(Value::Null)),
+        answer => Ok(answer.map_err(|(_, message)| message)),
     }
 }
 
@@ -140,31 +144,31 @@ async fn define(access: &Access, url: &str, definition: &Value) -> Result<Option
     let mut refusal = None;
     let mut plain = definition.clone();
     if plain["spec"].is_object() && !plain["spec"]["conversion"].is_null() {
-        refusal = send(access, http::Method::POST, url, definition, true).await?;
+        refusal = send(access, http::Method::POST, url, definition, true).await?.err();
         plain["spec"]["conversion"] = Value::Null;
     }
-    Ok(match send(access, http::Method::POST, url, &plain, false).await?.or(refusal) {
+    Ok(match send(access, http::Method::POST, url, &plain, false).await?.err().or(refusal) {
         Some((409, _)) => None,
         Some((_, message)) => Some(message),
         None => await_served(access, definition).await.err(),
     })
 }
 
-/// The status code and the message if the server refuses the request.
+/// The stored object, or the status code and the message of a refusal.
 async fn send(
     access: &Access,
     method: http::Method,
     url: &str,
     object: &Value,
     is_dry: bool,
-) -> Result<Option<(u16, String)>, Error> {
+) -> Result<Result<Value, (u16, String)>, Error> {
     let doing = || "cannot ask the API server";
     let uri = format!("{url}?fieldValidation=Strict{}", if is_dry { "&dryRun=All" } else { "" });
     let request = http::Request::builder().method(method).uri(uri).header("content-type", "application/json");
     match access.client.request_text(request.body(object.to_string().into_bytes()).with_context(doing)?).await {
-        Ok(_) => Ok(None),
+        Ok(text) => Ok(Ok(serde_json::from_str(&text).with_context(doing)?)),
         Err(kube::Error::Api(status)) if status.code <= 500 && ![401, 429].contains(&status.code) => {
-            Ok(Some((status.code, status.message)))
+            Ok(Err((status.code, status.message)))
         }
         Err(error) => Err(Error::harness(error_message(&error)).doing(doing())),
     }

@@ -20,6 +20,14 @@ pub fn is_subdomain(name: &str) -> bool {
     name.len() <= SUBDOMAIN && name.split('.').all(is_label)
 }
 
+/// Whether a host of an Ingress matches a name. Its `*` stands for one label.
+pub fn matches_host(host: &str, name: &str) -> bool {
+    match host.strip_prefix("*.") {
+        Some(domain) => name.split_once('.').is_some_and(|(_, rest)| rest.eq_ignore_ascii_case(domain)),
+        None => host.eq_ignore_ascii_case(name),
+    }
+}
+
 /// Converts text to the closest DNS label; `None` if it has no usable letter or digit.
 pub fn label_of(text: &str) -> Option<String> {
     let words = text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());

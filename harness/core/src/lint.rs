@@ -161,6 +161,18 @@ const SET_BY_CONTROLLERS: [&str; 5] =
 /// The index and the message of each object that an API server refuses, or why none could be asked.
 pub type Refusals = Result<Vec<(usize, String)>, Error>;
 
+/// Each object as an API server stores it or the reason for refusing it, or why none could be asked. A skipped one is null.
+pub type Answers = Result<Vec<Result<serde_json::Value, String>>, Error>;
+
+/// The refusals among these answers.
+///
+/// # Errors
+/// No API server could be asked.
+pub fn refusals(answers: &Answers) -> Refusals {
+    let answers = answers.as_ref().map_err(Error::clone)?.iter().enumerate();
+    Ok(answers.filter_map(|(at, answer)| Some((at, answer.as_ref().err()?.clone()))).collect())
+}
+
 /// The result of `gauntlet lint` and of `deployment.manifests`.
 #[derive(Debug)]
 pub struct Findings<'a> {

@@ -50,8 +50,6 @@ pub struct Info {
     pub disturbs_nothing: bool,
     /// It runs the contract's migration, whose source overlay is then the default of `--from`.
     pub migrates: bool,
-    /// It checks the manifests with the refusals of an API server, which is started for that.
-    pub asks_api_server: bool,
 }
 
 impl Info {
@@ -68,7 +66,6 @@ impl Info {
         may_reach_outside: false,
         disturbs_nothing: false,
         migrates: false,
-        asks_api_server: false,
     };
 }
 

@@ -5,8 +5,8 @@ use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
-use gauntlet_core::lint::Refusals;
 use gauntlet_core::{CheckResult, Contract, Error, Finding, Info, Subject};
+use gauntlet_core::lint::Answers;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -35,12 +35,17 @@ pub trait Scenario: Send + Sync {
         &[]
     }
 
+    /// Whether [`Self::check_manifests`] needs the answers of an API server, which is then started for it.
+    fn asks_api_server(&self, _deployment: Deployment<'_>, _objects: &[Value]) -> bool {
+        false
+    }
+
     /// Checks the rendered manifests alone. A scenario that returns results needs no cluster and is never run on one.
     fn check_manifests(
         &self,
         _deployment: Deployment<'_>,
         _objects: &[Value],
-        _refusals: &Refusals,
+        _answers: &Answers,
     ) -> Option<Vec<CheckResult>> {
         None
     }

@@ -77,14 +77,15 @@ impl Shared {
 
     /// The results of a scenario that only checks the manifests.
     pub async fn check_manifests(&self, planned: &Planned) -> Option<Vec<CheckResult>> {
-        let refusals = match planned.scenario.info().asks_api_server {
+        let deployment = self.options.system.deployment()?;
+        let answers = match planned.scenario.asks_api_server(deployment, &self.rendered) {
             true => {
-                let asked = self.options.validator.refusals(&self.rendered, planned.kubernetes);
+                let asked = self.options.validator.answers(&self.rendered, planned.kubernetes);
                 self.interrupted.run_until_cancelled(asked).await.unwrap_or_else(|| Err(Error::harness("interrupted")))
             }
             false => Ok(vec![]),
         };
-        planned.scenario.check_manifests(self.options.system.deployment()?, &self.rendered, &refusals)
+        planned.scenario.check_manifests(deployment, &self.rendered, &answers)
     }
 
     /// Queues the scenarios of the next version of Kubernetes, on which a deployment that did not start is tried again.

@@ -87,7 +87,7 @@ pub async fn lint(arguments: &LintArgs) -> Result<ExitCode, Error> {
 async fn ask(server: Option<ControlPlane>, manifests: &[Manifest]) -> Refusals {
     let Some(server) = server else { return Ok(vec![]) };
     let objects: Vec<_> = manifests.iter().map(|manifest| manifest.object.clone()).collect();
-    server.refusals(&objects, None).await
+    lint::refusals(&server.answers(&objects, None).await)
 }
 
 /// Prints the mistakes, and writes them to the files that the arguments name.

@@ -89,6 +89,7 @@ live_test::main_of_waiting_tests![
     init::accept_requires_an_existing_proposal,
     init::a_folder_of_manifests_gets_a_kustomization_that_refers_to_them,
     remarks::mismatches_with_contract_or_cluster_are_reported_before_a_cluster_starts,
+    remarks::an_omitted_field_has_the_default_of_the_api_server,
     remarks::a_contract_without_promises_is_compared_with_the_manifests_too,
     setup_fails::a_failure_to_start_names_the_policy_the_port_the_name_and_the_request,
     setup_fails::an_overlay_that_does_not_render_is_invalid_input,

@@ -50,3 +50,21 @@ pub fn a_contract_without_promises_is_compared_with_the_manifests_too() {
     assert!(ended.stderr.contains("web (replicas: 2, promised 3)"), "{}", ended.stderr);
     assert!(!ended.stderr.contains("bring up the cluster"), "{}", ended.stderr);
 }
+
+pub fn an_omitted_field_has_the_default_of_the_api_server() {
+    live_test::only_when_asked();
+    live_test::require_root();
+    let place = Place::new();
+    let service =
+        "{apiVersion: v1, kind: Service, metadata: {name: web, namespace: shop}, spec: {ports: [{port: 80}]}}";
+    std::fs::write(place.path("shop.yaml"), service).expect("the manifests can be written");
+    for (affinity, code) in [("None", 0), ("ClientIP", 1)] {
+        let contract = format!(
+            "name: shop\noverlays: {{base: {{path: shop.yaml}}}}\npromises: [{{id: affinity, says: As stated}}]\n\
+             objects: [{{kind: Service, has: {{spec: {{sessionAffinity: {affinity}}}}}, promise: affinity}}]\n"
+        );
+        std::fs::write(place.path("system.yaml"), contract).expect("the contract can be written");
+        let ended = place.gauntlet(&["run", ".", "--only", "deployment.conformance"]);
+        assert_eq!(ended.code, code, "{}{}", ended.stdout, ended.stderr);
+    }
+}

@@ -25,7 +25,7 @@ findings! {
 /// Records whether the scale-up rate so far is as promised. `loaded` is the time in `history` by which the autoscaler
 /// had seen the load.
 pub fn check(ctx: &ScenarioContext, target: &Target, history: &ReplicaHistory, loaded: Duration) {
-    let promised = target.promised_rules(ctx.deployment(), "scaleUp");
+    let promised = target.promised_rules(ctx, "scaleUp");
     let Some((promise, rules)) = promised.filter(|(_, rules)| !is_disabled(rules)) else { return };
     let mut check = target.check(ctx, SCALE_UP_PACE);
     check.promise = promise.to_owned();

@@ -132,7 +132,7 @@ impl Case {
             expectation::SCALES_DOWN.id.clone_into(&mut check.promise);
         }
         let mut promised = &Value::Null;
-        if let Some((promise, rules)) = target.promised_rules(ctx.deployment(), "scaleDown") {
+        if let Some((promise, rules)) = target.promised_rules(ctx, "scaleDown") {
             check.promise = promise.to_owned();
             promised = rules;
         }

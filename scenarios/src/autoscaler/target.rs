@@ -4,6 +4,7 @@ use gauntlet_chaos::load::Scaled;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::conformance::identity;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::duration::micros;
@@ -105,10 +106,12 @@ impl Target {
     }
 
     /// The promise id and the contract's `scaleUp` or `scaleDown` rules for `spec.behavior`.
-    pub fn promised_rules<'a>(&self, deployment: Deployment<'a>, direction: &str) -> Option<(&'a str, &'a Value)> {
-        let is_it = |object: &&ObjectFields| {
-            object.name.as_ref().is_none_or(|name| *name == self.autoscaler)
-                && object.namespace.as_ref().is_none_or(|namespace| namespace.value == self.scaled.namespace)
+    pub fn promised_rules<'a>(&self, ctx: &'a ScenarioContext, direction: &str) -> Option<(&'a str, &'a Value)> {
+        let (deployment, all) = (ctx.deployment(), Manifest::rendered(ctx.deployed_objects()));
+        let manifests = Manifests::of(&all);
+        let is_it = |entry: &&ObjectFields| {
+            let found = identity::objects(deployment, &manifests, entry);
+            found.iter().any(|it| it.name() == self.autoscaler && it.namespace() == self.scaled.namespace)
         };
         deployment.objects().filter(is_it).find_map(|it| Some((it.promise.as_str(), it.scaling_rules(direction)?)))
     }

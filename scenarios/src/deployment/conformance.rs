@@ -4,7 +4,7 @@ use super::store_settings;
 use crate::driver;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::lint::Refusals;
+use gauntlet_core::lint::Answers;
 use gauntlet_core::{CheckResult, Error, Finding, Info, conformance, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use serde_json::Value;
@@ -28,7 +28,7 @@ impl Scenario for Conformance {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         // Without any object, each entry that can be compared is missing.
-        let compared = conformance::check(self.info().name, deployment, &[]);
+        let compared = conformance::check(self.info().name, deployment, &[], &Ok(vec![]));
         let settings = deployment.stores().flat_map(|store| driver::of(store).settings(deployment, store));
         if compared.is_empty() && settings.filter_map(|setting| setting.promise).next().is_none() {
             return Err(NothingToCompare.into());
@@ -43,14 +43,84 @@ impl Scenario for Conformance {
         Ok(vec![plan.judges(contexts).judges(sized.flat_map(|workload| &workload.replicas_promise))])
     }
 
-    fn check_manifests(&self, deployment: Deployment<'_>, objects: &[Value], _: &Refusals) -> Option<Vec<CheckResult>> {
+    fn asks_api_server(&self, deployment: Deployment<'_>, objects: &[Value]) -> bool {
+        conformance::depends_on_defaults(deployment, objects)
+    }
+
+    fn check_manifests(
+        &self,
+        deployment: Deployment<'_>,
+        objects: &[Value],
+        answers: &Answers,
+    ) -> Option<Vec<CheckResult>> {
         let name = self.info().name;
-        Some([conformance::check(name, deployment, objects), store_settings::check(name, deployment, objects)].concat())
+        let compared = conformance::check(name, deployment, objects, answers);
+        Some([compared, store_settings::check(name, deployment, objects)].concat())
     }
 }
 
 impl Conformance {
     async fn run(&self, _ctx: &ScenarioContext) -> Result<(), Error> {
         Err(Error::harness("this scenario is decided by the manifests alone"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::systems;
+    use gauntlet_core::accepted::counted;
+    use gauntlet_core::{Outcome, yaml};
+    use std::collections::BTreeMap;
+
+    /// The worst outcome, the object, and the changes.
+    type Variant = (String, String, BTreeMap<String, Value>);
+
+    /// Applies a change as the head of `variants.yaml` describes it.
+    fn change(object: &mut Value, original: &Value, path: &str, value: &Value) {
+        let pointer =
+            |path: &str| format!("/{path}").replace("/C/", "/P/containers/0/").replace("/P/", "/spec/template/spec/");
+        let copied = value.as_str().and_then(|it| original.pointer(&pointer(it.strip_prefix('=')?)));
+        let path = pointer(path);
+        let (parent, key) = path.rsplit_once('/').unwrap();
+        match (object.pointer_mut(parent).expect(&path), copied.unwrap_or(value).clone()) {
+            (Value::Array(items), Value::Null) => drop(items.remove(key.parse().unwrap())),
+            (Value::Array(items), value) => items.insert(key.parse().unwrap(), value),
+            (Value::Object(fields), Value::Null) => drop(fields.remove(&key.replace("~1", "/")).expect(&path)),
+            (parent, value) => parent[key.replace("~1", "/")] = value,
+        }
+    }
+
+    #[test]
+    fn variants_are_judged_by_their_meaning() {
+        let table: BTreeMap<String, Vec<Variant>> =
+            yaml::parse("variants.yaml", include_str!("../../tests/variants.yaml")).unwrap();
+        for (of, variants) in table {
+            let (system, overlay) = of.split_once('/').unwrap();
+            let system = systems::load(system).unwrap();
+            let deployment = system.contract.deployment(Some(overlay)).unwrap();
+            let text = std::fs::read_to_string(system.folder.join(format!("rendered/{overlay}.yaml"))).unwrap();
+            let (rendered, (accepted, _)) = (yaml::parse_all(&of, &text).unwrap(), deployment.accepted("2026-01-01"));
+            for (expected, object, changes) in variants {
+                let (kind, name) = object.trim_start_matches('+').split_once('/').unwrap();
+                let at = rendered.iter().position(|it| it["kind"] == kind && it["metadata"]["name"] == name).unwrap();
+                let mut objects = rendered.clone();
+                objects.extend(object.starts_with('+').then(|| rendered[at].clone()));
+                changes.iter().for_each(|(path, value)| change(&mut objects[at], &rendered[at], path, value));
+                let results = Conformance.check_manifests(deployment, &objects, &Err(Error::harness("none"))).unwrap();
+                let mut results: Vec<_> = results.into_iter().map(|it| counted(&accepted, it)).collect();
+                results.retain(|it| it.outcome != Outcome::Held);
+                let has = |outcome| results.iter().any(|it| it.outcome == outcome);
+                let found = if has(Outcome::Broken) {
+                    "broken"
+                } else if has(Outcome::Unknown) {
+                    "default"
+                } else {
+                    "right"
+                };
+                assert_eq!(found, expected, "{of} {object} {changes:?}: {results:#?}");
+                assert_eq!(Conformance.asks_api_server(deployment, &objects), has(Outcome::Unknown), "{changes:?}");
+            }
+        }
     }
 }

@@ -5,7 +5,7 @@ use gauntlet_core::contract::prerequisites::Claim;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::{self, ACCEPTED, Expectation, REFERS};
 use gauntlet_core::finding::{AsExpected, by_name};
-use gauntlet_core::lint::{Findings, Mistake, Refusals};
+use gauntlet_core::lint::{Answers, Findings, Mistake};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, check_kinds, findings, lint};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
@@ -32,7 +32,6 @@ impl Scenario for Manifests {
             deadline: HumanDuration::from_secs(60),
             needs_contract: false,
             is_smoke_test: true,
-            asks_api_server: true,
             ..Info::USUAL
         }
     }
@@ -41,12 +40,17 @@ impl Scenario for Manifests {
         Ok(vec![Plan::new(|ctx| self.run(ctx))])
     }
 
+    fn asks_api_server(&self, _: Deployment<'_>, _: &[Value]) -> bool {
+        true
+    }
+
     fn check_manifests(
         &self,
         deployment: Deployment<'_>,
         objects: &[Value],
-        refusals: &Refusals,
+        answers: &Answers,
     ) -> Option<Vec<CheckResult>> {
+        let refusals = lint::refusals(answers);
         let mut manifests = Manifest::rendered(objects);
         manifests.extend(deployment.claims().map(claim));
         let Findings { mistakes, unchecked } = lint::check(&manifests, refusals.as_deref().unwrap_or_default());

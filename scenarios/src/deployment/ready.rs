@@ -22,7 +22,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::AsExpected;
-use gauntlet_core::lint::Refusals;
+use gauntlet_core::lint::Answers;
 use gauntlet_core::manifests::endpoint::{self, Endpoint, Members};
 use gauntlet_core::manifests::pod_template::Place;
 use gauntlet_core::manifests::selector;
@@ -108,7 +108,7 @@ impl Scenario for Ready {
     }
 
     /// No cluster brings up more replicas than the manifests ask for.
-    fn check_manifests(&self, deployment: Deployment<'_>, objects: &[Value], _: &Refusals) -> Option<Vec<CheckResult>> {
+    fn check_manifests(&self, deployment: Deployment<'_>, objects: &[Value], _: &Answers) -> Option<Vec<CheckResult>> {
         Some(conformance::too_few_replicas(self.info().name, deployment, objects)).filter(|broken| !broken.is_empty())
     }
 }

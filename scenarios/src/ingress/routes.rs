@@ -7,7 +7,7 @@ use super::kinds::{ROUTES_ANSWER, SLOW_RESPONSE_ARRIVES, WEBSOCKET_STAYS};
 use super::nginx::configuration;
 use super::promises::NoSilence;
 use super::proxy::Proxy;
-use super::table::{Owner, Route, routes, subject};
+use super::table::{Owner, Route, is_about, routes, subject};
 use super::termination::Termination;
 use super::timeouts::IDLE;
 use super::{affinity, credentials, results, settings, traefik};
@@ -164,7 +164,10 @@ async fn through_own_controller(ctx: &ScenarioContext, routes: &mut Vec<Route>) 
 
 /// Breaks the promises about Ingresses that have no route.
 fn record_absent(ctx: &ScenarioContext, routes: &[Route]) {
-    let absent = ctx.deployment().ingresses().filter(|entry| routes.iter().all(|it| it.ingress != entry.name.value));
+    let absent = ctx
+        .deployment()
+        .ingresses()
+        .filter(|entry| !routes.iter().any(|it| is_about(entry, ctx.deployed_objects(), (&it.namespace, &it.ingress))));
     let promised: BTreeSet<_> =
         absent.filter_map(|it| Some((it.name.as_str(), it.promise.as_ref()?.as_str()))).collect();
     for (name, promise) in promised {

@@ -237,7 +237,8 @@ pub fn is_judged(ctx: &ScenarioContext, host: &Host) -> bool {
         return promised.any(|it| it.host.as_deref() == Some(host.name.as_str()));
     }
     let is_made = deployment.certificates().any(|made| host.secrets.contains(&made.secret.value));
-    !is_made || promised.next().is_some()
+    // Gauntlet issues a certificate for the contract's hosts, and not for all that a rule with a wildcard serves.
+    !is_made || promised.any(|it| !host.name.starts_with('*') || it.host.as_ref() == Some(&host.name))
 }
 
 /// Why no Secret of a host has a certificate for it that clients accept; nothing where one has.

@@ -1,9 +1,10 @@
 //! The routes of Ingresses: which host and path lead to which port of which Service. Pure.
 
+use gauntlet_core::conformance::identity;
 use gauntlet_core::contract::policy::Ingress;
-use gauntlet_core::lint;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::{Finding, Subject, findings};
+use gauntlet_core::{dns, lint};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -76,18 +77,10 @@ pub fn subject(objects: &[Value], kind: &str, (namespace, name): Owner<'_>) -> S
     if same_name.count() > 1 { Subject::object(format!("{namespace}/{name}")) } else { Subject::object(name) }
 }
 
-/// Whether an entry of the contract is about this Ingress. Among several Ingresses of its name, the entry's host selects
-/// those with a rule for it. If it selects none, the entry is about all, so that its promises are still judged.
-pub fn is_about(entry: &Ingress, objects: &[Value], (namespace, name): Owner<'_>) -> bool {
-    if entry.name.value != name {
-        return false;
-    }
-    let Some(host) = &entry.host else { return true };
-    let is_for_host = |rule: &Value| rule["host"].as_str().is_some_and(|found| found.eq_ignore_ascii_case(host));
-    let same_name = objects.iter().filter(|object| object["kind"] == "Ingress" && object["metadata"]["name"] == name);
-    let selected: Vec<Value> =
-        same_name.filter(|object| list(&object["spec"], "rules").any(is_for_host)).cloned().collect();
-    selected.is_empty() || Manifest::rendered(&selected).iter().any(|ingress| ingress.namespace() == namespace)
+/// Whether an entry of the contract is about this Ingress.
+pub fn is_about(entry: &Ingress, objects: &[Value], ingress: Owner<'_>) -> bool {
+    let all = Manifest::rendered(objects);
+    identity::ingresses(&Manifests::of(&all), entry).iter().any(|it| (it.namespace(), it.name()) == ingress)
 }
 
 fn of_ingress(manifests: &Manifests<'_>, ingress: &Manifest) -> Vec<Route> {
@@ -126,7 +119,7 @@ fn of_ingress(manifests: &Manifests<'_>, ingress: &Manifest) -> Vec<Route> {
 
 /// An entry of `tls` without hosts is for all.
 fn has_certificate(spec: &Value, host: &Value) -> bool {
-    let is_it = |name: &Value| name.as_str().zip(host.as_str()).is_some_and(|(a, b)| a.eq_ignore_ascii_case(b));
+    let is_it = |name: &Value| name.as_str().zip(host.as_str()).is_some_and(|(a, b)| dns::matches_host(a, b));
     list(spec, "tls").any(|entry| list(entry, "hosts").next().is_none() || list(entry, "hosts").any(is_it))
 }
 

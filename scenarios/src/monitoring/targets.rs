@@ -5,10 +5,11 @@
 
 use super::discovery::{self, Discovered};
 use super::relabelings;
+use crate::running;
 use crate::unimplemented::{self, Setting};
 use gauntlet_core::contract::policy::{self, Discovery};
 use gauntlet_core::manifests::selector::selects;
-use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_core::manifests::{Manifest, list, target_port};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::discovery::v1::{Endpoint, EndpointPort, EndpointSlice};
 use kube::ResourceExt;
@@ -187,6 +188,8 @@ fn of_service(monitor: &Manifest, service: &Manifest, endpoint: &Value, live: &L
         let port = slice.ports.iter().flatten().find(|port| {
             port.name.as_deref().unwrap_or_default() == port_name
                 || endpoint["targetPort"].as_i64() == port.port.map(i64::from)
+                || list(&service.object["spec"], "ports")
+                    .any(|it| it["name"].as_str() == port.name.as_deref() && *target_port(it) == endpoint["targetPort"])
         });
         slice.endpoints.iter().flatten().filter_map(|behind| to_target(behind, port?)).collect::<Vec<Target>>()
     };
@@ -197,7 +200,8 @@ fn of_pod(monitor: &Manifest, pod: &Pod) -> Vec<Target> {
     let (Some(address), Some(spec)) = (pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()), &pod.spec) else {
         return vec![];
     };
-    let ports: Vec<_> = spec.containers.iter().flat_map(|container| container.ports.iter().flatten()).collect();
+    let ports: Vec<_> =
+        running::containers_and_sidecars(spec).flat_map(|container| container.ports.iter().flatten()).collect();
     let (name, namespace) = (pod.name_any(), pod.namespace().unwrap_or_default());
     let endpoints = list(&monitor.object["spec"], "podMetricsEndpoints");
     let of_endpoint = |endpoint: &Value| {
@@ -217,7 +221,7 @@ pub fn without_monitor(promised: &policy::Target, pod: &Pod) -> Vec<Target> {
     let (ports, path, scheme) = match promised.found_by {
         Discovery::Workload => (vec![promised.port.value.to_string()], promised.path.as_str(), "http"),
         Discovery::Annotations if annotation("scrape") == Some("true") => {
-            let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
+            let containers = pod.spec.iter().flat_map(running::containers_and_sidecars);
             let declared = containers.flat_map(|container| container.ports.iter().flatten());
             let declared = declared.map(|port| port.container_port.to_string());
             // Only a numeric annotation overrides the pod's declared ports.

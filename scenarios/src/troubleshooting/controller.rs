@@ -6,7 +6,9 @@ use crate::workload::component_pod::ComponentPod;
 use gauntlet_cluster::access::error_message;
 use gauntlet_core::Error;
 use gauntlet_core::address::{Address, service_names};
+use gauntlet_core::conformance::identity;
 use gauntlet_core::contract::objective::Pipeline;
+use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, Service};
 use k8s_openapi::api::networking::v1::Ingress;
@@ -135,6 +137,10 @@ impl<'a> Controller<'a> {
 
     async fn routes(&self, ingress: &str) -> Result<Vec<Route>, Error> {
         let mut objects: Vec<Value> = self.ctx.deployed_objects().to_vec();
+        let all = Manifest::rendered(&objects);
+        let entry = self.ctx.deployment().ingresses().find(|it| it.name.value == ingress);
+        let found = entry.and_then(|entry| identity::ingresses(&Manifests::of(&all), entry).first().copied());
+        let ingress = found.map_or(ingress, Manifest::name);
         let is_it = |object: &Value| object["kind"] == "Ingress" && object["metadata"]["name"] == ingress;
         let index = objects.iter().position(is_it);
         let index = index.ok_or_else(|| Error::input(format!("the deployment has no Ingress {ingress}")))?;

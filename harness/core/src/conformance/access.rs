@@ -1,6 +1,6 @@
 //! Conformance of Ingresses and monitoring.
 
-use super::{Comparison, Context};
+use super::{Comparison, Context, identity, promql};
 use crate::check::{CheckResult, Subject};
 use crate::check_kinds;
 use crate::contract::policy::{Alert, Discovery, Ingress, Route, Target};
@@ -40,23 +40,22 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
 }
 
 fn of_ingress(context: &Context<'_>, promised: &Ingress) -> Comparison {
-    let is_host = |rule: &&Value| promised.host.as_deref().is_none_or(|host| rule["host"] == host);
-    let named = || context.manifests.of_kind("Ingress").filter(|ingress| ingress.name() == promised.name.value);
-    // The host selects among Ingresses of one name in several namespaces.
-    let for_host = named().find(|ingress| list(&ingress.object["spec"], "rules").any(|rule| is_host(&rule)));
-    let Some(found) = for_host.or_else(|| named().next()) else { return Comparison::missing("Ingress") };
+    let Some(&found) = identity::ingresses(context.manifests, promised).first() else {
+        return Comparison::missing("Ingress");
+    };
+    let rules = identity::rules_for(found, promised.host.as_deref());
     let (spec, mut comparison) = (&found.object["spec"], Comparison::default());
     if let Some(host) = &promised.host {
         let hosts: Vec<&str> = list(spec, "rules").filter_map(|rule| rule["host"].as_str()).collect();
         let listed = or_absent((!hosts.is_empty()).then(|| hosts.join(", ")));
-        comparison.expect("host", hosts.contains(&host.as_str()), host.as_str(), listed);
+        comparison.expect("host", !rules.is_empty(), host.as_str(), listed);
     }
     if let Some(secret) = &promised.tls {
         let mut tls = list(spec, "tls").filter_map(|entry| entry["secretName"].as_str());
         comparison.equal("TLS certificate", &secret.value, tls.find(|name| *name == secret.value));
     }
     for route in &promised.routes {
-        let mut paths = list(spec, "rules").filter(is_host).flat_map(|rule| list(&rule["http"], "paths"));
+        let mut paths = rules.iter().flat_map(|rule| list(&rule["http"], "paths"));
         let backend = paths.find(|path| path["path"] == route.path.as_str()).map(|path| &path["backend"]["service"]);
         let leads_there = backend.is_some_and(|backend| leads_to(context, found, backend, route));
         let expected = format!("{}:{}", route.workload.value, route.port.value);
@@ -115,60 +114,32 @@ fn of_annotations(context: &Context<'_>, promised: &Target) -> Comparison {
 
 /// Checks that a ServiceMonitor selects the workload's Service and scrapes it as promised.
 fn of_monitor(context: &Context<'_>, promised: &Target) -> Comparison {
-    let mut monitors = context.manifests.of_kind("ServiceMonitor");
-    let Some(monitor) = monitors.find(|monitor| monitor.name() == promised.name) else {
-        return Comparison::missing("ServiceMonitor");
+    let scrapes = identity::scrapes(context.manifests, promised);
+    let mut comparison = Comparison::default();
+    let expected = format!("to select a Service of {} with port {}", promised.workload.value, promised.port.value);
+    comparison.expect("selector", !scrapes.is_empty(), expected, "no match");
+    let Some((_, endpoint)) = scrapes.first() else {
+        let exists = context.manifests.of_kind("ServiceMonitor").any(|it| it.name() == promised.name);
+        return if exists { comparison } else { Comparison::missing("ServiceMonitor") };
     };
-    let (spec, mut comparison) = (&monitor.object["spec"], Comparison::default());
-    let mut endpoints = list(spec, "endpoints");
-    let endpoint = endpoints.find(|endpoint| endpoint["port"] == promised.port_name.as_str()).unwrap_or(&Value::Null);
-    comparison.equal("port", &promised.port_name, endpoint["port"].as_str());
     comparison.equal("path", &promised.path, endpoint["path"].as_str().or(Some("/metrics")));
     if let Some(interval) = promised.interval {
         comparison.equal("interval", &interval.to_string(), duration(&endpoint["interval"]).as_deref());
     }
-    let workload = context.manifests.workloads.iter().find(|workload| workload.name == promised.workload.value);
-    let selected = workload.is_some_and(|workload| {
-        let services = context.manifests.services(workload).filter(|service| is_selected(service, &spec["selector"]));
-        let mut services = services.filter(|service| is_in_monitored_namespace(service, monitor));
-        services.any(|service| {
-            let mut ports = list(&service.object["spec"], "ports");
-            let port = ports.find(|port| port["name"] == promised.port_name.as_str());
-            let target =
-                port.map(|port| if port["targetPort"].is_null() { &port["port"] } else { &port["targetPort"] });
-            target.and_then(|target| workload.port(target)) == Some(promised.port.value)
-        })
-    });
-    let expected = format!("to select a Service of {} with port {}", promised.workload.value, promised.port.value);
-    comparison.expect("selector", selected, expected, "no match");
     comparison
 }
 
-/// A ServiceMonitor searches its own namespace, unless `namespaceSelector` names others.
-fn is_in_monitored_namespace(service: &Manifest, monitor: &Manifest) -> bool {
-    let namespaces = &monitor.object["spec"]["namespaceSelector"];
-    let is_named = list(namespaces, "matchNames").any(|name| name == service.namespace());
-    is_named || namespaces["any"] == true || (namespaces.is_null() && service.namespace() == monitor.namespace())
-}
-
-fn is_selected(service: &Manifest, selector: &Value) -> bool {
-    let labels = &service.object["metadata"]["labels"];
-    let wanted = selector["matchLabels"].as_object();
-    wanted.is_some_and(|wanted| !wanted.is_empty() && wanted.iter().all(|(key, value)| labels[key] == *value))
-}
-
 fn of_alert(context: &Context<'_>, promised: &Alert) -> Comparison {
-    let rules = context.manifests.of_kind("PrometheusRule").flat_map(|rule| list(&rule.object["spec"], "groups"));
-    let Some(found) = rules.flat_map(|group| list(group, "rules")).find(|rule| rule["alert"] == promised.name.as_str())
-    else {
-        return Comparison::missing("alert rule");
-    };
+    let Some(found) = identity::alert(context.manifests, promised) else { return Comparison::missing("alert rule") };
     let mut comparison = Comparison::default();
     let squeezed = |text: &str| text.split_whitespace().collect::<Vec<&str>>().join(" ");
-    let expression = found["expr"].as_str().map(squeezed);
-    comparison.equal("expression", &squeezed(&promised.expression), expression.as_deref());
+    let expression = found["expr"].as_str();
+    let is_same = expression.is_some_and(|it| promql::is_same(it, &promised.expression));
+    comparison.expect("expression", is_same, squeezed(&promised.expression), or_absent(expression.map(squeezed)));
     comparison.equal("severity", &promised.severity, found["labels"]["severity"].as_str());
-    comparison.equal("for", &promised.lasting.to_string(), duration(&found["for"]).as_deref());
+    let waits = !found["for"].is_null() && found["for"] != "0";
+    let lasting = if waits { duration(&found["for"]) } else { Some(HumanDuration::default().to_string()) };
+    comparison.equal("for", &promised.lasting.to_string(), lasting.as_deref());
     comparison
 }
 

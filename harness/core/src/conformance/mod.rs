@@ -5,15 +5,20 @@
 //! - [`rules`]: disruption budgets, autoscalers, room in quotas, and default limits
 //! - [`nodes`]: whether everything fits on the documented nodes
 //! - [`access`]: ingresses and monitoring
-//! - [`objects`]: fields of single objects
+//! - [`objects`]: fields of single objects, in their [`effective`] form and by [`matching`] their meaning
+//! - [`identity`]: which objects an entry is about
 //! - [`secrets`]: whether pods use the Secrets that the document lists
 //! - [`plain_text`]: whether secret values appear outside of Secrets
 //! - [`rights`]: what service accounts may do
 
 mod access;
+mod effective;
+pub mod identity;
+mod matching;
 mod nodes;
 mod objects;
 mod plain_text;
+mod promql;
 mod rights;
 mod rules;
 mod secrets;
@@ -26,13 +31,15 @@ use crate::contract::Deployment;
 use crate::contract::objective::Serving;
 use crate::contract::reference::Ref;
 use crate::finding::Finding;
+use crate::lint::Answers;
 use crate::manifests::{Manifest, Manifests, quantity};
 use crate::property::{ABSENT, Compared, PropertyDifference, or_absent};
 use serde_json::Value;
 use std::fmt::Display;
 
 /// One result for each entry of the contract that names a promise. `scenario` is the one that they belong to.
-pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value]) -> Vec<CheckResult> {
+/// `answers` may be empty unless the comparison [`depends_on_defaults`].
+pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value], answers: &Answers) -> Vec<CheckResult> {
     let all = Manifest::rendered(objects);
     let manifests = Manifests::of(&all);
     let context = Context { scenario, deployment, manifests: &manifests };
@@ -42,8 +49,14 @@ pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value]) -> V
     results.extend(access::check(&context));
     results.extend(secrets::check(&context));
     results.extend(plain_text::check(&context));
-    results.extend(objects::check(&context));
+    results.extend(objects::check(&context, &all, answers));
     results
+}
+
+/// Whether an entry differs only in fields that the manifests omit, and that an API server may fill in.
+pub fn depends_on_defaults(deployment: Deployment<'_>, objects: &[Value]) -> bool {
+    let all = Manifest::rendered(objects);
+    objects::depend_on_defaults(&Context { scenario: "", deployment, manifests: &Manifests::of(&all) })
 }
 
 /// Mismatches that would break scenarios, by object name: Services of the contract's endpoints that the manifests lack,

@@ -80,7 +80,8 @@ fn requested(workload: &Workload<'_>) -> Capacity {
         let stated = [&resources["requests"][resource], &resources["limits"][resource]];
         stated.into_iter().find(|amount| !amount.is_null()).and_then(quantity::amount).unwrap_or(0.0)
     };
-    let sum = |resource: &str| -> f64 { workload.containers().map(|container| of(container, resource)).sum() };
+    let sum =
+        |resource: &str| -> f64 { workload.containers_and_sidecars().map(|container| of(container, resource)).sum() };
     Capacity { cpu: sum("cpu"), memory: sum("memory") }
 }
 

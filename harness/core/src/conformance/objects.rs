@@ -1,13 +1,14 @@
 //! Compares fields of individual objects with the partial objects in the contract.
 
-use super::{Comparison, Context};
+use super::matching::{Assumed, Matching, below};
+use super::{Comparison, Context, effective, identity};
 use crate::check::{CheckResult, Subject};
-use crate::check_kinds;
 use crate::contract::object::ObjectFields;
-use crate::manifests::quantity;
-use crate::manifests::{Manifest, Manifests};
-use crate::pattern;
+use crate::lint::Answers;
+use crate::manifests::pod_template::spec_path;
+use crate::manifests::{Manifest, Manifests, list};
 use crate::property::or_absent;
+use crate::{check_kinds, findings};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -15,49 +16,121 @@ check_kinds! {
     FIELDS = "fields", "fields of {subject} as promised", "{subject} is not deployed as promised: {finding}";
 }
 
-pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
+findings! {
+    TagUnknown = "tag-unknown" => "an image is named by its digest alone, so the manifests do not show its tag";
+    DefaultsUnknown { fields: Vec<String>, error: String } = "defaults-unknown"
+        => format!("no API server could be asked for the defaults of {}: {error}", fields.join(", "));
+}
+
+/// `answers` are in the order of `all`.
+pub fn check(context: &Context<'_>, all: &[Manifest], answers: &Answers) -> Vec<CheckResult> {
+    let stored = all.iter().zip(answers.iter().flatten());
+    let stored: Vec<_> = stored.filter_map(|(manifest, answer)| Some((manifest, answer.as_ref().ok()?))).collect();
     let results = context.deployment.objects().filter_map(|promised| {
         let name = promised.name.as_ref().map_or(String::new(), |name| format!(" {name}"));
         let subject = Subject::object(format!("{}{name}", promised.kind.value));
-        context.result(FIELDS, subject, Some(&promised.promise), of_objects(context, promised))
+        let check = context.check(FIELDS, subject, Some(&promised.promise))?;
+        let holds = |assumed| of_objects(context, promised, &stored, assumed).differences.is_empty();
+        let compared = of_objects(context, promised, &stored, Assumed::Nothing);
+        Some(match answers {
+            _ if compared.differences.is_empty() => compared.result(&check),
+            _ if holds(Assumed::Tags) => check.not_judged(TagUnknown),
+            Err(error) if holds(Assumed::Defaults) => {
+                let fields = compared.differences.into_iter().map(|it| it.property).collect();
+                check.unknown(DefaultsUnknown { fields, error: error.to_string() })
+            }
+            _ => compared.result(&check),
+        })
     });
     results.collect()
 }
 
-fn of_objects(context: &Context<'_>, promised: &ObjectFields) -> Comparison {
-    let is_meant = |it: &&Manifest| promised.means(it.kind(), it.namespace(), it.name());
-    let found: Vec<&Manifest> = context.manifests.of_kind(&promised.kind.value).filter(is_meant).collect();
-    let some = Lists { complete: false, ordered: promised.in_order };
+pub fn depend_on_defaults(context: &Context<'_>) -> bool {
+    context.deployment.objects().filter(|it| context.deployment.is_promised(&it.promise)).any(|promised| {
+        let holds = |assumed| of_objects(context, promised, &[], assumed).differences.is_empty();
+        !holds(Assumed::Tags) && holds(Assumed::Defaults)
+    })
+}
+
+fn of_objects(
+    context: &Context<'_>,
+    promised: &ObjectFields,
+    stored: &[(&Manifest, &Value)],
+    assumed: Assumed,
+) -> Comparison {
+    let found = identity::objects(context.deployment, context.manifests, promised);
+    let matching = |manifest| Matching { ordered: promised.in_order, ..Matching::of(context.manifests, manifest) };
+    let mut comparison = Comparison::default();
     if promised.absent {
-        let is_it =
-            |manifest: &&&Manifest| promised.has.is_null() || matches_expected(&promised.has, &manifest.object, some);
-        let there = found.iter().filter(is_it);
-        let there: Vec<&str> = there.map(|manifest| manifest.name()).collect();
-        let mut comparison = Comparison::default();
+        let there = found.into_iter().filter(|it| promised.has.is_null() || has(context, matching(it), &promised.has));
+        let there: Vec<&str> = there.map(Manifest::name).collect();
         comparison.expect(&promised.kind.value, there.is_empty(), "none", there.join(", "));
         return comparison;
     }
     if found.is_empty() {
         return Comparison::missing(&promised.kind.value);
     }
-    let mut comparison = Comparison::default();
     for manifest in found {
-        let place = if promised.name.is_none() { format!("{}: ", manifest.name()) } else { String::new() };
-        let mut fields = Fields { comparison: &mut comparison, place: &place };
-        fields.compare("", &promised.has, &manifest.object, some);
-        fields.compare("", &promised.exactly, &manifest.object, Lists { complete: true, ..some });
-        fields.compare("", &set_fields(&promised.if_set, &manifest.object), &manifest.object, some);
-        for (container, variables) in &promised.environment {
-            let found = json!(environment(context.manifests, manifest, container));
-            fields.compare(&format!("{container}.env"), &json!(variables), &found, some);
+        let is_named = promised.name.as_deref() == Some(manifest.name());
+        let place = if is_named { String::new() } else { format!("{}: ", manifest.name()) };
+        let mut defaulted = manifest.clone();
+        if let Some((_, stored)) = stored.iter().find(|(it, _)| std::ptr::eq(*it, manifest) && it.kind() != "Secret") {
+            effective::add_defaults(&mut defaulted.object, stored);
         }
+        let mut effective = effective::object(context, &defaulted);
+        effective::add_implied(context, manifest, &mut effective);
+        let mut fields = Fields { comparison: &mut comparison, place: &place };
+        let if_set = set_fields(&promised.if_set, &manifest.object);
+        for (expected, complete) in [(&promised.has, false), (&promised.exactly, true), (&if_set, false)] {
+            let expected = with_volume_names(expected, matching(manifest));
+            let matching = Matching { complete, assumed, ..matching(manifest) };
+            fields.compare("", &expected, [&defaulted.object, &effective], matching);
+        }
+        fields.compare_variables(promised, matching(manifest));
         if !promised.lacks.is_null() {
-            let expected = promised.lacks.to_string();
-            let is_there = matches_expected(&promised.lacks, &manifest.object, Lists::default());
-            comparison.expect(format!("{place}forbidden fields"), !is_there, "none", expected);
+            let is_there = has(context, Matching::of(context.manifests, manifest), &promised.lacks);
+            comparison.expect(format!("{place}forbidden fields"), !is_there, "none", promised.lacks.to_string());
         }
     }
     comparison
+}
+
+/// Whether an object has forbidden fields, as written or in effect. `null` does not match a field that it has in effect.
+fn has(context: &Context<'_>, matching: Matching<'_>, forbidden: &Value) -> bool {
+    fn has_null(value: &Value) -> bool {
+        match value {
+            Value::Object(fields) => fields.values().any(has_null),
+            Value::Array(items) => items.iter().any(has_null),
+            other => other.is_null(),
+        }
+    }
+    matching.matches("", forbidden, &effective::object(context, matching.manifest))
+        || (!has_null(forbidden) && matching.matches("", forbidden, &matching.manifest.object))
+}
+
+/// The name of a volume only links its source to its mounts. This gives expected volumes the names that their sources have.
+fn with_volume_names(expected: &Value, matching: Matching<'_>) -> Value {
+    let (mut expected, found) = (expected.clone(), &matching.manifest.object);
+    let Some(path) = spec_path(found) else { return expected };
+    let Some((pod, found)) = expected.pointer_mut(path).zip(found.pointer(path)) else { return expected };
+    let mut names = Vec::new();
+    for volume in effective::items(pod, "/volumes") {
+        let mut source = volume.as_object().cloned().unwrap_or_default();
+        let Some(name) = source.remove("name").filter(|_| !source.is_empty()) else { continue };
+        let is_it =
+            |it: &&Value| source.iter().all(|(key, of)| it[key].is_object() && matching.matches(key, of, &it[key]));
+        let Some(same) = list(found, "volumes").filter(is_it).min_by_key(|it| it["name"] != name) else { continue };
+        volume["name"] = same["name"].clone();
+        names.push((name, &same["name"]));
+    }
+    for containers in ["/containers", "/initContainers"] {
+        for mount in effective::items(pod, containers).flat_map(|it| effective::items(it, "/volumeMounts")) {
+            if let Some((_, name)) = names.iter().find(|(promised, _)| mount["name"] == *promised) {
+                mount["name"] = (*name).clone();
+            }
+        }
+    }
+    expected
 }
 
 /// Reduces `expected` to the fields that `found` sets. A list counts as one field.
@@ -76,48 +149,6 @@ fn environment(manifests: &Manifests<'_>, manifest: &Manifest, container: &str) 
     Some(manifests.environment(workload.namespace, container))
 }
 
-/// How lists are compared.
-#[derive(Debug, Clone, Copy, Default)]
-struct Lists {
-    /// They must have no other elements than the expected ones.
-    complete: bool,
-    /// The expected elements must appear in the same order.
-    ordered: bool,
-}
-
-impl Lists {
-    fn matches(self, expected: &[Value], found: &[Value]) -> bool {
-        let fits = |wanted: usize, item: usize| matches_expected(&expected[wanted], &found[item], self);
-        if self.complete && !(expected.len() == found.len() && can_be_paired(found.len(), &fits)) {
-            return false;
-        }
-        let mut rest = found.iter();
-        expected.iter().all(|expected| {
-            let is_it = |found| matches_expected(expected, found, self);
-            if self.ordered { rest.any(is_it) } else { found.iter().any(is_it) }
-        })
-    }
-}
-
-/// Whether each of `count` expected items fits a found item of its own: a bipartite matching, by augmenting paths.
-fn can_be_paired(count: usize, fits: &dyn Fn(usize, usize) -> bool) -> bool {
-    fn assign(
-        wanted: usize,
-        fits: &dyn Fn(usize, usize) -> bool,
-        owners: &mut [Option<usize>],
-        tried: &mut [bool],
-    ) -> bool {
-        let free = (0..owners.len()).find(|&item| {
-            fits(wanted, item)
-                && !std::mem::replace(&mut tried[item], true)
-                && owners[item].is_none_or(|owner| assign(owner, fits, owners, tried))
-        });
-        free.inspect(|&item| owners[item] = Some(wanted)).is_some()
-    }
-    let mut owners = vec![None; count];
-    (0..count).all(|wanted| assign(wanted, fits, &mut owners, &mut vec![false; count]))
-}
-
 struct Fields<'a> {
     comparison: &'a mut Comparison,
     /// A prefix that names the object if several are compared.
@@ -125,18 +156,31 @@ struct Fields<'a> {
 }
 
 impl Fields<'_> {
-    /// Compares field by field, so that a difference names its field.
-    fn compare(&mut self, path: &str, expected: &Value, found: &Value, lists: Lists) {
-        if let Some(fields) = expected.as_object() {
+    /// Compares field by field, so that a difference names its field. `found` is the value as stated and in effect.
+    fn compare(&mut self, path: &str, expected: &Value, found: [&Value; 2], matching: Matching<'_>) {
+        if let Some(fields) = expected.as_object().filter(|_| !matching.selects_the_same(path, expected, found[0])) {
             for (key, expected) in fields {
-                let path = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
-                self.compare(&path, expected, &found[key], lists);
+                self.compare(&below(path, key), expected, found.map(|it| &it[key]), matching);
             }
         } else if !expected.is_null() {
-            let holds = matches_expected(expected, found, lists);
-            let found = or_absent((!found.is_null()).then(|| format_value(&part(expected, found))));
-            self.comparison.expect(format!("{}{path}", self.place), holds, format_value(expected), found);
+            self.record(path, found.iter().any(|found| matching.matches(path, expected, found)), expected, found[0]);
         }
+    }
+
+    fn compare_variables(&mut self, promised: &ObjectFields, matching: Matching<'_>) {
+        for (container, variables) in &promised.environment {
+            let found = json!(environment(matching.manifests, matching.manifest, container));
+            for (name, expected) in variables.iter().filter(|(_, expected)| !expected.is_null()) {
+                let choices = expected.as_array().map_or(std::slice::from_ref(expected), Vec::as_slice);
+                let holds = choices.iter().any(|choice| matching.matches("", choice, &found[name]));
+                self.record(&format!("{container}.env.{name}"), holds, expected, &found[name]);
+            }
+        }
+    }
+
+    fn record(&mut self, path: &str, holds: bool, expected: &Value, found: &Value) {
+        let found = or_absent((!found.is_null()).then(|| format_value(&part(expected, found))));
+        self.comparison.expect(format!("{}{path}", self.place), holds, format_value(expected), found);
     }
 }
 
@@ -168,24 +212,14 @@ fn part(expected: &Value, found: &Value) -> Value {
     }
 }
 
-/// Whether a value is as expected.
-fn matches_expected(expected: &Value, found: &Value, lists: Lists) -> bool {
-    match (expected, found) {
-        (Value::Object(fields), _) => {
-            fields.iter().all(|(key, expected)| matches_expected(expected, &found[key], lists))
-        }
-        (Value::Array(expected), Value::Array(found)) => lists.matches(expected, found),
-        (Value::String(wanted), Value::String(text)) if wanted.len() > 1 && wanted.contains('*') => {
-            pattern::matches(wanted, text)
-        }
-        (Value::Array(_), _) | (_, Value::Array(_) | Value::Object(_)) => false,
-        (expected, found) => expected == found || quantity::is_same(&format_value(expected), &format_value(found)),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn matches_expected(expected: &Value, found: &Value, (complete, ordered): (bool, bool)) -> bool {
+        let (manifests, manifest) = (Manifests::of(&[]), Manifest { object: Value::Null, file: String::new() });
+        Matching { complete, ordered, ..Matching::of(&manifests, &manifest) }.matches("", expected, found)
+    }
 
     #[test]
     fn lists_are_compared_for_completeness_and_order_on_request() {
@@ -200,7 +234,7 @@ mod tests {
             (json!([1, 1, 2]), json!([1, 2, 2]), true, false, false),
             (json!(["a*", "ab"]), json!(["ab", "ac"]), true, false, true),
         ] {
-            let lists = Lists { complete, ordered };
+            let lists = (complete, ordered);
             assert_eq!(matches_expected(&expected, &found, lists), matches, "{expected} {found} {lists:?}");
         }
     }
@@ -214,7 +248,7 @@ mod tests {
             (json!({"type": "Recreate"}), false),
             (json!({"rollingUpdate": {"maxUnavailable": 2}}), false),
         ] {
-            assert_eq!(matches_expected(&set_fields(&expected, &found), &found, Lists::default()), matches, "{found}");
+            assert_eq!(matches_expected(&set_fields(&expected, &found), &found, (false, false)), matches, "{found}");
         }
     }
 
@@ -272,11 +306,7 @@ mod tests {
             (json!({"containers": [{"name": "a", "ports": [{"port": 80}]}]}), false, true),
             (json!({"containers": [{"name": "b", "ports": [{"port": 80}]}]}), false, false),
         ] {
-            assert_eq!(
-                matches_expected(&expected, &object, Lists { complete, ordered: false }),
-                is_expected,
-                "{expected} {complete}"
-            );
+            assert_eq!(matches_expected(&expected, &object, (complete, false)), is_expected, "{expected} {complete}");
         }
     }
 }

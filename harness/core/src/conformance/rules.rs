@@ -1,14 +1,15 @@
 //! Rules around the workloads: disruption budgets, autoscalers, room in quotas, and default limits.
 
-use super::{Comparison, Context};
+use super::{Comparison, Context, identity};
 use crate::check::{Check, CheckResult, Subject};
 use crate::contract::policy::{Autoscaler, Budget, Disruption, Limits, Resources};
 use crate::lint::{RoomAtMaximum, default_of, room_at_maximum};
-use crate::manifests::budget::pods;
+use crate::manifests::budget::allowance;
 use crate::manifests::{Manifest, list};
 use crate::property::or_absent;
 use crate::{check_kinds, findings};
 use serde_json::Value;
+use std::cmp::Ordering;
 
 check_kinds! {
     AUTOSCALER = "autoscaler", "autoscaler of {subject} as promised",
@@ -42,39 +43,46 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
         context.result(DEFAULT_LIMITS, subject, limits.promise.as_ref(), of_limits(context, limits))
     });
     let is_promised = |quota: &&Manifest| {
-        deployment.objects().any(|it| !it.absent && it.means(quota.kind(), quota.namespace(), quota.name()))
+        let entries = deployment.objects().filter(|it| !it.absent && it.kind.value == quota.kind());
+        entries.flat_map(|it| identity::objects(deployment, context.manifests, it)).any(|it| std::ptr::eq(it, *quota))
     };
     let quotas = context.manifests.of_kind("ResourceQuota").filter(is_promised);
     let room = quotas.flat_map(|quota| at_maximum(context, quota));
     budgets.chain(autoscalers).chain(room).chain(limits).collect()
 }
 
+/// The budget that selects the workload must allow the promised evictions at its start, and no more at any other size.
 fn of_budget(context: &Context<'_>, promised: &Budget) -> Comparison {
-    let workload = context.deployment.workload(&promised.workload.value);
-    let namespace = workload.map_or("default", |workload| workload.namespace.as_str());
-    let Some(found) = context.object("PodDisruptionBudget", namespace, &promised.name.value) else {
+    let Some(workload) = context.manifests.workloads.iter().find(|it| it.name == promised.workload.value) else {
+        return Comparison::missing("workload");
+    };
+    let budgets = context.manifests.of_kind("PodDisruptionBudget").filter(|budget| {
+        let selector = &budget.object["spec"]["selector"];
+        budget.namespace() == workload.namespace && selector.is_object() && workload.is_selected(selector)
+    });
+    let budgets: Vec<&Manifest> = budgets.collect();
+    if budgets.is_empty() && !context.manifests.has("PodDisruptionBudget", workload.namespace, &promised.name.value) {
         return Comparison::missing("PodDisruptionBudget");
-    };
-    let mut comparison = Comparison::default();
-    let (property, expected) = match promised.allows {
-        Disruption::MinAvailable(pods) => ("minAvailable", pods),
-        Disruption::MaxUnavailable(pods) => ("maxUnavailable", pods),
-    };
-    let allowed = &found["spec"][property];
-    let replicas = context.manifests.workloads.iter().find(|it| it.name == promised.workload.value);
-    let at_start = replicas.and_then(|workload| pods(allowed, workload.replicas())).or(allowed.as_u64());
-    comparison.expect(property, at_start == Some(expected.into()), expected.to_string(), allowed.to_string());
-    // A percentage allows more evictions once the workload has scaled up.
-    let scaler = context.deployment.autoscalers().find(|it| it.workload.value == promised.workload.value);
-    if let (Disruption::MaxUnavailable(_), Some(max)) = (promised.allows, scaler.and_then(|it| it.max))
-        && allowed.is_string()
-    {
-        comparison.number(format!("{property} at {max} replicas"), u64::from(expected), pods(allowed, max.into()));
     }
-    let mut selected = context.manifests.selected(namespace, &found["spec"]["selector"]);
-    let is_selected = selected.any(|it| it.name == promised.workload.value);
-    let selects = format!("to select pods of {}", promised.workload.value);
-    comparison.expect("selector", is_selected, selects, "no match");
+    let mut comparison = Comparison::default();
+    comparison.expect("selector", !budgets.is_empty(), format!("to select pods of {}", workload.name), "no match");
+    let Some(found) = budgets.first() else { return comparison };
+    // The API refuses to evict a pod that has several.
+    let names: Vec<&str> = budgets.iter().map(|it| it.name()).collect();
+    comparison.expect("budgets of its pods", names.len() == 1, "one", names.join(", "));
+    let (property, expected, looser) = match promised.allows {
+        Disruption::MinAvailable(pods) => ("minAvailable", u64::from(pods), Ordering::Less),
+        Disruption::MaxUnavailable(pods) => ("maxUnavailable", u64::from(pods), Ordering::Greater),
+    };
+    let at = |replicas: u64| {
+        let (stated, pods) = allowance(found, replicas)?;
+        Some(if stated == property { pods } else { replicas.saturating_sub(pods) })
+    };
+    comparison.number(property, expected, at(workload.replicas()));
+    for size in context.manifests.sizes(workload).into_iter().filter(|size| at(*size) != at(workload.replicas())) {
+        let holds = at(size).is_some_and(|pods| pods.cmp(&expected) != looser);
+        comparison.expect(format!("{property} at {size} replicas"), holds, expected.to_string(), or_absent(at(size)));
+    }
     comparison
 }
 

@@ -22,7 +22,8 @@ fn with_outcome(objects: &[Value], is_wanted: impl Fn(Outcome) -> bool) -> Vec<S
     let contract = Contract::parse("system.yaml", text).unwrap();
     let deployment = contract.deployment(None).unwrap();
     let (accepted, _) = deployment.accepted("2026-01-01");
-    let results = check("deployment.conformance", deployment, objects).into_iter().map(|it| counted(&accepted, it));
+    let results =
+        check("deployment.conformance", deployment, objects, &Ok(vec![])).into_iter().map(|it| counted(&accepted, it));
     let broken = results.filter(|result| is_wanted(result.outcome)).map(|result| {
         let Some(Compared { differences, .. }) = result.finding.read() else { panic!("{result:?}") };
         let PropertyDifference { property, expected, found } = &differences[0];
@@ -63,7 +64,7 @@ fn only_a_quota_with_scopes_is_not_judged() {
     for (scopes, expected) in [(Value::Null, 0), (json!(["NotTerminating"]), 5)] {
         let mut objects = objects();
         objects.iter_mut().find(|it| it["kind"] == "ResourceQuota").unwrap()["spec"]["scopes"] = scopes;
-        let results = check("deployment.conformance", contract.deployment(None).unwrap(), &objects);
+        let results = check("deployment.conformance", contract.deployment(None).unwrap(), &objects, &Ok(vec![]));
         assert_eq!(results.iter().filter(|it| it.outcome == Outcome::NotJudged).count(), expected);
     }
 }
@@ -73,7 +74,8 @@ fn what_an_overlay_does_not_promise_is_not_checked_on_it() {
     let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
     let contract = Contract::parse("system.yaml", text).unwrap();
     for (overlay, expected) in [("production", true), ("helm", false)] {
-        let results = check("deployment.conformance", contract.deployment(Some(overlay)).unwrap(), &objects());
+        let results =
+            check("deployment.conformance", contract.deployment(Some(overlay)).unwrap(), &objects(), &Ok(vec![]));
         assert_eq!(results.iter().any(|result| result.check.promise == "secrets"), expected, "{overlay}");
     }
 }

@@ -135,6 +135,7 @@ fn of_workload(context: &Context<'_>, promised: &Workload) -> Vec<CheckResult> {
                 replicas.number("replicas", expected, Some(found.initial_replicas()));
                 results.extend(context.result(REPLICAS, Subject::workload(name), Some(promise), replicas));
             }
+            None if !overridden && may_have_more(context, promised) && found.initial_replicas() > expected => {}
             None => inventory.number("replicas", expected, Some(found.initial_replicas())),
         }
     }
@@ -151,6 +152,12 @@ fn of_workload(context: &Context<'_>, promised: &Workload) -> Vec<CheckResult> {
         )
     }));
     results
+}
+
+/// Whether the contract leaves the number of replicas open: it states none, or an autoscaler with any minimum.
+fn may_have_more(context: &Context<'_>, promised: &Workload) -> bool {
+    let mut scalers = context.deployment.autoscalers();
+    promised.replicas.is_none() || scalers.any(|it| it.workload.value == promised.name.value && it.min.is_none())
 }
 
 /// The comparison for a workload that is missing or of another kind.
@@ -284,9 +291,11 @@ fn of_account(comparison: &mut Comparison, context: &Context<'_>, promised: &Sec
     let of_account = context.object("ServiceAccount", found.namespace, account);
     let mounts = pod["automountServiceAccountToken"].as_bool();
     let mounts = mounts.or_else(|| of_account?["automountServiceAccountToken"].as_bool()).unwrap_or(true);
-    comparison.expect("API token", mounts == promised.api_token, mounted(promised.api_token), mounted(mounts));
+    let roles = rights::of(context.manifests, found.namespace, account);
+    // An account without roles has no use for its token.
+    let holds = mounts == promised.api_token || (!mounts && roles.is_empty());
+    comparison.expect("API token", holds, mounted(promised.api_token), mounted(mounts));
     if !promised.api_token {
-        let roles = rights::of(context.manifests, found.namespace, account);
         comparison.expect("roles of its ServiceAccount", roles.is_empty(), "none", roles.join(", "));
     }
 }

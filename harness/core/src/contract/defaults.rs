@@ -161,7 +161,8 @@ mod tests {
         let contract = parsed(&web("namespace: default, replicas: 2, promise: two")).unwrap();
         for (replicas, expected) in [(2, Outcome::Held), (1, Outcome::Broken)] {
             let objects = yaml::parse_all("web.yaml", &deployment("name: web", replicas)).unwrap();
-            let results = conformance::check("deployment.conformance", contract.deployment(None).unwrap(), &objects);
+            let results =
+                conformance::check("deployment.conformance", contract.deployment(None).unwrap(), &objects, &Ok(vec![]));
             assert_eq!(results.iter().map(|result| result.outcome).collect::<Vec<Outcome>>(), [expected]);
         }
     }

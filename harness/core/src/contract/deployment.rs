@@ -137,7 +137,7 @@ impl<'a> Deployment<'a> {
 
     /// Replicas of a workload in this overlay.
     pub fn replicas(self, workload: &Workload) -> u32 {
-        workload.replicas_in.get(self.overlay_name).copied().unwrap_or(workload.replicas.value)
+        workload.replicas_in.get(self.overlay_name).copied().or(workload.replicas).unwrap_or(1)
     }
 
     /// Whether the pods of a workload are promised to prefer different nodes in this overlay.

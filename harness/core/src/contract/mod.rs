@@ -66,7 +66,7 @@ impl Contract {
     ///   - {name: front, kind: Deployment, namespace: shop, labels: {app: front}, replicas: 2, promise: inventory}
     /// ";
     /// let contract = Contract::parse("system.yaml", text).unwrap();
-    /// assert_eq!(contract.workloads[0].replicas.value, 2);
+    /// assert_eq!(contract.workloads[0].replicas, Some(2));
     ///
     /// let dangling = text.replace("promise: inventory", "promise: stock");
     /// let problems = Contract::parse("system.yaml", &dangling).unwrap_err();

@@ -8,7 +8,7 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 
 /// Expected fields of an object in the manifests, written as a partial object. In strings `*` is a wildcard, unless the
-/// string is just `*`. Quantities are compared by value.
+/// string is just `*`. Values are compared by their meaning.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ObjectFields {
@@ -32,8 +32,8 @@ pub struct ObjectFields {
     /// The elements of lists in `has` and `exactly` must appear in the given order.
     #[serde(default)]
     pub in_order: bool,
-    /// Required environment variables of a workload, by container name. They are compared with the effective values,
-    /// after `envFrom` and `env` are applied. A variable from a Secret counts as absent.
+    /// Required variables of a workload after `envFrom` and `env` are applied, by container name. A list allows any of
+    /// its values. A variable from a Secret counts as absent.
     #[serde(default)]
     pub environment: BTreeMap<String, BTreeMap<String, Value>>,
     /// No such object may exist. If `has` is given, only objects that match it count.

@@ -34,11 +34,11 @@ pub struct Quorum {
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Budget {
-    /// The name of the PodDisruptionBudget.
+    /// The name by which reports refer to it. The PodDisruptionBudget is found by the pods that it selects.
     pub name: Located<String>,
     /// The workload whose pods it must select.
     pub workload: Ref,
-    /// The limit that it must set.
+    /// The limit that it must set, in any form that allows as many evictions.
     pub allows: Disruption,
     /// The id of the promise that this entry is checked for.
     pub promise: Ref,
@@ -136,7 +136,7 @@ pub struct Autoscaler {
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Ingress {
-    /// The name of the Ingress.
+    /// The name of the Ingress. If none has it, the Ingress is found by its host and its workloads.
     pub name: Located<String>,
     /// The host that it must have a rule for.
     #[serde(default)]
@@ -202,14 +202,14 @@ pub struct Monitoring {
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Target {
-    /// The name by which alerts and reports refer to it. It is that of its ServiceMonitor, if it has one.
+    /// The name by which alerts and reports refer to it. Of several ServiceMonitors for the port, the one of this name counts.
     pub name: String,
     /// How Prometheus finds the pods.
     #[serde(default)]
     pub found_by: Discovery,
     /// The workload whose pods are scraped.
     pub workload: Ref,
-    /// The name of the port in the Service and the ServiceMonitor.
+    /// The name of the port in the Service. Of several endpoints for the port, the one with this name counts.
     pub port_name: String,
     /// The port number in the pods.
     pub port: Located<u16>,
@@ -237,7 +237,7 @@ pub enum Discovery {
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Alert {
-    /// The name of the alert.
+    /// The name of the alert. If no rule has it, the rule is found by its expression.
     pub name: String,
     /// Its PromQL expression. Differences in white space are ignored.
     pub expression: String,

@@ -22,9 +22,9 @@ pub struct Workload {
     /// The container that does the work. By default it is the one with the name of the workload, or else the first.
     #[serde(default)]
     pub container: Option<String>,
-    /// The number of pods of a Deployment or StatefulSet.
-    #[serde(default = "one")]
-    pub replicas: Located<u32>,
+    /// The number of pods of a Deployment or StatefulSet. Without it, one or more are right.
+    #[serde(default)]
+    pub replicas: Option<u32>,
     /// Other numbers of pods, by the name of the overlay.
     #[serde(default)]
     pub replicas_in: BTreeMap<String, u32>,
@@ -62,10 +62,6 @@ impl Workload {
     pub fn main_container(&self) -> &str {
         self.container.as_deref().unwrap_or(&self.name.value)
     }
-}
-
-fn one() -> Located<u32> {
-    Located::nowhere(1)
 }
 
 fn default_namespace() -> Ref {
@@ -141,8 +137,8 @@ pub struct Security {
     /// The ServiceAccount that pods must use.
     #[serde(default)]
     pub service_account: Option<String>,
-    /// The token of the ServiceAccount must be mounted. Otherwise it must not be, and no role may be bound to the
-    /// account.
+    /// The token of the ServiceAccount may be mounted, and must be if it has roles. Otherwise it must have neither a
+    /// mounted token nor roles.
     #[serde(default)]
     pub api_token: bool,
     /// Also applies to workloads in the manifests that the contract does not list.

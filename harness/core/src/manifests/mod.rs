@@ -257,6 +257,13 @@ impl<'a> Manifests<'a> {
         stated.filter(|(name, _)| dns::is_label(name) && !own.contains(name)).collect()
     }
 
+    /// The replicas with which a workload starts, and the minimum and maximum of its autoscaler.
+    pub fn sizes(&self, workload: &Workload<'a>) -> BTreeSet<u64> {
+        let scalers = self.of_kind("HorizontalPodAutoscaler").filter(|it| workload.is_scaled_by(it));
+        let most = scalers.filter_map(|it| count(&it.object["spec"]["maxReplicas"]));
+        most.chain(workload.scaled_from).chain([workload.replicas()]).collect()
+    }
+
     /// The Services in front of a workload.
     pub fn services(&self, workload: &Workload<'a>) -> impl Iterator<Item = &'a Manifest> {
         let (namespace, labels) = (workload.namespace, workload.labels());

@@ -118,7 +118,7 @@ impl<'a> Workload<'a> {
 
     /// TCP ports that containers list.
     pub fn listed_ports(&self) -> Vec<(String, u16)> {
-        self.containers().flat_map(container_ports).collect()
+        self.containers_and_sidecars().flat_map(container_ports).collect()
     }
 
     /// A port by number or name.
@@ -130,20 +130,22 @@ impl<'a> Workload<'a> {
     }
 
     pub fn probed_ports(&self) -> impl Iterator<Item = u16> {
-        let probes = self.containers().flat_map(|container| PROBES.map(|kind| &container[kind]));
+        let probes = self.containers_and_sidecars().flat_map(|container| PROBES.map(|kind| &container[kind]));
         probes.filter_map(|probe| self.port_of_probe(probe))
     }
 
     /// The path of the plain HTTP probe on a port.
     pub fn http_path(&self, port: u16) -> Option<&'a str> {
-        let probes = self.containers().flat_map(|container| PROBES.map(|kind| &container[kind]["httpGet"]));
+        let probes =
+            self.containers_and_sidecars().flat_map(|container| PROBES.map(|kind| &container[kind]["httpGet"]));
         let mut here = probes.filter(|get| self.port(&get["port"]) == Some(port) && get["scheme"] != "HTTPS");
         here.next().map(|get| get["path"].as_str().unwrap_or("/"))
     }
 
     /// The path of the HTTPS probe on a port, ignoring probes of other hosts.
     pub fn https_path(&self, port: u16) -> Option<&'a str> {
-        let probes = self.containers().flat_map(|container| PROBES.map(|kind| &container[kind]["httpGet"]));
+        let probes =
+            self.containers_and_sidecars().flat_map(|container| PROBES.map(|kind| &container[kind]["httpGet"]));
         let own = probes.filter(|get| get["scheme"] == "HTTPS" && get["host"].is_null());
         let mut here = own.filter(|get| self.port(&get["port"]) == Some(port));
         here.next().map(|get| get["path"].as_str().unwrap_or("/"))
@@ -151,7 +153,8 @@ impl<'a> Workload<'a> {
 
     /// Whether the workload has a gRPC probe on a port.
     pub fn speaks_grpc(&self, port: u16) -> bool {
-        let mut probes = self.containers().flat_map(|container| PROBES.map(|kind| &container[kind]["grpc"]));
+        let mut probes =
+            self.containers_and_sidecars().flat_map(|container| PROBES.map(|kind| &container[kind]["grpc"]));
         probes.any(|grpc| self.port(&grpc["port"]) == Some(port))
     }
 

@@ -277,12 +277,12 @@ fn autoscaler_sets_the_minimum_replicas() {
     ] {
         let all = format!("{}{}{budget}", deployment("web", stated), scaler(spec));
         let (text, contract) = proposed(&all);
-        assert_eq!(contract.workloads[0].replicas.value, replicas, "{text}");
+        assert_eq!(contract.workloads[0].replicas.unwrap_or(1), replicas, "{text}");
         assert_eq!(text.contains("# The autoscaler's minimum replica count."), replicas == 3, "{text}");
         assert!(!text.contains("# left out"), "its budget fits\n{text}");
     }
     let elsewhere = scaler("minReplicas: 3,").replace("namespace: a", "namespace: b");
-    assert_eq!(proposed(&format!("{}{elsewhere}", deployment("web", ""))).1.workloads[0].replicas.value, 1);
+    assert_eq!(proposed(&format!("{}{elsewhere}", deployment("web", ""))).1.workloads[0].replicas.unwrap_or(1), 1);
 }
 
 #[test]

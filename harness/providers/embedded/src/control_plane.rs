@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use gauntlet_cluster::validation::{self, Validator};
 use gauntlet_cluster::{Access, Kubernetes};
 use gauntlet_core::Error;
-use gauntlet_core::lint::Refusals;
+use gauntlet_core::lint::Answers;
 use gauntlet_embedded::{LoneApiServer, Programs};
 use gauntlet_programs::{Finder, releases};
 use serde_json::Value;
@@ -36,12 +36,11 @@ impl ControlPlane {
 
 #[async_trait]
 impl Validator for ControlPlane {
-    async fn refusals(&self, objects: &[Value], version: Option<Kubernetes>) -> Refusals {
+    async fn answers(&self, objects: &[Value], version: Option<Kubernetes>) -> Answers {
         let server = LoneApiServer::start(&self.programs(version).await?, READY_WITHIN).await.map_err(convert_error)?;
-        let refusals =
-            async { validation::refusals(&Access::from_kubeconfig(&server.kubeconfig).await?, objects).await };
-        let refusals = refusals.await;
+        let answers = async { validation::answers(&Access::from_kubeconfig(&server.kubeconfig).await?, objects).await };
+        let answers = answers.await;
         server.stop().await;
-        refusals
+        answers
     }
 }

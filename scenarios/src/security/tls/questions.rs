@@ -2,6 +2,7 @@
 
 use super::{Promised, dialled};
 use crate::driver::{self, PeerPort};
+use crate::running;
 use gauntlet_cluster::mutual_tls::{Credentials, Protocol};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -87,7 +88,7 @@ fn peer_port(promised: Promised<'_>, pod: &Pod) -> Option<(u16, Protocol)> {
 
 /// The ports that the pod's containers declare, with their names.
 fn tcp_ports(pod: &Pod) -> impl Iterator<Item = (&str, u16)> {
-    let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
+    let containers = pod.spec.iter().flat_map(running::containers_and_sidecars);
     let ports = containers.flat_map(|container| container.ports.iter().flatten());
     let ports = ports.filter(|port| port.protocol.as_deref().unwrap_or("TCP") == "TCP");
     ports.filter_map(|port| Some((port.name.as_deref().unwrap_or_default(), u16::try_from(port.container_port).ok()?)))

@@ -89,8 +89,7 @@ fn overlays(validation: &mut Validation<'_>) {
     }
     for workload in &c.workloads {
         for overlay in workload.replicas_in.keys().filter(|name| !c.overlays.contains_key(*name)) {
-            validation
-                .add(&workload.replicas, format!("replicasIn names the overlay `{overlay}`, which does not exist"));
+            validation.add(&workload.name, format!("replicasIn names the overlay `{overlay}`, which does not exist"));
         }
     }
     let defaults = c.overlays.values().filter(|overlay| overlay.default).count();

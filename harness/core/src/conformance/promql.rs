@@ -1,0 +1,20 @@
+//! Whether two PromQL expressions differ only in white space, in their quotes, or in how a threshold is written.
+
+pub fn is_same(one: &str, other: &str) -> bool {
+    plain(one) == plain(other)
+}
+
+fn plain(expression: &str) -> String {
+    let parts = expression.split(['"', '\'']).enumerate();
+    let parts = parts.map(|(at, part)| if at % 2 == 0 { part.split_whitespace().collect() } else { part.to_owned() });
+    let text = parts.collect::<Vec<String>>().join("\"");
+    let (compared, threshold) = text.split_at(text.rfind(['<', '>', '=']).map_or(0, |at| at + 1));
+    let power = |factor: &str| {
+        let (base, exponent) = factor.split_once('^').unwrap_or((factor, "1"));
+        Some(base.parse::<f64>().ok()?.powf(exponent.parse().ok()?))
+    };
+    match threshold.split('*').map(power).product::<Option<f64>>() {
+        Some(number) => format!("{compared}{number}"),
+        None => text,
+    }
+}
