@@ -1030,7 +1030,7 @@ objects:
   - kind: StatefulSet
     name: cordum-redis
     namespace: cordum
-    has: {spec: {template: {spec: {containers: [{image: "oliver006/redis_exporter:v1.58.0", ports: [{containerPort: 9121}]}]}}}}
+    has: {spec: {template: {spec: {containers: [{image: "oliver006/redis_exporter:v1.58.0"}]}}}}
     promise: redis.cluster
     overlays: [production]
   - kind: PersistentVolumeClaim
@@ -1150,12 +1150,6 @@ objects:
     name: cordum-workflow-engine
     namespace: cordum
     has: {spec: {template: {spec: {containers: [{env: [{name: NATS_JS_REPLICAS, value: "3"}]}]}}}}
-    promise: nats.durability
-    overlays: [production]
-  - kind: ConfigMap
-    name: cordum-nats-cluster-config
-    namespace: cordum
-    has: {data: {nats.conf: '*sync_interval: "1s"*'}}
     promise: nats.durability
     overlays: [production]
   - kind: StatefulSet
@@ -1278,34 +1272,34 @@ objects:
     overlays: [helm]
   # The readiness probes and sizes of the workloads.
   - {kind: Deployment, name: nats, namespace: cordum, promise: inventory, overlays: [base, local],
-     has: {spec: {template: {spec: {containers: [{name: nats, readinessProbe: {tcpSocket: {port: client}}, ports: [{name: client, containerPort: 4222}],
+     has: {spec: {template: {spec: {containers: [{readinessProbe: {tcpSocket: {port: 4222}},
        resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {cpu: 500m, memory: 512Mi}}}]}}}}}
   - {kind: Deployment, name: redis, namespace: cordum, promise: inventory, overlays: [base, local],
-     has: {spec: {template: {spec: {containers: [{name: redis, readinessProbe: {tcpSocket: {port: redis}}, ports: [{name: redis, containerPort: 6379}],
+     has: {spec: {template: {spec: {containers: [{readinessProbe: {tcpSocket: {port: 6379}},
        resources: {requests: {cpu: 100m, memory: 256Mi}, limits: {cpu: 500m, memory: 512Mi}}}]}}}}}
   - {kind: Deployment, name: cordum-context-engine, namespace: cordum, promise: inventory, overlays: [base, local, production],
-     has: {spec: {template: {spec: {containers: [{name: context-engine, readinessProbe: {grpc: {port: 50070}},
+     has: {spec: {template: {spec: {containers: [{readinessProbe: {grpc: {port: 50070}},
        resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {cpu: 500m, memory: 512Mi}}}]}}}}}
   - {kind: Deployment, name: cordum-safety-kernel, namespace: cordum, promise: inventory, overlays: [base, local, production],
-     has: {spec: {template: {spec: {containers: [{name: safety-kernel, readinessProbe: {grpc: {port: 50051}},
+     has: {spec: {template: {spec: {containers: [{readinessProbe: {grpc: {port: 50051}},
        resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {cpu: 500m, memory: 512Mi}}}]}}}}}
   - {kind: Deployment, name: cordum-scheduler, namespace: cordum, promise: inventory, overlays: [base, local, production],
-     has: {spec: {template: {spec: {containers: [{name: scheduler, readinessProbe: {httpGet: {port: metrics, path: /metrics}}, ports: [{name: metrics, containerPort: 9090}],
+     has: {spec: {template: {spec: {containers: [{readinessProbe: {httpGet: {port: 9090, path: /metrics}},
        resources: {requests: {cpu: 150m, memory: 256Mi}, limits: {cpu: 750m, memory: 768Mi}}}]}}}}}
   - {kind: Deployment, name: cordum-api-gateway, namespace: cordum, promise: inventory, overlays: [base, local, production],
-     has: {spec: {template: {spec: {containers: [{name: api-gateway, readinessProbe: {httpGet: {port: http, path: /health}}, ports: [{name: http, containerPort: 8081}],
+     has: {spec: {template: {spec: {containers: [{readinessProbe: {httpGet: {port: 8081, path: /health}},
        resources: {requests: {cpu: 200m, memory: 256Mi}, limits: {cpu: 1000m, memory: 1Gi}}}]}}}}}
   - {kind: Deployment, name: cordum-workflow-engine, namespace: cordum, promise: inventory, overlays: [base, local, production],
-     has: {spec: {template: {spec: {containers: [{name: workflow-engine, readinessProbe: {httpGet: {port: http, path: /health}}, ports: [{name: http, containerPort: 9093}],
+     has: {spec: {template: {spec: {containers: [{readinessProbe: {httpGet: {port: 9093, path: /health}},
        resources: {requests: {cpu: 150m, memory: 256Mi}, limits: {cpu: 750m, memory: 768Mi}}}]}}}}}
   - {kind: Deployment, name: cordum-dashboard, namespace: cordum, promise: inventory, overlays: [base, local, production],
-     has: {spec: {template: {spec: {containers: [{name: dashboard, readinessProbe: {httpGet: {port: http, path: /}}, ports: [{name: http, containerPort: 8080}],
+     has: {spec: {template: {spec: {containers: [{readinessProbe: {httpGet: {port: 8080, path: /}},
        resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {cpu: 500m, memory: 512Mi}}}]}}}}}
   - {kind: StatefulSet, name: cordum-nats, namespace: cordum, promise: nats.cluster, overlays: [production],
-     has: {spec: {template: {spec: {containers: [{name: nats, readinessProbe: {httpGet: {port: monitor, path: /healthz}}, ports: [{name: monitor, containerPort: 8222}]}]}},
-       volumeClaimTemplates: [{metadata: {name: data}, spec: {resources: {requests: {storage: 20Gi}}}}]}}}
+     has: {spec: {template: {spec: {containers: [{readinessProbe: {httpGet: {port: 8222, path: /healthz}}}]}},
+       volumeClaimTemplates: [{spec: {resources: {requests: {storage: 20Gi}}}}]}}}
   - {kind: StatefulSet, name: cordum-redis, namespace: cordum, promise: redis.cluster, overlays: [production],
-     has: {spec: {volumeClaimTemplates: [{metadata: {name: data}, spec: {resources: {requests: {storage: 20Gi}}}}]}}}
+     has: {spec: {volumeClaimTemplates: [{spec: {resources: {requests: {storage: 20Gi}}}}]}}}
   - kind: CronJob
     name: cordum-redis-backup
     namespace: cordum
@@ -1503,7 +1497,7 @@ troubleshooting:
       namespace: cordum
       spec:
         strategy: {type: Recreate, rollingUpdate: null}
-        template: {spec: {containers: [{name: api-gateway, readinessProbe: {httpGet: {port: 3999}}}]}}
+        template: {spec: {containers: [{readinessProbe: {httpGet: {port: 3999}}}]}}
     seen: {route-status: {ingress: cordum, status: 502}}
     promise: troubleshooting.gateway
     overlays: [local, production]

@@ -353,7 +353,7 @@ quorums:
     promise: availability
     overlays: [production]
 
-# The guide does not name its budgets: these names follow those of its autoscalers.
+# The guide does not name its budgets: these names are for reports.
 budgets:
   - name: prod-gorax-api-pdb
     workload: prod-gorax-api
@@ -648,7 +648,7 @@ objects:
       spec:
         template:
           spec:
-            containers: [{name: api, livenessProbe: {httpGet: {path: /health/live, port: http}}}]
+            containers: [{name: api, livenessProbe: {httpGet: {path: /health/live, port: 8080}}}]
     promise: liveness
     overlays: [production]
   - kind: Deployment
@@ -690,7 +690,7 @@ objects:
       spec:
         template:
           spec:
-            containers: [{name: worker, livenessProbe: {httpGet: {path: /health/live, port: metrics}}}]
+            containers: [{name: worker, livenessProbe: {httpGet: {path: /health/live, port: 8081}}}]
     promise: liveness
     overlays: [production]
   - kind: Deployment
@@ -725,21 +725,21 @@ objects:
     overlays: [production]
   # The readiness probes and sizes of the workloads.
   - {kind: Deployment, name: dev-gorax-api, namespace: gorax-dev, promise: development, overlays: [development],
-     has: {spec: {template: {spec: {containers: [{name: api, readinessProbe: {httpGet: {port: http, path: /health/ready}}, ports: [{name: http, containerPort: 8080}],
+     has: {spec: {template: {spec: {containers: [{name: api, readinessProbe: {httpGet: {port: 8080, path: /health/ready}},
        resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {cpu: 250m, memory: 256Mi}}}]}}}}}
   - {kind: Deployment, name: dev-gorax-worker, namespace: gorax-dev, promise: development, overlays: [development],
-     has: {spec: {template: {spec: {containers: [{name: worker, readinessProbe: {httpGet: {port: metrics, path: /health/ready}}, ports: [{name: metrics, containerPort: 8081}],
+     has: {spec: {template: {spec: {containers: [{name: worker, readinessProbe: {httpGet: {port: 8081, path: /health/ready}},
        resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {cpu: 250m, memory: 256Mi}}}]}}}}}
   - {kind: Deployment, name: staging-gorax-api, namespace: gorax-staging, promise: staging, overlays: [staging],
-     has: {spec: {template: {spec: {containers: [{name: api, readinessProbe: {httpGet: {port: http, path: /health/ready}}, ports: [{name: http, containerPort: 8080}],
+     has: {spec: {template: {spec: {containers: [{name: api, readinessProbe: {httpGet: {port: 8080, path: /health/ready}},
        resources: {requests: {cpu: 200m, memory: 192Mi}, limits: {cpu: 400m, memory: 384Mi}}}]}}}}}
   - {kind: Deployment, name: staging-gorax-worker, namespace: gorax-staging, promise: staging, overlays: [staging],
-     has: {spec: {template: {spec: {containers: [{name: worker, readinessProbe: {httpGet: {port: metrics, path: /health/ready}}, ports: [{name: metrics, containerPort: 8081}],
+     has: {spec: {template: {spec: {containers: [{name: worker, readinessProbe: {httpGet: {port: 8081, path: /health/ready}},
        resources: {requests: {cpu: 200m, memory: 192Mi}, limits: {cpu: 400m, memory: 384Mi}}}]}}}}}
   - {kind: Deployment, name: prod-gorax-api, namespace: gorax-prod, promise: production, overlays: [production, printed],
-     has: {spec: {template: {spec: {containers: [{name: api, readinessProbe: {httpGet: {port: http, path: /health/ready}}, ports: [{name: http, containerPort: 8080}]}]}}}}}
+     has: {spec: {template: {spec: {containers: [{name: api, readinessProbe: {httpGet: {port: 8080, path: /health/ready}}}]}}}}}
   - {kind: Deployment, name: prod-gorax-worker, namespace: gorax-prod, promise: production, overlays: [production, printed],
-     has: {spec: {template: {spec: {containers: [{name: worker, readinessProbe: {httpGet: {port: metrics, path: /health/ready}}, ports: [{name: metrics, containerPort: 8081}]}]}}}}}
+     has: {spec: {template: {spec: {containers: [{name: worker, readinessProbe: {httpGet: {port: 8081, path: /health/ready}}}]}}}}}
 
 autoscalers:
   - {workload: staging-gorax-api, min: 2, max: 6, cpuPercent: 70, memoryPercent: 80, promise: scaling.staging, overlays: [staging]}

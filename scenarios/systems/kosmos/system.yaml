@@ -231,7 +231,6 @@ workloads:
     kind: Deployment
     namespace: kosmos-core
     labels: {app: athena-knowledge}
-    replicas: 1
     ports:
       - {name: http, port: 8000}
     service: athena-knowledge
@@ -240,7 +239,6 @@ workloads:
     kind: Deployment
     namespace: kosmos-core
     labels: {app: hermes}
-    replicas: 1
     ports:
       - {name: http, port: 8000}
     promise: topology
@@ -248,7 +246,6 @@ workloads:
     kind: Deployment
     namespace: kosmos-core
     labels: {app: chronos}
-    replicas: 1
     ports:
       - {name: http, port: 8000}
     promise: topology
@@ -292,7 +289,6 @@ workloads:
     namespace: kosmos-observability
     labels: {app: prometheus}
     overlays: [production, printed, canary, canary-standin]
-    replicas: 1
     ports:
       - {name: web, port: 9090}
     promise: topology
@@ -301,35 +297,30 @@ workloads:
     namespace: kosmos-observability
     labels: {app: grafana}
     overlays: [production, printed, canary, canary-standin]
-    replicas: 1
     promise: topology
   - name: loki
     kind: Deployment
     namespace: kosmos-observability
     labels: {app: loki}
     overlays: [production, printed, canary, canary-standin]
-    replicas: 1
     promise: topology
   - name: jaeger
     kind: Deployment
     namespace: kosmos-observability
     labels: {app: jaeger}
     overlays: [production, printed, canary, canary-standin]
-    replicas: 1
     promise: topology
   - name: langfuse
     kind: Deployment
     namespace: kosmos-observability
     labels: {app: langfuse}
     overlays: [production, printed, canary, canary-standin]
-    replicas: 1
     promise: topology
   - name: traefik
     kind: Deployment
     namespace: kosmos-ingress
     labels: {app: traefik}
     overlays: [production, printed, canary, canary-standin]
-    replicas: 1
     ports:
       - {name: websecure, port: 443}
     promise: topology
@@ -526,7 +517,7 @@ objects:
   - kind: StatefulSet
     name: nats
     namespace: kosmos-db
-    has: {spec: {template: {spec: {containers: [{livenessProbe: {httpGet: {path: /healthz, port: monitor}}}]}}}}
+    has: {spec: {template: {spec: {containers: [{livenessProbe: {httpGet: {path: /healthz, port: 8222}}}]}}}}
     promise: health.liveness
   - kind: Deployment
     namespace: kosmos-core
@@ -735,6 +726,7 @@ objects:
     namespace: kosmos-core
     exactly:
       spec:
+        scaleTargetRef: {name: zeus-orchestrator}
         behavior:
           scaleDown: {stabilizationWindowSeconds: 300, policies: [{type: Percent, value: 10, periodSeconds: 60}]}
           scaleUp: {stabilizationWindowSeconds: 0, policies: [{type: Percent, value: 100, periodSeconds: 15}]}
@@ -745,13 +737,13 @@ objects:
      has: {spec: {template: {spec: {containers: [{name: zeus, readinessProbe: {httpGet: {port: 8000, path: /ready}},
        resources: {requests: {cpu: 200m, memory: 512Mi}, limits: {cpu: "1", memory: 2Gi}}}]}}}}}
   - {kind: Deployment, name: athena-knowledge, namespace: kosmos-core, promise: health,
-     has: {spec: {template: {spec: {containers: [{name: athena, readinessProbe: {httpGet: {port: 8000, path: /ready}}}]}}}}}
+     has: {spec: {template: {spec: {containers: [{readinessProbe: {httpGet: {port: 8000, path: /ready}}}]}}}}}
   - {kind: StatefulSet, name: postgres, namespace: kosmos-db, promise: health,
-     has: {spec: {template: {spec: {containers: [{name: postgres, readinessProbe: {tcpSocket: {port: 5432}}}]}}}}}
+     has: {spec: {template: {spec: {containers: [{readinessProbe: {tcpSocket: {port: 5432}}}]}}}}}
   - {kind: StatefulSet, name: dragonfly, namespace: kosmos-db, promise: health,
-     has: {spec: {template: {spec: {containers: [{name: dragonfly, readinessProbe: {tcpSocket: {port: 6379}}}]}}}}}
+     has: {spec: {template: {spec: {containers: [{readinessProbe: {tcpSocket: {port: 6379}}}]}}}}}
   - {kind: StatefulSet, name: nats, namespace: kosmos-db, promise: health,
-     has: {spec: {template: {spec: {containers: [{name: nats, readinessProbe: {httpGet: {port: monitor, path: /healthz}}, ports: [{name: monitor, containerPort: 8222}]}]}}}}}
+     has: {spec: {template: {spec: {containers: [{readinessProbe: {httpGet: {port: 8222, path: /healthz}}}]}}}}}
   - kind: ResourceQuota
     name: kosmos-core-quota
     namespace: kosmos-core

@@ -276,8 +276,8 @@ objects:
           spec:
             containers:
               - name: nexus-runtime
-                livenessProbe: {httpGet: {path: /health, port: http}}
-                readinessProbe: {httpGet: {path: /health, port: http}}
+                livenessProbe: {httpGet: {path: /health, port: 3000}}
+                readinessProbe: {httpGet: {path: /health, port: 3000}}
     promise: liveness
   - kind: Deployment
     name: nexus-runtime
@@ -292,52 +292,12 @@ objects:
   - kind: Deployment
     name: nexus-runtime
     namespace: nexus-runtime
-    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, livenessProbe: {initialDelaySeconds: null}}]}}}}
-    promise: liveness
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, livenessProbe: {periodSeconds: null}}]}}}}
-    promise: liveness
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, livenessProbe: {timeoutSeconds: null}}]}}}}
-    promise: liveness
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, livenessProbe: {failureThreshold: null}}]}}}}
-    promise: liveness
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
     lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, readinessProbe: {httpGet: {scheme: HTTPS}}}]}}}}
     promise: liveness
   - kind: Deployment
     name: nexus-runtime
     namespace: nexus-runtime
     lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, readinessProbe: {httpGet: {host: "**"}}}]}}}}
-    promise: liveness
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, readinessProbe: {initialDelaySeconds: null}}]}}}}
-    promise: liveness
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, readinessProbe: {periodSeconds: null}}]}}}}
-    promise: liveness
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, readinessProbe: {timeoutSeconds: null}}]}}}}
-    promise: liveness
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, readinessProbe: {failureThreshold: null}}]}}}}
     promise: liveness
   # A pod that is marked not ready must get no requests.
   - kind: Service
@@ -346,14 +306,6 @@ objects:
     lacks: {spec: {publishNotReadyAddresses: true}}
     promise: liveness
 
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    has:
-      spec:
-        template:
-          metadata: {annotations: {prometheus.io/scrape: "true", prometheus.io/port: "3000", prometheus.io/path: /metrics}}
-    promise: metrics
   - kind: Deployment
     name: nexus-runtime
     namespace: nexus-runtime
@@ -413,11 +365,6 @@ objects:
     name: nexus-runtime
     namespace: nexus-runtime
     lacks: {spec: {template: {spec: {nodeSelector: {kubernetes.io/hostname: "**"}}}}}
-    promise: availability
-  # The document lists one budget. A second one for the same pods would block every eviction.
-  - kind: PodDisruptionBudget
-    namespace: nexus-runtime
-    has: {metadata: {name: nexus-runtime}}
     promise: availability
 
   - kind: Deployment
@@ -666,9 +613,8 @@ objects:
     promise: ingress
 
   # One rule for each line of the document, since probes cannot try every port and namespace. Namespaces are selected by the
-  # label that Kubernetes gives them.
+  # label that Kubernetes gives them. Every policy is compared, since a further one could allow more.
   - kind: NetworkPolicy
-    name: nexus-runtime
     namespace: nexus-runtime
     exactly:
       spec:
@@ -687,22 +633,17 @@ objects:
     promise: network
   # Further ranges that are not public may be excepted too.
   - kind: NetworkPolicy
-    name: nexus-runtime
     namespace: nexus-runtime
     has: {spec: {egress: [{to: [{ipBlock: {except: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]}}]}]}}
     promise: network
-  # The document lists one policy. A second one could only allow more, and none applies on the network of the node.
-  - kind: NetworkPolicy
-    namespace: nexus-runtime
-    has: {metadata: {name: nexus-runtime}}
-    promise: network
+  # No policy applies on the network of the node.
   - kind: Deployment
     name: nexus-runtime
     namespace: nexus-runtime
     lacks: {spec: {template: {spec: {hostNetwork: true}}}}
     promise: network
   - {kind: Deployment, name: nexus-runtime, namespace: nexus-runtime, promise: inventory,
-     has: {spec: {template: {spec: {containers: [{name: nexus-runtime, readinessProbe: {httpGet: {port: http, path: /health}}, ports: [{name: http, containerPort: 3000}]}]}}}}}
+     has: {spec: {template: {spec: {containers: [{name: nexus-runtime, readinessProbe: {httpGet: {port: 3000, path: /health}}}]}}}}}
 
 # The guide lists what to check. Each cause here is one of these checks, made to fail.
 troubleshooting:

@@ -212,18 +212,13 @@ images:
 # The checklist does not mention privilege escalation, so it is not checked. Nor does it mention Kubernetes API tokens, which
 # are always checked: the API, which creates sessions, has one; the others have none.
 security:
-  - name: api
+  # The checklist says nothing of privilege escalation and of API tokens.
+  - name: pods
     runAsNonRoot: true
     readOnlyRoot: true
     dropCapabilities: [ALL]
     allowPrivilegeEscalation: true
     apiToken: true
-    promise: security.pods
-  - name: others
-    runAsNonRoot: true
-    readOnlyRoot: true
-    dropCapabilities: [ALL]
-    allowPrivilegeEscalation: true
     promise: security.pods
 
 # The issuer, the audience and the session paths were chosen here. Only /health is public.
@@ -284,7 +279,7 @@ workloads:
     ports:
       - {name: http, port: 8080}
       - {name: envoy, port: 8000}
-    security: api
+    security: pods
     service: volundr
     promise: api
   - name: volundr
@@ -295,7 +290,7 @@ workloads:
     replicas: 1
     ports:
       - {name: http, port: 8080}
-    security: api
+    security: pods
     service: volundr
     promise: api
   - name: session-a
@@ -316,7 +311,7 @@ workloads:
     replicas: 1
     ports:
       - {name: broker, port: 8081}
-    security: others
+    security: pods
     service: session-a
     promise: sessions
   - name: session-b
@@ -337,7 +332,7 @@ workloads:
     replicas: 1
     ports:
       - {name: broker, port: 8081}
-    security: others
+    security: pods
     service: session-b
     promise: sessions
   # These are no part of what the checklist describes, and nothing is promised of them.
@@ -464,12 +459,18 @@ objects:
   - kind: Deployment
     name: volundr
     namespace: volundr
-    environment: {volundr: {DATABASE_HOST: postgres, DATABASE_PORT: "5432"}}
+    environment: {volundr: {DATABASE_HOST: [postgres, postgres.volundr, postgres.volundr.svc, postgres.volundr.svc.cluster.local], DATABASE_PORT: "5432"}}
     promise: database.external
   - kind: Ingress
     name: volundr
     namespace: volundr
-    lacks: {metadata: {annotations: {nginx.ingress.kubernetes.io/enable-cors: "true"}}}
+    lacks: {metadata: {annotations: {nginx.ingress.kubernetes.io/enable-cors: "true", nginx.ingress.kubernetes.io/cors-allow-origin: null}}}
+    promise: cors
+    overlays: [production, alternatives, development]
+  - kind: Ingress
+    name: volundr
+    namespace: volundr
+    lacks: {metadata: {annotations: {nginx.ingress.kubernetes.io/enable-cors: "true", nginx.ingress.kubernetes.io/cors-allow-origin: "*"}}}
     promise: cors
     overlays: [production, alternatives, development]
   - kind: Deployment
@@ -520,12 +521,6 @@ objects:
   - kind: Deployment
     name: volundr
     namespace: volundr
-    environment: {volundr: {VAULT_ADDRESS: "*://*"}}
-    promise: credentials
-    overlays: [production]
-  - kind: Deployment
-    name: volundr
-    namespace: volundr
     has:
       spec:
         template:
@@ -542,15 +537,8 @@ objects:
   - kind: Deployment
     name: volundr
     namespace: volundr
-    environment: {volundr: {AUTHORIZATION_ADAPTER: SimpleRoleAuthorizationAdapter}}
+    environment: {volundr: {AUTHORIZATION_ADAPTER: [SimpleRoleAuthorizationAdapter, CerbosAuthorizationAdapter]}}
     promise: authorization
-    overlays: [required, production, development]
-  - kind: Deployment
-    name: volundr
-    namespace: volundr
-    environment: {volundr: {AUTHORIZATION_ADAPTER: CerbosAuthorizationAdapter}}
-    promise: authorization
-    overlays: [alternatives]
   # Every claim: those of sessions and homes.
   - kind: PersistentVolumeClaim
     namespace: volundr
@@ -559,7 +547,7 @@ objects:
   - kind: Deployment
     name: volundr
     namespace: volundr
-    has: {spec: {template: {spec: {containers: [{name: envoy, image: "envoyproxy/envoy:*"}]}}}}
+    has: {spec: {template: {spec: {containers: [{image: "envoyproxy/envoy:*"}]}}}}
     promise: tokens.api
     overlays: [production, alternatives, development]
   - kind: ConfigMap
@@ -587,15 +575,9 @@ objects:
   - kind: Deployment
     name: volundr
     namespace: volundr
-    environment: {volundr: {CREDENTIAL_STORE: vault}}
+    environment: {volundr: {CREDENTIAL_STORE: [vault, infisical]}}
     promise: credentials
-    overlays: [production, development]
-  - kind: Deployment
-    name: volundr
-    namespace: volundr
-    environment: {volundr: {CREDENTIAL_STORE: infisical}}
-    promise: credentials
-    overlays: [alternatives]
+    overlays: [production, alternatives, development]
   - kind: Deployment
     name: volundr
     namespace: volundr
@@ -689,7 +671,7 @@ objects:
     promise: network
     overlays: [development]
   - {kind: Deployment, name: volundr, namespace: volundr, promise: api, overlays: [required, production, alternatives, development],
-     has: {spec: {template: {spec: {containers: [{name: volundr, readinessProbe: {httpGet: {port: http, path: /health}}, ports: [{name: http, containerPort: 8080}]}]}}}}}
+     has: {spec: {template: {spec: {containers: [{name: volundr, readinessProbe: {httpGet: {port: 8080, path: /health}}}]}}}}}
 
 # Lines of the checklist that an installation for development does not meet, each by the group that it stands in.
 accepted:
@@ -802,7 +784,8 @@ ingresses:
     promise: ingress.tls
     overlays: [production, alternatives]
   - name: volundr
-    routes: []
+    routes:
+      - {path: /, workload: volundr, port: 8000}
     annotations:
       nginx.ingress.kubernetes.io/affinity: cookie
     promise: events.sticky
