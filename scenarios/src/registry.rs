@@ -48,6 +48,7 @@ const DISRUPTIONS: &[&dyn Scenario] = &[
     &api::ApiServerOutage,
     &control_plane::ControlPlaneMemberLoss,
     &control_plane::ControlPlaneRestore,
+    &replacement::ReleaseHelm,
     &replacement::ReleaseUpgrade,
     &replacement::ReleaseMigrate,
 ];

@@ -5,37 +5,46 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use crate::replace::{NothingToHeal, RolloutBegun, SHOWS_WITHIN, generation};
 use async_trait::async_trait;
-use futures::future::try_join_all;
+use futures::future::{BoxFuture, try_join_all};
+use gauntlet_cluster::Cluster;
 use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{Cluster, apply};
 use gauntlet_core::{Error, Proof, findings};
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use kube::Api;
 use kube::core::PartialObjectMeta;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 use std::sync::Arc;
 
 findings! {
     NoWorkloadChanged = "no-workload-changed" => "the release changes no workload";
+    ReleaseApplied = "release-applied" => "the release was applied, and has changed no workload";
+    RolloutFailed = "rollout-failed" => "the rollout was begun, and has failed";
 }
+
+/// Applies a release, and says whether that has succeeded.
+pub type RollOut = Box<dyn Fn() -> BoxFuture<'static, Result<bool, Error>> + Send + Sync>;
 
 /// A release that replaces the running one.
 pub struct Upgrade {
-    run: String,
-    objects: Vec<Value>,
-    /// Objects that only the previous release has, which are deleted.
-    removed: Vec<Value>,
+    roll_out: RollOut,
+    has_failed: bool,
+    must_change: bool,
     workloads: Vec<Workload>,
     /// The new or changed workloads, with their generations.
     changed: Vec<(Workload, i64)>,
 }
 
 impl Upgrade {
-    pub fn new(run: &str, objects: Vec<Value>, removed: Vec<Value>, workloads: Vec<Workload>) -> Self {
-        Self { run: run.to_owned(), objects, removed, workloads, changed: vec![] }
+    pub fn new(roll_out: RollOut, workloads: Vec<Workload>) -> Self {
+        Self { roll_out, has_failed: false, must_change: true, workloads, changed: vec![] }
+    }
+
+    /// It has taken effect once it is applied, also if that changes no workload.
+    #[must_use]
+    pub fn even_if_unchanged(self) -> Self {
+        Self { must_change: false, ..self }
     }
 
     /// Each workload's generation, if it has one. Read from the API, since the watch cache lags.
@@ -71,8 +80,7 @@ impl Fault for Upgrade {
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
         let access = fault_context.cluster.access();
         let before = self.generations(access).await?;
-        apply::apply(access, &self.run, self.objects.clone()).await?;
-        apply::delete(access, &self.removed).await?;
+        self.has_failed = !(self.roll_out)().await?;
         let now = self.generations(access).await?;
         let changed = self.workloads.iter().zip(before.into_iter().zip(now)).filter(|(_, (before, now))| before != now);
         self.changed = changed.filter_map(|(workload, (_, now))| Some((workload.clone(), now?))).collect();
@@ -80,8 +88,11 @@ impl Fault for Upgrade {
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
-        if self.changed.is_empty() {
-            return Proof::Missing(NoWorkloadChanged.into());
+        match self.changed[..] {
+            _ if self.has_failed => return Proof::Shown(RolloutFailed.into()),
+            [] if self.must_change => return Proof::Missing(NoWorkloadChanged.into()),
+            [] => return Proof::Shown(ReleaseApplied.into()),
+            _ => {}
         }
         let waiting = |snapshot: &Snapshot| {
             let is_begun = |(workload, wanted): &&(Workload, i64)| {

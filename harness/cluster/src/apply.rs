@@ -99,6 +99,18 @@ pub async fn refusals(access: &Access, run: &str, objects: Vec<Value>) -> Result
     }
 }
 
+/// Dry-runs objects that another program is going to create, which waits out transient refusals. Returns the API's
+/// warnings if it accepts all of them: that program reports refusals.
+///
+/// # Errors
+/// The API does not answer.
+pub async fn rehearse(access: &Access, run: &str, objects: Vec<Value>) -> Result<Warned, Error> {
+    match (Applying { access, run, among_others: false, dry_run: true }).apply(objects).await {
+        Err(NotApplied::Refused { .. }) => Ok(Warned::new()),
+        warned => Ok(warned?),
+    }
+}
+
 /// Deletes objects, ignoring those that do not exist. For an object with a run label, another owner's object of the
 /// same name is kept: it may have existed before, so that the run could not apply its own.
 ///

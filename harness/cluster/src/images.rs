@@ -7,6 +7,7 @@
 //! hooks that run a program of the image. In a container that runs to completion, a listener exits immediately.
 
 use crate::agent_pod;
+use crate::chart::hooks::is_hook;
 use gauntlet_core::contract::workload::{Image, ImageSource, JobPart};
 use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::manifests::list;
@@ -104,7 +105,7 @@ fn each_container(objects: &mut [Value], mut change: impl FnMut(&mut Value, Cont
         let metadata = &object["metadata"];
         let [kind, namespace, name] =
             [text(&object["kind"], ""), text(&metadata["namespace"], "default"), text(&metadata["name"], "")];
-        let is_job = matches!(object["kind"].as_str(), Some("Job" | "CronJob"));
+        let is_job = matches!(object["kind"].as_str(), Some("Job" | "CronJob")) || (kind == "Pod" && is_hook(object));
         let Some(spec) = pod_template::spec_path(object).and_then(|path| object.pointer_mut(path)) else { continue };
         let mut taken = BTreeSet::new();
         let killed_after_seconds = spec["terminationGracePeriodSeconds"].as_u64().unwrap_or(30);

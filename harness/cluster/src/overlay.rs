@@ -33,7 +33,8 @@ pub async fn render(folder: &Path, overlay: &Overlay, given: LoadRestrictor) -> 
         return render::read(&copy);
     }
     let namespace = overlay.namespace.as_ref().map(|namespace| namespace.as_str());
-    Ok(chart::render(&path, &values(folder, overlay)?, namespace).await?.installed_in(namespace))
+    let settings = chart::Settings { values: values(folder, overlay)?, ..chart::Settings::default() };
+    Ok(chart::render(&path, &settings, namespace).await?.into())
 }
 
 /// The files of values of an overlay of the contract in `folder`.

@@ -10,6 +10,7 @@ pub use files::{check_inside, text, text_of};
 pub(crate) use files::{check_links, shared_folder};
 pub use limits::Exceeded;
 
+use crate::chart::Package;
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, suggest, yaml};
@@ -18,6 +19,7 @@ use serde_json::Value;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::Output;
+use std::sync::Arc;
 
 /// The first kustomize that knows all that today's overlays use; kubectl has it since 1.27.
 const OLDEST_KUSTOMIZE: (u32, u32) = (5, 0);
@@ -33,6 +35,10 @@ const OF_MUTANT: &str = "gauntlet.test/load-restrictor";
 /// How a user turns the load restrictor off.
 pub const TO_READ_OUTSIDE: &str = "move the file, or allow this kustomization to read any file of this machine: \
     --load-restrictor LoadRestrictionsNone, or `loadRestrictor: LoadRestrictionsNone` in the contract's overlay";
+
+/// What a user does about a renderer that has reached a limit.
+pub(crate) const TO_NEED_LESS: &str =
+    "look for YAML aliases or loops that multiply, or render it yourself and name the result";
 
 /// Whether a path is a kustomization, which takes a program to render.
 pub fn is_kustomization(path: &Path) -> bool {
@@ -74,8 +80,7 @@ impl From<NotRendered> for Error {
                 Self::input(message).hint(TO_READ_OUTSIDE)
             }
             NotRendered::Exceeded { overlay, limit } => {
-                Self::input(format!("{} does not render: {limit}", overlay.display()))
-                    .hint("look for YAML aliases or loops that multiply, or render it yourself and name the result")
+                Self::input(format!("{} does not render: {limit}", overlay.display())).hint(TO_NEED_LESS)
             }
             NotRendered::Other(error) => error,
         }
@@ -93,9 +98,17 @@ pub enum Renderer {
     },
     Helm {
         version: String,
+        chart: Arc<Package>,
     },
     /// A manifest that needs no rendering, or the copy in the repository.
     File(PathBuf),
+}
+
+impl Renderer {
+    /// The chart, if the objects are from one.
+    pub fn chart(&self) -> Option<&Arc<Package>> {
+        if let Self::Helm { chart, .. } = self { Some(chart) } else { None }
+    }
 }
 
 impl std::fmt::Display for Renderer {
@@ -103,7 +116,7 @@ impl std::fmt::Display for Renderer {
         match self {
             Self::Kustomize { version } => write!(f, "rendered by kustomize {version}"),
             Self::Kubectl { version } => write!(f, "rendered by kubectl kustomize {version}"),
-            Self::Helm { version } => write!(f, "rendered by helm {version}"),
+            Self::Helm { version, .. } => write!(f, "rendered by helm {version}"),
             Self::File(path) => write!(f, "manifests of {}", path.display()),
         }
     }
@@ -200,14 +213,17 @@ pub async fn find_renderer() -> Result<Renderer, String> {
     }
 }
 
-/// The program that renders charts.
+/// The version of this machine's Helm.
 ///
 /// # Errors
 /// Why there is none.
-pub async fn find_helm() -> Result<Renderer, String> {
+pub async fn find_helm() -> Result<String, String> {
     let version = output("helm", &["version", "--short"]).await;
-    let version = version.as_deref().and_then(version_in).ok_or("helm is not installed")?;
-    Ok(Renderer::Helm { version: dotted(version) })
+    let version = version.as_deref().and_then(version_in).map(dotted).ok_or("helm is not installed")?;
+    match gauntlet_programs::releases::helm().is_met_by(&version) {
+        true => Ok(version),
+        false => Err(format!("helm {version} is too old")),
+    }
 }
 
 /// A version as `1.2.3`.
@@ -229,8 +245,8 @@ async fn output(program: &str, arguments: &[&str]) -> Option<String> {
 }
 
 /// Runs a renderer within its limits. The overlay is its last argument.
-pub(crate) async fn run(program: &str, arguments: &[&OsStr], overlay: &Path) -> Result<Output, NotRendered> {
-    // A relative path could be taken for an option, a repository's chart or a remote base.
+async fn run(program: &str, arguments: &[&OsStr], overlay: &Path) -> Result<Output, NotRendered> {
+    // A relative path could be taken for an option or a remote base.
     let path = std::path::absolute(overlay).with_context(|| format!("cannot find {}", overlay.display()))?;
     let ended = LIMITS.run(program, [arguments, &[path.as_os_str()]].concat()).await;
     let ended = ended.with_context(|| format!("cannot run {program}"))?;

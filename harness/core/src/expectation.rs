@@ -38,6 +38,14 @@ pub const STARTS: Expectation = Expectation {
     page: "concepts/workloads/pods/pod-lifecycle/#container-probes",
 };
 
+pub const HELM: Expectation = Expectation {
+    id: "helm.commands-succeed",
+    says: "Helm can install, test and uninstall a chart",
+    reason: "Helm waits for each hook, and gives up on the release if one fails or does not end",
+    reference: "Helm documentation, Chart Hooks",
+    page: "https://helm.sh/docs/topics/charts_hooks/",
+};
+
 pub const STAYS_READY: Expectation = Expectation {
     id: "kubernetes.stays-ready",
     says: "Without a fault no container restarts, and no pod becomes unready or is replaced",
@@ -199,7 +207,7 @@ pub const SPREADS: Expectation = Expectation {
 };
 
 /// All expectations.
-pub const ALL: [Expectation; 23] = [
+pub const ALL: [Expectation; 24] = [
     ACCEPTED,
     REFERS,
     STARTS,
@@ -223,6 +231,7 @@ pub const ALL: [Expectation; 23] = [
     SCALES_DOWN,
     SERVES,
     SPREADS,
+    HELM,
 ];
 
 impl Expectation {

@@ -50,6 +50,8 @@ pub struct Info {
     pub disturbs_nothing: bool,
     /// It runs the contract's migration, whose source overlay is then the default of `--from`.
     pub migrates: bool,
+    /// It removes the deployment, so no scenario follows it on its cluster.
+    pub uninstalls: bool,
 }
 
 impl Info {
@@ -66,6 +68,7 @@ impl Info {
         may_reach_outside: false,
         disturbs_nothing: false,
         migrates: false,
+        uninstalls: false,
     };
 }
 

@@ -1,8 +1,9 @@
 //! Releases: a system as deployed on one provider's clusters, and upgrades from one release to the next.
 
 use crate::system::{System, used_supplies};
+use gauntlet_cluster::apply::name_of;
+use gauntlet_cluster::chart::{Package, hooks};
 use gauntlet_cluster::images::{has_stand_in, listens_on};
-use gauntlet_cluster::render::Renderer;
 use gauntlet_cluster::startup::{Created, Workload, workloads};
 use gauntlet_cluster::{Provider, tokens};
 use gauntlet_core::Error;
@@ -31,16 +32,24 @@ pub struct Release {
     pub(crate) deployed: Arc<[Value]>,
     /// See [`Created::unserved`].
     pub(crate) unserved: Arc<[(String, bool)]>,
+    /// The chart of each object that Helm creates, both by name.
+    pub(crate) of_charts: BTreeMap<String, String>,
 }
 
 impl Release {
     pub fn new(system: System, objects: Vec<Value>) -> Self {
         let deployment = system.deployment();
-        let workloads = deployment.map(|deployment| expected_workloads(deployment, &objects));
+        let mut workloads = deployment.map(|it| expected_workloads(it, &objects)).unwrap_or_default();
+        let mut of_charts = BTreeMap::new();
+        for chart in system.charts() {
+            of_charts.extend(chart.objects.iter().map(|object| (name_of(object), chart.name.clone())));
+            // Helm waits for these itself.
+            workloads.retain(|workload| !chart.objects.iter().any(|it| hooks::is_transient(it) && is(it, workload)));
+        }
         let (endpoints, undeclared_ports) =
             (endpoints(&system, &objects), undeclared_ports(&objects, listens_on).into());
-        let (workloads, deployed) = (workloads.unwrap_or_default().into(), objects.clone().into());
-        Self { workloads, endpoints, undeclared_ports, deployed, unserved: Arc::default(), system, objects }
+        let (workloads, deployed) = (workloads.into(), objects.clone().into());
+        Self { workloads, endpoints, undeclared_ports, deployed, unserved: Arc::default(), of_charts, system, objects }
     }
 
     /// The release on a cluster on which operators have created more. Their jobs and single pods come and go under
@@ -78,10 +87,56 @@ impl Release {
         Ok(Self::new(system, objects))
     }
 
-    /// Whether a rollout prunes objects that only the previous release had: Helm does, `kubectl apply` does not.
-    pub async fn replaces_all(&self) -> Result<bool, Error> {
-        Ok(matches!(self.system.render().await?.by, Renderer::Helm { .. }))
+    /// The charts that Helm installs, in their order.
+    pub fn charts(&self) -> Vec<&Package> {
+        self.system.charts()
     }
+
+    /// The name of the chart from which Helm creates an object; `None` if Gauntlet applies it.
+    pub(crate) fn chart_of(&self, object: &Value) -> Option<&str> {
+        self.of_charts.get(&name_of(object)).map(String::as_str)
+    }
+
+    /// The release with what Helm has rendered for a chart on a cluster. Random values, names and the results of `lookup`
+    /// differ from those of `helm template`.
+    pub(crate) fn with_rendered(&self, chart: &Package, mut rendered: Vec<Value>) -> Self {
+        rendered.retain(hooks::is_installed);
+        let (before, others): (Vec<Value>, Vec<Value>) =
+            self.objects.iter().cloned().partition(|object| self.chart_of(object) == Some(chart.name.as_str()));
+        let lasting: Vec<Value> = rendered.iter().filter(|object| !hooks::is_transient(object)).cloned().collect();
+        let has = |objects: &[Value], workload: &Workload| objects.iter().any(|object| is(object, workload));
+        let kept = self.workloads.iter().filter(|it| !has(&before, it) || has(&lasting, it)).cloned();
+        let workloads = kept.chain(workloads(&lasting).into_iter().filter(|it| !has(&before, it))).collect();
+        let mut of_charts = self.of_charts.clone();
+        of_charts.extend(rendered.iter().map(|object| (name_of(object), chart.name.clone())));
+        Self { workloads, of_charts, ..Self::new(self.system.clone(), [others, rendered].concat()) }
+    }
+}
+
+fn is(object: &Value, workload: &Workload) -> bool {
+    let metadata = &object["metadata"];
+    object["kind"] == workload.kind
+        && metadata["name"] == workload.name
+        && metadata["namespace"].as_str().unwrap_or("default") == workload.namespace
+}
+
+/// What Helm has rendered for a chart of the system, with the changes that the system's objects have got: without the
+/// kinds that were left out, with the objects that a later input replaces, and [`adapted`].
+pub(crate) fn post_rendered(
+    provider: &dyn Provider,
+    objects: Vec<Value>,
+    chart: &Package,
+    system: &System,
+) -> Vec<Value> {
+    let is_left_out = |object: &Value| {
+        system.left_out.iter().any(|it| ["apiVersion", "kind"].iter().all(|key| it[key] == object[key]))
+    };
+    let others: Vec<&Value> = system.known_objects().iter().filter(|it| !chart.objects.contains(it)).collect();
+    let replaced = |object: Value| {
+        let is_it = |it: &&Value| it["apiVersion"] == object["apiVersion"] && name_of(it) == name_of(&object);
+        others.iter().copied().find(is_it).filter(|_| hooks::is_installed(&object)).cloned().unwrap_or(object)
+    };
+    adapted(provider, objects.into_iter().filter(|object| !is_left_out(object)).map(replaced).collect(), system)
 }
 
 /// The Services of these objects as the contract has them asked, and the routes through their own ingress controller.

@@ -7,8 +7,9 @@ use crate::phases;
 use crate::release::Release;
 use crate::replicas::Replicas;
 use crate::stages::{EventProgress, Stages};
-use crate::startup::{self, NotUp, Start};
-use gauntlet_cluster::apply::NotApplied;
+use crate::startup::{self, HelmRun, NotUp, Start};
+use gauntlet_cluster::apply::{NotApplied, Warned};
+use gauntlet_cluster::chart::command::Step;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::progress::Progress;
 use gauntlet_cluster::provider::ClusterSpec;
@@ -179,20 +180,11 @@ impl Deployer<'_> {
             view,
             redactor: self.collector.redactor(),
         };
-        let mut phases = phases::of(&self.release.objects, &system.inputs).into_iter().peekable();
-        while let Some(objects) = phases.next() {
-            let (applied, is_last) = (workloads(&objects), phases.peek().is_none());
-            let is_due = |it: &&Workload| is_last || applied.iter().any(|own| own.without_end() == it.without_end());
-            let own: Vec<Workload> = self.release.workloads.iter().filter(is_due).cloned().collect();
-            self.apply(stages, access, objects).await?;
-            if is_last || !own.is_empty() {
-                steady(stages, Start { workloads: &own, ..start }, &progress).await?;
-            }
-        }
-        let created = self.await_operators(stages, start, &progress).await?;
+        let installed = self.install_phases(stages, start, &progress).await?;
+        let created = self.await_operators(&installed, stages, start, &progress).await?;
         learn_secrets(access, self.collector.redactor(), &namespaces).await.map_err(Error::harness)?;
-        let release = self.release.with_created(created);
-        let names = release.workloads[self.release.workloads.len()..]
+        let release = installed.with_created(created);
+        let names = release.workloads[installed.workloads.len()..]
             .iter()
             .map(|it| format!("{} {}/{}", it.kind, it.namespace, it.name));
         if let workloads @ [_, ..] = &names.collect::<Vec<_>>()[..] {
@@ -203,17 +195,58 @@ impl Deployer<'_> {
         if !resources.is_empty() {
             self.emitter.emit(Event::Remark { remark: Finding::from(ResourcesNotTested { resources }) });
         }
-        Ok(if self.is_upgraded { Release { deployed: self.release.deployed.clone(), ..release } } else { release })
+        Ok(if self.is_upgraded { Release { deployed: installed.deployed, ..release } } else { release })
+    }
+
+    /// Applies objects and installs charts, each phase when the one before is up. Returns the release as it was installed.
+    async fn install_phases(
+        &self,
+        stages: &Stages<'_>,
+        start: Start<'_>,
+        progress: &EventProgress,
+    ) -> Result<Release, NotUp> {
+        let (access, mut release, mut charts) = (start.cluster.access(), self.release.clone(), self.release.charts());
+        let mut phases = phases::of(&self.release.objects, &start.system.inputs).into_iter().peekable();
+        while let Some(objects) = phases.next() {
+            let (of_charts, others): (Vec<Value>, Vec<Value>) =
+                objects.into_iter().partition(|it| release.chart_of(it).is_some());
+            let (mut applied, is_last) = (workloads(&others), phases.peek().is_none());
+            if !others.is_empty() {
+                self.apply(stages, access, others).await?;
+            }
+            while let Some(at) = charts
+                .iter()
+                .position(|chart| of_charts.iter().any(|it| release.chart_of(it) == Some(chart.name.as_str())))
+            {
+                let chart = charts.remove(at);
+                let helm =
+                    HelmRun { start, step: Step::Install, chart, provider: self.provider, run: self.run, progress };
+                let install = async {
+                    self.report(apply::rehearse(access, self.run, of_charts.clone()).await?);
+                    helm.finish().await
+                };
+                let rendered = judged(stages, Stage::Apply, helm.command(), install).await?;
+                applied.extend(workloads(&rendered));
+                release = release.with_rendered(chart, rendered);
+            }
+            let is_due = |it: &&Workload| is_last || applied.iter().any(|own| own.without_end() == it.without_end());
+            let own: Vec<Workload> = release.workloads.iter().filter(is_due).cloned().collect();
+            if is_last || !own.is_empty() {
+                steady(stages, Start { workloads: &own, ..start }, progress).await?;
+            }
+        }
+        Ok(release)
     }
 
     /// Waits until what operators create for the custom resources is up. They may create more only then.
     async fn await_operators(
         &self,
+        release: &Release,
         stages: &Stages<'_>,
         start: Start<'_>,
         progress: &EventProgress,
     ) -> Result<Created, NotUp> {
-        let manifests = Manifest::rendered(&self.release.objects);
+        let manifests = Manifest::rendered(&release.objects);
         // A contract names the workloads of operators that it only assumes.
         let resources = custom::active(&manifests, start.system.has_own_contract());
         if resources.is_empty() {
@@ -238,6 +271,12 @@ impl Deployer<'_> {
             .into())
     }
 
+    fn report(&self, warned: Warned) {
+        for (warning, objects) in warned {
+            self.emitter.emit(Event::Remark { remark: Finding::from(ApiWarning { warning, objects }) });
+        }
+    }
+
     async fn apply(&self, stages: &Stages<'_>, access: &Access, objects: Vec<Value>) -> Result<(), NotUp> {
         let detail = format!("{} objects", objects.len());
         // An invalid object is a check result, not an error of this stage.
@@ -246,9 +285,7 @@ impl Deployer<'_> {
                 Err(NotApplied::Refused { refusals, .. }) if refusals.iter().any(|it| it.is_invalid) => Ok(refusals),
                 Err(error) => Err(Error::from(error)),
                 Ok(warned) => {
-                    for (warning, objects) in warned {
-                        self.emitter.emit(Event::Remark { remark: Finding::from(ApiWarning { warning, objects }) });
-                    }
+                    self.report(warned);
                     Ok(vec![])
                 }
             }
@@ -261,15 +298,26 @@ impl Deployer<'_> {
     }
 }
 
-/// Waits for the steady state, as a stage. A deployment that does not come up is a result, and no error of that stage.
+/// Waits for the steady state, as a stage.
 async fn steady(stages: &Stages<'_>, start: Start<'_>, progress: &EventProgress) -> Result<(), NotUp> {
+    let detail = format!("within {}", start.system.contract.steady_state.within);
+    judged(stages, Stage::SteadyState, detail, start.finish(progress)).await
+}
+
+/// Runs a stage. A deployment that does not come up is a result, and no error of that stage.
+async fn judged<T>(
+    stages: &Stages<'_>,
+    stage: Stage,
+    detail: String,
+    work: impl Future<Output = Result<T, NotUp>>,
+) -> Result<T, NotUp> {
     let finish = async {
-        match start.finish(progress).await {
+        match work.await {
             Err(NotUp::Error(error)) => Err(error),
             finished => Ok(finished),
         }
     };
-    stages.stage(Stage::SteadyState, format!("within {}", start.system.contract.steady_state.within), finish).await?
+    stages.stage(stage, detail, Box::pin(finish)).await?
 }
 
 /// Deletes a cluster and emits errors as events. Returns whether everything was removed.

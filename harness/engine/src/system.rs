@@ -1,9 +1,10 @@
 //! The system under test: its contract, its overlay and the rendered objects.
 
 use crate::phases::Inputs;
+use gauntlet_cluster::chart::{self, Package};
 use gauntlet_cluster::host::programs;
 use gauntlet_cluster::render::{Rendered, Renderer};
-use gauntlet_cluster::{apply, images, overlay, render};
+use gauntlet_cluster::{apply, images, namespaces, overlay, render};
 use gauntlet_core::accepted::{self, Accepted};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::LoadRestrictor;
@@ -32,7 +33,7 @@ pub struct System {
     /// The folder of the contract; paths in it are relative to this.
     pub folder: PathBuf,
     pub overlay: String,
-    /// A kustomization to deploy in place of the overlay's own: the overlay broken in one way.
+    /// A kustomization or a chart to deploy in place of the overlay's own: the overlay broken in one way.
     pub mutant: Option<PathBuf>,
     /// The load restrictor of the command line. An overlay may turn it off for itself.
     pub restrictor: LoadRestrictor,
@@ -52,6 +53,8 @@ pub struct System {
     pub given: Option<Vec<Value>>,
     /// Which input each object is from, if there are several.
     pub inputs: Arc<Inputs>,
+    /// The charts among the inputs before the last.
+    pub earlier_charts: Vec<Arc<Package>>,
     /// The previous release, which this one upgrades.
     pub previous: Option<Arc<System>>,
     /// `previous` comes from the contract's migration and not from `--from`: only scenarios that migrate use it.
@@ -77,6 +80,7 @@ impl System {
             restrictor: LoadRestrictor::default(),
             given: None,
             inputs: Arc::default(),
+            earlier_charts: vec![],
             remarks,
             accepted,
             disabled,
@@ -105,11 +109,12 @@ impl System {
         Self { contract: Arc::new(contract), ..self }
     }
 
-    /// Adds the namespaces of these objects to those that a run creates.
+    /// Adds the namespaces of these objects, and of its charts, to those that a run creates.
     #[must_use]
     pub(crate) fn with_namespaces(self, objects: &[Value]) -> Self {
         let mut contract = Contract::clone(&self.contract);
-        contract.add_namespaces_of(objects);
+        let of_releases = self.charts().into_iter().filter_map(|it| it.namespace.as_deref()).map(namespaces::object);
+        contract.add_namespaces_of(&[objects.to_vec(), self.later_hooks(), of_releases.collect()].concat());
         Self { contract: Arc::new(contract), ..self }
     }
 
@@ -183,6 +188,25 @@ impl System {
         self.rendered.get().map_or(&[], |rendered| &rendered.objects)
     }
 
+    /// The charts that Helm installs, in their order; complete after rendering.
+    pub fn charts(&self) -> Vec<&Package> {
+        let all = self.earlier_charts.iter().chain(self.rendered.get().and_then(|rendered| rendered.by.chart()));
+        all.map(Arc::as_ref).filter(|chart| !chart.objects.is_empty()).collect()
+    }
+
+    /// The hooks that Helm creates only after the installation.
+    pub(crate) fn later_hooks(&self) -> Vec<Value> {
+        self.charts().into_iter().flat_map(|chart| chart.later_hooks.clone()).collect()
+    }
+
+    /// The rendered objects, and the hooks that Helm creates only after the installation.
+    ///
+    /// # Errors
+    /// As [`System::render`].
+    pub async fn all_objects(&self) -> Result<Vec<Value>, Error> {
+        Ok([self.render().await?.objects.clone(), self.later_hooks()].concat())
+    }
+
     pub fn deployment(&self) -> Option<Deployment<'_>> {
         self.contract.deployment(Some(&self.overlay))
     }
@@ -247,6 +271,10 @@ impl System {
     async fn render_now(&self) -> Result<Rendered, Error> {
         let overlay = self.known_deployment()?.overlay;
         let rendered = match &self.mutant {
+            Some(mutant) if chart::is_chart(mutant) => {
+                let namespace = overlay.namespace.as_ref().map(|namespace| namespace.as_str());
+                chart::render(mutant, &chart::Settings::default(), namespace).await.map(Rendered::from)
+            }
             Some(mutant) => render::mutant(mutant, self.restrictor_of_overlay()).await,
             None => overlay::render(&self.folder, overlay, self.restrictor).await,
         };
@@ -271,10 +299,14 @@ fn all_named(objects: &[Value]) -> Result<(), Error> {
     }
 }
 
-/// The supplies of the images that these objects of a system run under their own names.
+/// The supplies of the images that these objects and the later hooks of a system run under their own names.
 pub(crate) fn used_supplies(all: &Supplies, system: &System, objects: &[Value]) -> Supplies {
-    let names =
-        objects.iter().flat_map(images::names).filter(|name| !images::has_stand_in(name, &system.contract.images));
+    let hooks = images::listening(system.later_hooks(), &system.contract.images);
+    let names = objects
+        .iter()
+        .chain(&hooks)
+        .flat_map(images::names)
+        .filter(|name| !images::has_stand_in(name, &system.contract.images));
     names.filter_map(|name| Some((name.to_owned(), all.get(name)?.clone()))).collect()
 }
 

@@ -96,7 +96,7 @@ pub(crate) async fn work(shared: Arc<Shared>, worker: usize) {
             }
         };
         current = run_on(&shared, &planned, deployed).await;
-        if let Some(particular) = current.take_if(|_| need.is_particular()) {
+        if let Some(particular) = current.take_if(|_| need.is_particular() || planned.scenario.info().uninstalls) {
             retire(&shared, &particular, None).await;
         }
     }
@@ -215,6 +215,11 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         let System { contract, folder, .. } = &release.system;
         wanted.namespaces.extend(contract.prerequisites.namespaces.iter().map(|namespace| namespace.value.clone()));
         wanted.objects.extend_from_slice(&release.objects);
+        wanted.objects.extend(release::adapted(
+            options.provider.as_ref(),
+            release.system.later_hooks(),
+            &release.system,
+        ));
         wanted.beforehand.extend(prerequisites::beforehand(release.system.known_deployment()?, folder)?);
         let is_new = |image: &&Image| {
             !wanted.images.iter().any(|known| (&known.name.value, &known.runs) == (&image.name.value, &image.runs))
@@ -392,6 +397,7 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         release: release.clone(),
         next: next.cloned(),
         connections: deployed.connections.clone(),
+        rolled_out: Arc::default(),
         provider: shared.options.provider.clone(),
         begun: ready::now(),
         ready_pods: Arc::default(),

@@ -46,13 +46,13 @@ pub fn kubectl() -> Release {
     Release { name: "kubectl", version: version.to_string(), programs, oldest: Some((1, 27)), sources }
 }
 
-/// Renders charts.
+/// Renders and installs charts. Helm 3 does not show hooks to a post-renderer.
 pub fn helm() -> Release {
-    let version = "3.19.0";
+    let version = "4.2.0";
     let url = format!("https://get.helm.sh/helm-v{version}-linux-{ARCH}.tar.gz");
     let upstream = Upstream::of([Download { checksums: format!("{url}.sha256sum"), url }]);
     let sources: Vec<Box<dyn Source>> = vec![Conda::of("kubernetes-helm", version), upstream];
-    Release { name: "helm", version: version.to_owned(), programs: &["helm"], oldest: Some((3, 0)), sources }
+    Release { name: "helm", version: version.to_owned(), programs: &["helm"], oldest: Some((4, 2)), sources }
 }
 
 /// The server of the image `nats:2.12`. Debian 12 has 2.9, which lacks current settings and was seen to occasionally

@@ -1,15 +1,18 @@
 //! The command line.
 //!
 //! - [`run`]: arguments of `gauntlet run`
+//! - [`charts`]: the options of Helm
 //! - [`clusters`]: provider selection and `gauntlet cluster`
 //! - [`images`]: sources of images
 //! - [`runs`]: arguments of commands that read finished runs
 
+mod charts;
 mod clusters;
 mod images;
 mod run;
 mod runs;
 
+pub use charts::ChartArgs;
 pub use clusters::{ClusterArgs, ClusterCommand, KindArgs};
 pub use images::ImageArgs;
 pub use run::{DiagnosticsFor, KeepClusters, RunArgs};
@@ -166,12 +169,11 @@ pub struct InitArgs {
     pub manifests: Option<PathBuf>,
 
     /// Confirm all promises of a proposed contract, after you have read it
-    #[arg(long, conflicts_with_all = ["values", "load_restrictor", "name", "force"])]
+    #[arg(long, conflicts_with_all = ["values", "set", "version", "load_restrictor", "name", "force"])]
     pub accept: bool,
 
-    /// Values file for a Helm chart (can be repeated; the last one wins)
-    #[arg(long, value_name = "FILE")]
-    pub values: Vec<PathBuf>,
+    #[command(flatten)]
+    pub chart: ChartArgs,
 
     #[command(flatten)]
     pub render: RenderArgs,
@@ -199,9 +201,8 @@ pub struct LintArgs {
     #[arg(value_name = "PATH")]
     pub manifests: String,
 
-    /// Values file for a Helm chart (can be repeated; the last one wins)
-    #[arg(long, value_name = "FILE")]
-    pub values: Vec<PathBuf>,
+    #[command(flatten)]
+    pub chart: ChartArgs,
 
     #[command(flatten)]
     pub render: RenderArgs,

@@ -3,7 +3,7 @@
 use super::clusters::{CLUSTER, EMBEDDED, EXISTING};
 use super::images::{IMAGES, replacement};
 use super::runs::level;
-use super::{ClusterArgs, ImageArgs, KindArgs, Level, RenderArgs};
+use super::{ChartArgs, ClusterArgs, ImageArgs, KindArgs, Level, RenderArgs};
 use clap::{Args, ValueEnum};
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::digest::Expected;
@@ -15,17 +15,15 @@ use std::path::PathBuf;
 pub struct RunArgs {
     /// Kustomization, Helm chart, folder or file of manifests, or a system with a contract (a folder, or a bundled name)
     ///
-    /// `-` reads manifests from standard input. The folder of a system has a system.yaml.
+    /// `-` reads manifests from standard input. The folder of a system has a system.yaml. A chart may also be
+    /// REPOSITORY/CHART, oci://... or the URL of its archive.
     ///
     /// Several without a contract are deployed in their order, each when those before are up: an operator, then what needs it.
     #[arg(value_name = "DEPLOYMENT", conflicts_with = "system")]
     pub deployments: Vec<String>,
 
-    /// Values file for a Helm chart (can be repeated)
-    ///
-    /// The last one wins.
-    #[arg(long, value_name = "FILE")]
-    pub values: Vec<PathBuf>,
+    #[command(flatten)]
+    pub chart: ChartArgs,
 
     #[command(flatten)]
     pub render: RenderArgs,

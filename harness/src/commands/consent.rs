@@ -17,6 +17,8 @@ pub struct Plan<'a> {
     pub capabilities: BTreeSet<Capability>,
     pub namespaces: BTreeSet<String>,
     pub objects: &'a [Value],
+    /// The charts that Helm installs. Their objects and hooks are among `objects`.
+    pub charts: BTreeSet<String>,
     /// Files of CustomResourceDefinitions, which are created first.
     pub kinds: Vec<String>,
     /// Other users' namespaces in which Gauntlet's pods will run temporarily.
@@ -54,6 +56,12 @@ impl fmt::Display for Plan<'_> {
         if self.copies_keys {
             let copy = "a temporary copy of the Ingresses' certificates and private keys";
             writeln!(f, "           {copy}, in a Secret in the namespace ingress-nginx")?;
+        }
+        for chart in &self.charts {
+            writeln!(
+                f,
+                "  install  the chart {chart} with Helm: its hooks run, and its `lookup` reads all that you may"
+            )?;
         }
         writeln!(f, "  disturb  {}", self.nodes())?;
         writeln!(f, "  run      these scenarios on what it has created, where the cluster supports them:")?;
@@ -140,6 +148,7 @@ mod tests {
             objects,
             kinds: vec!["CustomResourceDefinition x".to_owned()],
             beside: ["monitoring".to_owned()].into(),
+            charts: BTreeSet::new(),
             copies_keys: true,
             scenarios: vec![("backup.redis".to_owned(), "every shard is backed up, lost, and restored")],
             commands: vec!["kubectl delete job init -n shop".to_owned()],

@@ -1,8 +1,9 @@
 //! `gauntlet init DIR`: proposes a contract for a deployment, for a person to confirm.
 
-use crate::cli::InitArgs;
+use crate::cli::{ChartArgs, InitArgs};
 use crate::console::say;
 use crate::deployment::{ensure_renderer, manifests};
+use gauntlet_cluster::chart::is_remote;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::proposal::{self, LeftOut, SCHEMA_FILE, Source, propose};
 use gauntlet_core::{Contract, Error, ExitCode};
@@ -23,7 +24,9 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
     let into = absolute(&arguments.into)?;
     let Some(path) = &arguments.manifests else { return Err(Error::input("no manifests were given")) };
     ensure_renderer(path, arguments.no_install).await?;
-    let read = manifests::read(path, &into, &arguments.values, None, arguments.render.restrictor()).await?;
+    let mut read =
+        manifests::read(path, &into, &arguments.chart.settings(), None, arguments.render.restrictor()).await?;
+    arguments.chart.check(&[path])?;
     arguments.render.check([path])?;
     if proposal::workloads(&read.manifests) == 0 {
         let (count, from) = (read.manifests.len(), path.display());
@@ -35,10 +38,16 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
         });
     }
     let name = arguments.name.clone().unwrap_or_else(|| read.system_name());
+    let values = values(&arguments.chart, &mut read, &into).await?;
+    let fetched = read.by.chart().filter(|_| is_remote(path));
+    if fetched.is_some() {
+        read.path = "deploy/chart.tgz".to_owned();
+    }
     let source = Source {
         name: &name,
         overlay: &read.overlay,
         path: &read.path,
+        values: &values,
         definitions: DEFINITIONS,
         restrictor: read.restrictor,
     };
@@ -56,6 +65,8 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
         files.push((into.join(DEFINITIONS), stream(&proposal.definitions)));
     }
     files.extend(read.further.into_iter().map(|(path, text)| (into.join(path), text)));
+    let mut files: Vec<(PathBuf, Vec<u8>)> = files.into_iter().map(|(path, text)| (path, text.into())).collect();
+    files.extend(fetched.map(|chart| (into.join(&read.path), chart.archive.clone())));
     write(&files, arguments.force)?;
     print_summary(arguments, &contract, &files, read.manifests.len());
     let others = proposal::judged_anyway(&read.manifests);
@@ -65,6 +76,24 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
     }
     proposal.left_out.iter().map(missing).for_each(say);
     Ok(ExitCode::Passed)
+}
+
+/// The overlay's files of values, relative to the contract. A contract has no `--set`, and names only files below the
+/// folder that has both it and the chart. In other cases the values are merged into a further file.
+async fn values(given: &ChartArgs, read: &mut manifests::Read, into: &Path) -> Result<Vec<String>, Error> {
+    const MERGED: &str = "deploy/values.yaml";
+    let Some(chart) = read.by.chart() else { return Ok(vec![]) };
+    let ups = |path: &str| path.split('/').take_while(|part| *part == "..").count();
+    let named = |file: &PathBuf| {
+        Some(manifests::relative(&file.canonicalize().ok()?, into)).filter(|it| ups(it) <= ups(&read.path))
+    };
+    if let Some(files) =
+        given.values.iter().map(named).collect::<Option<Vec<String>>>().filter(|_| given.set.is_empty())
+    {
+        return Ok(files);
+    }
+    read.further.push((MERGED.into(), format!("{:#}\n", chart.given_values().await?)));
+    Ok(vec![MERGED.to_owned()])
 }
 
 /// Finds the proposal to confirm. A missing one is not created here, since the user cannot have read it.
@@ -127,7 +156,7 @@ fn stream(objects: &[Value]) -> String {
 }
 
 /// Writes all files, or none if one exists already and `force` is not set.
-fn write(files: &[(PathBuf, String)], force: bool) -> Result<(), Error> {
+fn write(files: &[(PathBuf, impl AsRef<[u8]>)], force: bool) -> Result<(), Error> {
     if let Some((path, _)) = files.iter().find(|(path, _)| !force && path.exists()) {
         return Err(Error::input(format!("{} exists already, and nothing was written", path.display()))
             .hint("name another folder with --into, or add --force to replace it"));
@@ -140,7 +169,7 @@ fn write(files: &[(PathBuf, String)], force: bool) -> Result<(), Error> {
     Ok(())
 }
 
-fn print_summary(arguments: &InitArgs, contract: &Contract, files: &[(PathBuf, String)], objects: usize) {
+fn print_summary(arguments: &InitArgs, contract: &Contract, files: &[(PathBuf, Vec<u8>)], objects: usize) {
     let into = match arguments.into.is_absolute() || arguments.into.starts_with(".") {
         true => arguments.into.display().to_string(),
         false => format!("./{}", arguments.into.display()),

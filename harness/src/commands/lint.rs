@@ -37,7 +37,9 @@ pub async fn lint(arguments: &LintArgs) -> Result<ExitCode, Error> {
         path => {
             ensure_renderer(Path::new(path), arguments.no_install).await?;
             let restrictor = arguments.render.restrictor();
-            manifests::read(Path::new(path), &here, &arguments.values, given, restrictor).await.map(|read| (read, None))
+            manifests::read(Path::new(path), &here, &arguments.chart.settings(), given, restrictor)
+                .await
+                .map(|read| (read, None))
         }
     };
     let is_enabled = |expectation: Expectation| !arguments.disable.iter().any(|id| id == expectation.id);
@@ -49,6 +51,7 @@ pub async fn lint(arguments: &LintArgs) -> Result<ExitCode, Error> {
         }
         read => read?,
     };
+    arguments.chart.check(&[&arguments.manifests])?;
     arguments.render.check([&arguments.manifests])?;
     if manifests.is_empty() {
         return Err(Error::input(format!("{} has no Kubernetes objects", arguments.manifests)));

@@ -1,7 +1,9 @@
 //! Builds the rerun command from the arguments of a run.
 
 use crate::cli::{DiagnosticsFor, KeepClusters, RunArgs};
+use gauntlet_core::Redactor;
 use gauntlet_engine::RerunCommand;
+use serde_json::Value;
 use std::fmt::Display;
 use std::path::Path;
 
@@ -13,13 +15,22 @@ pub fn rerun_command(arguments: &RunArgs, overlay: Option<&str>) -> RerunCommand
     RerunCommand { command: command(arguments, overlay), previous, selection: selection(arguments) }
 }
 
+/// Redacts those values of `--set` that look secret, or that the rendered `objects` have as secrets.
+pub fn redact<'a>(set: &mut [String], objects: impl IntoIterator<Item = &'a Value>) {
+    let redactor = Redactor::default();
+    redactor.learn(objects);
+    set.iter_mut().for_each(|values| *values = redactor.text(values));
+}
+
 /// The options that affect how a scenario runs and which diagnostics are collected.
 fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     let mut words = Words(vec!["gauntlet run".to_owned()]);
     let (cluster, kind) = (&arguments.cluster, &arguments.kind);
     words.0.extend(arguments.deployments.iter().map(|deployment| quoted(deployment)));
     words.options("--system", arguments.deployments.is_empty().then_some(&arguments.system));
-    words.options("--values", arguments.values.iter().map(|file| file.display()));
+    words.options("--values", arguments.chart.values.iter().map(|file| file.display()));
+    words.options("--set", &arguments.chart.set);
+    words.options("--version", &arguments.chart.version);
     words.options("--load-restrictor", &arguments.render.load_restrictor);
     words.options("--namespace", &arguments.namespace);
     words.options("--overlay", overlay);

@@ -2,7 +2,7 @@
 
 use super::baseline;
 use super::providers::{self, CommandLineProvider, Details, PreparedRun};
-use super::rerun::rerun_command;
+use super::rerun::{redact, rerun_command};
 use crate::cli::{DiagnosticsFor, KeepClusters, RunArgs};
 use crate::console::say;
 use crate::{console, deployment, interrupt};
@@ -47,7 +47,7 @@ pub async fn run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Error> {
     ended
 }
 
-async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Error> {
+async fn checked_run(mut arguments: RunArgs, verbose: bool) -> Result<ExitCode, Error> {
     let planned = planned(&arguments)?;
     if arguments.list {
         let system = match arguments.deployments.first() {
@@ -111,6 +111,8 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
     let has_contract = !system.contract.promises.is_empty();
     let folder = Folder::create(&arguments.report, &id)?;
     let reporters = Reporters::new(reporters(&arguments, &folder, summary, verbose));
+    let rendered = system.charts().into_iter().flat_map(|chart| chart.objects.iter().chain(&chart.later_hooks));
+    redact(&mut arguments.chart.set, rendered);
     let rerun = rerun_command(&arguments, has_contract.then_some(&*system.overlay));
     let redactor = gauntlet_engine::redactor(&system.contract, &rerun, &planned);
     console::redact_with(redactor.clone());

@@ -17,7 +17,8 @@ use std::sync::Arc;
 /// The manifests do not render, or have no image of such a name.
 pub async fn replaced(mut system: System, replacements: &[(String, String)]) -> Result<System, Error> {
     for (name, image) in replacements {
-        let used: BTreeSet<&str> = system.render().await?.objects.iter().flat_map(names).map(without_tag).collect();
+        let objects = system.all_objects().await?;
+        let used: BTreeSet<&str> = objects.iter().flat_map(names).map(without_tag).collect();
         let is_meant = |used: &&&str| without_tag(name) == name && short_name(used) == short_name(name);
         let entry = |used: &&str| Image::new((*used).to_owned(), ImageSource::Image(image.clone()));
         let entries: Vec<Image> = used.iter().filter(is_meant).map(entry).collect();
@@ -48,7 +49,7 @@ pub async fn with_stand_ins(mut system: System, supplies: &Supplies) -> System {
 
 async fn add(system: &mut System, names: &BTreeSet<&str>) {
     // The run reports an overlay that does not render.
-    let Ok(objects) = system.render().await.map(|rendered| rendered.objects.clone()) else { return };
+    let Ok(objects) = system.all_objects().await else { return };
     let remark = add_stand_ins(Arc::make_mut(&mut system.contract), &objects, names);
     system.remarks.extend(remark);
 }

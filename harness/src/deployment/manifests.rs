@@ -1,7 +1,7 @@
 //! Reads manifests from a kustomization, a Helm chart, a folder, a file or stdin, and records each object's source
 //! file.
 
-use gauntlet_cluster::chart::{self, Chart};
+use gauntlet_cluster::chart::{self, Chart, Settings};
 use gauntlet_cluster::render::{self, KUSTOMIZATIONS, NotRendered, Rendered, Renderer, is_kustomization};
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::error::WithContext;
@@ -60,7 +60,7 @@ pub fn read_standard_input(namespace: Option<&str>) -> Result<(Read, String), Er
     Ok((Read { manifests, by, overlay, path, restrictor, further: vec![] }, text))
 }
 
-/// Reads manifests for a contract in the folder `into`, which need not exist. A chart is rendered with these files of values.
+/// Reads manifests for a contract in the folder `into`, which need not exist. A chart is rendered with these settings.
 /// `namespace` is for objects that name none, and that of a chart's release.
 ///
 /// # Errors
@@ -68,20 +68,21 @@ pub fn read_standard_input(namespace: Option<&str>) -> Result<(Read, String), Er
 pub async fn read(
     from: &Path,
     into: &Path,
-    values: &[PathBuf],
+    settings: &Settings,
     namespace: Option<&str>,
     restrictor: LoadRestrictor,
 ) -> Result<Read, NotRendered> {
+    if chart::is_remote(from) {
+        let chart = chart::render(from, settings, namespace).await?;
+        let shown = into.join(&chart.package.name);
+        return Ok(of_chart(chart, &shown, into));
+    }
     let found = from.canonicalize().map_err(|error| {
         Error::input(format!("cannot read {}: {error}", from.display()))
             .hint("name a folder with a kustomization.yaml or with manifests, or one file of manifests")
     })?;
     if chart::is_chart(&found) {
-        let read = of_chart(chart::render(&found, values, namespace).await?, &found, into);
-        return Ok(Read { manifests: placed(read.manifests, namespace), ..read });
-    }
-    if !values.is_empty() {
-        return Err(Error::input(format!("--values is for Helm charts, and {} is not one", from.display())).into());
+        return Ok(of_chart(chart::render(&found, settings, namespace).await?, &found, into));
     }
     let name = found.file_stem().and_then(|name| name.to_str()).unwrap_or("base").to_owned();
     let path = relative(&found, into);
@@ -124,17 +125,14 @@ pub fn last_of_each(manifests: Vec<Manifest>) -> Vec<Manifest> {
     manifests.into_iter().enumerate().filter(|(n, it)| is_kept(*n, it)).map(|(_, manifest)| manifest).collect()
 }
 
-/// Converts a rendered chart. A rendered copy is stored beside the contract.
-fn of_chart(chart: Chart, found: &Path, into: &Path) -> Read {
-    let Chart { name, documents, by } = chart;
-    let copy = Path::new("deploy").join(format!("{name}.yaml"));
-    let text: String = documents.iter().map(|document| format!("---\n{}", document.text)).collect();
+/// Converts a rendered chart.
+fn of_chart(Chart { package, documents, by }: Chart, found: &Path, into: &Path) -> Read {
     let manifests = documents.into_iter().flat_map(|document| {
         let file = relative(&found.join(&document.template), into);
         document.objects.into_iter().map(move |object| Manifest { object, file: file.clone() })
     });
-    let (manifests, path) = (manifests.collect(), copy.display().to_string());
-    Read { manifests, by, overlay: name, path, restrictor: LoadRestrictor::RootOnly, further: vec![(copy, text)] }
+    let (manifests, path) = (placed(manifests.collect(), package.namespace.as_deref()), relative(found, into));
+    Read { manifests, by, overlay: package.name.clone(), path, restrictor: LoadRestrictor::RootOnly, further: vec![] }
 }
 
 /// The manifest files of a folder, as `kubectl apply -f` reads it, or those of its subfolders if it has none. Sorted by
@@ -400,7 +398,7 @@ mod tests {
     async fn a_folder_of_manifests_has_no_links_to_files_outside() {
         let (folder, private) = (tempfile::tempdir().unwrap(), tempfile::NamedTempFile::new().unwrap());
         std::os::unix::fs::symlink(private.path(), folder.path().join("a.yaml")).unwrap();
-        let read = read(folder.path(), folder.path(), &[], None, LoadRestrictor::RootOnly).await;
+        let read = read(folder.path(), folder.path(), &Settings::default(), None, LoadRestrictor::RootOnly).await;
         let error = Error::from(read.map(|_| ()).unwrap_err());
         assert!(error.message.contains("a.yaml leads to"), "{error}");
     }

@@ -11,7 +11,7 @@ pub mod namespace;
 mod previous;
 
 use crate::cli::RunArgs;
-use gauntlet_cluster::chart::is_chart;
+use gauntlet_cluster::chart::{Settings, is_chart, is_remote};
 use gauntlet_cluster::host;
 use gauntlet_cluster::render::{Rendered, is_kustomization};
 use gauntlet_core::accepted::Accepted;
@@ -76,10 +76,13 @@ pub async fn with_migration(mut system: System, no_install: bool) -> Result<Syst
 async fn previous(from: &str, system: &System, arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
     let has_contract = !system.contract.promises.is_empty();
     let is_overlay = has_contract && system.contract.overlays.contains_key(from);
-    let previous = match (is_overlay, Path::new(from).exists()) {
+    let previous = match (is_overlay, is_found(from)) {
         (true, _) => system.at_overlay(from),
         (false, true) if has_contract => previous::by_contract(from, system, arguments.no_install).await?,
-        (false, true) => without_contract(&[from.to_owned()], arguments, pulls_images).await?,
+        (false, true) => without_contract(&[from.to_owned()], None, arguments, pulls_images).await?,
+        (false, false) if arguments.deployments.iter().filter(|it| is_remote(Path::new(it))).count() == 1 => {
+            without_contract(&arguments.deployments, Some(from), arguments, pulls_images).await?
+        }
         (false, false) => {
             let overlays = system.contract.overlays.keys().map(String::as_str);
             let error = Error::input(format!("--from: `{from}` is not a folder, a file or an overlay"));
@@ -90,6 +93,10 @@ async fn previous(from: &str, system: &System, arguments: &RunArgs, pulls_images
     Ok(previous)
 }
 
+fn is_found(input: &str) -> bool {
+    Path::new(input).exists() || is_remote(Path::new(input))
+}
+
 async fn named(arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
     let known = arguments.deployments.iter().find(|named| systems::is_known(named));
     let named = known.or(arguments.deployments.first()).unwrap_or(&arguments.system);
@@ -98,8 +105,8 @@ async fn named(arguments: &RunArgs, pulls_images: bool) -> Result<System, Error>
             return Err(Error::input(format!("{named} is a system with a contract, which is deployed alone"))
                 .hint("add the other manifests to its overlay"));
         }
-        if !arguments.values.is_empty() {
-            return Err(Error::input(format!("--values is for Helm charts, and {named} is a system with a contract")));
+        if let Some(option) = arguments.chart.given() {
+            return Err(Error::input(format!("{option} is for Helm charts, and {named} is a system with a contract")));
         }
         if arguments.namespace.is_some() {
             return Err(Error::input(format!(
@@ -108,7 +115,7 @@ async fn named(arguments: &RunArgs, pulls_images: bool) -> Result<System, Error>
         }
         return with_contract(named, arguments).await;
     }
-    if let Some(named) = arguments.deployments.iter().find(|it| *it != STANDARD_INPUT && !Path::new(it).exists()) {
+    if let Some(named) = arguments.deployments.iter().find(|it| *it != STANDARD_INPUT && !is_found(it)) {
         return Err(unknown(named));
     }
     for (option, is_given) in [("--overlay", arguments.overlay.is_some()), ("--mutant", arguments.mutant.is_some())] {
@@ -117,7 +124,8 @@ async fn named(arguments: &RunArgs, pulls_images: bool) -> Result<System, Error>
                 .hint("name the folder of the overlay itself"));
         }
     }
-    without_contract(&arguments.deployments, arguments, pulls_images).await
+    arguments.chart.check(&arguments.deployments)?;
+    without_contract(&arguments.deployments, arguments.chart.version.as_deref(), arguments, pulls_images).await
 }
 
 /// Failures that the command accepts, given as `PROMISE=REASON`.
@@ -197,6 +205,14 @@ async fn with_contract(name: &str, arguments: &RunArgs) -> Result<System, Error>
     }
     if deployment.overlay.rendered.is_none() {
         ensure_renderer(&found.folder.join(&deployment.overlay.path.value), arguments.no_install).await?;
+    } else if deployment.overlay.has_chart
+        && mutant.is_none()
+        && let Err(error) = host::ensure_helm(arguments.no_install).await
+    {
+        gauntlet_cluster::notice::notice(format!(
+            "the rendered copy is applied in place of the chart: {}",
+            error.message
+        ));
     }
     let overlay = deployment.overlay_name.to_owned();
     let mut system = System::new(found.contract, found.folder, overlay, mutant.map(|mutant| mutant.folder));
@@ -215,7 +231,7 @@ async fn workloads_of_manifests(system: &System) -> Result<Vec<Workload>, Error>
     }
     let manifests = Manifest::rendered(&system.render().await?.objects);
     let (name, overlay) = (system.contract.name.as_str(), system.overlay.as_str());
-    let source = Source { name, overlay, path: overlay, definitions: "", restrictor: system.restrictor };
+    let source = Source { name, overlay, path: overlay, values: &[], definitions: "", restrictor: system.restrictor };
     let all = contract_of(source, &manifests, false)?.contract.workloads.into_iter();
     let unlisted = all.filter(|workload| listed.workload(&workload.name).is_none());
     Ok(unlisted.map(|workload| Workload { is_unlisted: true, ..workload }).collect())
@@ -253,18 +269,16 @@ pub async fn ensure_renderer(manifests: &Path, no_install: bool) -> Result<(), E
     }
 }
 
-/// Reads one input. Among several, only charts get the files of `--values`.
-async fn read(path: &str, arguments: &RunArgs) -> Result<Read, Error> {
+/// Reads one input. `version` is for a chart from a repository.
+async fn read(path: &str, version: Option<&str>, arguments: &RunArgs) -> Result<Read, Error> {
     let namespace = arguments.namespace.as_deref();
     let read = if path == STANDARD_INPUT {
         manifests::read_standard_input(namespace)?.0
     } else {
         ensure_renderer(Path::new(path), arguments.no_install).await?;
         let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
-        let is_for_another =
-            !is_chart(Path::new(path)) && arguments.deployments.iter().any(|it| is_chart(Path::new(it)));
-        let values = if is_for_another { &[][..] } else { &arguments.values };
-        manifests::read(Path::new(path), &here, values, namespace, arguments.render.restrictor()).await?
+        let settings = Settings { version: version.map(str::to_owned), ..arguments.chart.settings() };
+        manifests::read(Path::new(path), &here, &settings, namespace, arguments.render.restrictor()).await?
     };
     if read.manifests.is_empty() {
         return Err(Error::input(format!("{path} has no Kubernetes objects")));
@@ -273,13 +287,20 @@ async fn read(path: &str, arguments: &RunArgs) -> Result<Read, Error> {
 }
 
 /// The deployment of these inputs. The last one names it.
-async fn without_contract(paths: &[String], arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
+async fn without_contract(
+    paths: &[String],
+    version: Option<&str>,
+    arguments: &RunArgs,
+    pulls_images: bool,
+) -> Result<System, Error> {
     let (path, earlier) = paths.split_last().ok_or_else(|| Error::input("no deployment is named"))?;
-    let (mut inputs, mut all) = (Inputs::new(), Vec::new());
+    let (mut inputs, mut all, mut charts) = (Inputs::new(), Vec::new(), Vec::new());
     for path in earlier {
-        all.push(read(path, arguments).await?.manifests);
+        let Read { manifests, by, .. } = read(path, version, arguments).await?;
+        all.push(manifests);
+        charts.extend(by.chart().cloned());
     }
-    let mut read = read(path, arguments).await?;
+    let mut read = read(path, version, arguments).await?;
     all.push(std::mem::take(&mut read.manifests));
     for (index, manifest) in all.iter().enumerate().flat_map(|(index, all)| all.iter().map(move |it| (index, it))) {
         inputs.entry((manifest.kind().to_owned(), manifest.name().to_owned())).or_insert(index);
@@ -287,7 +308,7 @@ async fn without_contract(paths: &[String], arguments: &RunArgs, pulls_images: b
     read.manifests = if earlier.is_empty() { all.concat() } else { manifests::last_of_each(all.concat()) };
     let name = read.system_name();
     let Read { manifests, by, overlay, restrictor, .. } = read;
-    let source = Source { name: &name, overlay: &overlay, path, definitions: "", restrictor };
+    let source = Source { name: &name, overlay: &overlay, path, values: &[], definitions: "", restrictor };
     let DefaultContract { contract, objects, left_out, mut remarks } = contract_of(source, &manifests, !pulls_images)?;
     let mistakes = lint::mistakes(&Manifests::of(&manifests));
     let suggested = namespace::suggested(mistakes.iter().map(|mistake| &mistake.problem));
@@ -298,6 +319,9 @@ async fn without_contract(paths: &[String], arguments: &RunArgs, pulls_images: b
     }
     let mut system = System::of_rendered(contract, overlay, Rendered { objects, by }, remarks);
     (system.left_out, system.inputs) = (left_out, Arc::new(inputs));
+    system.earlier_charts = charts;
+    let has_chart = !system.charts().is_empty();
+    Arc::make_mut(&mut system.contract).overlays.values_mut().for_each(|overlay| overlay.has_chart = has_chart);
     system.given = Some(manifests.into_iter().map(|manifest| manifest.object).collect());
     Ok(system)
 }

@@ -2,7 +2,7 @@
 //! that the two releases differ only where their manifests do.
 
 use super::{ensure_renderer, manifests, overlay};
-use gauntlet_cluster::chart::is_chart;
+use gauntlet_cluster::chart::{Settings, is_chart};
 use gauntlet_cluster::overlay;
 use gauntlet_cluster::startup::{Workload, workloads};
 use gauntlet_core::error::WithContext;
@@ -22,7 +22,7 @@ pub async fn by_contract(from: &str, system: &System, no_install: bool) -> Resul
     let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
     let values = if is_chart(path) { overlay::values(&system.folder, overlay)? } else { vec![] };
     let (namespace, restrictor) = (overlay.namespace.as_ref().map(|it| it.as_str()), system.restrictor_of_overlay());
-    let read = manifests::read(path, &here, &values, namespace, restrictor).await?;
+    let read = manifests::read(path, &here, &Settings { values, ..Settings::default() }, namespace, restrictor).await?;
     if read.manifests.is_empty() {
         return Err(Error::input(format!("{from} has no Kubernetes objects")));
     }

@@ -80,8 +80,12 @@ pub fn load(system: &str, sections: &[Section]) -> Result<Found, Error> {
     let file = folder.join(CONTRACT);
     let text = std::fs::read_to_string(&file)
         .map_err(|error| Error::input(format!("cannot read {}: {error}", file.display())))?;
-    let contract = Contract::parse_with(&file.display().to_string(), &text, sections)
+    let mut contract = Contract::parse_with(&file.display().to_string(), &text, sections)
         .map_err(|problems| Error::input(format!("the contract cannot be used:\n{problems}")))?;
+    for overlay in contract.overlays.values_mut() {
+        let path = &overlay.path.value;
+        overlay.has_chart = folder.join(path).join("Chart.yaml").is_file() || path.ends_with(".tgz");
+    }
     Ok(Found { contract, folder })
 }
 

@@ -1,6 +1,6 @@
 //! Mutants of a system: overlays that are each deliberately broken in one way, and the check that must detect each.
 //!
-//! A mutant is a kustomization in `mutants/SCENARIO/NAME` beside the contract. Annotations of its metadata say more:
+//! A mutant is a kustomization or a chart in `mutants/SCENARIO/NAME` beside the contract. Its annotations say more:
 //!
 //! - `gauntlet.test/breaks`: the promise that it breaks
 //! - `gauntlet.test/check`: the check that has to notice it, such as `redis.failover/replica-takeover`
@@ -52,13 +52,14 @@ impl Mutant {
 
     fn read(root: &Path, scenario: &str, name: &str) -> Result<Self, Error> {
         let folder = root.join(scenario).join(name);
-        let file = folder.join("kustomization.yaml");
+        let is_chart = folder.join("Chart.yaml").is_file();
+        let file = folder.join(if is_chart { "Chart.yaml" } else { "kustomization.yaml" });
         let text = std::fs::read_to_string(&file)
             .map_err(|error| Error::input(format!("cannot read {}: {error}", file.display())))?;
         let parsed: Value =
             yaml::parse(&file.display().to_string(), &text).map_err(|problem| Error::input(problem.to_string()))?;
-        let annotation_of =
-            |annotation: &str| parsed["metadata"]["annotations"][annotation].as_str().map(str::to_owned);
+        let metadata = if is_chart { &parsed } else { &parsed["metadata"] };
+        let annotation_of = |annotation: &str| metadata["annotations"][annotation].as_str().map(str::to_owned);
         let (promise, check, overlay) = (annotation_of(BREAKS), annotation_of(CHECK), annotation_of(OVERLAY));
         Ok(Self { scenario: scenario.to_owned(), name: name.to_owned(), folder, promise, check, overlay })
     }

@@ -55,6 +55,7 @@ live_test::main_of_waiting_tests![
     outside::a_route_that_its_controller_refuses_is_found_though_a_proxy_answers,
     diagnostics_secrets::no_planted_secret_is_in_the_run_folder_or_output,
     manifests::an_upgrade_recreates_chart_hooks,
+    manifests::a_failed_test_of_a_dependency_is_named_with_its_log_and_without_its_secret,
     manifests::a_known_failure_fails_the_run_until_it_is_accepted,
     manifests::a_mistake_is_reported_at_its_source_line,
     manifests::objects_without_a_namespace_get_the_given_one,

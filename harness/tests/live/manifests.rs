@@ -218,6 +218,33 @@ pub fn an_upgrade_recreates_chart_hooks() {
     assert_says(&ended, 0, &["1 passed (manifests only)"]);
 }
 
+pub fn a_failed_test_of_a_dependency_is_named_with_its_log_and_without_its_secret() {
+    const OBJECTS: &str = "
+{apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {word: 'planted{{ randAlpha 12 }}'}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: login, annotations: {helm.sh/hook: test, helm.sh/hook-delete-policy: hook-failed}}
+spec:
+  restartPolicy: Never
+  containers: [{name: c, image: busybox, envFrom: [secretRef: {name: db}], command: [sh, -c, 'echo no login with $word; exit 1']}]
+";
+    live_test::only_when_asked();
+    live_test::require_root();
+    let place = Place::new();
+    for folder in ["shop", "db/templates"] {
+        std::fs::create_dir_all(place.path(folder)).expect("the folder can be made");
+    }
+    let write = |file: &str, text: &str| std::fs::write(place.path(file), text).expect("it can be written");
+    let dependency = "{name: db, version: 1.0.0, repository: 'file://../db'}";
+    write("shop/Chart.yaml", &format!("apiVersion: v2\nname: shop\nversion: 1.0.0\ndependencies: [{dependency}]\n"));
+    write("db/Chart.yaml", "apiVersion: v2\nname: db\nversion: 1.0.0\n");
+    write("db/templates/all.yaml", OBJECTS);
+    let ended = place.gauntlet(&["run", "shop", "--nodes", "1", "--only", "release.helm"]);
+    assert_says(&ended, 1, &["the hook Pod login (test)", "no login with REDACTED"]);
+    assert!(!place.path("shop/charts").exists());
+}
+
 pub fn a_known_failure_fails_the_run_until_it_is_accepted() {
     let place = Place::new();
     let budget = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web, namespace: shop}, \

@@ -3,9 +3,11 @@
 //! deletes a pod of each workload. Every deployment is expected to survive these, so they need no contract. Two do need
 //! one: `release.migrate` runs the documented steps from one overlay to another, and `release.migration` kills a
 //! release's database migration. `release.canary` follows the steps of an Argo Rollout.
+//! `release.helm` runs Helm's commands on a chart.
 
 mod canary;
 mod database_migration;
+mod helm;
 mod kill;
 mod migrate;
 mod moved_data;
@@ -16,6 +18,7 @@ mod upgrade;
 
 pub use canary::ReleaseCanary;
 pub use database_migration::ReleaseMigration;
+pub use helm::ReleaseHelm;
 pub use kill::PodKill;
 pub use migrate::{ReleaseMigrate, overlay_before};
 pub use restart::ReleaseRestart;

@@ -3,8 +3,6 @@
 
 use super::{SERVED, SERVED_WITHIN};
 use crate::workload::{Client, Writers, checks, pods, start_asking};
-use gauntlet_chaos::upgrade::Upgrade;
-use gauntlet_cluster::apply;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::{Workload, workloads};
 use gauntlet_cluster::view::Snapshot;
@@ -21,7 +19,7 @@ use gauntlet_engine::startup::NotAccepted;
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use kube::ResourceExt;
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -39,12 +37,6 @@ findings! {
 
 /// As for a restart: pods are replaced one after the other.
 const LIMIT: Duration = checks::SHORTEST_LIMIT;
-
-/// Marks hooks, such as Jobs, which Helm recreates for each release.
-const HOOK: &str = "/metadata/annotations/helm.sh~1hook";
-
-/// Marks objects that Helm keeps when a release no longer has them.
-const KEPT: &str = "/metadata/annotations/helm.sh~1resource-policy";
 
 pub struct ReleaseUpgrade;
 
@@ -69,8 +61,8 @@ impl Scenario for ReleaseUpgrade {
 impl ReleaseUpgrade {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let release = ctx.next_release()?.clone();
-        let (before, by_helm) = (ctx.deployed_objects(), release.replaces_all().await?);
-        if !is_accepted(ctx, &release, by_helm).await? {
+        let before = ctx.deployed_objects();
+        if !is_accepted(ctx, &release).await? {
             return Ok(());
         }
         let others = OnceLock::new();
@@ -82,12 +74,10 @@ impl ReleaseUpgrade {
             }
             None => Writers::start(ctx, &others, control).await?,
         };
-        let removed = if by_helm { missing(before, &release.objects) } else { vec![] };
         let policies: Vec<Value> =
             release.objects.iter().filter(|object| object["kind"] == "NetworkPolicy").cloned().collect();
         // Admit the clients together with the release's own policies.
-        let objects = [release.objects.clone(), pods::policies_of_services(&ctx.endpoints, &policies)].concat();
-        let upgrade = Upgrade::new(&ctx.run, objects, removed, release.workloads.to_vec());
+        let upgrade = ctx.upgrade_to(&release, pods::policies_of_services(&ctx.endpoints, &policies));
         let observe = async {
             let is_up = ctx.check_release(&release, &check(ctx, STEADY_STATE)).await?;
             if is_up {
@@ -116,15 +106,10 @@ fn check(ctx: &ScenarioContext, name: CheckKind) -> Check {
     ctx.check(name, expectation::UPGRADES.id).when(Situation::Upgraded)
 }
 
-/// Prepares the release, and checks that the API would accept all of it. Helm hooks are deleted first.
-async fn is_accepted(ctx: &ScenarioContext, release: &Release, by_helm: bool) -> Result<bool, Error> {
+/// Prepares the release, and checks that the API would accept all of it.
+async fn is_accepted(ctx: &ScenarioContext, release: &Release) -> Result<bool, Error> {
     ctx.prepare_release(release).await?;
-    if by_helm {
-        let hooks = ctx.deployed_objects().iter().filter(|object| object.pointer(HOOK).is_some());
-        let hooks: Vec<Value> = hooks.cloned().collect();
-        apply::delete(ctx.access(), &hooks).await?;
-    }
-    let refusals = apply::refusals(ctx.access(), &ctx.run, release.objects.clone()).await?;
+    let refusals = ctx.release_refusals(release).await?;
     let messages: BTreeMap<String, String> = refusals.into_iter().map(|it| (it.object, it.message)).collect();
     let check = check(ctx, MANIFESTS_ACCEPTED);
     if messages.is_empty() {
@@ -148,21 +133,6 @@ fn new_store<'a>(deployment: Deployment<'a>, before: &[Workload]) -> Option<&'a 
         })
     };
     Client::all(deployment).iter().filter_map(Client::workload).find(|name| !is_there(name))
-}
-
-/// The objects of the previous release that the new one no longer has.
-fn missing(before: &[Value], after: &[Value]) -> Vec<Value> {
-    let place = |object: &Value| {
-        let group = object["apiVersion"].as_str().and_then(|version| version.split_once('/')).map(|(group, _)| group);
-        let [kind, namespace, name] =
-            ["/kind", "/metadata/namespace", "/metadata/name"].map(|path| object.pointer(path).cloned());
-        format!("{group:?} {kind:?} {namespace:?} {name:?}")
-    };
-    let there: BTreeSet<String> = after.iter().map(place).collect();
-    let is_kept = |object: &Value| {
-        object["kind"] == "CustomResourceDefinition" || object.pointer(KEPT).is_some_and(|policy| policy == "keep")
-    };
-    before.iter().filter(|object| !is_kept(object) && !there.contains(&place(object))).cloned().collect()
 }
 
 /// The workloads of `old` whose pods still answer Services of these objects, by Service.
@@ -204,18 +174,6 @@ mod tests {
         ] {
             assert_eq!(new_store(deployment, &before), expected);
         }
-    }
-
-    #[test]
-    fn objects_dropped_from_a_chart_are_removed() {
-        let object =
-            |kind: &str, name: &str| json!({"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name}});
-        let mut kept = object("PersistentVolumeClaim", "data");
-        kept["metadata"]["annotations"]["helm.sh/resource-policy"] = "keep".into();
-        let before = [object("Deployment", "a"), object("Deployment", "b"), kept];
-        // Another version of the same group is the same object.
-        let after = [json!({"apiVersion": "apps/v2", "kind": "Deployment", "metadata": {"name": "a"}})];
-        assert_eq!(missing(&before, &after), [object("Deployment", "b")]);
     }
 
     #[test]

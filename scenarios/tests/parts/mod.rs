@@ -64,6 +64,7 @@ pub const ALL: &[Part] = &[
     part("kosmos-control-plane", "etcd", &["etcd.member-loss", "backup.etcd"]),
     part("ledger", "failover", &["postgres.failover", "postgres.node-failover"]),
     Part { overlay: Some("canary-standin"), ..part("kosmos", "canary", &["release.canary"]) },
+    Part { overlay: Some("helm"), ..part("cordum", "chart", &["release.helm"]) },
     part("catalog", "database", &["mysql.restart", "store.power-loss", "backup.mysql"]),
     Part { overlay: Some("unlisted-backup"), ..part("catalog", "dump", &["backup.jobs"]) },
     part("voting", "ready", &["deployment.ready"]),

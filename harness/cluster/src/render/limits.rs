@@ -9,7 +9,7 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::process::Command;
 
 /// The size of the largest text of manifests.
-pub(super) const TEXT_MIB: u64 = 64;
+pub(crate) const TEXT_MIB: u64 = 64;
 
 /// What one run of a renderer may use.
 #[derive(Debug, Clone, Copy)]

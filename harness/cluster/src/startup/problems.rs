@@ -194,7 +194,7 @@ impl Workload {
         is_run_by(pod, &self.kind, self.place())
     }
 
-    fn exists(&self, snapshot: &Snapshot) -> bool {
+    pub fn exists(&self, snapshot: &Snapshot) -> bool {
         let place = self.place();
         match self.kind.as_str() {
             "Deployment" => find(&snapshot.deployments, place).is_some(),

@@ -140,6 +140,9 @@ pub struct Overlay {
     /// need not.
     #[serde(default)]
     pub default: bool,
+    /// Whether it is a chart, or has one among its inputs. Set when its files are found.
+    #[serde(skip)]
+    pub has_chart: bool,
 }
 
 /// Which files a kustomization may read, with the values of kustomize's `--load-restrictor`. The later allows more.

@@ -46,7 +46,14 @@ fn places(value: &Value, at: &str) -> Vec<String> {
 #[test]
 fn no_value_at_any_place_of_a_manifest_panics() {
     let shop = Value::from(yaml::parse_all("shop.yaml", SHOP).unwrap());
-    let source = Source { name: "shop", overlay: "base", path: "a", definitions: "", restrictor: LoadRestrictor::Off };
+    let source = Source {
+        name: "shop",
+        overlay: "base",
+        path: "a",
+        values: &[],
+        definitions: "",
+        restrictor: LoadRestrictor::Off,
+    };
     for place in places(&shop, "") {
         for hostile in [json!(u64::MAX), json!(0), json!("9999999999999999999%"), json!("é\u{1b}"), json!([-1])] {
             let mut changed = shop.clone();

@@ -52,6 +52,8 @@ pub struct Source<'a> {
     pub overlay: &'a str,
     /// The overlay, relative to the contract.
     pub path: &'a str,
+    /// A chart's files of values, relative to the contract.
+    pub values: &'a [String],
     /// The path for definitions of third-party kinds, relative to the contract.
     pub definitions: &'a str,
     /// What the overlay needs in order to render.
@@ -151,6 +153,9 @@ pub fn is_advice(line: &str) -> bool {
 
 fn head(source: Source<'_>) -> String {
     let mut overlay = json!({source.overlay: {"path": source.path, "default": true}});
+    if !source.values.is_empty() {
+        overlay[source.overlay]["values"] = source.values.into();
+    }
     if source.restrictor == LoadRestrictor::Off {
         overlay[source.overlay]["loadRestrictor"] = source.restrictor.as_str().into();
     }

@@ -41,7 +41,8 @@ impl Learned {
         if let Some(last) = object::last_applied(object) {
             self.add(&last);
         }
-        if object::is_secret(object) {
+        // Helm's record of a release is the whole chart, compressed: too large to search for.
+        if object::is_secret(object) && object["type"] != "helm.sh/release.v1" {
             self.secrets.extend(entries(object));
         }
         let keys = object::settings(object).into_iter().flat_map(|(name, value)| keys::found(name, &value));

@@ -13,6 +13,7 @@ use crate::connections::Connections;
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::overload::{LateRules, Processors};
 use crate::release::Release;
+use crate::startup::NotUp;
 use gauntlet_chaos::disturbance::Disturbance;
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_cluster::poll::{TimedOut, poll_until};
@@ -64,6 +65,8 @@ pub struct ScenarioContext {
     /// The deployed release, and the one to upgrade to.
     pub(crate) release: Arc<Release>,
     pub(crate) next: Option<Arc<Release>>,
+    /// How the last rollout has ended, until that is checked.
+    pub(crate) rolled_out: Arc<Mutex<Option<Result<Release, NotUp>>>>,
     pub(crate) provider: Arc<dyn Provider>,
     pub(crate) connections: Arc<Connections>,
     pub(crate) fault_context: FaultContext,

@@ -3,17 +3,23 @@
 use super::ScenarioContext;
 use crate::diagnostics;
 use crate::release::{Release, adapted};
-use crate::startup::{NotUp, Start};
+use crate::startup::{HelmRun, NotUp, Start};
 use crate::system::System;
-use gauntlet_cluster::apply::name_of;
+use futures::FutureExt;
+use gauntlet_chaos::upgrade::Upgrade;
+use gauntlet_cluster::apply::{self, Refusal, name_of};
+use gauntlet_cluster::chart::Package;
+use gauntlet_cluster::chart::command::Step;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::prerequisites;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::undeclared::UndeclaredPort;
 use gauntlet_core::{Check, CheckResult, Error};
 use serde_json::Value;
+use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, PoisonError};
 
 impl ScenarioContext {
     /// A copy of the context with the contract and overlay of the release that was deployed first.
@@ -61,6 +67,11 @@ impl ScenarioContext {
         &self.release.unserved
     }
 
+    /// The release that was deployed.
+    pub fn deployed_release(&self) -> &Arc<Release> {
+        &self.release
+    }
+
     /// The release that is to take the place of the deployed one.
     ///
     /// # Errors
@@ -80,23 +91,115 @@ impl ScenarioContext {
         learn_secrets(self.access(), &self.redactor, &namespaces).await.map_err(Error::harness)
     }
 
+    /// The objects of a release that the API would refuse. Those of charts are left to Helm: a hook may make way for them.
+    ///
+    /// # Errors
+    /// The API does not answer.
+    pub async fn release_refusals(&self, release: &Release) -> Result<Vec<Refusal>, Error> {
+        apply::refusals(self.access(), &self.run, self.without_charts(release)).await
+    }
+
+    /// The objects of a release that Gauntlet applies itself. Helm leaves `crds/` alone after the installation.
+    fn without_charts(&self, release: &Release) -> Vec<Value> {
+        let installed = release.charts().into_iter().filter(|chart| self.is_installed(chart));
+        let definitions: Vec<String> = installed.flat_map(|chart| &chart.definitions).map(name_of).collect();
+        let is_applied = |it: &&Value| release.chart_of(it).is_none() && !definitions.contains(&name_of(it));
+        release.objects.iter().filter(is_applied).cloned().collect()
+    }
+
+    fn is_installed(&self, chart: &Package) -> bool {
+        self.release.charts().iter().any(|it| (&it.name, it.namespace()) == (&chart.name, chart.namespace()))
+    }
+
+    /// The fault that rolls a release out, which may be the deployed one: charts by `helm upgrade`, and other objects by
+    /// applying them with those `beside`. [`Self::check_release`] records how that has ended.
+    pub fn upgrade_to(&self, release: &Arc<Release>, beside: Vec<Value>) -> Upgrade {
+        self.rollout(release, Step::Upgrade, [self.without_charts(release), beside].concat())
+    }
+
+    /// As [`Self::upgrade_to`], for `helm rollback` to the deployed release after one upgrade.
+    pub fn helm_rollback(&self) -> Upgrade {
+        self.rollout(&self.release, Step::Rollback, vec![])
+    }
+
+    fn rollout(&self, release: &Arc<Release>, step: Step, objects: Vec<Value>) -> Upgrade {
+        let parts = (self.clone(), release.clone(), objects);
+        let roll_out = move || {
+            let (ctx, release, objects) = parts.clone();
+            let work = async move {
+                apply::apply(ctx.access(), &ctx.run, objects).await?;
+                let ended = ctx.roll_out_charts(&release, step).await;
+                let has_succeeded = ended.is_ok();
+                *ctx.rolled_out.lock().unwrap_or_else(PoisonError::into_inner) = Some(ended);
+                Ok::<bool, Error>(has_succeeded)
+            };
+            work.boxed()
+        };
+        Upgrade::new(Box::new(roll_out), release.workloads.to_vec())
+    }
+
+    async fn roll_out_charts(&self, release: &Release, step: Step) -> Result<Release, NotUp> {
+        let mut rolled_out = release.clone();
+        for chart in release.charts() {
+            let rendered =
+                self.helm(release, if self.is_installed(chart) { step } else { Step::Install }, chart).await?;
+            if step != Step::Rollback {
+                rolled_out = rolled_out.with_rendered(chart, rendered);
+            }
+        }
+        Ok(rolled_out)
+    }
+
+    /// Has Helm test or uninstall a deployed chart, and records the result.
+    ///
+    /// # Errors
+    /// The cluster or the harness keeps it from succeeding.
+    pub async fn check_helm(&self, step: Step, chart: &Package) -> Result<(), Error> {
+        self.is_disturbed.store(true, Ordering::Relaxed);
+        match self.helm(&self.release, step, chart).await {
+            Ok(_) => {}
+            Err(NotUp::Error(error)) => return Err(error),
+            Err(NotUp::Broken(results)) => results.into_iter().for_each(|result| self.record(result)),
+        }
+        Ok(())
+    }
+
+    /// Runs a command of Helm, and records its success. Returns what it has rendered.
+    async fn helm(&self, release: &Release, step: Step, chart: &Package) -> Result<Vec<Value>, NotUp> {
+        let namespaces = diagnostics::namespaces(&release.system);
+        let (start, provider) = (self.start(release, &namespaces), self.provider.as_ref());
+        let helm = HelmRun { start, step, chart, provider, run: &self.run, progress: self.progress() };
+        self.note(helm.command());
+        let rendered = helm.finish().boxed().await?;
+        self.record(helm.check().held(AsExpected));
+        Ok(rendered)
+    }
+
+    fn start<'a>(&'a self, release: &'a Release, namespaces: &'a BTreeSet<String>) -> Start<'a> {
+        Start {
+            scenario: self.info.name,
+            system: &release.system,
+            workloads: &release.workloads,
+            namespaces,
+            has_given_size: false,
+            cluster: self.cluster(),
+            view: self.view(),
+            redactor: &self.redactor,
+        }
+    }
+
     /// Waits until a release that was rolled out is up, and records whether it is, or why it will not be.
     ///
     /// # Errors
     /// The cluster or the harness keeps it from coming up.
     pub async fn check_release(&self, release: &Release, check: &Check) -> Result<bool, Error> {
         let namespaces = diagnostics::namespaces(&release.system);
-        let start = Start {
-            scenario: self.info.name,
-            system: &release.system,
-            workloads: &release.workloads,
-            namespaces: &namespaces,
-            has_given_size: false,
-            cluster: self.cluster(),
-            view: self.view(),
-            redactor: &self.redactor,
+        let rolled_out = self.rolled_out.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let started = match rolled_out.transpose() {
+            Ok(rendered) => self.start(rendered.as_ref().unwrap_or(release), &namespaces).finish(self.progress()).await,
+            Err(failed) => Err(failed),
         };
-        match start.finish(self.progress()).await {
+        match started {
             Ok(()) => self.record(check.held(AsExpected)),
             Err(NotUp::Error(error)) => return Err(error),
             Err(NotUp::Broken(results)) => {

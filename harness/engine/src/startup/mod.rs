@@ -1,6 +1,10 @@
 //! Waits until a deployment is up or certain to fail, and reports the causes as check results.
 
+mod helm;
 mod logs;
+
+pub use helm::HELM_SUCCEEDS;
+pub(crate) use helm::HelmRun;
 
 use crate::bus::Emitter;
 use crate::invented::{excuse_dependents, unless_invented};
@@ -165,14 +169,18 @@ impl Start<'_> {
         self.cluster.access()
     }
 
+    fn startup(&self, within: Duration) -> Startup {
+        let is_unknown = |supply: &Supply| !matches!(supply, Supply::Packaged { because: None, .. });
+        let startup = Startup::new(self.cluster.is_simulated(), within).of(self.system.known_objects());
+        startup.with_unknown_programs(self.system.supplies.values().any(is_unknown))
+    }
+
     /// Waits for startup problems that will not resolve by themselves.
     ///
     /// # Errors
     /// The cluster lacks the driver of a volume.
     async fn await_certainty(&self, within: Duration, progress: &dyn Progress) -> Result<Vec<Problem>, Error> {
-        let is_unknown = |supply: &Supply| !matches!(supply, Supply::Packaged { because: None, .. });
-        let startup = Startup::new(self.cluster.is_simulated(), within).of(self.system.known_objects());
-        let mut startup = startup.with_unknown_programs(self.system.supplies.values().any(is_unknown));
+        let mut startup = self.startup(within);
         let (mut logs, begun) = (StartLogs::default(), Instant::now());
         self.view.complete().await;
         loop {

@@ -42,7 +42,7 @@ pub async fn locate(overlay: &Path, here: &Path, settings: Settings<'_>, found: 
                 break;
             }
             // It has rendered with its restrictor as a part of the overlay.
-            let read = manifests::read(folder, here, &[], settings.0, LoadRestrictor::Off).await;
+            let read = manifests::read(folder, here, &Default::default(), settings.0, LoadRestrictor::Off).await;
             let has = async { mistakes(&read?.manifests, settings.1).await }.await;
             let Ok(open) = take(&mut inherited, found, renames, has) else { continue };
             layers.push(Layer { folder: folder.clone(), open, renames });

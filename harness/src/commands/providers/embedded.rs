@@ -30,7 +30,7 @@ impl CommandLineProvider for Embedded {
         }
         let (mut wanted, mut objects) = (Wanted::default(), Vec::new());
         for system in std::iter::once(run.system).chain(run.system.previous.as_deref()) {
-            let adapted = self.adapt(system.render().await?.objects.clone(), &system.contract.images);
+            let adapted = self.adapt(system.all_objects().await?, &system.contract.images);
             wanted.add(&adapted, &system.contract.images);
             objects.extend(adapted);
         }

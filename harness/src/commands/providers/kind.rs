@@ -18,7 +18,7 @@ use gauntlet_provider_kind::{Kind, base};
 impl CommandLineProvider for Kind {
     async fn prepare(&self, run: PreparedRun<'_>) -> Result<(), Error> {
         self.check().await?;
-        let objects = run.system.render().await?.objects.clone();
+        let objects = run.system.all_objects().await?;
         let pulled = self.to_be_pulled(&self.adapt(objects, &run.system.contract.images)).await?;
         if !pulled.is_empty() {
             notice(format!(

@@ -6,6 +6,7 @@ use crate::commands::consent;
 use async_trait::async_trait;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::apply::name_of;
+use gauntlet_cluster::chart::Package;
 use gauntlet_cluster::images::AGENT_IMAGE;
 use gauntlet_cluster::ownership;
 use gauntlet_cluster::{kubectl, render};
@@ -56,6 +57,14 @@ impl CommandLineProvider for Kubeconfig {
         }
         let objects =
             all_objects(run.system, run.scenarios.iter().any(|planned| planned.scenario.info().migrates)).await?;
+        if let Some(chart) = charts(run.system).find(|chart| chart.namespace.is_none()) {
+            let message = format!(
+                "Helm would record the release {} in the namespace default, which is not this run's",
+                chart.name
+            );
+            return Err(Error::input(message)
+                .hint("name a new namespace: --namespace, or `namespace` in the contract's overlay"));
+        }
         let plan = plan(self, run, &objects);
         procedures(run).try_for_each(|procedure| check_confined(procedure, &plan.namespaces, run.system))?;
         consent::ask(plan, run.arguments.cluster.yes)
@@ -102,6 +111,7 @@ fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value])
     let peers = system.contract.network.iter().flat_map(|network| &network.peers);
     let mut namespaces = ownership::namespaces(objects);
     namespaces.extend(prerequisites.namespaces.iter().map(|name| name.value.clone()));
+    namespaces.extend(charts(system).map(|chart| chart.namespace().to_owned()));
     let needs = deployment.map(|deployment| engine_plan::needs(&planned, deployment)).unwrap_or_default();
     let has_tls = |object: &Value| object["kind"] == "Ingress" && object["spec"]["tls"].is_array();
     consent::Plan {
@@ -109,6 +119,7 @@ fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value])
         capabilities: cluster.capabilities(&needs),
         namespaces,
         objects,
+        charts: charts(system).map(|chart| chart.name.clone()).collect(),
         kinds: prerequisites
             .crds
             .iter()
@@ -123,6 +134,11 @@ fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value])
         commands: procedures(run).flat_map(Procedure::printed).map(|command| command.value.clone()).collect(),
         keep: arguments.keep.is_some(),
     }
+}
+
+/// The charts of a system and of its previous release.
+fn charts(system: &System) -> impl Iterator<Item = &Package> {
+    std::iter::once(system).chain(system.previous.as_deref()).flat_map(System::charts)
 }
 
 /// The procedures whose commands the run executes.
@@ -160,9 +176,9 @@ fn check_confined(procedure: &Procedure, namespaces: &BTreeSet<String>, system: 
 
 /// Every object that the run may apply, once: those of the overlay, of the release before it, and of migration steps.
 async fn all_objects(system: &System, migrates: bool) -> Result<Vec<Value>, Error> {
-    let mut objects = system.render().await?.objects.clone();
+    let mut objects = system.all_objects().await?;
     if let Some(previous) = &system.previous {
-        objects.extend_from_slice(&previous.render().await?.objects);
+        objects.extend(previous.all_objects().await?);
         if migrates {
             objects.extend(system.render_steps().await?.values().flatten().cloned());
         }

@@ -1,0 +1,151 @@
+//! Runs Helm against a cluster, with this process as its post-renderer. From Helm 4 on, that sees hooks too.
+
+use super::admission::admitted;
+use super::{Package, hooks, message, scratch, write};
+use crate::access::{Access, RUN_LABEL};
+use crate::{apply, render};
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use nix::sys::signal::Signal;
+use serde_json::{Value, json};
+use std::fmt;
+use std::path::Path;
+use std::process::Stdio;
+use std::time::Duration;
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::process::{ChildStdin, ChildStdout, Command};
+
+/// Starts Helm with this process's pipes as descriptors 3 and 4, which its plugin inherits.
+const WITH_PIPES: &str = r#"exec "$0" "$@" 3<&0 4>&1 </dev/null >/dev/null"#;
+
+/// The plugin: it sends the manifests and a zero byte, and prints the answer.
+const RELAY: &str = r"cat >&4 && printf '\000' >&4 && cat <&3";
+
+/// Parts of Helm's errors that are about the cluster or the user's permissions, and say nothing about the chart.
+const NOT_OF_CHART: [&str; 4] =
+    ["cluster unreachable", "is forbidden: User \"", "is attempting to grant RBAC permissions", "etcdserver: "];
+
+/// What Helm does with a release.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Step {
+    Install,
+    Test,
+    Upgrade,
+    Rollback,
+    Uninstall,
+}
+
+impl fmt::Display for Step {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&format!("{self:?}").to_lowercase())
+    }
+}
+
+/// One command of Helm.
+pub struct Helm<'a> {
+    pub step: Step,
+    pub chart: &'a Package,
+    pub access: &'a Access,
+    pub run: &'a str,
+    /// How long Helm waits for each hook.
+    pub timeout: Duration,
+    /// Makes Gauntlet's changes to the objects that Helm has rendered.
+    pub change: &'a (dyn Fn(Vec<Value>) -> Vec<Value> + Sync),
+}
+
+/// How a command has ended.
+pub struct Ended {
+    /// What it has rendered, after the changes. Only an installation and an upgrade render.
+    pub objects: Vec<Value>,
+    /// Helm's error.
+    pub failure: Option<String>,
+}
+
+impl Helm<'_> {
+    /// Runs the command to its end. Helm is killed if the future is dropped, or this process dies.
+    ///
+    /// # Errors
+    /// Helm cannot be run or cannot use the cluster, or it has rendered an object that the run must not create.
+    pub async fn finish(&self) -> Result<Ended, Error> {
+        let (folder, doing) = (scratch()?, || format!("cannot run helm {}", self.step));
+        let mut child = self.command(folder.path())?.spawn().with_context(doing)?;
+        let (from, to) = child.stdout.take().zip(child.stdin.take()).ok_or_else(|| Error::harness(doing()))?;
+        let ended = async { child.wait_with_output().await.with_context(doing) };
+        let (objects, output) = tokio::try_join!(self.post_render(from, to), ended)?;
+        let message = message(&output.stderr);
+        match output.status.code() {
+            Some(0) => Ok(Ended { objects, failure: None }),
+            Some(1) if !NOT_OF_CHART.iter().any(|part| message.contains(part)) => {
+                Ok(Ended { objects, failure: Some(message) })
+            }
+            _ => Err(Error::harness(format!("{} ({}): {message}", doing(), output.status))),
+        }
+    }
+
+    #[allow(unsafe_code)]
+    fn command(&self, folder: &Path) -> Result<Command, Error> {
+        let mut command = Command::new("/bin/sh");
+        command.args(["-c", WITH_PIPES]).arg(gauntlet_programs::find("helm").unwrap_or_else(|| "helm".into()));
+        // They could name another cluster, user or place for the release's record.
+        for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("HELM_")) {
+            command.env_remove(name);
+        }
+        command.env("HELM_PLUGINS", folder.join("plugins")).env("KUBECACHEDIR", folder.join("cache"));
+        command.arg(self.step.to_string()).arg("--kubeconfig").arg(&self.access.kubeconfig);
+        command.args(self.access.context.iter().map(|context| format!("--kube-context={context}")));
+        command.arg(format!("--timeout={}s", self.timeout.as_secs()));
+        if matches!(self.step, Step::Install | Step::Upgrade) {
+            let plugin = json!({"apiVersion": "v1", "type": "postrenderer/v1", "name": "gauntlet", "version": "1.0.0",
+                "runtime": "subprocess", "runtimeConfig": {"platformCommand": [{"command": "/bin/sh", "args": ["-c", RELAY]}]}});
+            write(&folder.join("plugins/gauntlet/plugin.yaml"), plugin.to_string().as_bytes())?;
+            // Every release that Helm 3 has installed is patched on the client's side.
+            command.args(["--post-renderer=gauntlet", "--skip-crds", "--server-side=false"]);
+            command.args((self.step == Step::Upgrade).then_some("--reset-values"));
+            command.arg(format!("--labels={RUN_LABEL}={}", self.run)).args(self.chart.arguments(folder)?);
+        } else {
+            command.args(["--namespace", self.chart.namespace(), "--", &self.chart.name]);
+        }
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
+        // SAFETY: between fork and exec it makes one system call, and neither allocates nor locks.
+        unsafe { command.pre_exec(|| Ok(nix::sys::prctl::set_pdeathsig(Signal::SIGKILL)?)) };
+        Ok(command)
+    }
+
+    /// Answers the plugin, if Helm starts it. Helm refuses an empty answer.
+    async fn post_render(&self, from: ChildStdout, mut to: ChildStdin) -> Result<Vec<Value>, Error> {
+        let (mut text, doing) = (Vec::new(), || "cannot exchange manifests with helm");
+        let mut from = BufReader::new(from.take(render::limits::TEXT_MIB << 20));
+        from.read_until(0, &mut text).await.with_context(doing)?;
+        match text.pop() {
+            None => return Ok(vec![]),
+            Some(0) => {}
+            Some(_) => return Err(Error::harness(format!("{}: they are too large, or incomplete", doing()))),
+        }
+        let mut objects = render::parse(&self.chart.name, &String::from_utf8_lossy(&text))?;
+        objects.retain(|object| object["kind"] != "Namespace");
+        let objects = admitted(self.access, self.run, self.chart, (self.change)(self.chart.placed(objects))).await?;
+        let answer: Vec<String> = objects.iter().map(|object| document(object.clone(), self.run)).collect();
+        to.write_all(format!("---\n{}", answer.join("---\n")).as_bytes()).await.with_context(doing)?;
+        Ok(objects)
+    }
+}
+
+/// An object of the run as YAML. Helm rewrites it, and would then take one that begins with a brace for JSON.
+fn document(mut object: Value, run: &str) -> String {
+    apply::label(&mut object, run);
+    hooks::keep_if_failed(&mut object);
+    object.as_object().into_iter().flatten().map(|(key, value)| format!("{}: {value}\n", json!(key))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn helm_gets_objects_with_the_label_of_the_run_and_otherwise_unchanged() {
+        let mut object = json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {"a": "yes", "b": "1\n---\n"}});
+        let text = document(object.clone(), "run");
+        object["metadata"]["labels"][RUN_LABEL] = "run".into();
+        assert_eq!(render::parse("answer", &text).unwrap(), [object]);
+    }
+}

@@ -1,0 +1,74 @@
+//! What the annotations of an object say about it as a Helm hook. Pure.
+
+use serde_json::Value;
+
+/// The annotation that makes an object a hook, with the events at which Helm creates it.
+pub const HOOK: &str = "helm.sh/hook";
+
+const DELETE_POLICY: &str = "helm.sh/hook-delete-policy";
+
+fn words<'a>(object: &'a Value, annotation: &str) -> Vec<&'a str> {
+    let text = object["metadata"]["annotations"][annotation].as_str();
+    text.into_iter().flat_map(|text| text.split(',')).map(str::trim).collect()
+}
+
+pub fn is_hook(object: &Value) -> bool {
+    !words(object, HOOK).is_empty()
+}
+
+/// Whether `helm install` creates the object.
+pub fn is_installed(object: &Value) -> bool {
+    !is_hook(object) || words(object, HOOK).iter().any(|event| ["pre-install", "post-install"].contains(event))
+}
+
+/// Whether `helm test` creates the object.
+pub fn is_test(object: &Value) -> bool {
+    words(object, HOOK).iter().any(|event| ["test", "test-success"].contains(event))
+}
+
+/// Whether it is a hook that has ended or is gone once Helm has succeeded.
+pub fn is_transient(object: &Value) -> bool {
+    let ends = object["kind"] == "Job" || object["kind"] == "Pod";
+    is_hook(object) && (ends || words(object, DELETE_POLICY).contains(&"hook-succeeded"))
+}
+
+/// Keeps Helm from deleting a hook that fails, and its log with it. The policy is renamed to one that Helm ignores:
+/// without any, its default would apply.
+pub(super) fn keep_if_failed(object: &mut Value) {
+    let policies = words(object, DELETE_POLICY);
+    if policies.contains(&"hook-failed") {
+        object["metadata"]["annotations"][DELETE_POLICY] = policies.join(",").replace("hook-failed", "kept").into();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn hook(kind: &str, events: Option<&str>, policy: Option<&str>) -> Value {
+        json!({"kind": kind, "metadata": {"annotations": {HOOK: events, DELETE_POLICY: policy}}})
+    }
+
+    #[test]
+    fn events_and_policies_decide_when_a_hook_exists() {
+        for (object, expected) in [
+            (hook("Job", None, None), [true, false, false]),
+            (hook("Job", Some("pre-upgrade, post-install"), None), [true, false, true]),
+            (hook("Pod", Some("test-success"), None), [false, true, true]),
+            (hook("StatefulSet", Some("pre-install"), None), [true, false, false]),
+            (hook("DaemonSet", Some("pre-install"), Some("hook-succeeded")), [true, false, true]),
+        ] {
+            assert_eq!([is_installed(&object), is_test(&object), is_transient(&object)], expected, "{object}");
+        }
+    }
+
+    #[test]
+    fn a_failed_hook_is_kept_and_its_other_policies_stay() {
+        for (policy, expected) in [(None, None), (Some("hook-failed, hook-succeeded"), Some("kept,hook-succeeded"))] {
+            let mut object = hook("Job", Some("test"), policy);
+            keep_if_failed(&mut object);
+            assert_eq!(object, hook("Job", Some("test"), expected));
+        }
+    }
+}

@@ -1,0 +1,284 @@
+//! Helm charts. `helm template` shows what a chart has, for plans and for `lint`; on a cluster Helm renders it again.
+//!
+//! - `repository`, `archive`: from a chart's name to its content, with its dependencies
+//! - [`command`]: Helm on a cluster; `admission`: what it may create there
+//! - [`hooks`]: when a hook exists
+
+mod admission;
+mod archive;
+pub mod command;
+pub mod hooks;
+mod repository;
+
+pub use repository::is_remote;
+
+use crate::render::limits::LIMITS;
+use crate::render::{self, Rendered, Renderer};
+use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::namespace::placed;
+use gauntlet_core::{Error, yaml};
+use serde_json::Value;
+use std::ffi::OsString;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::{fmt, fs};
+use tempfile::TempDir;
+
+/// The file that makes a folder a chart.
+pub const CHART: &str = "Chart.yaml";
+
+/// The options `--values`, `--set` and `--version` of Helm.
+#[derive(Clone, Default)]
+pub struct Settings {
+    pub values: Vec<PathBuf>,
+    pub set: Vec<String>,
+    pub version: Option<String>,
+}
+
+/// A chart with its values, as it was when it was read: that is what gets installed, even if its folder changes.
+#[derive(Default, PartialEq, Eq)]
+pub struct Package {
+    /// The name of the chart, and of its release.
+    pub name: String,
+    pub namespace: Option<String>,
+    pub archive: Vec<u8>,
+    values: Vec<String>,
+    set: Vec<String>,
+    /// What Helm creates at the installation. Namespaces are not among them: the run creates those beforehand.
+    pub objects: Vec<Value>,
+    /// The content of `crds/`. No post-renderer sees it, so the run applies it.
+    pub definitions: Vec<Value>,
+    /// The hooks of tests, upgrades, rollbacks and the deletion.
+    pub later_hooks: Vec<Value>,
+}
+
+/// Without the values, which may be secret.
+impl fmt::Debug for Package {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name)
+    }
+}
+
+impl Package {
+    /// The namespace of the release.
+    pub fn namespace(&self) -> &str {
+        self.namespace.as_deref().unwrap_or("default")
+    }
+
+    /// The files of values and `--set`, as Helm merges them.
+    ///
+    /// # Errors
+    /// Helm fails.
+    pub async fn given_values(&self) -> Result<Value, Error> {
+        let release = self.output(&["install", "--dry-run=client", "--output=json"]).await?;
+        Ok(serde_json::from_str::<Value>(&release).with_context(|| "cannot read the output of helm")?["config"].take())
+    }
+
+    /// These objects as `helm install --namespace` places them.
+    fn placed(&self, objects: Vec<Value>) -> Vec<Value> {
+        let all = Manifest::rendered(&[self.definitions.clone(), objects].concat());
+        placed(all, self.namespace.as_deref()).into_iter().skip(self.definitions.len()).map(|it| it.object).collect()
+    }
+
+    /// The last arguments of a command that renders. The files that they name are written into `folder`.
+    fn arguments(&self, folder: &Path) -> Result<Vec<OsString>, Error> {
+        let mut arguments: Vec<OsString> = vec!["--namespace".into(), self.namespace().into()];
+        for (index, values) in self.values.iter().enumerate() {
+            let file = folder.join(format!("values-{}.yaml", index + 1));
+            write(&file, values.as_bytes())?;
+            arguments.extend(["--values".into(), file.into()]);
+        }
+        arguments.extend(self.set.iter().map(|set| OsString::from(format!("--set={set}"))));
+        let archive = folder.join("chart.tgz");
+        write(&archive, &self.archive)?;
+        // The chart chooses its name, which must not pass for an option.
+        arguments.extend(["--".into(), self.name.as_str().into(), archive.into()]);
+        Ok(arguments)
+    }
+
+    async fn output(&self, command: &[&str]) -> Result<String, Error> {
+        let folder = scratch()?;
+        let arguments = command.iter().map(OsString::from).chain(self.arguments(folder.path())?).collect();
+        helm(arguments).await
+    }
+
+    /// Records the objects of the documents, and leaves in those only the ones that are installed.
+    fn sort(&mut self, documents: &mut [Document]) {
+        let of = |is_template: bool| -> Vec<Value> {
+            documents.iter().filter(|it| it.is_template() == is_template).flat_map(|it| it.objects.clone()).collect()
+        };
+        self.definitions = of(false);
+        let objects = self.placed(of(true)).into_iter().filter(|object| object["kind"] != "Namespace");
+        (self.objects, self.later_hooks) = objects.partition(hooks::is_installed);
+        documents.iter_mut().filter(|it| it.is_template()).for_each(|it| it.objects.retain(hooks::is_installed));
+    }
+}
+
+/// A rendered chart.
+#[derive(Debug)]
+pub struct Chart {
+    pub package: Arc<Package>,
+    /// What an installation creates.
+    pub documents: Vec<Document>,
+    pub by: Renderer,
+}
+
+impl From<Chart> for Rendered {
+    fn from(Chart { package, documents, by }: Chart) -> Self {
+        Self { objects: package.placed(documents.into_iter().flat_map(|document| document.objects).collect()), by }
+    }
+}
+
+/// The rendered output of one file.
+#[derive(Debug, PartialEq)]
+pub struct Document {
+    /// The file, relative to the chart.
+    pub template: PathBuf,
+    pub objects: Vec<Value>,
+}
+
+impl Document {
+    /// Whether it is not from the folder `crds` of the chart, or of one in `charts/NAME`.
+    fn is_template(&self) -> bool {
+        self.template.iter().step_by(2).find(|folder| *folder != "charts").is_none_or(|folder| folder != "crds")
+    }
+}
+
+/// Whether this names a chart: its folder, an archive that `helm package` has made, or one that [`is_remote`].
+pub fn is_chart(path: &Path) -> bool {
+    let is_archive = path.extension().is_some_and(|extension| extension == "tgz") && path.is_file();
+    path.join(CHART).is_file() || is_archive || is_remote(path)
+}
+
+/// Renders a chart. The release is named after the chart, and the namespace defaults to `default`.
+///
+/// # Errors
+/// Helm is not installed, the chart cannot be fetched or does not render, or a link leads out of it: Helm would follow it.
+pub async fn render(chart: &Path, settings: &Settings, namespace: Option<&str>) -> Result<Chart, Error> {
+    let shown = chart.display().to_string();
+    let failed = |error: Error| error.doing(format!("{shown} does not render"));
+    let values = settings.values.iter().map(|file| values_in(file)).collect::<Result<Vec<String>, Error>>()?;
+    let archive = archive::of(chart, settings.version.as_deref()).await.map_err(failed)?;
+    let version = render::find_helm().await.map_err(|why| failed(Error::input(why)))?;
+    let folder = scratch()?;
+    let file = folder.path().join("chart.tgz");
+    write(&file, &archive)?;
+    let name = metadata(&file).await.map_err(failed)?["name"].as_str().unwrap_or("release").to_owned();
+    let (namespace, set) = (namespace.map(str::to_owned), settings.set.clone());
+    let mut package = Package { name, namespace, archive, values, set, ..Package::default() };
+    let mut documents = documents(&shown, &package.output(&["template", "--include-crds"]).await.map_err(failed)?)?;
+    package.sort(&mut documents);
+    let package = Arc::new(package);
+    Ok(Chart { by: Renderer::Helm { version, chart: package.clone() }, package, documents })
+}
+
+/// The text of a file of values, which may be a pipe. It is checked here, since Helm would name its copy.
+fn values_in(file: &Path) -> Result<String, Error> {
+    let name = file.display().to_string();
+    let file = fs::File::open(file).map_err(|error| Error::input(format!("cannot read {name}: {error}")))?;
+    let text = render::text(&name, file)?;
+    yaml::parse_all(&name, &text).map_err(|problem| Error::input(problem.to_string()))?;
+    Ok(text)
+}
+
+async fn metadata(chart: &Path) -> Result<Value, Error> {
+    let text = helm(vec!["show".into(), "chart".into(), "--".into(), chart.into()]).await?;
+    yaml::parse(CHART, &text).map_err(|problem| Error::input(problem.to_string()))
+}
+
+/// Runs Helm without a cluster, within the limits of a renderer.
+async fn helm(arguments: Vec<OsString>) -> Result<String, Error> {
+    let ended = LIMITS.run("helm", arguments).await.with_context(|| "cannot run helm")?;
+    let output = ended.map_err(|limit| Error::input(limit.to_string()).hint(render::TO_NEED_LESS))?;
+    match output.status.success() {
+        true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
+        false => Err(Error::input(message(&output.stderr))),
+    }
+}
+
+/// Helm's error, without the warnings before it.
+fn message(stderr: &[u8]) -> String {
+    let text = format!("\n{}", String::from_utf8_lossy(stderr));
+    let error = text.split_once("\nError: ").map_or(text.as_str(), |(_, error)| error);
+    error.replace("Use --debug flag to render out invalid YAML", "").trim().to_owned()
+}
+
+/// A temporary folder that only this user can read.
+fn scratch() -> Result<TempDir, Error> {
+    let folder =
+        tempfile::Builder::new().prefix("gauntlet-helm-").permissions(fs::Permissions::from_mode(0o700)).tempdir();
+    folder.with_context(|| "cannot create a temporary folder")
+}
+
+fn write(file: &Path, content: &[u8]) -> Result<(), Error> {
+    let written = file.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(file, content));
+    written.with_context(|| format!("cannot write {}", file.display()))
+}
+
+/// The documents in the rendered text, where `# Source: CHART/FILE` precedes each file's output.
+fn documents(chart: &str, text: &str) -> Result<Vec<Document>, Error> {
+    let mut documents: Vec<Document> = Vec::new();
+    let mut template = PathBuf::new();
+    for text in format!("\n{text}").split("\n---") {
+        if let Some(source) = text.lines().find_map(|line| line.strip_prefix("# Source: ")) {
+            template = Path::new(source).components().skip(1).collect();
+        }
+        let objects = render::parse(&format!("{chart}/{}", template.display()), text)?;
+        documents.push(Document { template: template.clone(), objects });
+    }
+    Ok(documents)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::apply::name_of;
+
+    #[test]
+    fn objects_are_placed_and_sorted_by_what_creates_them_and_when() {
+        let text = r#"---
+# Source: shop/charts/db/crds/both.yaml
+{apiVersion: v1, kind: CustomResourceDefinition, metadata: {name: one}}
+---
+{apiVersion: v1, kind: CustomResourceDefinition, metadata: {name: two}}
+---
+# Source: shop/charts/crds/templates/job.yaml
+{apiVersion: batch/v1, kind: Job, metadata: {name: three, annotations: {helm.sh/hook: "pre-install,pre-upgrade"}}}
+---
+# Source: shop/templates/all.yaml
+{apiVersion: batch/v1, kind: Job, metadata: {name: four, namespace: other, annotations: {helm.sh/hook: post-delete}}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: other}}
+"#;
+        let mut found = documents("shop", text).unwrap();
+        let mut chart = Package { namespace: Some("shop".to_owned()), ..Package::default() };
+        chart.sort(&mut found);
+        let names = |objects: &[Value]| objects.iter().map(name_of).collect::<Vec<String>>();
+        assert_eq!(names(&chart.definitions), ["CustomResourceDefinition one", "CustomResourceDefinition two"]);
+        assert_eq!(names(&chart.objects), ["Job shop/three"]);
+        assert_eq!(names(&chart.later_hooks), ["Job other/four"]);
+        assert_eq!(found.iter().flat_map(|it| &it.objects).count(), 4);
+    }
+
+    #[test]
+    fn a_template_that_makes_no_object_is_named() {
+        let error = documents("shop", "---\n# Source: shop/templates/a.yaml\nport: 80\n").unwrap_err();
+        assert!(error.message.starts_with("shop/templates/a.yaml: "), "{error}");
+    }
+
+    #[test]
+    fn the_name_of_a_chart_is_never_an_option_of_helm() {
+        let chart = Package { name: "--post-renderer=sh".to_owned(), ..Package::default() };
+        assert_eq!(chart.arguments(scratch().unwrap().path()).unwrap()[2..4], ["--", "--post-renderer=sh"]);
+    }
+
+    #[tokio::test]
+    async fn a_chart_with_a_link_to_a_file_outside_is_refused() {
+        let (chart, private) = (tempfile::tempdir().unwrap(), tempfile::NamedTempFile::new().unwrap());
+        std::os::unix::fs::symlink(private.path(), chart.path().join("key")).unwrap();
+        let error = render(chart.path(), &Settings::default(), None).await.unwrap_err();
+        assert!(error.message.contains("key leads to"), "{error}");
+    }
+}

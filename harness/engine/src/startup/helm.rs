@@ -1,0 +1,260 @@
+//! Runs a command of Helm and follows its hooks, so that one that fails or waits in vain is named with its cause.
+
+use super::logs::StartLogs;
+use super::{NotUp, POLL_INTERVAL, Start, not_accepted};
+use crate::overload::Processors;
+use crate::release::post_rendered;
+use gauntlet_cluster::chart::Package;
+use gauntlet_cluster::chart::command::{Ended, Helm, Step};
+use gauntlet_cluster::chart::hooks::{self, HOOK};
+use gauntlet_cluster::diagnostics::learn_secrets;
+use gauntlet_cluster::progress::Waiting;
+use gauntlet_cluster::startup::{Existing, Problem, Workload, problems, retried_jobs, unready};
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::{Progress, Provider, apply, ready};
+use gauntlet_core::duration::micros;
+use gauntlet_core::startup::StartupCause;
+use gauntlet_core::{Check, Error, Finding, Outcome, Situation, Subject, check_kinds, expectation, findings};
+use kube::ResourceExt;
+use kube::core::ObjectMeta;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+use tokio::time::Instant;
+
+check_kinds! {
+    pub HELM_SUCCEEDS = "helm-succeeds", "`{subject}` succeeds", "`{subject}` fails: {finding}";
+}
+
+findings! {
+    HookFailed { hook: String, events: String, cause: Finding } = "hook-failed"
+        => format!("the hook {hook} ({events}): {cause}");
+    HelmFailed { message: String } = "helm-failed" => message;
+}
+
+/// Helm's own limit for each hook. A deployment that may take longer to start gets that time.
+const HOOK_ENDS_WITHIN: Duration = Duration::from_secs(300);
+
+/// How many hooks may use up their time before Helm itself counts as stuck.
+const SLOW_HOOKS: u32 = 6;
+
+/// How long the watch cache may take to show a failure that Helm has seen.
+const SHOWS_WITHIN: Duration = Duration::from_secs(5);
+
+/// One command of Helm for a chart of the system.
+pub(crate) struct HelmRun<'a> {
+    pub start: Start<'a>,
+    pub step: Step,
+    pub chart: &'a Package,
+    pub provider: &'a dyn Provider,
+    pub run: &'a str,
+    pub progress: &'a dyn Progress,
+}
+
+impl HelmRun<'_> {
+    /// Runs it, and returns the objects that it has rendered.
+    ///
+    /// # Errors
+    /// Why it has failed, or is certain to.
+    pub async fn finish(&self) -> Result<Vec<Value>, NotUp> {
+        let Self { start, step, chart, run, .. } = *self;
+        let change = |objects: Vec<Value>| {
+            start.redactor.learn(&objects);
+            post_rendered(self.provider, objects, chart, start.system)
+        };
+        let helm = Helm { step, chart, access: start.access(), run, timeout: self.timeout(), change: &change };
+        start.view.complete().await;
+        let (hooks, processors) =
+            (Hooks::after(&start.view.snapshot(), start.namespaces), Processors::of(start.cluster));
+        let Ended { objects, failure } = tokio::select! {
+            ended = helm.finish() => ended?,
+            problem = self.await_failure(&hooks) => return Err(self.judge(problem, &hooks, &processors).await),
+            () = tokio::time::sleep(self.timeout() * SLOW_HOOKS) => {
+                return Err(Error::harness(format!("`{}` does not end", self.command())).into());
+            }
+        };
+        let Some(message) = failure else { return Ok(objects) };
+        match self.unfinished(&hooks).await {
+            Some(problem) => Err(self.judge(problem, &hooks, &processors).await),
+            None => Err(self.refused(objects, &message).await),
+        }
+    }
+
+    pub fn command(&self) -> String {
+        format!("helm {} {}", self.step, self.chart.name)
+    }
+
+    pub fn check(&self) -> Check {
+        let check = Check::new(self.start.scenario, HELM_SUCCEEDS, expectation::HELM.id);
+        check.about(Subject::object(self.command())).when(Situation::NoFault)
+    }
+
+    fn timeout(&self) -> Duration {
+        self.start.system.contract.steady_state.within.0.max(HOOK_ENDS_WITHIN)
+    }
+
+    /// The hooks, and the workloads that exist so far: a hook may wait for them.
+    fn watched(&self, hooks: &Hooks<'_>, snapshot: &Snapshot) -> Vec<Workload> {
+        let created = self.start.workloads.iter().filter(|workload| workload.exists(snapshot)).cloned();
+        hooks.created(snapshot).into_keys().chain(created).collect()
+    }
+
+    /// Waits for a problem of a hook that will not resolve by itself. Those of other workloads may, by a later hook.
+    async fn await_failure(&self, hooks: &Hooks<'_>) -> Problem {
+        let (mut startup, mut logs) = (self.start.startup(self.timeout()), StartLogs::default());
+        let mut waiting = Waiting::start(self.command(), self.timeout(), self.progress);
+        loop {
+            tokio::time::sleep(POLL_INTERVAL).await;
+            let existing = Existing::read(self.start.access(), self.start.namespaces).await;
+            let snapshot = self.start.view.snapshot();
+            let (workloads, created) = (self.watched(hooks, &snapshot), hooks.created(&snapshot));
+            let start = Start { workloads: &workloads, ..self.start };
+            logs.read_progress(&start, &snapshot, &mut startup).await;
+            let mut certain =
+                startup.certain(Instant::now(), &workloads, &snapshot, &start.problems(&snapshot, &existing));
+            if start.is_any_excused(&mut startup, &certain, &snapshot).await {
+                certain.retain(|problem| !problem.is_crash());
+            }
+            certain.extend(startup.still(Instant::now(), &workloads, &snapshot, &existing));
+            if let Some(problem) = certain.into_iter().find(|problem| created.contains_key(&problem.workload)) {
+                return problem;
+            }
+            logs.show_crashes(&start, &snapshot, self.progress).await;
+            if let Some(Problem { workload, .. }) = hooks.unfinished(&snapshot, &existing) {
+                waiting.seen(&format!("the hook {} has not ended", workload.name));
+            }
+        }
+    }
+
+    /// The hook on which Helm has given up, if there is one.
+    async fn unfinished(&self, hooks: &Hooks<'_>) -> Option<Problem> {
+        let existing = Existing::read(self.start.access(), self.start.namespaces).await;
+        let has_ended = |snapshot: &Snapshot| match hooks.unfinished(snapshot, &existing) {
+            Some(problem) if matches!(problem.cause, StartupCause::JobFailed { .. }) => Ok(problem),
+            _ => Err("no hook has failed".to_owned()),
+        };
+        let failed = self.start.view.wait_for("the cause", SHOWS_WITHIN, self.progress, has_ended).await;
+        failed.ok().or_else(|| hooks.unfinished(&self.start.view.snapshot(), &existing))
+    }
+
+    /// The result for a hook's problem, followed by those of workloads that it may be waiting for.
+    async fn judge(&self, problem: Problem, hooks: &Hooks<'_>, processors: &Processors) -> NotUp {
+        // Earlier hooks may have created Secrets that its log shows.
+        if let Err(error) = learn_secrets(self.start.access(), self.start.redactor, self.start.namespaces).await {
+            return Error::harness(error).into();
+        }
+        let (snapshot, hook) = (self.start.view.snapshot(), problem.workload.clone());
+        let events = hooks.created(&snapshot).remove(&hook).unwrap_or_default();
+        let is_open = hook.is_undecided(&snapshot) || self.lacks_secret_of_user(&problem.cause);
+        let (workloads, after) = (self.watched(hooks, &snapshot), Some(hooks.begun.elapsed()));
+        let start = Start { workloads: &workloads, ..self.start };
+        let mut judged = match start.system.known_deployment() {
+            Ok(deployment) => start.judge(deployment, vec![problem], after, processors).await,
+            Err(error) => error.into(),
+        };
+        if let NotUp::Broken(results) = &mut judged
+            && let Some(result) = results.first_mut()
+        {
+            let is_early = events.contains(&format!("pre-{}", self.step)) && self.step != Step::Rollback;
+            let (hook, cause) = (format!("{} {}", hook.kind, hook.name), result.finding.clone());
+            let finding = Finding::from(HookFailed { hook, events, cause });
+            let order = "Helm applies the objects that are not hooks only after this one has succeeded";
+            (result.check, result.finding) = (self.check(), if is_early { finding.hint(order) } else { finding });
+            if is_open {
+                result.outcome = Outcome::Unknown;
+            }
+        }
+        judged
+    }
+
+    /// Whether a Secret is missing that the chart leaves to its user. Gauntlet invents only those of the installation.
+    fn lacks_secret_of_user(&self, cause: &StartupCause) -> bool {
+        let StartupCause::MissingObject { object } = cause else { return false };
+        let mut secrets = self.chart.objects.iter().chain(&self.chart.later_hooks).filter(|it| it["kind"] == "Secret");
+        !self.start.system.has_own_contract()
+            && object.strip_prefix("Secret ").is_some_and(|name| secrets.all(|it| it["metadata"]["name"] != name))
+    }
+
+    /// The result for a failure without a hook: the API's refusals of the objects that Helm names, or else its message.
+    async fn refused(&self, mut objects: Vec<Value>, message: &str) -> NotUp {
+        let is_named = |it: &Value| message.contains(&format!("{} is invalid", it["metadata"]["name"]));
+        objects.retain(|object| !hooks::is_hook(object) && is_named(object));
+        match apply::refusals(self.start.access(), self.run, objects).await {
+            Ok(refusals) if refusals.is_empty() => {
+                NotUp::Broken(vec![self.check().broken(HelmFailed { message: self.start.redactor.text(message) })])
+            }
+            Ok(refusals) => NotUp::Broken(vec![not_accepted(self.start.scenario, refusals)]),
+            Err(error) => error.into(),
+        }
+    }
+}
+
+/// The Jobs and Pods that one command creates as hooks.
+struct Hooks<'a> {
+    namespaces: &'a BTreeSet<String>,
+    /// The uids of what existed before it.
+    earlier: BTreeSet<Option<String>>,
+    begun: Instant,
+}
+
+impl<'a> Hooks<'a> {
+    fn after(snapshot: &Snapshot, namespaces: &'a BTreeSet<String>) -> Self {
+        let earlier = jobs_and_pods(snapshot).map(|(_, metadata)| metadata.uid.clone()).collect();
+        Self { namespaces, earlier, begun: Instant::now() }
+    }
+
+    /// Each with its events.
+    fn created(&self, snapshot: &Snapshot) -> BTreeMap<Workload, String> {
+        let hook = |(kind, it): (&str, &ObjectMeta)| {
+            let namespace = it.namespace.as_ref().filter(|name| self.namespaces.contains(*name))?;
+            let (events, name) = (it.annotations.as_ref()?.get(HOOK)?, it.name.as_ref()?);
+            let is_new = !self.earlier.contains(&it.uid) && it.deletion_timestamp.is_none();
+            (is_new && it.owner_references.is_none()).then(|| (Workload::new(kind, namespace, name), events.clone()))
+        };
+        jobs_and_pods(snapshot).filter_map(hook).collect()
+    }
+
+    /// Why one has not succeeded. Helm runs one at a time.
+    fn unfinished(&self, snapshot: &Snapshot, existing: &Existing) -> Option<Problem> {
+        let (hooks, after) = (Vec::from_iter(self.created(snapshot).into_keys()), self.begun.elapsed());
+        // A pod that runs is ready, and so has no problem as a workload.
+        let running = hooks.iter().filter_map(|hook| {
+            let pod = hook.pods(snapshot).find(|pod| !ready::is_finished(pod))?;
+            let container = pod.spec.as_ref()?.containers.first().map(|container| container.name.clone());
+            let cause = StartupCause::NotReady { after_us: micros(after), message: "it has not ended".to_owned() };
+            Some(Problem { workload: hook.clone(), pod: Some(pod.name_any()), container, cause })
+        });
+        let found = [
+            problems(&hooks, snapshot, existing),
+            retried_jobs(&hooks, snapshot),
+            unready(&hooks, snapshot, existing, &[], after),
+        ];
+        found.into_iter().flatten().chain(running).next()
+    }
+}
+
+fn jobs_and_pods(snapshot: &Snapshot) -> impl Iterator<Item = (&'static str, &ObjectMeta)> {
+    let jobs = snapshot.jobs.iter().map(|job| ("Job", &job.metadata));
+    jobs.chain(snapshot.pods.iter().map(|pod| ("Pod", &pod.metadata)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+    use std::sync::Arc;
+
+    #[test]
+    fn only_new_hooks_in_the_namespaces_of_the_run_are_followed() {
+        let pod = |name: &str, namespace: &str, annotation: &str| {
+            let metadata =
+                json!({"name": name, "uid": name, "namespace": namespace, "annotations": {annotation: "test"}});
+            Arc::new(serde_json::from_value(json!({"metadata": metadata})).unwrap())
+        };
+        let namespaces = BTreeSet::from(["shop".to_owned()]);
+        let mut snapshot = Snapshot { pods: vec![pod("old", "shop", HOOK)], ..Snapshot::default() };
+        let hooks = Hooks::after(&snapshot, &namespaces);
+        snapshot.pods.extend([pod("new", "shop", HOOK), pod("foreign", "other", HOOK), pod("web", "shop", "team")]);
+        assert_eq!(Vec::from_iter(hooks.created(&snapshot).into_keys()), [Workload::new("Pod", "shop", "new")]);
+    }
+}
