@@ -12,6 +12,7 @@ const SOURCE: Source<'static> = Source {
     name: "shop",
     overlay: "base",
     path: "../deploy",
+    values: &[],
     definitions: "crds/custom-resources.yaml",
     restrictor: LoadRestrictor::RootOnly,
 };
