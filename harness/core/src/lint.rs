@@ -5,14 +5,17 @@
 
 mod addresses;
 mod autoscalers;
+mod backends;
 mod budgets;
 mod calls;
+mod chart_secrets;
 mod commands;
 mod creators;
 mod hook;
 #[cfg(test)]
 mod hostile_tests;
 mod image;
+mod next_release;
 mod nginx;
 mod policies;
 mod ports;
@@ -27,6 +30,7 @@ mod tests;
 mod volumes;
 
 pub use autoscalers::{LimitedUse, unreachable};
+pub use chart_secrets::unrendered_secrets;
 pub use creators::Creator;
 pub use hook::{Sleep, sleep};
 pub use nginx::{DENIED, credentials, refused_path};
@@ -55,7 +59,10 @@ fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
         Rule::Workloads(Lint::waits),
         Rule::Workloads(Lint::hooks),
         Rule::Workloads(|lint, workload| Vec::from_iter(lint.shared_claim(workload))),
+        Rule::Workloads(|lint, workload| Vec::from_iter(lint.contested_claim(workload))),
         Rule::Workloads(Lint::sub_paths),
+        Rule::Workloads(|_, workload| next_release::frozen_versions(workload)),
+        Rule::Workloads(|_, workload| Vec::from_iter(next_release::fixed_replicas(workload))),
         Rule::Objects("LimitRange", Lint::limits),
         Rule::Objects("RoleBinding", Lint::binding),
         Rule::Objects("CronJob", Lint::schedule),
@@ -64,6 +71,7 @@ fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
         Rule::Objects("Secret", Lint::token),
         Rule::Objects("StatefulSet", Lint::governing_service),
         Rule::Objects("Service", Lint::service),
+        Rule::Objects("Service", Lint::backends),
         Rule::Objects("Service", Lint::admission),
         Rule::Objects("Ingress", Lint::ingress),
         Rule::Objects("HTTPRoute", Lint::route),

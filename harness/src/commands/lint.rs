@@ -7,6 +7,7 @@ use crate::console::say;
 use crate::deployment::manifests::{self, Read, STANDARD_INPUT, relative};
 use crate::deployment::{check_expectation, ensure_renderer, namespace};
 use gauntlet_cluster::apply::name_of;
+use gauntlet_cluster::chart;
 use gauntlet_cluster::render::{self, NotRendered};
 use gauntlet_cluster::validation::Validator;
 use gauntlet_core::error::WithContext;
@@ -14,9 +15,10 @@ use gauntlet_core::expectation::{ACCEPTED, Expectation};
 use gauntlet_core::lint::{self, Findings, Mistake, Problem, Refusals};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::words::plural;
-use gauntlet_core::{Error, ExitCode, findings};
+use gauntlet_core::{Error, ExitCode, findings, yaml};
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::{Located, junit, sarif};
+use serde_json::{Value, json};
 use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -43,7 +45,7 @@ pub async fn lint(arguments: &LintArgs) -> Result<ExitCode, Error> {
         }
     };
     let is_enabled = |expectation: Expectation| !arguments.disable.iter().any(|id| id == expectation.id);
-    let (Read { manifests, .. }, text) = match read {
+    let (Read { manifests, overlay, .. }, text) = match read {
         Err(NotRendered::OutsideFile { root, file }) if is_enabled(ACCEPTED) => {
             report(arguments, &[outside_file(&root, &file, &here)], Some(render::TO_READ_OUTSIDE))?;
             say("1 mistake; no object was checked");
@@ -60,6 +62,10 @@ pub async fn lint(arguments: &LintArgs) -> Result<ExitCode, Error> {
     let server = Some(server).filter(|_| !arguments.rules_only && is_enabled(ACCEPTED));
     let refusals = ask(server, &manifests).await;
     let (mut found, mut unchecked) = findings(&manifests, text, refusals.as_deref().unwrap_or_default());
+    if let Some(values) = values_of_chart(arguments) {
+        found.extend(Lines::default().locate(lint::unrendered_secrets(&manifests, &overlay, &values)));
+        sort(&mut found);
+    }
     for list in [&mut found, &mut unchecked] {
         list.retain(|mistake| is_enabled(mistake.breaks));
     }
@@ -122,6 +128,16 @@ fn summary(objects: usize, found: &[Located], unchecked: usize) -> String {
     }
 }
 
+/// The defaults of a chart's folder and all values that are given. `None` for other input, and for YAML that only Helm accepts.
+fn values_of_chart(arguments: &LintArgs) -> Option<Value> {
+    let folder = Some(Path::new(&arguments.manifests)).filter(|folder| folder.join(chart::CHART).is_file())?;
+    let defaults = Some(folder.join("values.yaml")).filter(|file| file.exists());
+    let files = defaults.iter().chain(&arguments.chart.values);
+    let read = files.map(|file| yaml::parse_all("values", &render::text_of(file).ok()?).ok().map(Value::from));
+    let set = arguments.chart.set.iter().flat_map(|set| set.split(',')).filter_map(|pair| pair.split_once('='));
+    read.chain(set.map(|(key, value)| Some(json!({key: value})))).collect()
+}
+
 /// The mistake of the kustomization in `root`, which reads a file outside of that folder.
 fn outside_file(root: &Path, file: &Path, here: &Path) -> Located {
     let kustomization = render::kustomization_of(root).unwrap_or_else(|| root.to_owned());
@@ -140,20 +156,8 @@ fn outside_file(root: &Path, file: &Path, here: &Path) -> Located {
 fn findings(manifests: &[Manifest], text: Option<String>, refused: &[(usize, String)]) -> (Vec<Located>, Vec<Located>) {
     let files = text.into_iter().flat_map(|text| manifests.first().map(|manifest| (manifest.file.clone(), text)));
     let mut lines = Lines { files: files.collect() };
-    let mut located = |found: Vec<Mistake<'_>>| {
-        let locate = |Mistake { breaks, manifest, problem }: Mistake<'_>| Located {
-            breaks,
-            file: manifest.file.clone(),
-            line: lines.of(manifest),
-            object: name_of(&manifest.object),
-            problem,
-        };
-        let mut found: Vec<Located> = found.into_iter().map(locate).collect();
-        sort(&mut found);
-        found
-    };
     let Findings { mistakes, unchecked } = lint::check(manifests, refused);
-    (located(mistakes), located(unchecked))
+    (lines.locate(mistakes), lines.locate(unchecked))
 }
 
 fn sort(found: &mut [Located]) {
@@ -161,11 +165,25 @@ fn sort(found: &mut [Located]) {
 }
 
 /// Finds the line numbers of objects in their files.
+#[derive(Default)]
 struct Lines {
     files: HashMap<String, String>,
 }
 
 impl Lines {
+    fn locate(&mut self, found: Vec<Mistake<'_>>) -> Vec<Located> {
+        let locate = |Mistake { breaks, manifest, problem }: Mistake<'_>| Located {
+            breaks,
+            file: manifest.file.clone(),
+            line: self.of(manifest),
+            object: name_of(&manifest.object),
+            problem,
+        };
+        let mut found: Vec<Located> = found.into_iter().map(locate).collect();
+        sort(&mut found);
+        found
+    }
+
     /// The line with the object's name, or 1 if it cannot be found.
     fn of(&mut self, manifest: &Manifest) -> usize {
         let read = || render::text_of(Path::new(&manifest.file)).unwrap_or_default();

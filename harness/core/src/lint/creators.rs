@@ -58,6 +58,7 @@ impl<'w> Wanted<'w> {
             ],
             "PersistentVolumeClaim" => &[("", &["persistentvolumeclaims"]), ("apps", &["statefulsets"])],
             "ConfigMap" => &[("", &["configmaps"])],
+            "Secret" => &[("", &["secrets"])],
             "Service" => &[("", &["services"])],
             "ServiceAccount" => &[("", &["serviceaccounts"])],
             "Endpoints" => &[("", &["endpoints"])],

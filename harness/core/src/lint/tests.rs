@@ -57,6 +57,13 @@ pub(super) fn found(text: &str) -> Vec<String> {
     mistakes(&known).iter().map(|it| format!("{} {}: {}", it.breaks.id, it.manifest.kind(), it.problem.kind)).collect()
 }
 
+/// The messages of the warnings about these YAML documents.
+pub(super) fn warned(text: &str) -> Vec<String> {
+    let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", text).unwrap());
+    let problems = super::check(&manifests, &[]).mistakes.into_iter().map(|mistake| mistake.problem);
+    problems.filter(|problem| problem.is_warning).map(|problem| problem.kind.message).collect()
+}
+
 #[test]
 fn a_shop_without_mistakes_has_none() {
     assert_eq!(found(SHOP), [""; 0]);

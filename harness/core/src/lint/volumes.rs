@@ -1,7 +1,7 @@
 //! Volumes that pods cannot mount as requested.
 
 use super::{Lint, Problem};
-use crate::expectation::{Expectation, STARTS};
+use crate::expectation::{Expectation, RESTARTS, STARTS};
 use crate::finding::Finding;
 use crate::findings;
 use crate::manifests::list;
@@ -14,7 +14,17 @@ findings! {
     SharedClaim { claim: String } = "shared-claim" => format!(
             "its pods have to run on different nodes and share the volume {claim}, which is ReadWriteOnce: only one of them starts"
         );
+    ClaimHeldInUpdate { claim: String, mode: String } = "claim-held-in-update" => format!(
+        "an update starts the new pod while the old one holds the volume {claim}, which is {mode}: {}; use the strategy Recreate",
+        if mode == ONE_POD { "the update never ends" } else { "on another node it waits forever (Multi-Attach error)" }
+    );
+    ClaimOfReplicas { claim: String, mode: String } = "claim-of-replicas" => format!(
+        "its replicas share the volume {claim}, which is {mode}: only {}",
+        if mode == ONE_POD { "one of them starts" } else { "those on one node start (Multi-Attach error)" }
+    );
 }
+
+const ONE_POD: &str = "ReadWriteOncePod";
 
 const HOST: &str = "kubernetes.io/hostname";
 
@@ -25,15 +35,37 @@ impl<'a> Lint<'a, '_> {
         if workload.kind != "Deployment" || workload.replicas() < 2 || !must_spread(workload) {
             return None;
         }
-        let is_disk = |name: &&str| {
-            let mut claims = self.manifests.of_kind("PersistentVolumeClaim");
-            let claim = claims.find(|claim| (claim.namespace(), claim.name()) == (workload.namespace, *name));
-            claim.is_some_and(|claim| is_for_one_node(&claim.object["spec"]))
-        };
-        let volumes = list(workload.spec(), "volumes");
-        let mut named = volumes.filter_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str());
-        let name = named.find(is_disk)?;
+        let (name, _) = self.claims_of(workload).into_iter().find(|(_, claim)| is_for_one_node(claim))?;
         Some((STARTS, Problem::new(name, SharedClaim { claim: name.to_owned() })))
+    }
+
+    /// A volume for one node or one pod that two pods of a workload need at once: as replicas, or during an update. The former
+    /// works on a cluster with one node, and with volumes that tie their pods to a node.
+    pub(super) fn contested_claim(&self, workload: &Workload<'a>) -> Option<(Expectation, Problem)> {
+        if workload.stated_replicas() == 0 || self.shared_claim(workload).is_some() {
+            return None;
+        }
+        let is_exclusive = |claim: &Value| {
+            claim["accessModes"][0] == ONE_POD || (is_for_one_node(claim) && !stays_on_a_node(workload))
+        };
+        let (name, spec) = self.claims_of(workload).into_iter().find(|(_, claim)| is_exclusive(claim))?;
+        let (claim, mode) = (name.to_owned(), spec["accessModes"][0].as_str()?.to_owned());
+        let is_warning = mode != ONE_POD;
+        let (breaks, finding) = match workload.replicas() {
+            2.. => (STARTS, Finding::from(ClaimOfReplicas { claim, mode })),
+            _ if workload.rollout_limits(1)?.unavailable == 0 => (RESTARTS, ClaimHeldInUpdate { claim, mode }.into()),
+            _ => return None,
+        };
+        Some((breaks, Problem { is_warning, ..Problem::new(name, finding) }))
+    }
+
+    /// The name and the spec of each claim of the manifests that all pods of a workload use.
+    fn claims_of(&self, workload: &Workload<'a>) -> Vec<(&'a str, &'a Value)> {
+        let is_used =
+            |name: &str| list(workload.spec(), "volumes").any(|it| it["persistentVolumeClaim"]["claimName"] == name);
+        let claims = self.manifests.of_kind("PersistentVolumeClaim");
+        let used = claims.filter(|claim| claim.namespace() == workload.namespace && is_used(claim.name()));
+        used.map(|claim| (claim.name(), &claim.object["spec"])).collect()
     }
 
     /// `subPath` mounts of files that the ConfigMap lacks: pods get empty directories instead.
@@ -58,6 +90,18 @@ impl<'a> Lint<'a, '_> {
         problems.dedup();
         problems.into_iter().map(|problem| (STARTS, problem)).collect()
     }
+}
+
+/// Whether the pods of a workload name their node, or must join other pods on theirs.
+fn stays_on_a_node(workload: &Workload<'_>) -> bool {
+    let spec = workload.spec();
+    let required = |kind: &str| &spec["affinity"][kind]["requiredDuringSchedulingIgnoredDuringExecution"];
+    let mut of_nodes =
+        list(required("nodeAffinity"), "nodeSelectorTerms").flat_map(|term| list(term, "matchExpressions"));
+    spec["nodeName"].is_string()
+        || spec["nodeSelector"][HOST].is_string()
+        || of_nodes.any(|it| it["key"] == HOST && it["operator"] == "In" && list(it, "values").count() == 1)
+        || required("podAffinity").as_array().into_iter().flatten().any(|term| term["topologyKey"] == HOST)
 }
 
 /// Whether no two pods of a workload may run on one node.
@@ -101,7 +145,28 @@ fn is_within(file: &str, path: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::lint::tests::{found, warned};
     use serde_json::json;
+
+    #[test]
+    fn two_pods_cannot_count_on_a_volume_for_one_node() {
+        for (mode, spec, pod, mistakes_and_warnings) in [
+            ("ReadWriteOnce", "", "", (0, 1)),
+            ("ReadWriteOncePod", "", "nodeName: a,", (1, 0)),
+            ("ReadWriteMany", "", "", (0, 0)),
+            ("ReadWriteOnce", "strategy: {type: Recreate},", "", (0, 0)),
+            ("ReadWriteOnce", "strategy: {type: Recreate}, replicas: 2,", "", (0, 1)),
+            ("ReadWriteOnce", "strategy: {rollingUpdate: {maxUnavailable: 1}},", "", (0, 0)),
+            ("ReadWriteOnce", "", "nodeSelector: {kubernetes.io/hostname: a},", (0, 0)),
+        ] {
+            let text = format!(
+                "{{kind: PersistentVolumeClaim, metadata: {{name: data}}, spec: {{accessModes: [{mode}]}}}}\n---\n\
+                 {{kind: Deployment, metadata: {{name: web}}, spec: {{{spec} template: {{metadata: {{labels: {{app: web}}}}, \
+                 spec: {{{pod} volumes: [{{persistentVolumeClaim: {{claimName: data}}}}]}}}}}}}}"
+            );
+            assert_eq!((found(&text).len(), warned(&text).len()), mistakes_and_warnings, "{text}");
+        }
+    }
 
     #[test]
     fn dynamically_provisioned_read_write_once_claims_are_single_node() {
