@@ -217,7 +217,7 @@ impl System {
     }
 
     /// Whether its contract was read from a folder, and not derived from its manifests.
-    pub(crate) fn has_own_contract(&self) -> bool {
+    pub fn has_own_contract(&self) -> bool {
         !self.folder.as_os_str().is_empty()
     }
 

@@ -38,6 +38,8 @@ pub struct RunArgs {
     ///
     /// It is named as DEPLOYMENT is, or is an overlay of the same system. release.upgrade deploys it first, then upgrades it to DEPLOYMENT;
     /// release.migrate takes the steps of the contract between two overlays.
+    ///
+    /// A git revision, such as origin/main, stands for DEPLOYMENT and its files of values at that revision.
     #[arg(long, value_name = "DEPLOYMENT")]
     pub from: Option<String>,
 

@@ -4,11 +4,13 @@
 //! - [`manifests`]: manifests as objects, each with its file
 //! - [`namespace`]: advice on `--namespace` for objects that set none
 //! - `previous`: manifests from before an upgrade, deployed by the contract of the new ones
+//! - `revision`: the files of a git revision
 
 pub mod images;
 pub mod manifests;
 pub mod namespace;
 mod previous;
+mod revision;
 
 use crate::cli::RunArgs;
 use gauntlet_cluster::chart::{Settings, is_chart, is_remote};
@@ -27,6 +29,7 @@ use gauntlet_engine::system::System;
 use gauntlet_systems as systems;
 use manifests::{Read, STANDARD_INPUT};
 use namespace::namespace_advice;
+use revision::Checkout;
 use scenarios::registry;
 use std::path::Path;
 use std::sync::Arc;
@@ -72,25 +75,45 @@ pub async fn with_migration(mut system: System, no_install: bool) -> Result<Syst
     Ok(system)
 }
 
-/// The release that is deployed before: another overlay of the same contract, or other manifests.
+/// The release that is deployed before: another overlay of the same contract, other manifests, or a git revision.
 async fn previous(from: &str, system: &System, arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
     let has_contract = !system.contract.promises.is_empty();
     let is_overlay = has_contract && system.contract.overlays.contains_key(from);
+    let settings =
+        |version: Option<&str>| Settings { version: version.map(str::to_owned), ..arguments.chart.settings() };
     let previous = match (is_overlay, is_found(from)) {
         (true, _) => system.at_overlay(from),
-        (false, true) if has_contract => previous::by_contract(from, system, arguments.no_install).await?,
-        (false, true) => without_contract(&[from.to_owned()], None, arguments, pulls_images).await?,
+        (false, true) if has_contract => {
+            previous::by_contract(Path::new(from), None, system, arguments.no_install).await?
+        }
+        (false, true) => without_contract(&[from.to_owned()], &settings(None), arguments, pulls_images).await?,
         (false, false) if arguments.deployments.iter().filter(|it| is_remote(Path::new(it))).count() == 1 => {
-            without_contract(&arguments.deployments, Some(from), arguments, pulls_images).await?
+            without_contract(&arguments.deployments, &settings(Some(from)), arguments, pulls_images).await?
         }
-        (false, false) => {
-            let overlays = system.contract.overlays.keys().map(String::as_str);
-            let error = Error::input(format!("--from: `{from}` is not a folder, a file or an overlay"));
-            return Err(suggest::sentence(from, overlays).into_iter().fold(error, Error::hint));
-        }
+        (false, false) => at_revision(from, system, arguments, pulls_images).await?,
     };
     previous.render().await?;
     Ok(previous)
+}
+
+/// The same inputs and files of values, as a git revision has them.
+async fn at_revision(from: &str, system: &System, arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
+    let path = system.folder.join(&overlay(&system.contract, Some(&system.overlay))?.overlay.path.value);
+    let checkout = Checkout::of(from, &path)?.map_err(|why| {
+        let overlays = system.contract.overlays.keys().map(String::as_str).filter(|_| system.has_own_contract());
+        let error = Error::input(format!("--from: `{from}` is not a folder, a file, an overlay or a git revision"));
+        suggest::sentence(from, overlays).into_iter().fold(error, Error::hint).hint(why)
+    })?;
+    let old = checkout.version_of(&path)?;
+    let previous = if system.has_own_contract() {
+        previous::by_contract(&old, Some(&checkout), system, arguments.no_install).await
+    } else {
+        let inputs = arguments.deployments.iter().map(|input| checkout.version_or_current(Path::new(input)));
+        let inputs: Vec<String> = inputs.map(|input| input.display().to_string()).collect();
+        let values = arguments.chart.values.iter().map(|file| checkout.version_or_current(file)).collect();
+        without_contract(&inputs, &Settings { values, ..arguments.chart.settings() }, arguments, pulls_images).await
+    };
+    previous.map_err(|error| error.doing(format!("--from: cannot read the revision {from}")))
 }
 
 fn is_found(input: &str) -> bool {
@@ -125,7 +148,7 @@ async fn named(arguments: &RunArgs, pulls_images: bool) -> Result<System, Error>
         }
     }
     arguments.chart.check(&arguments.deployments)?;
-    without_contract(&arguments.deployments, arguments.chart.version.as_deref(), arguments, pulls_images).await
+    without_contract(&arguments.deployments, &arguments.chart.settings(), arguments, pulls_images).await
 }
 
 /// Failures that the command accepts, given as `PROMISE=REASON`.
@@ -269,16 +292,15 @@ pub async fn ensure_renderer(manifests: &Path, no_install: bool) -> Result<(), E
     }
 }
 
-/// Reads one input. `version` is for a chart from a repository.
-async fn read(path: &str, version: Option<&str>, arguments: &RunArgs) -> Result<Read, Error> {
+/// Reads one input. `settings` are for a chart.
+async fn read(path: &str, settings: &Settings, arguments: &RunArgs) -> Result<Read, Error> {
     let namespace = arguments.namespace.as_deref();
     let read = if path == STANDARD_INPUT {
         manifests::read_standard_input(namespace)?.0
     } else {
         ensure_renderer(Path::new(path), arguments.no_install).await?;
         let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
-        let settings = Settings { version: version.map(str::to_owned), ..arguments.chart.settings() };
-        manifests::read(Path::new(path), &here, &settings, namespace, arguments.render.restrictor()).await?
+        manifests::read(Path::new(path), &here, settings, namespace, arguments.render.restrictor()).await?
     };
     if read.manifests.is_empty() {
         return Err(Error::input(format!("{path} has no Kubernetes objects")));
@@ -289,18 +311,18 @@ async fn read(path: &str, version: Option<&str>, arguments: &RunArgs) -> Result<
 /// The deployment of these inputs. The last one names it.
 async fn without_contract(
     paths: &[String],
-    version: Option<&str>,
+    settings: &Settings,
     arguments: &RunArgs,
     pulls_images: bool,
 ) -> Result<System, Error> {
     let (path, earlier) = paths.split_last().ok_or_else(|| Error::input("no deployment is named"))?;
     let (mut inputs, mut all, mut charts) = (Inputs::new(), Vec::new(), Vec::new());
     for path in earlier {
-        let Read { manifests, by, .. } = read(path, version, arguments).await?;
+        let Read { manifests, by, .. } = read(path, settings, arguments).await?;
         all.push(manifests);
         charts.extend(by.chart().cloned());
     }
-    let mut read = read(path, version, arguments).await?;
+    let mut read = read(path, settings, arguments).await?;
     all.push(std::mem::take(&mut read.manifests));
     for (index, manifest) in all.iter().enumerate().flat_map(|(index, all)| all.iter().map(move |it| (index, it))) {
         inputs.entry((manifest.kind().to_owned(), manifest.name().to_owned())).or_insert(index);

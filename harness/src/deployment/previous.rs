@@ -1,6 +1,7 @@
 //! Manifests that `--from` names for a system with a contract. They are deployed with its stand-ins and prerequisites, so
 //! that the two releases differ only where their manifests do.
 
+use super::revision::Checkout;
 use super::{ensure_renderer, manifests, overlay};
 use gauntlet_cluster::chart::{Settings, is_chart};
 use gauntlet_cluster::overlay;
@@ -12,15 +13,23 @@ use serde_json::Value;
 use std::path::Path;
 use std::sync::Arc;
 
-/// The system with the manifests at `from` in place of its overlay. A chart gets the values of that overlay.
+/// The system with the manifests at `path` in place of its overlay. A chart gets the values of that overlay, as the
+/// `checkout` has them.
 ///
 /// # Errors
 /// The manifests cannot be read, or are empty.
-pub async fn by_contract(from: &str, system: &System, no_install: bool) -> Result<System, Error> {
-    let (path, overlay) = (Path::new(from), overlay(&system.contract, Some(&system.overlay))?.overlay);
+pub async fn by_contract(
+    path: &Path,
+    checkout: Option<&Checkout>,
+    system: &System,
+    no_install: bool,
+) -> Result<System, Error> {
+    let (from, overlay) = (path.display(), overlay(&system.contract, Some(&system.overlay))?.overlay);
     ensure_renderer(path, no_install).await?;
     let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
     let values = if is_chart(path) { overlay::values(&system.folder, overlay)? } else { vec![] };
+    let values =
+        values.iter().map(|file| checkout.map_or_else(|| file.clone(), |it| it.version_or_current(file))).collect();
     let (namespace, restrictor) = (overlay.namespace.as_ref().map(|it| it.as_str()), system.restrictor_of_overlay());
     let read = manifests::read(path, &here, &Settings { values, ..Settings::default() }, namespace, restrictor).await?;
     if read.manifests.is_empty() {

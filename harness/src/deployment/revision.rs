@@ -1,0 +1,134 @@
+//! The files of a git revision in a temporary folder. The repository is only read: its index, work tree and references stay as
+//! they are, and none of its hooks runs.
+
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use tempfile::TempDir;
+
+/// Settings with which git would run the repository's programs, write to it, or leave out files.
+const SWITCHED_OFF: [&str; 5] = [
+    "core.hooksPath=/dev/null",
+    "core.fsmonitor=false",
+    "core.splitIndex=false",
+    "core.sparseCheckout=false",
+    "submodule.recurse=false",
+];
+
+/// A whole revision, since overlays and charts refer to folders beside them. It is deleted when this is dropped.
+pub struct Checkout {
+    revision: String,
+    repository: PathBuf,
+    files: PathBuf,
+    _scratch: TempDir,
+}
+
+impl Checkout {
+    /// Checks out a revision of the repository that has the file or folder `inside`. The inner error says why there is none.
+    ///
+    /// # Errors
+    /// The revision's files cannot be written.
+    pub fn of(revision: &str, inside: &Path) -> Result<Result<Self, String>, Error> {
+        let (repository, commit) = match resolve(revision, inside) {
+            Ok(found) => found,
+            Err(why) => return Ok(Err(why)),
+        };
+        let doing = || format!("--from: cannot check out {revision} of {}", repository.display());
+        let scratch = tempfile::tempdir().with_context(doing)?;
+        // A deployment may be named after the repository's folder.
+        let files = scratch.path().join("files").join(repository.file_name().unwrap_or_default());
+        std::fs::create_dir_all(&files).with_context(doing)?;
+        for words in [["read-tree", commit.as_str()], ["checkout-index", "--all"]] {
+            let mut command = git(&repository);
+            command.env("GIT_INDEX_FILE", scratch.path().join("index")).arg("--work-tree").arg(&files).args(words);
+            output(&mut command).map_err(|why| Error::input(format!("{}: {why}", doing())))?;
+        }
+        Ok(Ok(Self { revision: revision.to_owned(), repository, files, _scratch: scratch }))
+    }
+
+    fn find(&self, path: &Path) -> Option<PathBuf> {
+        let then = self.files.join(path.canonicalize().ok()?.strip_prefix(&self.repository).ok()?);
+        then.exists().then_some(then)
+    }
+
+    /// The revision's version of a file or folder.
+    ///
+    /// # Errors
+    /// It has none.
+    pub fn version_of(&self, path: &Path) -> Result<PathBuf, Error> {
+        self.find(path).ok_or_else(|| {
+            Error::input(format!("--from: the revision {} has no {}", self.revision, path.display()))
+                .hint("if the manifests have moved, check out that revision and name their folder")
+        })
+    }
+
+    /// The revision's version, or else the path itself: values with passwords are rarely committed.
+    pub fn version_or_current(&self, path: &Path) -> PathBuf {
+        self.find(path).unwrap_or_else(|| path.to_owned())
+    }
+}
+
+/// The root of the repository, and the commit's id.
+fn resolve(revision: &str, inside: &Path) -> Result<(PathBuf, String), String> {
+    let outside = |why: String| format!("no git repository was found for {}: {why}", inside.display());
+    let found = inside.canonicalize().map_err(|error| outside(error.to_string()))?;
+    let folder = found.ancestors().find(|path| path.is_dir()).unwrap_or(&found);
+    let root = output(git(folder).args(["rev-parse", "--show-toplevel"])).map_err(outside)?;
+    let commit =
+        output(git(folder).args(["rev-parse", "--verify", "--end-of-options", &format!("{revision}^{{commit}}")]));
+    let commit = commit
+        .map_err(|_| format!("the repository {root} has no such revision; a shallow clone must fetch it first"))?;
+    Ok((root.into(), commit))
+}
+
+fn git(folder: &Path) -> Command {
+    let mut command = Command::new("git");
+    command.current_dir(folder).args(SWITCHED_OFF.iter().flat_map(|setting| ["-c", *setting])).stdin(Stdio::null());
+    // Git sets the first two for its hooks, which may start a run.
+    command
+        .env_remove("GIT_DIR")
+        .env_remove("GIT_WORK_TREE")
+        .env("GIT_LFS_SKIP_SMUDGE", "1")
+        .env("GIT_NO_LAZY_FETCH", "1");
+    command
+}
+
+fn output(command: &mut Command) -> Result<String, String> {
+    let output = command.output().map_err(|error| format!("cannot run git: {error}"))?;
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim().to_owned();
+    if output.status.success() { Ok(text(&output.stdout)) } else { Err(text(&output.stderr)) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::fs::{read, write};
+
+    #[test]
+    fn a_revision_is_read_without_a_change_to_the_repository() {
+        let folder = tempfile::tempdir().unwrap();
+        let run = |line: &str| output(git(folder.path()).env_remove("GIT_INDEX_FILE").args(line.split(' '))).unwrap();
+        let [web, values, index] = ["web.yaml", "values.yaml", ".git/index"].map(|name| folder.path().join(name));
+        write(&web, "old").unwrap();
+        run("init");
+        run("add .");
+        run("-c user.name=a -c user.email=a@example.com commit --no-gpg-sign -m old");
+        write(&web, "new").unwrap();
+        write(&values, "").unwrap();
+        run("add .");
+        let staged = read(&index).unwrap();
+
+        let checkout = Checkout::of("HEAD", &web).unwrap().unwrap();
+        let old = checkout.version_of(&web).unwrap();
+        assert_eq!(read(&old).unwrap(), b"old");
+        assert_eq!((read(&web).unwrap(), read(&index).unwrap()), (b"new".to_vec(), staged));
+        assert!(checkout.version_of(&values).is_err());
+        assert_eq!(checkout.version_or_current(&values), values);
+        drop(checkout);
+        assert!(!old.exists());
+        for unknown in ["HEAD~1", "--all"] {
+            assert!(Checkout::of(unknown, &web).unwrap().is_err(), "{unknown}");
+        }
+    }
+}
