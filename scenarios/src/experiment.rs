@@ -58,6 +58,8 @@ pub trait Experiment: Send {
 pub enum Clients {
     /// The clients of stores and pipelines. The experiment judges their data.
     OfData(Load),
+    /// Requests to every Service.
+    OfServices,
     /// Requests to every Service, and beside them the clients of stores and pipelines with this load. The runner judges their data.
     All(Load),
 }
@@ -163,6 +165,10 @@ async fn start<'a>(
     Ok(Some(match clients {
         Clients::OfData(load) => {
             let (control, fleet) = start_load(ctx, load).await?;
+            Stage { ctx, fleet, writers: None, control }
+        }
+        Clients::OfServices => {
+            let Some((ctx, control, fleet)) = start_asking(ctx, narrowed).await? else { return Ok(None) };
             Stage { ctx, fleet, writers: None, control }
         }
         Clients::All(load) => {

@@ -56,8 +56,8 @@ fn every_promise_has_a_mutant() {
 }
 
 /// Checks that never break: three controls, which hold or are unknown, those that only warn, and the one that names an untested subject.
-const NEVER_BROKEN: [&str; 5] =
-    ["stops-in-time", "backup-with-room", "data-unreadable", "intact-backup-restores", "tested"];
+const NEVER_BROKEN: [&str; 6] =
+    ["stops-in-time", "nothing-changes", "backup-with-room", "data-unreadable", "intact-backup-restores", "tested"];
 
 /// The names that `check_kinds!` declares in the sources below a path.
 fn declared_checks(path: &Path) -> Vec<String> {

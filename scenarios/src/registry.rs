@@ -29,6 +29,7 @@ const INSPECTIONS: &[&dyn Scenario] = &[
 /// The scenarios that disturb the deployment, apart from those of one kind of store.
 const DISRUPTIONS: &[&dyn Scenario] = &[
     &backup::BackupFaulty,
+    &replacement::ReleaseReapply,
     &replacement::ReleaseRestart,
     &replacement::ReleaseRollback,
     &replacement::ReleaseMigration,

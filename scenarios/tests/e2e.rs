@@ -416,7 +416,8 @@ fn results_of(
     Ok(judged)
 }
 
-/// The previous release: a migration's source overlay, or else the unmutated overlay with changed pod templates.
+/// The previous release: a migration's source overlay, or else the unmutated overlay. Without a mutant, which is a change
+/// itself, its pod templates are changed.
 async fn release_before(system: &System, scenarios: &[&'static dyn Scenario]) -> Result<System, Error> {
     let deployment = system.deployment().ok_or_else(|| Error::harness("there is no such overlay"))?;
     let mut before = scenarios.iter().map(|scenario| overlay_before(scenario.info().name, deployment));
@@ -424,6 +425,9 @@ async fn release_before(system: &System, scenarios: &[&'static dyn Scenario]) ->
         return Ok(system.at_overlay(other));
     }
     let healthy = system.at_overlay(&system.overlay);
+    if system.mutant.is_some() {
+        return Ok(healthy);
+    }
     let rendered = healthy.render().await?;
     let mut objects = rendered.objects.clone();
     // The pod template of a Job is immutable.

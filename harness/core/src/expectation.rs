@@ -110,6 +110,14 @@ pub const UPGRADES: Expectation = Expectation {
     page: "concepts/workloads/controllers/deployment/#updating-a-deployment",
 };
 
+pub const REAPPLIES: Expectation = Expectation {
+    id: "kubernetes.reapplies",
+    says: "The same release can be applied again",
+    reason: "Every release applies all objects again, also those that it does not mean to change",
+    reference: "Kubernetes documentation, Declarative Management of Kubernetes Objects",
+    page: "tasks/manage-kubernetes-objects/declarative-config/",
+};
+
 pub const MIGRATES: Expectation = Expectation {
     id: "kubernetes.completes-migrations",
     says: "A database migration that was interrupted is completed by another run",
@@ -207,7 +215,7 @@ pub const SPREADS: Expectation = Expectation {
 };
 
 /// All expectations.
-pub const ALL: [Expectation; 24] = [
+pub const ALL: [Expectation; 25] = [
     ACCEPTED,
     REFERS,
     STARTS,
@@ -220,6 +228,7 @@ pub const ALL: [Expectation; 24] = [
     RESTARTS,
     ROLLS_BACK,
     UPGRADES,
+    REAPPLIES,
     MIGRATES,
     REPLACES,
     KEEPS_DATA,

@@ -4,15 +4,22 @@
 //! one: `release.migrate` runs the documented steps from one overlay to another, and `release.migration` kills a
 //! release's database migration. `release.canary` follows the steps of an Argo Rollout.
 //! `release.helm` runs Helm's commands on a chart.
+//! `release.reapply` applies the same release again, and needs no contract.
 
 mod canary;
+mod changes;
+mod configuration;
 mod database_migration;
 mod helm;
+mod immutable;
 mod kill;
 mod migrate;
 mod moved_data;
+mod new_client;
+mod reapply;
 mod restart;
 mod rollback;
+mod stale;
 mod termination;
 mod upgrade;
 
@@ -21,6 +28,7 @@ pub use database_migration::ReleaseMigration;
 pub use helm::ReleaseHelm;
 pub use kill::PodKill;
 pub use migrate::{ReleaseMigrate, overlay_before};
+pub use reapply::ReleaseReapply;
 pub use restart::ReleaseRestart;
 pub use rollback::ReleaseRollback;
 pub use upgrade::ReleaseUpgrade;

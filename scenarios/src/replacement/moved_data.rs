@@ -48,19 +48,30 @@ impl<'a> MovedData<'a> {
     pub async fn check(&self, ctx: &ScenarioContext, check: &Check) -> Result<(), Error> {
         for store in &self.0 {
             let dataset = TestDataset::open(ctx, store.new, "after").await?.moved_from(store.old);
-            let look = async || {
-                let read = Read::of(&store.before, dataset.dump().await);
-                let is_same = read.compare().is_ok_and(|comparison| comparison.is_same());
-                if is_same { Ok(read) } else { Err(read) }
-            };
-            let what = format!("the new {} to have everything", store.new.name.as_str());
-            let settled = ctx.poll_until(&what, SETTLES_WITHIN, look).await;
-            let read = settled.unwrap_or_else(|late| late.last_seen);
-            let check = check.clone().about(Subject::store(store.new.name.as_str()));
-            ctx.check_input(CheckInput::Dataset(Dataset { check, read }));
+            check_dataset(ctx, check, store.new, &dataset, &store.before).await;
         }
         Ok(())
     }
+}
+
+/// Checks that a store holds what was read `before`.
+pub(super) async fn check_dataset(
+    ctx: &ScenarioContext,
+    check: &Check,
+    store: &Store,
+    dataset: &TestDataset<'_>,
+    before: &Snapshot,
+) {
+    let look = async || {
+        let read = Read::of(before, dataset.dump().await);
+        let is_same = read.compare().is_ok_and(|comparison| comparison.is_same());
+        if is_same { Ok(read) } else { Err(read) }
+    };
+    let what = format!("{} to have everything", store.name.as_str());
+    let settled = ctx.poll_until(&what, SETTLES_WITHIN, look).await;
+    let read = settled.unwrap_or_else(|late| late.last_seen);
+    let check = check.clone().about(Subject::store(store.name.as_str()));
+    ctx.check_input(CheckInput::Dataset(Dataset { check, read }));
 }
 
 /// Stores with the same name and client protocol in both overlays.

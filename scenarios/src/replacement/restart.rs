@@ -57,7 +57,7 @@ impl ReleaseRestart {
 }
 
 /// Whether the workload's controller replaces its pods automatically.
-fn rolls(workload: &Workload, snapshot: &Snapshot) -> bool {
+pub(super) fn rolls(workload: &Workload, snapshot: &Snapshot) -> bool {
     let is_it = |namespace: Option<String>, name: String| {
         namespace.as_ref() == Some(&workload.namespace) && name == workload.name
     };

@@ -1,8 +1,11 @@
 //! `release.upgrade`: the deployment is rolled out over the previous release, while clients use what both releases
 //! have.
 
-use super::{SERVED, SERVED_WITHIN};
+use super::configuration::{Configuration, changed_data};
+use super::new_client::{ACCESS_KEPT, DATA_KEPT, check_access};
+use super::{SERVED, SERVED_WITHIN, immutable, stale};
 use crate::workload::{Client, Writers, checks, pods, start_asking};
+use gauntlet_cluster::apply::{self, Refusal, name_of};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::{Workload, workloads};
 use gauntlet_cluster::view::Snapshot;
@@ -25,9 +28,12 @@ use std::time::Duration;
 
 check_kinds! {
     pub SERVED_BY_RELEASE = "served-by-release", "no pod of the previous release still answers";
+    SETTINGS_IN_EFFECT = "settings-in-effect", "pods run with the ConfigMaps and Secrets of the new release";
 }
 
 findings! {
+    OldClientsRefused { changed: Vec<String> } = "old-clients-refused"
+        => format!("{} changed and only new clients are served, so earlier writes cannot be read back", list(changed));
     pub OldPods { services: BTreeMap<String, Vec<String>> } = "old-pods" => {
         let answered = services.iter().map(|(service, workloads)| format!("{service} by {}", list(workloads)));
         let answered: Vec<String> = answered.collect();
@@ -78,6 +84,8 @@ impl ReleaseUpgrade {
             release.objects.iter().filter(|object| object["kind"] == "NetworkPolicy").cloned().collect();
         // Admit the clients together with the release's own policies.
         let upgrade = ctx.upgrade_to(&release, pods::policies_of_services(&ctx.endpoints, &policies));
+        let upgrade = if changes_settings(before, &release.objects) { upgrade.even_if_unchanged() } else { upgrade };
+        let (configuration, snapshot) = (Configuration::read(ctx).await?, ctx.view().snapshot());
         let observe = async {
             let is_up = ctx.check_release(&release, &check(ctx, STEADY_STATE)).await?;
             if is_up {
@@ -90,16 +98,69 @@ impl ReleaseUpgrade {
         let Some(observed) = observed else { return Writers::conclude(writers, None).await };
         let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
         checks::services_served(ctx, &histories, &Situation::Upgraded, window, LIMIT);
-        let (old, new) = (workloads(before), workloads(&release.objects));
-        let old: Vec<&Workload> = old.iter().filter(|old| !new.contains(old)).collect();
-        let services = answered_by(&old, &release.objects, &ctx.view().snapshot());
-        let check = check(ctx, SERVED_BY_RELEASE);
-        ctx.record(match services.is_empty() {
-            true => check.held(AsExpected),
-            false => check.broken(OldPods { services }),
-        });
-        Writers::conclude(writers, Some(observed.seen)).await
+        check_old_pods(ctx, &release);
+        if !observed.seen {
+            check_immutable_fields(ctx, &release).await?;
+            return Writers::conclude(writers, Some(false)).await;
+        }
+        ctx.record(check(ctx, MANIFESTS_ACCEPTED).held(AsExpected));
+        let (now, pods) = (Configuration::read(ctx).await?, ctx.view().snapshot());
+        let kept: Vec<&Workload> =
+            release.workloads.iter().filter(|it| stale::has_old_pod(it, &snapshot, &pods)).collect();
+        for result in stale::judge(&check(ctx, SETTINGS_IN_EFFECT), &kept, &configuration, &now) {
+            ctx.record(result);
+        }
+        match writers {
+            Some(writers) => check_stores(ctx, writers, configuration.changed_secrets(&now)).await,
+            None => Ok(()),
+        }
     }
+}
+
+/// Whether a ConfigMap or Secret has other data. Such a release is tested even if it changes no workload.
+fn changes_settings(before: &[Value], after: &[Value]) -> bool {
+    after.iter().any(|new| before.iter().any(|old| name_of(old) == name_of(new) && !changed_data(old, new).is_empty()))
+}
+
+fn check_old_pods(ctx: &ScenarioContext, release: &Release) {
+    let (old, new) = (workloads(ctx.deployed_objects()), workloads(&release.objects));
+    let old: Vec<&Workload> = old.iter().filter(|old| !new.contains(old)).collect();
+    let services = answered_by(&old, &release.objects, &ctx.view().snapshot());
+    let check = check(ctx, SERVED_BY_RELEASE);
+    ctx.record(match services.is_empty() {
+        true => check.held(AsExpected),
+        false => check.broken(OldPods { services }),
+    });
+}
+
+/// Judges the writers. They keep their passwords, so new clients try the Secrets that have `changed`.
+async fn check_stores(ctx: &ScenarioContext, writers: Writers<'_>, changed: Vec<String>) -> Result<(), Error> {
+    let stores: Vec<_> = ctx.deployment().stores().filter(|_| !changed.is_empty()).collect();
+    let mut is_locked_out = false;
+    for store in stores {
+        let has_access = check_access(ctx, &check(ctx, ACCESS_KEPT), store, &changed).await?.is_some();
+        is_locked_out |=
+            has_access && !writers.fleet().progress_of(|it| it == store.name.value, 1, SERVED_WITHIN).await?;
+    }
+    if is_locked_out {
+        let check = ctx.check(DATA_KEPT, expectation::KEEPS_DATA.id).when(Situation::Upgraded);
+        ctx.record(check.not_judged(OldClientsRefused { changed }));
+    }
+    Writers::conclude(Some(writers), (!is_locked_out).then_some(true)).await
+}
+
+/// Names the immutable fields that keep a release from being rolled out. Helm only repeats the API's message.
+async fn check_immutable_fields(ctx: &ScenarioContext, release: &Release) -> Result<(), Error> {
+    let updated = release.objects.iter().filter(|it| it["metadata"]["annotations"]["helm.sh/hook"].is_null());
+    let updated: Vec<Value> = updated.cloned().collect();
+    let refusals = apply::refusals(ctx.access(), &ctx.run, updated).await?;
+    let explained =
+        |it: &Refusal| Some((it.object.clone(), immutable::explained(it, ctx.deployed_objects(), &release.objects)?));
+    let messages: BTreeMap<String, String> = refusals.iter().filter_map(explained).collect();
+    if !messages.is_empty() {
+        ctx.record(check(ctx, MANIFESTS_ACCEPTED).broken(NotAccepted { messages }));
+    }
+    Ok(())
 }
 
 fn check(ctx: &ScenarioContext, name: CheckKind) -> Check {
@@ -110,14 +171,16 @@ fn check(ctx: &ScenarioContext, name: CheckKind) -> Check {
 async fn is_accepted(ctx: &ScenarioContext, release: &Release) -> Result<bool, Error> {
     ctx.prepare_release(release).await?;
     let refusals = ctx.release_refusals(release).await?;
-    let messages: BTreeMap<String, String> = refusals.into_iter().map(|it| (it.object, it.message)).collect();
-    let check = check(ctx, MANIFESTS_ACCEPTED);
+    let explained = |it: Refusal| {
+        let message = immutable::explained(&it, ctx.deployed_objects(), &release.objects);
+        (it.object, message.unwrap_or(it.message))
+    };
+    let messages: BTreeMap<String, String> = refusals.into_iter().map(explained).collect();
     if messages.is_empty() {
-        ctx.record(check.held(AsExpected));
         return Ok(true);
     }
     ctx.without_fault();
-    ctx.record(check.broken(NotAccepted { messages }));
+    ctx.record(check(ctx, MANIFESTS_ACCEPTED).broken(NotAccepted { messages }));
     Ok(false)
 }
 

@@ -67,5 +67,5 @@ pub const ALL: &[Part] = &[
     Part { overlay: Some("helm"), ..part("cordum", "chart", &["release.helm"]) },
     part("catalog", "database", &["mysql.restart", "store.power-loss", "backup.mysql"]),
     Part { overlay: Some("unlisted-backup"), ..part("catalog", "dump", &["backup.jobs"]) },
-    part("voting", "ready", &["deployment.ready"]),
+    part("voting", "ready", &["deployment.ready", "release.reapply"]),
 ];

@@ -1,0 +1,61 @@
+//! A client that starts after a release, and so takes a store's credentials as a new pod would. Running clients keep the
+//! credentials from before, which may work when the new ones do not.
+
+use crate::backup::dataset::TestDataset;
+use crate::driver;
+use gauntlet_core::checks::input::Model;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::words::list;
+use gauntlet_core::{Check, Error, Subject, check_kinds, findings};
+use gauntlet_engine::ScenarioContext;
+use std::time::Duration;
+
+check_kinds! {
+    pub ACCESS_KEPT = "access-kept", "a new client can use {subject}{after}",
+        "a new client cannot use {subject}{after}: {finding}";
+    pub DATA_KEPT = "data-kept", "stored data is kept{after}", "{subject} has lost data{after}: {finding}";
+}
+
+findings! {
+    AccessLost { changed: Vec<String>, message: String } = "access-lost" => match changed.is_empty() {
+        true => message.clone(),
+        false => format!("{} changed, and {message}", list(changed)),
+    };
+}
+
+/// How long a store whose pods are ready may take to serve a client.
+const SERVES_WITHIN: Duration = Duration::from_secs(60);
+
+/// Whether the test dataset stays apart from the system's data. Test messages would go into the system's own streams.
+pub(super) fn has_own_dataset(store: &Store) -> bool {
+    driver::of(store).model() != Model::Messages
+}
+
+/// Starts a client, and waits until the store serves it. The inner error is the client's last message.
+pub(super) async fn connect<'a>(
+    ctx: &'a ScenarioContext,
+    store: &'a Store,
+    part: &str,
+) -> Result<Result<TestDataset<'a>, String>, Error> {
+    let client = TestDataset::open(ctx, store, part).await?;
+    let look = async || if has_own_dataset(store) { client.dump().await.map(drop) } else { client.takes_data().await };
+    let served = ctx.poll_until(&format!("{} to serve a new client", store.name.value), SERVES_WITHIN, look).await;
+    Ok(served.map(|()| client).map_err(|late| late.last_seen))
+}
+
+/// Checks that a store that served clients before a release serves a new one, and returns that. `changed` are the Secrets
+/// that the release has changed.
+pub(super) async fn check_access<'a>(
+    ctx: &'a ScenarioContext,
+    check: &Check,
+    store: &'a Store,
+    changed: &[String],
+) -> Result<Option<TestDataset<'a>>, Error> {
+    let (check, client) = (check.clone().about(Subject::store(&store.name.value)), connect(ctx, store, "after").await?);
+    ctx.record(match &client {
+        Ok(_) => check.held(AsExpected),
+        Err(message) => check.broken(AccessLost { changed: changed.to_vec(), message: message.clone() }),
+    });
+    Ok(client.ok())
+}

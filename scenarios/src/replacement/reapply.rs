@@ -1,0 +1,179 @@
+//! `release.reapply`: the release that runs is applied again, and its pods are restarted. New clients must find their access
+//! and their data.
+
+use super::configuration::Configuration;
+use super::moved_data::check_dataset;
+use super::new_client::{ACCESS_KEPT, DATA_KEPT, check_access, connect, has_own_dataset};
+use super::restart::rolls;
+use crate::driver;
+use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
+use gauntlet_chaos::replace::RollingRestart;
+use gauntlet_cluster::startup::Workload;
+use gauntlet_core::checks::kinds::STEADY_STATE;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::dataset::Snapshot;
+use gauntlet_core::expectation::REAPPLIES;
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::words::list;
+use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, Subject, check_kinds, findings};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+
+check_kinds! {
+    NOTHING_CHANGES = "nothing-changes", "the same release changes no Secret and replaces no pod";
+}
+
+findings! {
+    SecretsChanged { changed: Vec<String> } = "secrets-changed" => format!(
+        "{} changed although the release is the same\nhint: a chart can keep a generated value with `lookup`", list(changed)
+    );
+    TemplateChanged { workload: String, fields: Vec<String> } = "template-changed"
+        => format!("the pods of {workload} changed although the release is the same: {}", list(fields));
+    NoAccessBefore { message: String } = "no-access-before" => format!("no client could use it before: {message}");
+}
+
+const REAPPLIED: Situation =
+    Situation::planned("reapplied", "while the release is applied again", "after the release was applied again");
+
+/// The steps, in their order.
+const APPLY: usize = 0;
+const RESTART: usize = 1;
+
+pub struct ReleaseReapply;
+
+impl Scenario for ReleaseReapply {
+    fn info(&self) -> Info {
+        Info {
+            name: "release.reapply",
+            summary: "the same release is applied again and restarted: clients keep their access and their data",
+            needs_contract: false,
+            ..Info::USUAL
+        }
+    }
+
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        crate::lasting_pods::has_lasting_pods(deployment)?;
+        Ok(vec![Plan::new(run).judges(deployment.promises_of(&[REAPPLIES]))])
+    }
+}
+
+async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
+    let snapshot = ctx.view().snapshot();
+    let restarted = ctx.workloads.iter().filter(|workload| rolls(workload, &snapshot)).cloned().collect();
+    let stores = fill(ctx).await?;
+    let before = Configuration::read(ctx).await?;
+    experiment::run(ctx, Reapplication { before, stores, restarted, changed: vec![] }).await
+}
+
+/// The stores that serve a client, each with the data that was written to it. A cache gets none.
+async fn fill(ctx: &ScenarioContext) -> Result<Vec<(&Store, Option<Snapshot>)>, Error> {
+    let (all, mut stores): (Vec<&Store>, _) = (ctx.deployment().stores().collect(), Vec::new());
+    for store in all {
+        let driver = driver::of(store);
+        let keeps_data = has_own_dataset(store)
+            && (driver.saves_when_stopped() || driver.allowance(ctx.deployment(), store).is_some());
+        match connect(ctx, store, "before").await? {
+            Ok(client) if keeps_data => {
+                client.fill(1).await?;
+                stores.push((store, Some(client.read().await?)));
+            }
+            Ok(_) => stores.push((store, None)),
+            Err(message) => {
+                let check = check(ctx, ACCESS_KEPT).about(Subject::store(&store.name.value));
+                ctx.record(check.unknown(NoAccessBefore { message }));
+            }
+        }
+    }
+    if stores.iter().all(|(_, data)| data.is_none()) {
+        ctx.note("no client writes to a store, so this does not test whether data is kept");
+    }
+    Ok(stores)
+}
+
+fn check(ctx: &ScenarioContext, kind: CheckKind) -> Check {
+    ctx.check(kind, REAPPLIES.id).when(REAPPLIED)
+}
+
+struct Reapplication<'a> {
+    before: Configuration,
+    stores: Vec<(&'a Store, Option<Snapshot>)>,
+    restarted: Vec<Workload>,
+    /// The Secrets that the first step has changed.
+    changed: Vec<String>,
+}
+
+impl Reapplication<'_> {
+    fn last_step(&self) -> usize {
+        if self.restarted.is_empty() { APPLY } else { RESTART }
+    }
+
+    fn check_changes(&mut self, ctx: &ScenarioContext, now: &Configuration) {
+        self.changed = self.before.changed_secrets(now);
+        let check = check(ctx, NOTHING_CHANGES);
+        let secrets =
+            (!self.changed.is_empty()).then(|| check.warning(SecretsChanged { changed: self.changed.clone() }));
+        let templates = ctx.workloads.iter().filter_map(|it| {
+            let (workload, fields) = (format!("{} {}", it.kind, it.name), self.before.changed_template(now, it));
+            let check = check.clone().about(Subject::workload(&it.name));
+            (!fields.is_empty()).then(|| check.warning(TemplateChanged { workload, fields }))
+        });
+        let warnings: Vec<_> = secrets.into_iter().chain(templates).collect();
+        if warnings.is_empty() {
+            ctx.record(check.held(AsExpected));
+        }
+        warnings.into_iter().for_each(|warning| ctx.record(warning));
+    }
+
+    async fn check_stores(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+        for (store, data) in &self.stores {
+            let client = check_access(ctx, &check(ctx, ACCESS_KEPT), store, &self.changed).await?;
+            if let (Some(client), Some(data)) = (client, data) {
+                let check = ctx.check(DATA_KEPT, driver::durability(store)).when(REAPPLIED);
+                check_dataset(ctx, &check, store, &client, data).await;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Experiment for Reapplication<'_> {
+    /// Whether the release is up.
+    type Seen = bool;
+
+    /// A running writer would keep its password, which a store may rightly refuse afterwards.
+    fn clients(&self) -> Clients {
+        Clients::OfServices
+    }
+
+    async fn prepare(&mut self, _: &Stage<'_>) -> Result<usize, Error> {
+        Ok(self.last_step() + 1)
+    }
+
+    async fn faults(&mut self, on: &Stage<'_>, step: usize) -> Result<Faults, Error> {
+        Ok(match step {
+            APPLY => experiment::faults([on.ctx.upgrade_to(on.ctx.deployed_release(), vec![]).even_if_unchanged()]),
+            _ => experiment::faults([RollingRestart::new(self.restarted.clone())]),
+        })
+    }
+
+    async fn observe(&mut self, on: &Stage<'_>, step: usize) -> Result<bool, Error> {
+        let ctx = on.ctx;
+        let situation = if step == APPLY { REAPPLIED } else { Situation::Restarted };
+        let is_up = ctx.check_release(ctx.deployed_release(), &check(ctx, STEADY_STATE).when(situation)).await?;
+        if step == APPLY {
+            self.check_changes(ctx, &Configuration::read(ctx).await?);
+        }
+        Ok(is_up)
+    }
+
+    async fn recover(&mut self, on: &mut Stage<'_>, step: usize, observed: &Observed<bool>) -> Result<bool, Error> {
+        // A changed password may be why pods do not come up.
+        if step == self.last_step() || !observed.seen {
+            self.check_stores(on.ctx).await?;
+        }
+        Ok(observed.seen)
+    }
+
+    /// Requests that fail during a restart are judged by `release.restart`.
+    fn judge(&self, _: &ScenarioContext, _: &Record<bool>) {}
+}

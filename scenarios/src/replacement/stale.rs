@@ -1,0 +1,220 @@
+//! Pods that keep old settings: a release has changed a ConfigMap or Secret that they read, and has not replaced them.
+
+use super::configuration::Configuration;
+use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::manifests::list;
+use gauntlet_core::{Check, CheckResult, Finding, Subject, findings};
+use kube::ResourceExt;
+use serde::Serialize;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+findings! {
+    StaleSettings { object: String, keys: Vec<String>, workload: String, through: Through } = "stale-settings" => format!(
+        "{object} changed ({}), but the pods of {workload} were not restarted: {}", keys.join(", "), through.consequence()
+    ) => "{finding}";
+    LeftToController { annotation: String } = "left-to-controller"
+        => format!("its settings changed, and the annotation {annotation} leaves the restart to a controller");
+}
+
+const ADVICE: &str = "put a checksum of the data into an annotation of the pod template, or into the object's name";
+
+/// Parts of the annotations that ask a controller to restart a workload when its settings change.
+const RELOADERS: [&str; 3] = ["reloader.stakater.com/", "wave.pusher.com/", "configmap.fabric8.io/"];
+
+/// How a pod reads a key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+enum Through {
+    Variable,
+    SubPath,
+    InitContainer,
+    /// The kubelet updates the file, and the program may or may not read it again.
+    Volume,
+}
+
+impl Through {
+    fn consequence(self) -> &'static str {
+        match self {
+            Self::Variable => "their variables keep the old values",
+            Self::SubPath => "files that are mounted with subPath keep the old content",
+            Self::InitContainer => "only an init container reads it, which saw the old content",
+            Self::Volume => "they keep the old settings, unless the program reads its files again",
+        }
+    }
+}
+
+/// The use of a ConfigMap or Secret by a pod.
+#[derive(Debug)]
+struct Use<'a> {
+    kind: &'static str,
+    name: &'a str,
+    /// `None` stands for all.
+    key: Option<&'a str>,
+    through: Through,
+}
+
+/// Whether a pod of the workload from `before` still runs.
+pub(super) fn has_old_pod(workload: &Workload, before: &Snapshot, now: &Snapshot) -> bool {
+    let mut staying = workload.pods(now).filter(|pod| pod.metadata.deletion_timestamp.is_none());
+    staying.any(|pod| workload.pods(before).any(|old| old.uid() == pod.uid()))
+}
+
+/// Judges the workloads that have [old pods](has_old_pod) after a release.
+pub(super) fn judge(
+    check: &Check,
+    kept: &[&Workload],
+    before: &Configuration,
+    now: &Configuration,
+) -> Vec<CheckResult> {
+    let results: Vec<CheckResult> =
+        kept.iter().flat_map(|workload| of_workload(check, workload, before, now)).collect();
+    if results.is_empty() { vec![check.held(AsExpected)] } else { results }
+}
+
+fn of_workload(check: &Check, workload: &Workload, before: &Configuration, now: &Configuration) -> Vec<CheckResult> {
+    let object = now.workload(workload);
+    // These pods are held back on purpose, by the strategy or its partition.
+    if object["spec"]["updateStrategy"]["type"] == "OnDelete" || !before.changed_template(now, workload).is_empty() {
+        return vec![];
+    }
+    let mut stale: BTreeMap<(Through, String), BTreeSet<String>> = BTreeMap::new();
+    for Use { kind, name, key, through } in uses(&object["spec"]["template"]["spec"]) {
+        let changed = before.changed_keys(now, [kind, &workload.namespace, name]);
+        for changed in changed.into_iter().filter(|changed| key.is_none_or(|key| key == changed.as_str())) {
+            stale.entry((through, format!("{kind} {name}"))).or_default().insert(changed);
+        }
+    }
+    let check = check.clone().about(Subject::workload(&workload.name));
+    if let Some(annotation) = reloader(object).filter(|_| !stale.is_empty()) {
+        return vec![check.not_judged(LeftToController { annotation })];
+    }
+    let results = stale.into_iter().map(|((through, object), keys)| {
+        let (keys, workload) = (Vec::from_iter(keys), format!("{} {}", workload.kind, workload.name));
+        let finding = Finding::from(StaleSettings { object, keys, workload, through }).hint(ADVICE);
+        if through == Through::Volume { check.warning(finding) } else { check.broken(finding) }
+    });
+    results.collect()
+}
+
+fn reloader(workload: &Value) -> Option<String> {
+    let places = [workload, &workload["spec"]["template"]].into_iter();
+    let mut annotations = places.filter_map(|it| it["metadata"]["annotations"].as_object()).flatten();
+    let found = annotations.find(|(key, value)| RELOADERS.iter().any(|part| key.contains(part)) && **value != "false");
+    found.map(|(key, _)| key.clone())
+}
+
+fn uses(spec: &Value) -> Vec<Use<'_>> {
+    let mut uses = Vec::new();
+    for container in list(spec, "initContainers").chain(list(spec, "containers")) {
+        for (kind, one, all) in
+            [("ConfigMap", "configMapKeyRef", "configMapRef"), ("Secret", "secretKeyRef", "secretRef")]
+        {
+            let single = list(container, "env").map(|variable| &variable["valueFrom"][one]);
+            for source in single.chain(list(container, "envFrom").map(|source| &source[all])) {
+                let (key, through) = (source["key"].as_str(), Through::Variable);
+                uses.extend(source["name"].as_str().map(|name| Use { kind, name, key, through }));
+            }
+        }
+    }
+    for volume in list(spec, "volumes") {
+        for (through, path) in mounts(spec, volume) {
+            for part in list(&volume["projected"], "sources").chain([volume]) {
+                for (kind, source) in [("ConfigMap", &part["configMap"]), ("Secret", &part["secret"])] {
+                    let Some(name) = source["name"].as_str().or(source["secretName"].as_str()) else { continue };
+                    uses.extend(keys_at(source, path).into_iter().map(|key| Use { kind, name, key, through }));
+                }
+            }
+        }
+    }
+    uses
+}
+
+/// The mounts of a volume that may miss a change, each with its `subPath`.
+fn mounts<'a>(spec: &'a Value, volume: &Value) -> Vec<(Through, Option<&'a str>)> {
+    let (mut found, mut running, mut is_read_at_start) = (Vec::new(), 0, false);
+    let initial = list(spec, "initContainers").map(|it| (it, it["restartPolicy"] == "Always"));
+    for (container, keeps_running) in initial.chain(list(spec, "containers").map(|it| (it, true))) {
+        for mount in list(container, "volumeMounts").filter(|mount| mount["name"] == volume["name"]) {
+            match mount["subPath"].as_str() {
+                Some(path) => found.push((Through::SubPath, Some(path))),
+                None if keeps_running => running += 1,
+                None => is_read_at_start = true,
+            }
+        }
+    }
+    match running {
+        0 if is_read_at_start => found.push((Through::InitContainer, None)),
+        1 => found.push((Through::Volume, None)),
+        // A second container usually watches the files and makes the first reload them.
+        _ => {}
+    }
+    found
+}
+
+/// The keys whose files are at or below a path of the volume. `None` stands for its root, and for all keys.
+fn keys_at<'a>(source: &'a Value, path: Option<&'a str>) -> Vec<Option<&'a str>> {
+    if source["items"].is_null() {
+        return vec![path];
+    }
+    let is_there = |file: &str| path.is_none_or(|path| std::path::Path::new(file).starts_with(path));
+    list(source, "items")
+        .filter(|item| item["path"].as_str().is_some_and(is_there))
+        .map(|item| item["key"].as_str())
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::Outcome::{self, Broken, Held, NotJudged, Warning};
+    use serde_json::json;
+
+    /// The outcome if the key `a` of the ConfigMap `web` changes, and its key `b` does not.
+    fn outcome(template: &Value) -> Outcome {
+        let [before, now] = ["old", "new"].map(|value| {
+            let objects = [
+                ("ConfigMap", json!({"data": {"a": value, "b": ""}})),
+                ("Deployment", json!({"spec": {"template": template}})),
+            ];
+            Configuration(objects.map(|(kind, object)| ([kind, "shop", "web"].map(str::to_owned), object)).into())
+        });
+        let check = Check::new("release.upgrade", "settings", "upgrades");
+        judge(&check, &[&Workload::new("Deployment", "shop", "web")], &before, &now)[0].outcome
+    }
+
+    #[test]
+    fn a_change_is_missed_by_pods_that_read_its_key_once() {
+        let variable = |key| json!({"env": [{"valueFrom": {"configMapKeyRef": {"name": "web", "key": key}}}]});
+        let mount = |name: &str, path: Option<&str>| json!({"volumeMounts": [{"name": name, "subPath": path}]});
+        let renamed = json!({"configMap": {"name": "web", "items": [{"key": "a", "path": "etc/x"}]}});
+        let volumes = json!([{"name": "all", "configMap": {"name": "web"}}, {"name": "some", "projected": {"sources": [renamed]}}]);
+        for (mut spec, expected) in [
+            (json!({"containers": [variable("a")]}), Broken),
+            (json!({"containers": [variable("b")]}), Held),
+            (json!({"containers": [{"envFrom": [{"configMapRef": {"name": "web"}}]}]}), Broken),
+            (json!({"containers": [{"envFrom": [{"secretRef": {"name": "web"}}]}]}), Held),
+            (json!({"containers": [mount("all", Some("a"))]}), Broken),
+            (json!({"containers": [mount("all", Some("b"))]}), Held),
+            (json!({"containers": [mount("some", Some("etc"))]}), Broken),
+            (json!({"containers": [mount("some", Some("a"))]}), Held),
+            (json!({"initContainers": [mount("all", None)]}), Broken),
+            (json!({"containers": [mount("all", None)]}), Warning),
+            (json!({"containers": [mount("all", None), mount("all", None)]}), Held),
+        ] {
+            spec["volumes"] = volumes.clone();
+            assert_eq!(outcome(&json!({"spec": spec})), expected, "{spec}");
+        }
+    }
+
+    #[test]
+    fn a_restart_that_is_left_to_a_controller_is_not_judged() {
+        let spec = json!({"containers": [{"envFrom": [{"configMapRef": {"name": "web"}}]}]});
+        for (value, expected) in [("true", NotJudged), ("false", Broken)] {
+            let metadata = json!({"annotations": {"reloader.stakater.com/auto": value}});
+            assert_eq!(outcome(&json!({"metadata": metadata, "spec": spec})), expected);
+        }
+    }
+}
