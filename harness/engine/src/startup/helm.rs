@@ -1,17 +1,17 @@
 //! Runs a command of Helm and follows its hooks, so that one that fails or waits in vain is named with its cause.
 
 use super::logs::StartLogs;
-use super::{NotUp, POLL_INTERVAL, Start, not_accepted};
+use super::{NotUp, POLL_INTERVAL, Start};
 use crate::overload::Processors;
 use crate::release::post_rendered;
 use gauntlet_cluster::chart::Package;
 use gauntlet_cluster::chart::command::{Ended, Helm, Step};
-use gauntlet_cluster::chart::hooks::{self, HOOK};
+use gauntlet_cluster::chart::hooks::HOOK;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::progress::Waiting;
 use gauntlet_cluster::startup::{Existing, Problem, Workload, problems, retried_jobs, unready};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{Progress, Provider, apply, ready};
+use gauntlet_cluster::{Progress, Provider, ready};
 use gauntlet_core::duration::micros;
 use gauntlet_core::startup::StartupCause;
 use gauntlet_core::{Check, Error, Finding, Outcome, Situation, Subject, check_kinds, expectation, findings};
@@ -76,7 +76,9 @@ impl HelmRun<'_> {
         let Some(message) = failure else { return Ok(objects) };
         match self.unfinished(&hooks).await {
             Some(problem) => Err(self.judge(problem, &hooks, &processors).await),
-            None => Err(self.refused(objects, &message).await),
+            None => {
+                Err(NotUp::Broken(vec![self.check().broken(HelmFailed { message: start.redactor.text(&message) })]))
+            }
         }
     }
 
@@ -173,19 +175,6 @@ impl HelmRun<'_> {
         let mut secrets = self.chart.objects.iter().chain(&self.chart.later_hooks).filter(|it| it["kind"] == "Secret");
         !self.start.system.has_own_contract()
             && object.strip_prefix("Secret ").is_some_and(|name| secrets.all(|it| it["metadata"]["name"] != name))
-    }
-
-    /// The result for a failure without a hook: the API's refusals of the objects that Helm names, or else its message.
-    async fn refused(&self, mut objects: Vec<Value>, message: &str) -> NotUp {
-        let is_named = |it: &Value| message.contains(&format!("{} is invalid", it["metadata"]["name"]));
-        objects.retain(|object| !hooks::is_hook(object) && is_named(object));
-        match apply::refusals(self.start.access(), self.run, objects).await {
-            Ok(refusals) if refusals.is_empty() => {
-                NotUp::Broken(vec![self.check().broken(HelmFailed { message: self.start.redactor.text(message) })])
-            }
-            Ok(refusals) => NotUp::Broken(vec![not_accepted(self.start.scenario, refusals)]),
-            Err(error) => error.into(),
-        }
     }
 }
 
