@@ -89,6 +89,14 @@ pub fn are_empty(files: &[Entry]) -> bool {
     sizes(files).max().is_some_and(|size| size <= EMPTY_UP_TO)
 }
 
+/// The files that are named like one of the dumps among `good`, apart from the digits of a time.
+pub fn named_like(good: &[Entry], mut files: Vec<Entry>) -> Vec<Entry> {
+    let form = |file: &Entry| file.path.replace(|letter: char| letter.is_ascii_digit(), "");
+    let is_dump = |file: &&Entry| sizes(std::slice::from_ref(file)).any(|size| size > EMPTY_UP_TO);
+    files.retain(|file| good.iter().filter(is_dump).any(|dump| form(dump) == form(file)));
+    files
+}
+
 /// The first few, with their sizes.
 pub fn named(files: &[Entry]) -> BTreeSet<String> {
     files.iter().take(5).map(|it| format!("{} ({} bytes)", it.path, it.size)).collect()
@@ -110,6 +118,13 @@ pub fn judge(check: &Check, files: &[Entry], may_upload: bool) -> CheckResult {
 mod tests {
     use super::*;
     use gauntlet_core::Outcome;
+
+    #[test]
+    fn a_file_looks_like_a_dump_if_only_its_time_differs() {
+        let entry = |path: &str| Entry { path: path.into(), folder: false, size: 100, changed: 0 };
+        let left = ["a-12.gz", "a-12.gz.part", "a.log"].map(entry).to_vec();
+        assert_eq!(named_like(&["a-9.gz", "a.log"].map(entry), left), [entry("a-12.gz")]);
+    }
 
     #[test]
     fn neither_an_empty_archive_nor_a_log_is_a_backup() {

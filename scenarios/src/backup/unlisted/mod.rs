@@ -1,5 +1,5 @@
 //! `backup.jobs`: a CronJob that runs a store's dump program, and that no contract lists as a backup, is run twice. It must
-//! leave a dump, and must fail while the store is down.
+//! leave a dump, and must fail while the store is down. One that is only named like a backup must succeed.
 //!
 //! - `script`: what a CronJob runs
 //! - `files`: what it has written
@@ -10,7 +10,7 @@ mod script;
 use super::damaged::INCOMPLETE_BACKUP_REPORTED;
 use super::faulty::checks::{at_most_one_retry, incomplete};
 use super::section::Backup;
-use super::take::BACKUP_JOB;
+use super::take::{BACKUP_JOB, Entry};
 use crate::driver;
 use crate::job_end::await_end;
 use files::BACKUP_NOT_EMPTY;
@@ -40,11 +40,17 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 findings! {
-    NoUnlistedCronJob = "no-unlisted-cron-job" => "this overlay has no store, or no CronJob beside those under `backups`";
+    NoUnlistedCronJob = "no-unlisted-cron-job" => "this overlay has no CronJob that may be a backup, beside those under `backups`";
     NoDump { cron_job: String } = "no-dump" => format!("the CronJob {cron_job} names no dump program of the deployment's stores");
     CronJobSuspended { cron_job: String } = "cron-job-suspended" => format!("the CronJob {cron_job} is suspended");
     DumpByStandIn { cron_job: String } = "dump-by-stand-in" => format!("a stand-in runs in the CronJob {cron_job}");
     DumpSucceeded { cron_job: String } = "dump-succeeded" => format!("a job of {cron_job} succeeded without a fault");
+    FailedBesideStandIn { seen: Finding } = "failed-beside-stand-in"
+        => format!("the job failed, but may need a program for which a stand-in runs: {seen}");
+    DumpJobFailed { message: String } = "dump-job-failed" => format!("the job failed ({message})");
+    PartialDumpLeft { cron_job: String, files: Vec<String> } = "partial-dump-left"
+        => format!("a job of {cron_job} failed, but left {} under the name of a backup\nhint: write to another name, and rename the complete file", words::list(files))
+        => "{finding}";
     MayDumpElsewhere = "may-dump-elsewhere"
         => "the job succeeded, but it names no Service of the store and may have saved another one";
 }
@@ -102,16 +108,20 @@ impl Scenario for BackupJobs {
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        deployment.stores().next().ok_or(NoUnlistedCronJob)?;
         let is_listed = |name: &str| deployment.entries::<Backup>().any(|backup| backup.workload.value == name);
         let cron_jobs =
             deployment.workloads().filter(|it| it.kind == WorkloadKind::CronJob && !is_listed(&it.name.value));
+        let cron_jobs = cron_jobs.filter(|it| deployment.stores().next().is_some() || is_named_backup(it));
         let plans = cron_jobs.map(|workload| {
             let plan = Plan::new(move |ctx| run(ctx, workload)).about(Subject::workload(&workload.name.value));
             plan.judges(deployment.promises_of(&[expectation::DUMPS]))
         });
         any_of(plans, NoUnlistedCronJob)
     }
+}
+
+fn is_named_backup(cron_job: &Workload) -> bool {
+    cron_job.name.value.contains("backup") && !cron_job.name.value.contains("restore")
 }
 
 async fn run(ctx: &ScenarioContext, workload: &Workload) -> Result<(), Error> {
@@ -122,8 +132,8 @@ async fn run(ctx: &ScenarioContext, workload: &Workload) -> Result<(), Error> {
         Err(why) => ctx.inapplicable(why),
         Ok(trial) => {
             let begun = Instant::now();
-            if trial.control().await? {
-                trial.outage(begun.elapsed() + GIVES_UP_WITHIN).await?;
+            if let Some(good) = trial.control().await? {
+                trial.outage(&good, begun.elapsed() + GIVES_UP_WITHIN).await?;
             }
         }
     }
@@ -135,7 +145,7 @@ struct Trial<'a> {
     ctx: &'a ScenarioContext,
     namespace: &'a str,
     cron_job: CronJob,
-    /// The names of the stores, in words.
+    /// The names of the stores, in words; without any, that of the CronJob.
     stores: String,
     /// Their workloads, and others with the same image: replicas may have a workload of their own.
     servers: Vec<&'a Workload>,
@@ -169,11 +179,14 @@ impl<'a> Trial<'a> {
             stores.iter().filter_map(|it| image(deployment.workload(&it.workload.value)?)).collect();
         let is_server = |it: &&Workload| it.kind.is_serving() && image(it).is_some_and(|own| of_stores.contains(&own));
         let servers: Vec<&Workload> = deployment.workloads().filter(is_server).collect();
-        servers.first().ok_or_else(|| NoDump { cron_job: name() })?;
+        if servers.is_empty() && !is_named_backup(workload) {
+            return Err(NoDump { cron_job: name() }.into());
+        }
         let services = servers.iter().filter_map(|it| deployed(it)).flat_map(|it| manifests.services(it));
         let names_server = services.map(Manifest::name).any(|service| script.mentions(service));
         let has_other_image = images::names(&job.manifest.object).any(|it| !of_stores.contains(&without_tag(it)));
         let stores = words::list(&stores.iter().map(|it| it.name.value.clone()).collect::<Vec<String>>());
+        let stores = if servers.is_empty() { name() } else { stores };
         let may_upload = has_other_image || script.runs_any(UPLOADS);
         Ok(Self { ctx, namespace: workload.namespace.as_str(), cron_job, stores, servers, names_server, may_upload })
     }
@@ -189,8 +202,8 @@ impl<'a> Trial<'a> {
         (name, job)
     }
 
-    /// Runs the job without a fault, and returns whether nothing was wrong with it.
-    async fn control(&self) -> Result<bool, Error> {
+    /// Runs the job without a fault, and returns the files that it is known to have written. `None` if the trial ends here.
+    async fn control(&self) -> Result<Option<Vec<Entry>>, Error> {
         let (ctx, (name, mut job), within) = (self.ctx, self.job("control"), five_minutes().0);
         let (spec, workload) =
             (job["spec"]["template"]["spec"].clone(), startup::Workload::new("Job", self.namespace, &name));
@@ -202,29 +215,40 @@ impl<'a> Trial<'a> {
         let ended = ctx.view().wait_for(&what, within, ctx.progress(), |snapshot| success(&workload, snapshot)).await;
         let check = self.check(BACKUP_JOB, Situation::NoFault);
         let Ok(Some(ended)) = ended else {
-            ctx.record(ctx.judge_failed_job(&check, &workload, within).await);
-            return jobs::delete(ctx.access(), self.namespace, &name).await.map(|()| false);
+            let result = ctx.judge_failed_job(&check, &workload, within).await;
+            let is_substitute = |it: &Value| images::is_substitute(it, &ctx.deployment().contract.images);
+            ctx.record(match ctx.deployed_objects().iter().flat_map(images::containers).any(is_substitute) {
+                true => check.not_judged(FailedBesideStandIn { seen: result.finding }),
+                false => result,
+            });
+            return jobs::delete(ctx.access(), self.namespace, &name).await.map(|()| None);
         };
         ctx.record(check.held(DumpSucceeded { cron_job: self.cron_job.name_any() }));
         let check = check.named(BACKUP_NOT_EMPTY);
-        let result = match files::written(ctx, self.namespace, &spec, &ended).await {
-            Ok(written) => files::judge(&check, &written, self.may_upload),
-            Err(why) => check.not_judged(why),
+        let written = files::written(ctx, self.namespace, &spec, &ended).await;
+        let result = match &written {
+            Ok(written) => files::judge(&check, written, self.may_upload),
+            Err(why) => check.not_judged(why.clone()),
         };
         let is_clean = !result.is_broken();
         ctx.record(result);
-        jobs::delete(ctx.access(), self.namespace, &name).await.map(|()| is_clean)
+        jobs::delete(ctx.access(), self.namespace, &name).await.map(|()| is_clean.then(|| written.unwrap_or_default()))
     }
 
     /// Runs the job while all servers are down.
-    async fn outage(&self, within: Duration) -> Result<(), Error> {
+    async fn outage(&self, good: &[Entry], within: Duration) -> Result<(), Error> {
         let (ctx, (name, job)) = (self.ctx, self.job("outage"));
         let check = self.check(INCOMPLETE_BACKUP_REPORTED, Situation::PodDown(self.stores.clone()));
+        if self.servers.is_empty() {
+            ctx.without_fault();
+            ctx.record(check.when(Situation::NoFault).not_judged(NoDump { cron_job: self.cron_job.name_any() }));
+            return Ok(());
+        }
         let observe = async {
             jobs::create(ctx.access(), self.namespace, at_most_one_retry(job.clone())).await?;
             ctx.record(match await_end(ctx, self.namespace, &name, within).await {
                 Ok(ended) if ended.succeeded => self.judge_success(&check, &job, &ended, within).await,
-                Ok(ended) => check.held(Finding::quote(format!("the job failed ({})", ended.why))),
+                Ok(ended) => self.judge_failure(&check, &job, &ended, good).await,
                 // It may be waiting for the store, and may still report success.
                 Err(late) => check.not_judged(late),
             });
@@ -247,6 +271,17 @@ impl<'a> Trial<'a> {
             }
         }
         holds
+    }
+
+    async fn judge_failure(&self, check: &Check, job: &Value, ended: &Ended, good: &[Entry]) -> CheckResult {
+        let written = files::written(self.ctx, self.namespace, &job["spec"]["template"]["spec"], ended).await;
+        match written.map(|all| files::named(&files::named_like(good, all))) {
+            Ok(left) if !left.is_empty() => {
+                check.warning(PartialDumpLeft { cron_job: self.cron_job.name_any(), files: left.into_iter().collect() })
+            }
+            // The control has reported files that cannot be listed.
+            _ => check.held(DumpJobFailed { message: ended.why.clone() }),
+        }
     }
 
     async fn judge_success(&self, check: &Check, job: &Value, ended: &Ended, within: Duration) -> CheckResult {
