@@ -151,10 +151,10 @@ fn assemble(
             "" => Path::new("/").join(&image.working_dir).components().collect(),
             directory => directory.into(),
         },
-        root: image
-            .real
-            .as_ref()
-            .map_or(Root::Machine, |real| Root::Layers { layers: real.layers.clone(), volumes: real.volumes.clone() }),
+        root: image.real.as_ref().map_or_else(
+            || Root::Machine { volumes: image.volumes.clone() },
+            |real| Root::Layers { layers: real.layers.clone(), volumes: real.volumes.clone() },
+        ),
         user,
         hostname,
         netns: sandbox.attachment.netns.clone(),

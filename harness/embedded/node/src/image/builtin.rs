@@ -41,6 +41,12 @@ pub fn recipes() -> Vec<ImageSpec> {
         requires: vec!["pg_ctlcluster".into()],
         ..image(&["postgres:*"])
     };
+    // From release 18 on, the image declares the folder above, which has its data.
+    let older_postgres = ImageSpec {
+        images: (9..=17).map(|release| format!("postgres:{release}*")).collect(),
+        volumes: vec!["/var/lib/postgresql/data".into()],
+        ..postgres.clone()
+    };
     // Only the nginx server: no controller handles Ingresses.
     let nginx = tool("nginx", "registry.k8s.io/ingress-nginx/controller:*");
     let prometheus = tool("prometheus", "quay.io/prometheus/prometheus:*");
@@ -77,7 +83,7 @@ pub fn recipes() -> Vec<ImageSpec> {
     };
     let shell = ImageSpec { cmd: vec!["sh".into()], ..image(&["debian:*"]) };
     let monitoring = [prometheus, watching, alertmanager, exporter];
-    [pause, redis, nats, postgres, nginx, traefik, envoy, minio, shell, busybox::recipe()]
+    [pause, redis, nats, older_postgres, postgres, nginx, traefik, envoy, minio, shell, busybox::recipe()]
         .into_iter()
         .chain(monitoring)
         .collect()

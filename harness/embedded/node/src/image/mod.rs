@@ -42,6 +42,8 @@ pub struct ImageSpec {
     pub files: Vec<RecipeFile>,
     /// Programs that are scripts, by their path in the container. One whose path the host has is left out.
     pub scripts: Vec<(PathBuf, String)>,
+    /// For a recipe: the volumes that its image declares.
+    pub volumes: Vec<PathBuf>,
     /// Programs that the host must have for containers of this image to start.
     pub requires: Vec<String>,
     /// The image is preloaded on the nodes: no container waits for a pull.
@@ -136,7 +138,7 @@ pub fn normalise(image: &str) -> String {
 fn matches(pattern: &str, image: &str) -> bool {
     match pattern.strip_suffix(":*") {
         Some(path) => image.rsplit_once(':').is_some_and(|(image_path, _)| fits(path, image_path)),
-        None => pattern == image,
+        None => fits(pattern, image),
     }
 }
 

@@ -48,7 +48,7 @@ pub struct ContainerConfig {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Root {
     /// The programs of this machine.
-    Machine,
+    Machine { volumes: Vec<PathBuf> },
     /// The folders of an image's layers, the lowest first, and the volumes that the image declares.
     Layers { layers: Vec<PathBuf>, volumes: Vec<PathBuf> },
 }

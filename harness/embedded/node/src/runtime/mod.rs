@@ -21,6 +21,7 @@ mod child;
 pub mod config;
 mod console;
 mod exec;
+mod image_volumes;
 mod log;
 mod overlay;
 mod renames;

@@ -25,6 +25,7 @@ use super::attach::Streams;
 use super::cgroup::Cgroups;
 use super::child::{handle_of, reap};
 use super::config::{ContainerConfig, Exit, Interaction, Root, SyncObserver};
+use super::image_volumes;
 use super::log::{self, Logs};
 use super::socket::RuntimeSocket;
 use super::usage::{self, Usage};
@@ -125,7 +126,7 @@ impl Runc {
         fs::create_dir_all(&root)?;
         let targets: Vec<&Path> = config.mounts.iter().map(|mount| mount.target.as_path()).collect();
         let system = match &config.root {
-            Root::Machine => rootfs::build(&root, &config.user, &targets)?,
+            Root::Machine { .. } => rootfs::build(&root, &config.user, &targets)?,
             Root::Layers { layers, volumes } => {
                 overlay::mount_root(&bundle, &root, layers)?;
                 let volumes = volumes.iter().filter(|_| config.read_only_root);
@@ -133,6 +134,9 @@ impl Runc {
             }
         };
         let cgroup = self.cgroups.as_ref().map(|cgroups| cgroups.path(&config.cgroup));
+        let (Root::Machine { volumes } | Root::Layers { volumes, .. }) = &config.root;
+        let config =
+            &ContainerConfig { mounts: image_volumes::mounts(config, volumes, &bundle, &root)?, ..config.clone() };
         let spec = spec::render(config, &system, cgroup.as_deref());
         fs::write(bundle.join("config.json"), spec.to_string())?;
         if let Some(parent) = config.log_path.parent() {

@@ -139,7 +139,7 @@ pub fn render(config: &ContainerConfig, system_mounts: &[Mount], cgroup: Option<
     let unconfined = config.privileged && config.host_access;
     let mut mounts = standard_mounts(unconfined);
     // Runtimes such as Java's size their heaps and pools by the limits that they read there.
-    let sees_cgroup = cgroup.is_some() && config.root != Root::Machine;
+    let sees_cgroup = cgroup.is_some() && matches!(config.root, Root::Layers { .. });
     mounts.extend(sees_cgroup.then(|| {
         json!({"destination": "/sys/fs/cgroup", "type": "cgroup", "source": "cgroup", "options": ["nosuid", "noexec", "nodev", "ro"]})
     }));
@@ -308,7 +308,7 @@ pub(crate) mod tests {
 
     pub(crate) fn config() -> ContainerConfig {
         ContainerConfig {
-            root: Root::Machine,
+            root: Root::Machine { volumes: vec![] },
             id: "c".into(),
             cgroup: "pod/c".into(),
             args: vec!["sleep".into(), "1".into()],

@@ -61,7 +61,7 @@ fn runtime(directory: &Path) -> Runc {
 
 fn container(directory: &Path, id: &str, script: &str) -> ContainerConfig {
     ContainerConfig {
-        root: embedded_node::runtime::Root::Machine,
+        root: embedded_node::runtime::Root::Machine { volumes: vec![] },
         id: id.into(),
         cgroup: format!("pod-{id}/c"),
         args: ["sh", "-c", script].map(str::to_owned).to_vec(),
