@@ -27,6 +27,7 @@ mod shell;
 mod strategy;
 #[cfg(test)]
 mod tests;
+mod unmounted;
 mod volumes;
 
 pub use autoscalers::{LimitedUse, unreachable};
@@ -63,6 +64,7 @@ fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
         Rule::Workloads(Lint::sub_paths),
         Rule::Workloads(|_, workload| next_release::frozen_versions(workload)),
         Rule::Workloads(|_, workload| Vec::from_iter(next_release::fixed_replicas(workload))),
+        Rule::Objects("StatefulSet", unmounted::claims),
         Rule::Objects("LimitRange", Lint::limits),
         Rule::Objects("RoleBinding", Lint::binding),
         Rule::Objects("CronJob", Lint::schedule),

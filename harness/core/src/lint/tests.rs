@@ -384,7 +384,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: db, namespace: shop}
 spec:
-  template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db}]}}
+  template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, volumeMounts: [{name: data, mountPath: /data}]}]}}
   volumeClaimTemplates: [{metadata: {name: data}}]
 ---
 apiVersion: batch/v1
