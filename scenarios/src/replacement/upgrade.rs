@@ -4,7 +4,7 @@
 use super::configuration::{Configuration, changed_data};
 use super::new_client::{ACCESS_KEPT, DATA_KEPT, check_access};
 use super::{SERVED, SERVED_WITHIN, immutable, stale};
-use crate::workload::{Client, Writers, checks, pods, start_asking};
+use crate::workload::{Client, Writers, checks, inferred, pods, start_asking};
 use gauntlet_cluster::apply::{self, Refusal, name_of};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::{Workload, workloads};
@@ -83,7 +83,8 @@ impl ReleaseUpgrade {
         let policies: Vec<Value> =
             release.objects.iter().filter(|object| object["kind"] == "NetworkPolicy").cloned().collect();
         // Admit the clients together with the release's own policies.
-        let upgrade = ctx.upgrade_to(&release, pods::policies_of_services(&ctx.endpoints, &policies));
+        let targets = [ctx.endpoints.to_vec(), inferred::targets(ctx.deployment(), &release.objects)].concat();
+        let upgrade = ctx.upgrade_to(&release, pods::policies_of_services(&targets, &policies));
         let upgrade = if changes_settings(before, &release.objects) { upgrade.even_if_unchanged() } else { upgrade };
         let (configuration, snapshot) = (Configuration::read(ctx).await?, ctx.view().snapshot());
         let observe = async {
