@@ -117,12 +117,12 @@ fn port_beside(name: &str, variables: &BTreeMap<String, String>) -> Option<u16> 
     ["PORT", "PORT_NUMBER"].iter().find_map(|ending| variables.get(&format!("{stem}{ending}"))?.parse().ok())
 }
 
-/// Whether `TRACING_ENABLED` is off, for `TRACING_URL`.
+/// Whether `TRACING_ENABLED`, `ENABLE_TRACING` or `TRACING` is off, for `TRACING_URL`.
 fn is_disabled(name: &str, variables: &BTreeMap<String, String>) -> bool {
     let off =
         variables.iter().filter(|(_, value)| ["false", "0", "no"].iter().any(|it| value.eq_ignore_ascii_case(it)));
-    let mut stems = off.filter_map(|(switch, _)| switch.strip_suffix("ENABLED").or(switch.strip_prefix("ENABLE_")));
-    stems.any(|stem| !stem.is_empty() && name.starts_with(stem))
+    let mut stems = off.map(|(switch, _)| switch.trim_end_matches("_ENABLED").trim_start_matches("ENABLE_"));
+    stems.any(|stem| name.strip_prefix(stem).is_some_and(|rest| rest.starts_with('_')))
 }
 
 fn in_text(text: &str, setting: &str) -> Vec<Mention> {

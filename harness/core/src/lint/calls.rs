@@ -81,7 +81,7 @@ mod tests {
             ("A=http://db-0.other", "no-service"),
             ("A=http://traces.monitoring.svc B=https://example.com C=http://localhost:1 D=s3://bucket", ""),
             ("A=db:7 USER=app:1000 CORS=http://front A_HOST=auto MAIL_ADDRESS=me@my-host", ""),
-            ("TRACING_URL=http://traces TRACING_ENABLED=false", ""),
+            ("TRACING_URL=http://traces TRACING_ENABLED=false MQ_URL=amqp://mq MQ=FALSE", ""),
         ] {
             let pairs = variables.split(' ').filter_map(|it| it.split_once('='));
             let env: Vec<String> = pairs.map(|(name, value)| format!("{{name: {name}, value: '{value}'}}")).collect();
