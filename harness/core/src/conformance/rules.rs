@@ -42,12 +42,17 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
         let subject = Subject::object(&limits.namespace.value);
         context.result(DEFAULT_LIMITS, subject, limits.promise.as_ref(), of_limits(context, limits))
     });
-    let is_promised = |quota: &&Manifest| {
+    let room = context.manifests.of_kind("ResourceQuota").flat_map(|quota| {
         let entries = deployment.objects().filter(|it| !it.absent && it.kind.value == quota.kind());
-        entries.flat_map(|it| identity::objects(deployment, context.manifests, it)).any(|it| std::ptr::eq(it, *quota))
-    };
-    let quotas = context.manifests.of_kind("ResourceQuota").filter(is_promised);
-    let room = quotas.flat_map(|quota| at_maximum(context, quota));
+        let own = entries.filter(|entry| {
+            identity::objects(deployment, context.manifests, entry).into_iter().any(|it| std::ptr::eq(it, quota))
+        });
+        // Accepted failures refer to a quota by its name in the contract.
+        match own.map(|entry| entry.name.as_deref()).max() {
+            Some(name) => at_maximum(context, quota, name.unwrap_or(quota.name())),
+            None => vec![],
+        }
+    });
     budgets.chain(autoscalers).chain(room).chain(limits).collect()
 }
 
@@ -117,8 +122,8 @@ fn of_autoscaler(context: &Context<'_>, promised: &Autoscaler) -> Comparison {
 
 /// Whether a quota has room for the maximum of all autoscalers in its namespace at once: one result for each counted
 /// resource, under the promise of the first such autoscaler.
-fn at_maximum(context: &Context<'_>, quota: &Manifest) -> Vec<CheckResult> {
-    let (deployment, namespace, name) = (context.deployment, quota.namespace(), quota.name());
+fn at_maximum(context: &Context<'_>, quota: &Manifest, name: &str) -> Vec<CheckResult> {
+    let (deployment, namespace) = (context.deployment, quota.namespace());
     let is_here = |scaler: &&Autoscaler| {
         deployment.workload(scaler.workload.as_str()).is_some_and(|workload| workload.namespace.value == namespace)
     };
