@@ -7,11 +7,11 @@ use super::{Source, invented, inventory, needs, startup_timeout, stores};
 use crate::contract::Contract;
 use crate::contract::section::Section;
 use crate::finding::Finding;
-use crate::findings;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, list as list_of};
 use crate::problem::Problems;
 use crate::words::by_kind;
+use crate::{dns, findings};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,6 +68,7 @@ pub fn default_contract(
     let autoscalers: Vec<Value> = autoscalers.collect();
     let ingresses = known.of_kind("Ingress").map(|ingress| json!({"name": ingress.name(), "routes": []}));
     let ingresses: Vec<Value> = ingresses.collect();
+    let workloads = [entries(workloads), unlabelled_cron_jobs(&known)].concat();
     let text = json!({
         "name": source.name,
         "title": source.name,
@@ -80,7 +81,7 @@ pub fn default_contract(
             "certificates": certificates,
             "secrets": secrets,
         },
-        "workloads": entries(workloads),
+        "workloads": workloads,
         "autoscalers": autoscalers,
         "ingresses": ingresses,
         "endpoints": stores::endpoints(&known),
@@ -114,6 +115,18 @@ pub fn default_contract(
     let remarks = remarks.chain(not_started).chain(unasked(&known)).chain(untested).collect();
     let left_out = left_out.into_iter().map(|manifest| manifest.object.clone()).collect();
     Ok(DefaultContract { contract, objects, left_out, remarks })
+}
+
+/// Entries for CronJobs whose pods have no labels, so that their Jobs can be run. The label selects no pod of another workload.
+fn unlabelled_cron_jobs(manifests: &Manifests<'_>) -> Vec<Value> {
+    let mut names: BTreeSet<&str> = manifests.workloads.iter().map(|workload| workload.name).collect();
+    let mut entries = Vec::new();
+    for (Workload { kind, name, namespace, .. }, _) in &manifests.unusable {
+        if *kind == "CronJob" && dns::is_subdomain(name) && dns::is_label(namespace) && names.insert(*name) {
+            entries.push(json!({"name": name, "kind": kind, "namespace": namespace, "labels": {"job-name": name}}));
+        }
+    }
+    entries
 }
 
 /// An autoscaler's replica bounds, if they are valid and it targets a workload of the manifests.

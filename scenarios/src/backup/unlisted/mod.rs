@@ -160,7 +160,8 @@ impl<'a> Trial<'a> {
         let (manifests, name) = (Manifests::of(&rendered), || workload.name.value.clone());
         let deployed = |of: &Workload| {
             let place = (of.kind.as_str(), of.namespace.as_str(), of.name.as_str());
-            manifests.workloads.iter().find(|it| (it.kind, it.namespace, it.name) == place)
+            let mut all = manifests.workloads.iter().chain(manifests.unusable.iter().map(|(it, _)| it));
+            all.find(|it| (it.kind, it.namespace, it.name) == place)
         };
         let job = deployed(workload).ok_or_else(|| NoDump { cron_job: name() })?;
         if cron_job.spec.suspend == Some(true) {
