@@ -111,7 +111,9 @@ fn has_pods(manifest: &Manifest) -> bool {
 /// Missing objects of a kind that pods need, each with the first workload that uses it and the referenced keys.
 fn missing<'a>(manifests: &Manifests<'a>, kind: &str) -> BTreeMap<NamespacedName<'a>, (String, BTreeSet<&'a str>)> {
     let mut missing: BTreeMap<NamespacedName<'a>, (String, BTreeSet<&'a str>)> = BTreeMap::new();
-    for workload in manifests.workloads.iter().chain(manifests.unusable.iter().map(|(workload, _)| workload)) {
+    let others = manifests.unusable.iter().map(|(workload, _)| workload);
+    let cron_jobs = others.filter(|it| it.kind == "CronJob" && crate::dns::is_label(it.namespace));
+    for workload in manifests.workloads.iter().chain(cron_jobs) {
         let needs: Vec<Needed<'a>> = workload.needs().into_iter().filter(|needed| needed.kind == kind).collect();
         for needed in needs.into_iter().filter(|needed| !manifests.has(kind, workload.namespace, needed.name)) {
             let entry = missing.entry((workload.namespace, needed.name));
