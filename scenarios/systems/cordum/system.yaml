@@ -1497,7 +1497,7 @@ troubleshooting:
       namespace: cordum
       spec:
         strategy: {type: Recreate, rollingUpdate: null}
-        template: {spec: {containers: [{readinessProbe: {httpGet: {port: 3999}}}]}}
+        template: {spec: {containers: [{name: api-gateway, readinessProbe: {httpGet: {port: 3999}}}]}}
     seen: {route-status: {ingress: cordum, status: 502}}
     promise: troubleshooting.gateway
     overlays: [local, production]
