@@ -20,7 +20,8 @@ use std::time::Duration;
 /// A server without a readiness probe is ready before it has created its database.
 const STARTS_WITHIN: Duration = Duration::from_secs(30);
 
-const ANSWERS_WITHIN: Duration = Duration::from_secs(15);
+/// Longer than the agent tries to log in, so that its reason is reported.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(45);
 
 /// Prints the names of a container's processes, with nothing but a shell.
 const PROCESSES: &str = r#"for it in /proc/[0-9]*/comm; do read -r name < "$it" && echo "$name"; done; true"#;
