@@ -34,12 +34,13 @@ impl<'a> Lint<'a, '_> {
         let numbers = list(spec, "ports").filter(|port| is_tcp(port)).filter_map(|port| target_port(port).as_u64());
         let ports: Vec<u16> = numbers.filter_map(|port| u16::try_from(port).ok()).collect();
         let others = [other_release(service, &selected), bystander(&selected, &ports)].into_iter().flatten();
-        let problems = others.chain(ports.iter().filter_map(|port| self.other_port(&selected, *port)));
+        let problems = others.chain(ports.iter().filter_map(|port| self.other_port(spec, &selected, *port)));
         problems.map(|problem| (ANSWERS, problem)).collect()
     }
 
-    /// A port that neither the pods nor their ConfigMaps mention, while they declare one for clients that no Service uses.
-    fn other_port(&self, selected: &[&Workload<'a>], port: u16) -> Option<Problem> {
+    /// A port that neither the pods nor their ConfigMaps mention, while no Service uses the one that seems meant: their only
+    /// one, or one with the name or the number of the Service's port.
+    fn other_port(&self, spec: &Value, selected: &[&Workload<'a>], port: u16) -> Option<Problem> {
         let knows_it = |workload: &&Workload<'a>| {
             let needs = workload.needs();
             let mut maps =
@@ -48,10 +49,13 @@ impl<'a> Lint<'a, '_> {
         };
         let workload = selected.first().filter(|_| !selected.iter().any(knows_it))?;
         let sent = self.manifests.sent_ports(workload);
-        let is_for_clients =
-            |name: &str| !["health", "metric", "probe", "prom", "admin"].iter().any(|it| name.contains(it));
-        let (_, declared) =
-            workload.listed_ports().into_iter().find(|(name, it)| is_for_clients(name) && !sent.contains(it))?;
+        let own = list(spec, "ports").find(|it| *target_port(it) == port)?;
+        let listed = workload.listed_ports();
+        let is_only = listed.len() == 1 && list(spec, "ports").count() == 1;
+        let is_for_clients = |name: &str| !["health", "metric", "probe", "prom"].iter().any(|it| name.contains(it));
+        let is_meant =
+            |name: &str, number: u16| own["name"] == name || own["port"] == number || (is_only && is_for_clients(name));
+        let (_, declared) = listed.into_iter().find(|(name, it)| is_meant(name, *it) && !sent.contains(it))?;
         Some(Problem::warning(port.to_string(), SendsToOtherPort { port, declared }))
     }
 }
