@@ -2,13 +2,14 @@
 //! credentials from before, which may work when the new ones do not.
 
 use crate::backup::dataset::TestDataset;
-use crate::driver;
+use crate::driver::{self, Members};
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::words::list;
 use gauntlet_core::{Check, Error, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 check_kinds! {
@@ -53,9 +54,13 @@ pub(super) async fn check_access<'a>(
     changed: &[String],
 ) -> Result<Option<TestDataset<'a>>, Error> {
     let (check, client) = (check.clone().about(Subject::store(&store.name.value)), connect(ctx, store, "after").await?);
-    ctx.record(match &client {
+    let result = match &client {
         Ok(_) => check.held(AsExpected),
         Err(message) => check.broken(AccessLost { changed: changed.to_vec(), message: message.clone() }),
-    });
+    };
+    // A pod whose probes time out on a busy machine is taken out of its Service.
+    let members = Members::of(ctx, store)?;
+    let pods: BTreeSet<String> = members.names().into_iter().collect();
+    ctx.record(ctx.unless_overloaded(result, &members.workload.namespace.value, &pods).await);
     Ok(client.ok())
 }

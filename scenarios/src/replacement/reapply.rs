@@ -25,7 +25,7 @@ check_kinds! {
 
 findings! {
     SecretsChanged { changed: Vec<String> } = "secrets-changed" => format!(
-        "{} changed although the release is the same\nhint: a chart can keep a generated value with `lookup`", list(changed)
+        "{} changed although the release is the same: a chart can keep a generated value with `lookup`", list(changed)
     );
     TemplateChanged { workload: String, fields: Vec<String> } = "template-changed"
         => format!("the pods of {workload} changed although the release is the same: {}", list(fields));
