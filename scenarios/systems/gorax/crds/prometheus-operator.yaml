@@ -32,5 +32,6 @@ spec:
                     type: object
                     properties:
                       port: {type: string}
+                      targetPort: {x-kubernetes-int-or-string: true}
                       path: {type: string}
                       interval: {type: string}
