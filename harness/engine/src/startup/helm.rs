@@ -157,11 +157,8 @@ impl HelmRun<'_> {
         if let NotUp::Broken(results) = &mut judged
             && let Some(result) = results.first_mut()
         {
-            let is_early = events.contains(&format!("pre-{}", self.step)) && self.step != Step::Rollback;
             let (hook, cause) = (format!("{} {}", hook.kind, hook.name), result.finding.clone());
-            let finding = Finding::from(HookFailed { hook, events, cause });
-            let order = "Helm applies the objects that are not hooks only after this one has succeeded";
-            (result.check, result.finding) = (self.check(), if is_early { finding.hint(order) } else { finding });
+            (result.check, result.finding) = (self.check(), Finding::from(HookFailed { hook, events, cause }));
             if is_open {
                 result.outcome = Outcome::Unknown;
             }
