@@ -5,8 +5,8 @@ use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
-use gauntlet_core::{CheckResult, Contract, Error, Finding, Info, Subject};
 use gauntlet_core::lint::Answers;
+use gauntlet_core::{CheckResult, Contract, Error, Finding, Info, Subject};
 use serde_json::Value;
 use std::collections::BTreeSet;
 

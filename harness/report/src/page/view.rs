@@ -182,8 +182,9 @@ fn times(run: &RunModel, outcome: &ScenarioOutcome) -> TimesRow {
 }
 
 fn caveats(run: &RunModel) -> Vec<String> {
-    let known = run.caveats();
-    run.unexpected().chain(known.iter().map(String::as_str)).map(sentence).collect()
+    let (known, warnings) = (run.caveats(), run.warnings());
+    let line = |text: &str| format!("{}{}", if warnings.contains(text) { "" } else { "Note: " }, sentence(text));
+    run.unexpected().chain(known.iter().map(String::as_str)).map(line).collect()
 }
 
 /// The headline of a run in which every scenario was skipped.
