@@ -7,7 +7,7 @@
 //! hooks that run a program of the image. In a container that runs to completion, a listener exits immediately.
 
 use crate::agent_pod;
-use crate::chart::hooks::is_hook;
+use crate::render::chart::hooks::is_hook;
 use gauntlet_core::contract::workload::{Image, ImageSource, JobPart};
 use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::manifests::list;

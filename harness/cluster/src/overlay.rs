@@ -1,7 +1,6 @@
 //! Renders an overlay of a contract, as a chart or as a kustomization, and checks that its keys apply to it.
 
-use crate::chart;
-use crate::render::{self, Rendered, check_inside, is_kustomization, shared_folder};
+use crate::render::{self, Rendered, chart, check_inside, is_kustomization, shared_folder};
 use gauntlet_core::Error;
 use gauntlet_core::contract::model::{LoadRestrictor, Overlay};
 use std::path::{Path, PathBuf};

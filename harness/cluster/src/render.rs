@@ -1,8 +1,10 @@
 //! Finds and runs the renderers: kustomize, kubectl's kustomize and Helm. Reads manifests and rendered copies.
 //!
+//! - [`chart`]: Helm charts
 //! - `limits`: time, memory and environment of a renderer
 //! - `files`: files that the input names
 
+pub mod chart;
 mod files;
 pub(crate) mod limits;
 
@@ -10,7 +12,7 @@ pub use files::{check_inside, text, text_of};
 pub(crate) use files::{check_links, shared_folder};
 pub use limits::Exceeded;
 
-use crate::chart::Package;
+use chart::Package;
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, suggest, yaml};
