@@ -190,7 +190,7 @@ pub fn promises(store: &Store) -> impl Iterator<Item = &str> {
     store.promise.iter().chain(&store.durability_promise).map(|promise| promise.as_str())
 }
 
-/// The loss that the store's objective under `failover` allows, and its promise. Nobody has chosen that of an inferred store.
+/// The loss that the store's objective under `failover` allows, and its promise. That of an inferred store is only a default.
 pub fn failover_allowance<'a>(deployment: Deployment<'a>, store: &Store) -> Option<(Allowance, &'a str)> {
     let objective = deployment.failover(&store.name.value).filter(|_| !store.is_inferred())?;
     let allowance = Allowance { plain_percent: objective.plain_loss_percent, replicated: objective.replicated_loss };

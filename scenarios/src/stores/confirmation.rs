@@ -68,8 +68,8 @@ async fn confirmed(ctx: &ScenarioContext, planned: &Store, number: usize) -> Res
     Ok(match ctx.poll_until(&what, STARTS_WITHIN, || tool.tell(&words, ANSWERS_WITHIN)).await {
         Ok(probed) => driver.correct(&mut store, &probed).map(|()| store),
         Err(late) => {
-            let said = late.last_seen.rsplit("agent: ").next().unwrap_or_default();
-            Err(format!("it accepts no write from Gauntlet's client of {}: {said}", driver.protocol()))
+            let answer = late.last_seen.rsplit("agent: ").next().unwrap_or_default();
+            Err(format!("it accepts no write from Gauntlet's client of {}: {answer}", driver.protocol()))
         }
     })
 }

@@ -29,10 +29,12 @@ images:
 workloads:
   - {name: web, kind: Deployment, namespace: shop, labels: {app: web}, replicas: 2, promise: availability}
   - {name: db, kind: StatefulSet, namespace: shop, labels: {app: db}, replicas: 3, ports: [{name: client, port: 2379}]}
+  - {name: carts, kind: StatefulSet, namespace: shop, labels: {app: carts}, replicas: 3, ports: [{name: redis, port: 6379}]}
   - {name: db-backup, kind: CronJob, namespace: shop, labels: {app: db-backup}}
 
 stores:
   - {name: db, kind: etcd, workload: db, port: 2379, endpoints: ["db-0.db.shop.svc:2379"]}
+  - {name: carts, kind: {redis-sentinel: {replicas: 2, appendOnly: true}}, workload: carts, port: 6379, endpoints: ["carts.shop.svc:26379"]}
 
 access:
   - account: web

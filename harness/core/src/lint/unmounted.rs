@@ -22,7 +22,7 @@ pub(super) fn claims(_: &Lint<'_, '_>, set: &Manifest) -> Vec<(Expectation, Prob
 
 #[cfg(test)]
 mod tests {
-    use crate::lint::tests::found;
+    use crate::lint::tests::warned;
 
     #[test]
     fn a_claim_needs_a_container_that_uses_it() {
@@ -31,7 +31,7 @@ mod tests {
                 "{{kind: StatefulSet, metadata: {{name: db}}, spec: {{volumeClaimTemplates: [{{metadata: {{name: data}}}}], \
                  template: {{spec: {{containers: [{{name: db, {field}: [{{name: data}}]}}]}}}}}}}}"
             );
-            assert_eq!(found(&set).concat().contains("volume claim data"), expected, "{field}");
+            assert_eq!(warned(&set).concat().contains("volume claim data"), expected, "{field}");
         }
     }
 }

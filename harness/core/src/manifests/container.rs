@@ -102,7 +102,7 @@ impl<'a> Container<'a> {
         self.texts().into_iter().filter_map(|it| it.text).any(|text| text.contains(part))
     }
 
-    /// Whether its pods have a volume claim that is not only another container's. One that nobody mounts was meant for this one.
+    /// Whether its pods have a volume claim that is not only another container's. An unmounted claim was meant for this one.
     pub fn has_claim(&self) -> bool {
         let templates = list(&self.workload.manifest.object["spec"], "volumeClaimTemplates");
         let claims = list(self.workload.spec(), "volumes").filter(|it| it["persistentVolumeClaim"].is_object());

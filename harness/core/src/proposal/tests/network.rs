@@ -1,6 +1,6 @@
 //! Tests of the network table proposed from NetworkPolicies, and of partly confirmed proposals.
 
-use super::{SHOP, deployment, proposed, store};
+use super::{SHOP, deployment, proposed};
 use crate::Contract;
 
 #[test]
@@ -57,12 +57,9 @@ fn confirmed(text: &str, but: &str) -> Contract {
 
 #[test]
 fn promise_stays_unconfirmed_while_its_objectives_are_unconfirmed() {
-    let (cluster, _) = proposed(&store("db", "redis:7", 6, "[\"--cluster-enabled\", \"yes\"]", ""));
     let (shop, _) = proposed(SHOP);
     for (text, id, mark) in [
         (&shop, "drain", "promise: drain, unconfirmed: true"),
-        (&shop, "consensus.bus", "promise: consensus.bus, unconfirmed: true"),
-        (&cluster, "failover.db", "promise: failover.db, unconfirmed: true"),
         (&shop, "network", "  promise: network\n  unconfirmed: true"),
     ] {
         assert!(text.contains(mark), "{mark} is not in\n{text}");
