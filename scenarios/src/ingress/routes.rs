@@ -164,10 +164,16 @@ async fn through_own_controller(ctx: &ScenarioContext, routes: &mut Vec<Route>) 
 
 /// Breaks the promises about Ingresses that have no route.
 fn record_absent(ctx: &ScenarioContext, routes: &[Route]) {
-    let absent = ctx
-        .deployment()
-        .ingresses()
-        .filter(|entry| !routes.iter().any(|it| is_about(entry, ctx.deployed_objects(), (&it.namespace, &it.ingress))));
+    // A route that the entry of its own Ingress describes does not stand for a missing Ingress too.
+    let is_described = |route: &Route| {
+        let own = ctx.deployment().ingresses().filter(|entry| entry.name.value == route.ingress);
+        let own = own.filter(|entry| entry.host.is_none() || entry.host == route.host);
+        own.flat_map(|entry| &entry.routes).any(|described| described.path == route.path)
+    };
+    let absent = ctx.deployment().ingresses().filter(|entry| {
+        let mut candidates = routes.iter().filter(|it| it.ingress == entry.name.value || !is_described(it));
+        !candidates.any(|it| is_about(entry, ctx.deployed_objects(), (&it.namespace, &it.ingress)))
+    });
     let promised: BTreeSet<_> =
         absent.filter_map(|it| Some((it.name.as_str(), it.promise.as_ref()?.as_str()))).collect();
     for (name, promise) in promised {
