@@ -224,11 +224,12 @@ fn stores_with_members_get_an_objective_and_an_endpoint_for_each() {
 
 #[test]
 fn the_promise_of_a_store_stays_unconfirmed_while_its_objective_is() {
-    let claim = "  volumeClaimTemplates: [{metadata: {name: data}}]\n  template:";
+    let claim = "  serviceName: db\n  volumeClaimTemplates: [{metadata: {name: data}}]\n  template:";
     for (image, replicas, args, id) in
         [("redis:7", 6, "[--cluster-enabled, 'yes']", "failover.db"), ("nats:2", 3, "[-js]", "consensus.db")]
     {
-        let (text, _) = proposed(&store("db", image, replicas, args, "").replace("  template:", claim));
+        let headless = store("db", image, replicas, args, "").replace("{selector:", "{clusterIP: None, selector:");
+        let (text, _) = proposed(&headless.replace("  template:", claim));
         let objective = |is_unconfirmed: bool| format!("promise: {id}, unconfirmed: {is_unconfirmed}");
         assert!(text.contains(&objective(true)), "{text}");
         let confirmed = text.replace("unconfirmed: true", "unconfirmed: false");
