@@ -2,7 +2,8 @@
 //! `defects/` has others.
 //!
 //! A line of a folder's `index.tsv` has four columns: the name of a subfolder; the arguments, with `{}` for `before` or `after`;
-//! a pattern that names the defect in the output; and `found` or `missed`. A fixed version must pass in either case.
+//! a pattern that names the defect in the output; and `found` or `missed`. A fixed version must pass in either case. A line
+//! that ends in `unmeasured` is no test yet.
 
 #[allow(dead_code)] // not every function is used here
 mod support;
@@ -63,7 +64,8 @@ fn trials(collection: &str) -> Vec<Trial> {
             Ok(())
         })
     };
-    std::fs::read_to_string(folder.join("index.tsv")).expect("the index is there").lines().map(trial).collect()
+    let index = std::fs::read_to_string(folder.join("index.tsv")).expect("the index is there");
+    index.lines().filter(|line| !line.ends_with("\tunmeasured")).map(trial).collect()
 }
 
 fn main() -> ExitCode {
