@@ -64,3 +64,11 @@ backups:
     within: 2m
     promise: backups
     overlays: [production]
+
+objects:
+  - kind: StatefulSet
+    name: mariadb
+    namespace: catalog
+    has: {spec: {volumeClaimTemplates: [{spec: {}}]}}
+    promise: durability
+    overlays: [unlisted-backup]
