@@ -45,7 +45,7 @@ impl<'a> Lint<'a, '_> {
                 _ => {}
             }
         }
-        let account = workload.spec()["serviceAccountName"].as_str().filter(|name| *name != "default");
+        let account = workload.spec()["serviceAccountName"].as_str().filter(|name| !["", "default"].contains(name));
         let is_missing = |name: &&str| !self.manifests.has("ServiceAccount", workload.namespace, name);
         let account = account.filter(is_missing);
         let missing = |name: &str| self.missing(workload.manifest, Reference::Pods, "ServiceAccount", name);
@@ -95,4 +95,17 @@ fn has_key(object: &Value, key: &str) -> bool {
     let (kind, keys) = ACCOUNT_TOKEN_KEYS;
     (object["type"] == kind && keys.contains(&key))
         || ["data", "stringData", "binaryData"].iter().any(|part| object[*part].get(key).is_some())
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::lint::tests::found;
+
+    #[test]
+    fn an_empty_name_is_that_of_the_default_service_account() {
+        for (account, mistakes) in [("''", 0), ("default", 0), ("web", 1)] {
+            let pod = format!("{{kind: Pod, metadata: {{name: web}}, spec: {{serviceAccountName: {account}}}}}");
+            assert_eq!(found(&pod).len(), mistakes, "{account}");
+        }
+    }
 }

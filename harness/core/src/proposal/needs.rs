@@ -141,7 +141,7 @@ fn claim(((namespace, name), (from, _)): (NamespacedName<'_>, (String, BTreeSet<
 
 fn missing_accounts<'a>(manifests: &Manifests<'a>) -> Vec<(&'a str, &'a str, String)> {
     let account = |workload: &Workload<'a>| {
-        let name = workload.spec()["serviceAccountName"].as_str().filter(|name| *name != "default")?;
+        let name = workload.spec()["serviceAccountName"].as_str().filter(|name| !["", "default"].contains(name))?;
         let is_there = manifests.has("ServiceAccount", workload.namespace, name);
         (!is_there).then(|| (workload.namespace, name, workload.manifest.origin()))
     };
