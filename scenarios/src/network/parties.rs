@@ -11,6 +11,7 @@ use super::plan::{self, OWN_PORT, Plan, Who};
 use gauntlet_cluster::{agent_pod, ownership};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::network::Network;
+use gauntlet_core::manifests::pod_template::service_account;
 use gauntlet_core::manifests::selector::{self, Labels};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -162,7 +163,7 @@ impl StandInPod {
             namespace: namespace.to_owned(),
             name: names.beside(&format!("stand-in-{workload}")),
             labels: labels.into_iter().filter(|(key, _)| !is_of_controllers(key)).collect(),
-            account: template["spec"]["serviceAccountName"].as_str().map(str::to_owned),
+            account: Some(service_account(&template["spec"])).filter(|name| *name != "default").map(str::to_owned),
         }
     }
 

@@ -5,6 +5,7 @@ use embedded_traffic::activity::{Activity, Attempt};
 use gauntlet_core::connections::policies::{End, Policies, Subject};
 use gauntlet_core::connections::{Edge, Graph, Peer};
 use gauntlet_core::contract::network::Protocol;
+use gauntlet_core::manifests::pod_template::service_account;
 use gauntlet_core::manifests::selector::service_selects;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, list, target_port};
@@ -59,7 +60,7 @@ impl<'a> Live<'a> {
             graph.add(self.edge(*from, Peer::host(name), None, Some(NotResolved { name: name.clone() }.into())));
         }
         for (from, request) in &activity.denied {
-            let account = self.pods.get(from).and_then(|(pod, _)| pod.spec()["serviceAccountName"].as_str());
+            let account = self.pods.get(from).map(|(pod, _)| service_account(pod.spec()));
             let denied = Denied { request: request.clone(), account: account.unwrap_or("default").to_owned() };
             graph.add(self.edge(*from, Peer::api_server(), None, Some(denied.into())));
         }

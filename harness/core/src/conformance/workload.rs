@@ -4,7 +4,7 @@ use super::{Comparison, Context, rights};
 use crate::check::{Check, CheckResult, Situation, Subject};
 use crate::contract::Deployment;
 use crate::contract::workload::{Security, Workload};
-use crate::manifests::pod_template::KINDS;
+use crate::manifests::pod_template::{KINDS, service_account};
 use crate::manifests::{list, workload::Workload as Found};
 use crate::property::{ABSENT, Compared, PropertyDifference, or_absent};
 use crate::{check_kinds, expectation};
@@ -258,7 +258,7 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Found<'_
         comparison.expect("fsGroup", found == Some(group), group.to_string(), or_absent(found));
     }
     if let Some(account) = &promised.service_account {
-        comparison.equal("ServiceAccount", account, pod["serviceAccountName"].as_str());
+        comparison.equal("ServiceAccount", account, Some(service_account(pod)));
     }
     of_account(&mut comparison, context, promised, found);
     comparison
@@ -287,7 +287,7 @@ fn of_capabilities(comparison: &mut Comparison, promised: &Security, container: 
 /// that mounts one.
 fn of_account(comparison: &mut Comparison, context: &Context<'_>, promised: &Security, found: &Found<'_>) {
     let pod = found.spec();
-    let account = pod["serviceAccountName"].as_str().unwrap_or("default");
+    let account = service_account(pod);
     let of_account = context.object("ServiceAccount", found.namespace, account);
     let mounts = pod["automountServiceAccountToken"].as_bool();
     let mounts = mounts.or_else(|| of_account?["automountServiceAccountToken"].as_bool()).unwrap_or(true);

@@ -7,6 +7,7 @@ use crate::address::{self, ServiceName};
 use crate::contract::network::Protocol;
 use crate::finding::Finding;
 use crate::findings;
+use crate::manifests::pod_template::service_account;
 use crate::manifests::selector::service_selects;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, is_tcp, list, target_port};
@@ -178,8 +179,8 @@ impl<'a> Calls<'a, '_> {
 
     /// A workload that alone has the roles of an account is taken to call the API server.
     fn blocked_api(&self, caller: &Workload<'a>) -> Option<Edge> {
-        let account = caller.spec()["serviceAccountName"].as_str()?;
-        let users = self.workloads.iter().filter(|it| it.spec()["serviceAccountName"] == account);
+        let account = Some(service_account(caller.spec())).filter(|name| *name != "default")?;
+        let users = self.workloads.iter().filter(|it| service_account(it.spec()) == account);
         let bindings = self.manifests.of_kind("RoleBinding").chain(self.manifests.of_kind("ClusterRoleBinding"));
         let is_bound = bindings.flat_map(|it| list(&it.object, "subjects")).any(|it| it["name"] == account);
         let calls = is_bound && users.count() == 1 && caller.spec()["automountServiceAccountToken"] != false;

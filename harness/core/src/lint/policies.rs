@@ -5,6 +5,7 @@ use super::{Creator, Lint, Pods, Problem};
 use crate::expectation::{ANSWERS, Expectation, REFERS};
 use crate::finding::Finding;
 use crate::findings;
+use crate::manifests::pod_template::service_account;
 use crate::manifests::selector::selects;
 use crate::manifests::{Manifest, list, target_port};
 use serde_json::{Value, json};
@@ -234,7 +235,7 @@ impl<'a> Lint<'a, '_> {
 
     /// Whether a role of the manifests lets the account of these pods change pods.
     fn may_change_pods(&self, pods: &Pods<'_>) -> bool {
-        let account = pods.spec["serviceAccountName"].as_str().unwrap_or("default");
+        let account = service_account(pods.spec);
         let bindings = self.manifests.of_kind("RoleBinding").chain(self.manifests.of_kind("ClusterRoleBinding"));
         let is_its = |subject: &Value| subject["kind"] == "ServiceAccount" && subject["name"] == account;
         let bound = bindings.filter(|binding| list(&binding.object, "subjects").any(is_its));

@@ -3,6 +3,7 @@
 use super::{Lint, Mistake, Problem, Reference};
 use crate::expectation::{Expectation, REFERS, STARTS};
 use crate::findings;
+use crate::manifests::pod_template::service_account;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, list};
 use serde_json::Value;
@@ -45,7 +46,7 @@ impl<'a> Lint<'a, '_> {
                 _ => {}
             }
         }
-        let account = workload.spec()["serviceAccountName"].as_str().filter(|name| !["", "default"].contains(name));
+        let account = Some(service_account(workload.spec())).filter(|name| *name != "default");
         let is_missing = |name: &&str| !self.manifests.has("ServiceAccount", workload.namespace, name);
         let account = account.filter(is_missing);
         let missing = |name: &str| self.missing(workload.manifest, Reference::Pods, "ServiceAccount", name);

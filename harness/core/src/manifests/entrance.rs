@@ -1,6 +1,7 @@
 //! The way through an ingress controller that a deployment brings itself.
 
 use super::endpoint::{Endpoint, Entrance};
+use super::pod_template::service_account;
 use super::workload::Workload;
 use super::{Manifest, Manifests, list, rights};
 use crate::expectation::INGRESS_ROUTES;
@@ -56,7 +57,7 @@ fn controller<'a, 'm>(
             None => class.object["metadata"]["annotations"]["ingressclass.kubernetes.io/is-default-class"] == "true",
         })?;
     let watches = |workload: &&Workload<'a>| {
-        let account = workload.spec()["serviceAccountName"].as_str().unwrap_or("default");
+        let account = service_account(workload.spec());
         workload.containers().all(is_real) && rights::may_watch(manifests, (workload.namespace, account), "ingresses")
     };
     let candidates = manifests.workloads.iter().filter(watches).filter_map(|workload| {

@@ -65,20 +65,40 @@ pub fn spec_path(object: &Value) -> Option<&'static str> {
         .then(|| Place::of_kind(kind).spec_path())
 }
 
+/// The ServiceAccount of the pods with this spec, as the API server chooses it: `serviceAccountName`, or else its deprecated
+/// alias `serviceAccount`, or else `default`. An empty name counts as none.
+pub fn service_account(spec: &Value) -> &str {
+    let mut named = ["serviceAccountName", "serviceAccount"].into_iter().filter_map(|key| spec[key].as_str());
+    named.find(|name| !name.is_empty()).unwrap_or("default")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn the_account_is_the_named_one_or_its_alias_or_the_default() {
+        for (spec, expected) in [
+            (json!({"serviceAccountName": "new", "serviceAccount": "old"}), "new"),
+            (json!({"serviceAccountName": "", "serviceAccount": "old"}), "old"),
+            (json!({"serviceAccountName": ""}), "default"),
+            (json!({}), "default"),
+        ] {
+            assert_eq!(service_account(&spec), expected, "{spec}");
+        }
+    }
 
     #[test]
     fn the_kind_and_the_shape_lead_to_the_same_template() {
-        let pod = serde_json::json!({"spec": {"containers": []}});
+        let pod = json!({"spec": {"containers": []}});
         for (kind, spec) in [
             ("Pod", pod["spec"].clone()),
-            ("Deployment", serde_json::json!({"template": pod})),
-            ("CronJob", serde_json::json!({"jobTemplate": {"spec": {"template": pod}}})),
-            ("ScaledJob", serde_json::json!({"jobTargetRef": {"template": pod}})),
+            ("Deployment", json!({"template": pod})),
+            ("CronJob", json!({"jobTemplate": {"spec": {"template": pod}}})),
+            ("ScaledJob", json!({"jobTargetRef": {"template": pod}})),
         ] {
-            let object = serde_json::json!({"spec": spec});
+            let object = json!({"spec": spec});
             assert_eq!(Place::find(&object, &Place::ALL), Some(Place::of_kind(kind)));
             assert_eq!(*Place::of_kind(kind).template(&object), pod, "{kind}");
         }

@@ -4,7 +4,7 @@ use super::invented;
 use super::row::{Draft, Row, flow, one_line, section};
 use crate::lint::credentials;
 use crate::manifests::image::short_name;
-use crate::manifests::pod_template::Place;
+use crate::manifests::pod_template::{Place, service_account};
 use crate::manifests::workload::{Needed, Workload};
 use crate::manifests::{EVERYWHERE, Manifest, Manifests, list};
 use serde_json::{Value, json};
@@ -141,7 +141,7 @@ fn claim(((namespace, name), (from, _)): (NamespacedName<'_>, (String, BTreeSet<
 
 fn missing_accounts<'a>(manifests: &Manifests<'a>) -> Vec<(&'a str, &'a str, String)> {
     let account = |workload: &Workload<'a>| {
-        let name = workload.spec()["serviceAccountName"].as_str().filter(|name| !["", "default"].contains(name))?;
+        let name = Some(service_account(workload.spec())).filter(|name| *name != "default")?;
         let is_there = manifests.has("ServiceAccount", workload.namespace, name);
         (!is_there).then(|| (workload.namespace, name, workload.manifest.origin()))
     };

@@ -7,7 +7,7 @@ use gauntlet_cluster::images;
 use gauntlet_cluster::notice::notice;
 use gauntlet_core::contract::workload::Image as Entry;
 use gauntlet_core::manifests::list;
-use gauntlet_core::manifests::pod_template::spec_path;
+use gauntlet_core::manifests::pod_template::{service_account, spec_path};
 use gauntlet_core::proposal::{is_at_hand, is_packaged};
 use gauntlet_core::supply::{Supplies, Supply};
 use gauntlet_core::{Error, bytes};
@@ -47,7 +47,7 @@ fn pull_secrets(object: &Value, objects: &[Value]) -> Vec<String> {
         let is_it = |it: &&Value| it["kind"] == kind && it["metadata"]["name"] == name;
         objects.iter().filter(is_it).find(|it| it["metadata"]["namespace"] == object["metadata"]["namespace"])
     };
-    let account = find("ServiceAccount", spec["serviceAccountName"].as_str().unwrap_or("default"));
+    let account = find("ServiceAccount", service_account(spec));
     let holder = account.filter(|_| list(spec, "imagePullSecrets").next().is_none()).unwrap_or(spec);
     let secrets = list(holder, "imagePullSecrets").filter_map(|it| find("Secret", it["name"].as_str()?));
     let content = |secret: &Value, key: &str| match secret["stringData"][key].as_str() {
