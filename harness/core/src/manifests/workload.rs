@@ -134,21 +134,21 @@ impl<'a> Workload<'a> {
         probes.filter_map(|probe| self.port_of_probe(probe))
     }
 
-    /// The path of the plain HTTP probe on a port.
-    pub fn http_path(&self, port: u16) -> Option<&'a str> {
+    /// The path of the plain HTTP probe on a port. It begins with a slash.
+    pub fn http_path(&self, port: u16) -> Option<String> {
         let probes =
             self.containers_and_sidecars().flat_map(|container| PROBES.map(|kind| &container[kind]["httpGet"]));
         let mut here = probes.filter(|get| self.port(&get["port"]) == Some(port) && get["scheme"] != "HTTPS");
-        here.next().map(|get| get["path"].as_str().unwrap_or("/"))
+        here.next().map(probed_path)
     }
 
     /// The path of the HTTPS probe on a port, ignoring probes of other hosts.
-    pub fn https_path(&self, port: u16) -> Option<&'a str> {
+    pub fn https_path(&self, port: u16) -> Option<String> {
         let probes =
             self.containers_and_sidecars().flat_map(|container| PROBES.map(|kind| &container[kind]["httpGet"]));
         let own = probes.filter(|get| get["scheme"] == "HTTPS" && get["host"].is_null());
         let mut here = own.filter(|get| self.port(&get["port"]) == Some(port));
-        here.next().map(|get| get["path"].as_str().unwrap_or("/"))
+        here.next().map(probed_path)
     }
 
     /// Whether the workload has a gRPC probe on a port.
@@ -228,4 +228,22 @@ pub fn container_ports(container: &Value) -> impl Iterator<Item = (String, u16)>
         let number = u16::try_from(port["containerPort"].as_u64()?).ok()?;
         Some((port["name"].as_str().map_or_else(|| format!("port-{number}"), str::to_owned), number))
     })
+}
+
+/// The path of an `httpGet` as the kubelet requests it, which adds a missing slash.
+fn probed_path(get: &Value) -> String {
+    let path = get["path"].as_str().unwrap_or_default();
+    format!("/{}", path.strip_prefix('/').unwrap_or(path))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_path_of_a_probe_begins_with_one_slash() {
+        for (path, expected) in [(Some("/up"), "/up"), (Some("rest/up"), "/rest/up"), (Some(""), "/"), (None, "/")] {
+            assert_eq!(probed_path(&serde_json::json!({"path": path})), expected);
+        }
+    }
 }
