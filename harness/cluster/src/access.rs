@@ -2,9 +2,13 @@
 //!
 //! - [`retry`]: the layer of the client that retries requests
 //! - `explain`: why an API server cannot be used
+//! - `quoted_value`: shortens the API's messages
 
 mod explain;
+mod quoted_value;
 pub mod retry;
+
+pub(crate) use quoted_value::without_long_values;
 
 use crate::tls::Signers;
 use crate::warnings::WarningService;
@@ -253,7 +257,9 @@ pub fn error_message(error: &kube::Error) -> String {
         kube::Error::Api(status) if status.reason == explain::NOT_KUBERNETES => {
             explain::foreign(status.code, &status.message)
         }
-        kube::Error::Api(status) => format!("{} ({} {})", status.message, status.code, status.reason),
+        kube::Error::Api(status) => {
+            format!("{} ({} {})", without_long_values(&status.message), status.code, status.reason)
+        }
         other => other.to_string(),
     }
 }

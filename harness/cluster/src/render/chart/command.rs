@@ -2,7 +2,7 @@
 
 use super::admission::admitted;
 use super::{Package, hooks, message, scratch, write};
-use crate::access::{Access, RUN_LABEL};
+use crate::access::{Access, RUN_LABEL, without_long_values};
 use crate::{apply, render};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -72,7 +72,7 @@ impl Helm<'_> {
         let (from, to) = child.stdout.take().zip(child.stdin.take()).ok_or_else(|| Error::harness(doing()))?;
         let ended = async { child.wait_with_output().await.with_context(doing) };
         let (objects, output) = tokio::try_join!(self.post_render(from, to), ended)?;
-        let message = message(&output.stderr);
+        let message = without_long_values(&message(&output.stderr));
         match output.status.code() {
             Some(0) => Ok(Ended { objects, failure: None }),
             Some(1) if !NOT_OF_CHART.iter().any(|part| message.contains(part)) => {

@@ -1,0 +1,63 @@
+//! Shortens the messages in which the API quotes a whole structure, such as a pod template, before it says what is wrong.
+
+/// What precedes the quotation.
+const MARK: &str = "Invalid value: ";
+
+/// Quotations of up to this many bytes are kept: a selector is worth reading.
+const KEPT_UP_TO: usize = 160;
+
+/// The message with `…` in place of each long structure that it quotes.
+pub(crate) fn without_long_values(message: &str) -> String {
+    let (mut shortened, mut rest) = (String::new(), message);
+    while let Some((before, after)) = rest.split_once(MARK) {
+        shortened.extend([before, MARK]);
+        rest = after;
+        if let Some(length) = structure_length(after).filter(|length| *length > KEPT_UP_TO) {
+            shortened.push('…');
+            rest = &after[length..];
+        }
+    }
+    shortened + rest
+}
+
+/// The length in bytes of the structure with which the text begins. That is JSON, or in older versions of Kubernetes Go's
+/// syntax, which has the name of a type first.
+fn structure_length(text: &str) -> Option<usize> {
+    let (mut depth, mut is_in_string, mut is_escaped) = (0_usize, false, false);
+    for (at, letter) in text.char_indices() {
+        match letter {
+            _ if is_escaped => is_escaped = false,
+            '\\' if is_in_string => is_escaped = true,
+            '"' => is_in_string = !is_in_string,
+            _ if is_in_string => {}
+            '{' | '[' => depth += 1,
+            '}' | ']' => depth = depth.checked_sub(1)?,
+            ':' if depth == 0 => return text[..at].ends_with(['}', ']']).then_some(at),
+            _ => {}
+        }
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_long_structures_are_left_out() {
+        let long = "x".repeat(KEPT_UP_TO);
+        for (value, is_left_out) in [
+            (format!(r#"{{"a":["{long}"],"b":"}}: \""}}"#), true),
+            (format!(r#"core.PodTemplateSpec{{Name:"{long}", Labels:map[string]string{{"a":"b"}}}}"#), true),
+            (format!(r#"[]string{{"{long}"}}"#), true),
+            (r#"{"matchLabels":{"app":"web"}}"#.to_owned(), false),
+            (format!(r#""{long}""#), false),
+            (format!(r#"{{"cut off":"{long}"#), false),
+            ("-1".to_owned(), false),
+        ] {
+            let message =
+                |value: &str| format!("[a: Invalid value: {value}: immutable, b: Invalid value: 0: too small]");
+            assert_eq!(without_long_values(&message(&value)), message(if is_left_out { "…" } else { &value }));
+        }
+    }
+}
