@@ -76,6 +76,6 @@ impl Configuration {
 }
 
 /// The keys in which two versions of a ConfigMap or Secret differ.
-pub(super) fn changed_data(old: &Value, new: &Value) -> Vec<String> {
+fn changed_data(old: &Value, new: &Value) -> Vec<String> {
     ["data", "binaryData", "stringData"].iter().flat_map(|part| changed_fields("", &old[*part], &new[*part])).collect()
 }

@@ -20,7 +20,7 @@ use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, Subject, 
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 
 check_kinds! {
-    NOTHING_CHANGES = "nothing-changes", "the same release changes no Secret and replaces no pod";
+    NOTHING_CHANGES = "nothing-changes", "the same release changes no Secret and replaces no pod", "{finding}";
 }
 
 findings! {

@@ -1,7 +1,8 @@
 //! `release.upgrade`: the deployment is rolled out over the previous release, while clients use what both releases
 //! have.
 
-use super::configuration::{Configuration, changed_data};
+use super::changes::changed_fields;
+use super::configuration::Configuration;
 use super::new_client::{ACCESS_KEPT, DATA_KEPT, check_access};
 use super::{SERVED, SERVED_WITHIN, immutable, stale};
 use crate::workload::{Client, Writers, checks, inferred, pods, start_asking};
@@ -85,7 +86,7 @@ impl ReleaseUpgrade {
         // Admit the clients together with the release's own policies.
         let targets = [ctx.endpoints.to_vec(), inferred::targets(ctx.deployment(), &release.objects)].concat();
         let upgrade = ctx.upgrade_to(&release, pods::policies_of_services(&targets, &policies));
-        let upgrade = if changes_settings(before, &release.objects) { upgrade.even_if_unchanged() } else { upgrade };
+        let upgrade = if changes_anything(before, &release.objects) { upgrade.even_if_unchanged() } else { upgrade };
         let (configuration, snapshot) = (Configuration::read(ctx).await?, ctx.view().snapshot());
         let observe = async {
             let is_up = ctx.check_release(&release, &check(ctx, STEADY_STATE)).await?;
@@ -118,9 +119,11 @@ impl ReleaseUpgrade {
     }
 }
 
-/// Whether a ConfigMap or Secret has other data. Such a release is tested even if it changes no workload.
-fn changes_settings(before: &[Value], after: &[Value]) -> bool {
-    after.iter().any(|new| before.iter().any(|old| name_of(old) == name_of(new) && !changed_data(old, new).is_empty()))
+/// Whether an object is new or differs, such as a ConfigMap or the Job of a migration. Such a release is tested even if it
+/// changes no workload.
+fn changes_anything(before: &[Value], after: &[Value]) -> bool {
+    let is_same = |old: &Value, new: &Value| name_of(old) == name_of(new) && changed_fields("", old, new).is_empty();
+    after.iter().any(|new| !before.iter().any(|old| is_same(old, new)))
 }
 
 fn check_old_pods(ctx: &ScenarioContext, release: &Release) {
@@ -224,6 +227,18 @@ mod tests {
     use super::*;
     use serde_json::json;
     use std::sync::Arc;
+
+    #[test]
+    fn a_release_changes_something_if_any_object_is_new_or_differs() {
+        let job =
+            |name: &str, image: &str| json!({"kind": "Job", "metadata": {"name": name}, "spec": {"image": image}});
+        let before = [job("migrate", "shop:1"), job("seed", "shop:1")];
+        for (after, expected) in
+            [(job("migrate", "shop:1"), false), (job("migrate", "shop:2"), true), (job("other", "shop:1"), true)]
+        {
+            assert_eq!(changes_anything(&before, std::slice::from_ref(&after)), expected, "{after}");
+        }
+    }
 
     #[test]
     fn a_store_that_comes_with_the_release_has_no_clients_before_it() {
