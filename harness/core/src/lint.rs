@@ -3,6 +3,7 @@
 //!
 //! A rule is a file with its findings, and a line in `rules`: see `docs/contributing/adding-a-lint-rule.md`.
 
+mod accounts;
 mod addresses;
 mod autoscalers;
 mod backends;
@@ -17,6 +18,7 @@ mod hostile_tests;
 mod image;
 mod next_release;
 mod nginx;
+mod ownership;
 mod policies;
 mod ports;
 mod quotas;
@@ -64,7 +66,9 @@ fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
         Rule::Workloads(Lint::sub_paths),
         Rule::Workloads(|_, workload| next_release::frozen_versions(workload)),
         Rule::Workloads(|_, workload| Vec::from_iter(next_release::fixed_replicas(workload))),
-        Rule::Objects("StatefulSet", unmounted::claims),
+        Rule::Workloads(unmounted::claims),
+        Rule::Workloads(ownership::unwritable),
+        Rule::Objects("ServiceAccount", accounts::unused),
         Rule::Objects("LimitRange", Lint::limits),
         Rule::Objects("RoleBinding", Lint::binding),
         Rule::Objects("CronJob", Lint::schedule),

@@ -68,12 +68,17 @@ fn mentions(value: &Value, port: u16) -> bool {
     value.to_string().split(|letter: char| !letter.is_ascii_digit()).any(|number| number.parse() == Ok(port))
 }
 
-/// A workload of another release beside one of the Service's own.
+/// A workload of another release beside one of the Service's own. A Service that names no release belongs to the workload of
+/// its name.
 fn other_release(service: &Manifest, selected: &[&Workload<'_>]) -> Option<Problem> {
     RELEASE_LABELS.into_iter().find_map(|label| {
-        let release_of = |it: &Manifest| it.object["metadata"]["labels"][label].as_str().map(str::to_owned);
-        let own = release_of(service)?;
-        let releases = || selected.iter().filter_map(|it| Some((named(it), release_of(it.manifest)?)));
+        let labelled = |it: &Manifest| it.object["metadata"]["labels"][label].as_str().map(str::to_owned);
+        let release_of =
+            |it: &Workload<'_>| labelled(it.manifest).or_else(|| it.labels().get(label).map(|it| (*it).to_owned()));
+        // On pods alone, `release` often tells a canary from the stable version.
+        let namesake = selected.iter().find(|it| it.name == service.name() && label == RELEASE_LABELS[0]);
+        let own = labelled(service).or_else(|| release_of(namesake?))?;
+        let releases = || selected.iter().filter_map(|it| Some((named(it), release_of(it)?)));
         let (workload, release) =
             releases().find(|(_, it)| *it != own).filter(|_| releases().any(|(_, it)| it == own))?;
         Some(Problem::warning(label, SelectsOtherRelease { workload, release, label: label.to_owned() }))
@@ -125,6 +130,26 @@ mod tests {
             let web = workload("Deployment", "web", "one", &server);
             let warnings = warned(&format!("{service}\n---\n{web}\n---\n{other}")).concat();
             assert!(expected.map_or(warnings.is_empty(), |text| warnings.contains(text)), "{target}: {warnings}");
+        }
+    }
+
+    #[test]
+    fn a_service_without_labels_belongs_to_the_release_of_its_namesake() {
+        for (label, other, is_warned) in [
+            ("app.kubernetes.io/instance", "two", true),
+            ("app.kubernetes.io/instance", "one", false),
+            ("release", "canary", false),
+        ] {
+            let workload = |name: &str, release: &str| {
+                let template =
+                    json!({"metadata": {"labels": {"app": "web", label: release}}, "spec": {"containers": [{}]}});
+                json!({"kind": "Deployment", "metadata": {"name": name}, "spec": {"template": template}})
+            };
+            let spec = json!({"selector": {"app": "web"}, "ports": [{"port": 80}]});
+            let service = json!({"kind": "Service", "metadata": {"name": "web"}, "spec": spec});
+            let warnings =
+                warned(&format!("{service}\n---\n{}\n---\n{}", workload("web", "one"), workload("b", other)));
+            assert_eq!(warnings.concat().contains("Deployment b, of the release"), is_warned, "{label} {other}");
         }
     }
 }

@@ -3,6 +3,7 @@
 
 use super::{Lint, has_any, rules_for};
 use crate::manifests::autoscaler::KEDA;
+use crate::manifests::pod_template::service_account;
 use crate::manifests::{Manifest, custom, list};
 use serde::Serialize;
 use serde_json::Value;
@@ -133,14 +134,11 @@ impl<'a> Lint<'a, '_> {
     }
 
     /// Whether the manifests define an account that neither their pods nor their custom resources use.
-    fn is_unused(&self, account: &Value) -> bool {
+    pub(super) fn is_unused(&self, account: &Value) -> bool {
         let name = account["name"].as_str().unwrap_or_default();
         name != "default"
             && self.manifests.of_kind("ServiceAccount").any(|it| it.name() == name)
-            && !self
-                .pods
-                .iter()
-                .any(|pods| ["serviceAccountName", "serviceAccount"].iter().any(|key| pods.spec[key] == name))
+            && !self.pods.iter().any(|pods| service_account(pods.spec) == name)
             && !self.manifests.undefined().any(|custom| custom.name() == name || has(&custom.object["spec"], name))
     }
 
