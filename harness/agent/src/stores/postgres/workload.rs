@@ -20,6 +20,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use gauntlet_core::history::{Operation, OperationGroup, Reply};
+use tokio::sync::Mutex;
 use tokio::time::timeout;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Config as Connection, SimpleQueryMessage};
@@ -59,6 +60,8 @@ pub struct PostgresWorkload {
     pause: Duration,
     op_timeout: Duration,
     verify_timeout: Duration,
+    /// Workers take turns at their first login. With little CPU, logins at the same time all time out, again and again.
+    first_login: Mutex<()>,
 }
 
 impl PostgresWorkload {
@@ -78,6 +81,7 @@ impl PostgresWorkload {
             pause: config.pause(),
             op_timeout: config.op_timeout(),
             verify_timeout: config.verify_timeout(),
+            first_login: Mutex::default(),
         })
     }
 

@@ -15,11 +15,12 @@ use crate::workload::recorder::Completion;
 pub struct Session {
     workload: Arc<PostgresWorkload>,
     client: Option<Client>,
+    has_logged_in: bool,
 }
 
 impl Session {
     pub fn new(workload: Arc<PostgresWorkload>) -> Self {
-        Self { workload, client: None }
+        Self { workload, client: None, has_logged_in: false }
     }
 
     /// The connection, for one operation.
@@ -30,8 +31,12 @@ impl Session {
         if let Some(client) = self.client.take().filter(|client| !client.is_closed()) {
             return Ok(client);
         }
+        let _turn = if self.has_logged_in { None } else { Some(self.workload.first_login.lock().await) };
         match timeout(self.workload.op_timeout, self.workload.connect()).await {
-            Ok(Ok(client)) => Ok(client),
+            Ok(Ok(client)) => {
+                self.has_logged_in = true;
+                Ok(client)
+            }
             Ok(Err(error)) => Err(Completion::failed(with_cause(error).to_string())),
             Err(_) => Err(Completion::failed("the server does not answer")),
         }
