@@ -20,9 +20,8 @@ pub(crate) const WAYS_OUT: [&str; 3] = [
     "or test only the manifests, with a listener in its place: --stand-ins",
 ];
 
-/// What shells and the runtime say of a command or a file that is not there.
-const ABSENT: [&str; 4] =
-    [": not found", "command not found", "executable file not found", "no such file or directory"];
+/// What Bash, the runtime and the C library say of a command or a file that is not there.
+const ABSENT: [&str; 3] = ["command not found", "executable file not found", "no such file or directory"];
 
 /// A problem for each container whose image does not exist.
 pub(crate) fn missing(release: &Release) -> Vec<Problem> {
@@ -124,8 +123,15 @@ impl Failing<'_> {
         let mounts: Vec<&str> =
             list(self.container, "volumeMounts").filter_map(|mount| mount["mountPath"].as_str()).collect();
         let of_image = self.lines.iter().filter(|line| !mounts.iter().any(|path| line.contains(path)));
-        of_image.map(|line| line.to_lowercase()).any(|line| ABSENT.iter().any(|words| line.contains(words)))
+        of_image.map(String::as_str).any(reports_absence)
     }
+}
+
+/// Whether a log line says that a command or a file is not there. Other shells end it with `NAME: not found`, as a client of
+/// HTTP may with the status in place of the name.
+fn reports_absence(line: &str) -> bool {
+    let name = line.trim_end().strip_suffix(": not found");
+    name.is_some_and(|name| !name.ends_with("404")) || ABSENT.iter().any(|words| line.to_lowercase().contains(words))
 }
 
 #[cfg(test)]
@@ -148,6 +154,8 @@ mod tests {
             (&packaged(Some("offline")), "sh: gosu: not found", None, Some("lacks a command")),
             (&packaged(Some("offline")), "/settings/a.conf: No such file or directory", None, None),
             (&packaged(Some("offline")), "bad directive", None, None),
+            (&packaged(Some("offline")), "ERROR 404: Not Found.", None, None),
+            (&packaged(Some("offline")), "status 404: not found", None, None),
             (&packaged(None), "sh: gosu: not found", Some("login.example"), None),
         ] {
             let (lines, missed_hosts) = (&[line.to_owned()], &Vec::from_iter(host.map(str::to_owned)));

@@ -265,8 +265,11 @@ impl Workload {
         }
         if self.kind == "Pod" {
             let status = find(&snapshot.pods, self.place())?.status.as_ref()?;
-            let message =
-                status.message.clone().or_else(|| status.reason.clone()).unwrap_or_else(|| "it ended".to_owned());
+            let containers = status.init_container_statuses.iter().chain(&status.container_statuses).flatten();
+            let mut codes = containers.filter_map(|it| Some(it.state.as_ref()?.terminated.as_ref()?.exit_code));
+            let exit = codes.find(|code| *code != 0).map(|code| format!("exit code {code}"));
+            let message = status.message.clone().or_else(|| status.reason.clone()).or(exit);
+            let message = message.unwrap_or_else(|| "it ended".to_owned());
             return (status.phase.as_deref() == Some("Failed")).then_some(StartupCause::JobFailed { message });
         }
         let deployment = (self.kind == "Deployment").then(|| find(&snapshot.deployments, self.place()))??;
