@@ -53,7 +53,15 @@ struct Use<'a> {
     name: &'a str,
     /// `None` stands for all.
     key: Option<&'a str>,
+    /// Keys that have no effect.
+    overridden: Vec<&'a str>,
     through: Through,
+}
+
+impl Use<'_> {
+    fn reads(&self, key: &str) -> bool {
+        self.key.is_none_or(|own| own == key) && !self.overridden.contains(&key)
+    }
 }
 
 /// Whether a pod of the workload from `before` still runs.
@@ -81,9 +89,10 @@ fn of_workload(check: &Check, workload: &Workload, before: &Configuration, now: 
         return vec![];
     }
     let mut stale: BTreeMap<(Through, String), BTreeSet<String>> = BTreeMap::new();
-    for Use { kind, name, key, through } in uses(&object["spec"]["template"]["spec"]) {
+    for used in uses(&object["spec"]["template"]["spec"]) {
+        let Use { kind, name, through, .. } = used;
         let changed = before.changed_keys(now, [kind, &workload.namespace, name]);
-        for changed in changed.into_iter().filter(|changed| key.is_none_or(|key| key == changed.as_str())) {
+        for changed in changed.into_iter().filter(|key| used.reads(key)) {
             stale.entry((through, format!("{kind} {name}"))).or_default().insert(changed);
         }
     }
@@ -112,10 +121,11 @@ fn uses(spec: &Value) -> Vec<Use<'_>> {
         for (kind, one, all) in
             [("ConfigMap", "configMapKeyRef", "configMapRef"), ("Secret", "secretKeyRef", "secretRef")]
         {
-            let single = list(container, "env").map(|variable| &variable["valueFrom"][one]);
-            for source in single.chain(list(container, "envFrom").map(|source| &source[all])) {
+            let single = list(container, "env").map(|variable| (&variable["valueFrom"][one], vec![]));
+            let whole = list(container, "envFrom").map(|import| (&import[all], overridden(container, import)));
+            for (source, overridden) in single.chain(whole) {
                 let (key, through) = (source["key"].as_str(), Through::Variable);
-                uses.extend(source["name"].as_str().map(|name| Use { kind, name, key, through }));
+                uses.extend(source["name"].as_str().map(|name| Use { kind, name, key, overridden, through }));
             }
         }
     }
@@ -124,12 +134,21 @@ fn uses(spec: &Value) -> Vec<Use<'_>> {
             for part in list(&volume["projected"], "sources").chain([volume]) {
                 for (kind, source) in [("ConfigMap", &part["configMap"]), ("Secret", &part["secret"])] {
                     let Some(name) = source["name"].as_str().or(source["secretName"].as_str()) else { continue };
-                    uses.extend(keys_at(source, path).into_iter().map(|key| Use { kind, name, key, through }));
+                    let of_key = |key| Use { kind, name, key, overridden: vec![], through };
+                    uses.extend(keys_at(source, path).into_iter().map(of_key));
                 }
             }
         }
     }
     uses
+}
+
+/// The keys of an entry of `envFrom` whose variables `env` sets too, and so wins, without referring to them.
+fn overridden<'a>(container: &'a Value, import: &Value) -> Vec<&'a str> {
+    let values = || list(container, "env").filter_map(|variable| variable["value"].as_str());
+    let names = list(container, "env").filter_map(|variable| variable["name"].as_str());
+    let replaced = names.filter(|name| !values().any(|value| value.contains(&format!("$({name})"))));
+    replaced.filter_map(|name| name.strip_prefix(import["prefix"].as_str().unwrap_or_default())).collect()
 }
 
 /// The mounts of a volume that may miss a change, each with its `subPath`.
@@ -189,6 +208,10 @@ mod tests {
     fn a_change_is_missed_by_pods_that_read_its_key_once() {
         let variable = |key| json!({"env": [{"valueFrom": {"configMapKeyRef": {"name": "web", "key": key}}}]});
         let mount = |name: &str, path: Option<&str>| json!({"volumeMounts": [{"name": name, "subPath": path}]});
+        let overriding = |prefix: &str, value: &str| {
+            let imports = json!([{"prefix": prefix, "configMapRef": {"name": "web"}}]);
+            json!({"envFrom": imports, "env": [{"name": "a", "value": value}]})
+        };
         let renamed = json!({"configMap": {"name": "web", "items": [{"key": "a", "path": "etc/x"}]}});
         let volumes = json!([{"name": "all", "configMap": {"name": "web"}}, {"name": "some", "projected": {"sources": [renamed]}}]);
         for (mut spec, expected) in [
@@ -196,6 +219,9 @@ mod tests {
             (json!({"containers": [variable("b")]}), Held),
             (json!({"containers": [{"envFrom": [{"configMapRef": {"name": "web"}}]}]}), Broken),
             (json!({"containers": [{"envFrom": [{"secretRef": {"name": "web"}}]}]}), Held),
+            (json!({"containers": [overriding("", "fixed")]}), Held),
+            (json!({"containers": [overriding("", "$(a)/more")]}), Broken),
+            (json!({"containers": [overriding("WEB_", "fixed")]}), Broken),
             (json!({"containers": [mount("all", Some("a"))]}), Broken),
             (json!({"containers": [mount("all", Some("b"))]}), Held),
             (json!({"containers": [mount("some", Some("etc"))]}), Broken),
