@@ -68,6 +68,7 @@ fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
         Rule::Workloads(|_, workload| Vec::from_iter(next_release::fixed_replicas(workload))),
         Rule::Workloads(unmounted::claims),
         Rule::Workloads(ownership::unwritable),
+        Rule::Objects("PersistentVolumeClaim", unmounted::unused),
         Rule::Objects("ServiceAccount", accounts::unused),
         Rule::Objects("LimitRange", Lint::limits),
         Rule::Objects("RoleBinding", Lint::binding),

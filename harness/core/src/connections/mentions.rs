@@ -10,8 +10,23 @@ use std::collections::BTreeMap;
 const OF_HOSTS: [&str; 4] = ["host", "hosts", "addr", "address"];
 
 /// Endings of the names of settings whose value is an address if it has a port.
-const OF_ADDRESSES: [&str; 11] =
-    ["url", "urls", "uri", "endpoint", "endpoints", "server", "servers", "broker", "brokers", "addresses", "hostname"];
+const OF_ADDRESSES: [&str; 15] = [
+    "url",
+    "urls",
+    "uri",
+    "endpoint",
+    "endpoints",
+    "server",
+    "servers",
+    "broker",
+    "brokers",
+    "addresses",
+    "hostname",
+    "upstream",
+    "upstreams",
+    "backend",
+    "backends",
+];
 
 /// Parts of the names of settings whose value is not called.
 const NOT_CALLED: [&str; 20] = [
@@ -62,8 +77,11 @@ pub(super) fn of(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Ment
         variables.extend(names.map(|name| (name.to_owned(), workload.namespace.to_owned())));
         for (name, value) in variables.iter().filter(|(name, _)| !is_disabled(name, &variables)) {
             let may_be_shared = !list(container, "env").any(|it| it["name"] == *name);
-            let (setting, port) = (format!("variable {name}"), port_beside(name, &variables));
-            let mentions = in_line(name, &expanded(value, &variables), port, &setting);
+            let (setting, value) = (format!("variable {name}"), expanded(value, &variables));
+            let mentions = match in_connection_string(&value) {
+                Some((host, port)) => Vec::from_iter(mention(host, Some(port), true, true, &setting)),
+                None => in_line(name, &value, port_beside(name, &variables), &setting),
+            };
             found.extend(mentions.into_iter().map(|it| Mention { may_be_shared, ..it }));
         }
         let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(Value::as_str);
@@ -115,6 +133,16 @@ fn port_beside(name: &str, variables: &BTreeMap<String, String>) -> Option<u16> 
     // `PORT` alone is where the program listens.
     let stem = endings.iter().find_map(|ending| name.strip_suffix(ending)).filter(|stem| !stem.is_empty())?;
     ["PORT", "PORT_NUMBER"].iter().find_map(|ending| variables.get(&format!("{stem}{ending}"))?.parse().ok())
+}
+
+/// The server in a connection string that is no URL: `host=db port=5432` of libpq and ADO.NET, or `@tcp(db:3306)/` of Go's
+/// MySQL driver.
+fn in_connection_string(text: &str) -> Option<(&str, u16)> {
+    let pairs = || address::words(text).filter_map(|word| word.split_once('='));
+    let value_of = |keys: &[&str]| Some(pairs().find(|(key, _)| keys.iter().any(|it| key.eq_ignore_ascii_case(it)))?.1);
+    let of_go = || text.split_once("tcp(")?.1.split_once(')')?.0.split_once(':');
+    let (host, port) = value_of(&["host", "server"]).zip(value_of(&["port"])).or_else(of_go)?;
+    Some((host, port.parse().ok()?))
 }
 
 /// Whether `TRACING_ENABLED`, `ENABLE_TRACING` or `TRACING` is off, for `TRACING_URL`.

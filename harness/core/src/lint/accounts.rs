@@ -18,6 +18,13 @@ pub(super) fn unused(lint: &Lint<'_, '_>, account: &Manifest) -> Vec<(Expectatio
     if !lint.is_unused(&account.object["metadata"]) || bindings(account.name()) <= bindings("default") {
         return vec![];
     }
+    // A long-lived token is for a client outside of the cluster.
+    let is_its_token = |secret: &Manifest| {
+        secret.object["metadata"]["annotations"]["kubernetes.io/service-account.name"] == account.name()
+    };
+    if lint.manifests.of_kind("Secret").any(is_its_token) {
+        return vec![];
+    }
     let is_meant = |workload: &&Workload<'_>| {
         (workload.namespace, service_account(workload.spec())) == (account.namespace(), "default")
             && workload.name.starts_with(account.name())
@@ -51,8 +58,12 @@ mod tests {
                 json!({"kind": "RoleBinding", "metadata": {"name": "b"}, "roleRef": {"kind": "ClusterRole", "name": "view"},
                     "subjects": [{"kind": "ServiceAccount", "name": bound}]}),
             ];
-            let warnings = warned(&objects.map(|object| object.to_string()).join("\n---\n")).concat();
+            let text = objects.map(|object| object.to_string()).join("\n---\n");
+            let warnings = warned(&text).concat();
             assert_eq!(warnings.contains("no pod uses it"), expected, "{workload} {pod} {bound}");
+            let annotations = json!({"kubernetes.io/service-account.name": "sync"});
+            let token = json!({"kind": "Secret", "metadata": {"name": "token", "annotations": annotations}});
+            assert!(!warned(&format!("{text}\n---\n{token}")).concat().contains("no pod uses it"));
         }
     }
 }
