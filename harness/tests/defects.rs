@@ -2,8 +2,7 @@
 //! `defects/` has others.
 //!
 //! A line of a folder's `index.tsv` has four columns: the name of a subfolder; the arguments, with `{}` for `before` or `after`;
-//! a pattern that names the defect in the output; and `found` or `missed`. A fixed version must pass in either case. A line
-//! that ends in `unmeasured` is no test yet.
+//! a pattern that names the defect in the output; and `found` or `missed`. A fixed version must pass in either case.
 
 #[allow(dead_code)] // not every function is used here
 mod support;
@@ -65,7 +64,7 @@ fn trials(collection: &str) -> Vec<Trial> {
         })
     };
     let index = std::fs::read_to_string(folder.join("index.tsv")).expect("the index is there");
-    index.lines().filter(|line| !line.ends_with("\tunmeasured")).map(trial).collect()
+    index.lines().map(trial).collect()
 }
 
 fn main() -> ExitCode {
