@@ -5,6 +5,7 @@ use crate::ready::{counts, find, is_finished, is_ready, is_run_by, job_condition
 use crate::view::Snapshot;
 use gauntlet_core::duration::micros;
 use gauntlet_core::startup::StartupCause;
+use k8s_openapi::api::apps::v1::StatefulSetSpec;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, PodSpec};
 use kube::ResourceExt;
 use serde_json::Value;
@@ -227,7 +228,8 @@ impl Workload {
             _ => of(None, None, cause),
         });
         let pods = || self.pods(snapshot).filter(|pod| !is_ready(pod) && !is_finished(pod));
-        let specs = self.template(snapshot).into_iter().chain(pods().filter_map(|pod| pod.spec.as_ref()));
+        let template = self.template(snapshot);
+        let specs = template.iter().chain(pods().filter_map(|pod| pod.spec.as_ref()));
         let missing: BTreeSet<String> = specs.flat_map(|spec| existing.missing(&self.namespace, spec)).collect();
         if !missing.is_empty() {
             // Any other problem is a consequence of the missing objects.
@@ -287,20 +289,30 @@ impl Workload {
     }
 
     /// The workload's pod template, for a workload that cannot even create its pods.
-    fn template<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a PodSpec> {
+    fn template(&self, snapshot: &Snapshot) -> Option<PodSpec> {
         let place = self.place();
         match self.kind.as_str() {
-            "Deployment" => find(&snapshot.deployments, place)?.spec.as_ref()?.template.spec.as_ref(),
-            "StatefulSet" => find(&snapshot.stateful_sets, place)?.spec.as_ref()?.template.spec.as_ref(),
-            "DaemonSet" => find(&snapshot.daemon_sets, place)?.spec.as_ref()?.template.spec.as_ref(),
-            "ReplicaSet" => find(&snapshot.replica_sets, place)?.spec.as_ref()?.template.as_ref()?.spec.as_ref(),
+            "Deployment" => find(&snapshot.deployments, place)?.spec.as_ref()?.template.spec.clone(),
+            "StatefulSet" => without_claimed_volumes(find(&snapshot.stateful_sets, place)?.spec.as_ref()?),
+            "DaemonSet" => find(&snapshot.daemon_sets, place)?.spec.as_ref()?.template.spec.clone(),
+            "ReplicaSet" => find(&snapshot.replica_sets, place)?.spec.as_ref()?.template.as_ref()?.spec.clone(),
             "ReplicationController" => {
-                find(&snapshot.replication_controllers, place)?.spec.as_ref()?.template.as_ref()?.spec.as_ref()
+                find(&snapshot.replication_controllers, place)?.spec.as_ref()?.template.as_ref()?.spec.clone()
             }
-            "Job" => find(&snapshot.jobs, place)?.spec.as_ref()?.template.spec.as_ref(),
+            "Job" => find(&snapshot.jobs, place)?.spec.as_ref()?.template.spec.clone(),
             _ => None,
         }
     }
+}
+
+/// The pods of a StatefulSet without the volumes that its controller replaces: those with the name of a claim template.
+pub(super) fn without_claimed_volumes(set: &StatefulSetSpec) -> Option<PodSpec> {
+    let mut pods = set.template.spec.clone()?;
+    let is_claimed = |name: &str| set.volume_claim_templates.iter().flatten().any(|claim| claim.name_any() == name);
+    if let Some(volumes) = &mut pods.volumes {
+        volumes.retain(|volume| !is_claimed(&volume.name));
+    }
+    Some(pods)
 }
 
 pub(super) fn has_succeeded(pod: &Pod) -> bool {

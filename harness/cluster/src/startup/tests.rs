@@ -399,3 +399,12 @@ fn a_crash_is_certain_only_once_a_job_that_is_retried_keeps_failing_too() {
     let succeeds = |at| if at < 76 { Migration::Failed(failed(at)) } else { Migration::Complete };
     assert_eq!(fails_at(&job, succeeds), Some(150));
 }
+
+#[test]
+fn a_volume_with_the_name_of_a_claim_template_needs_no_claim_of_its_own() {
+    let volume = |name: &str| json!({"name": name, "persistentVolumeClaim": {"claimName": name}});
+    let set = json!({"selector": {}, "volumeClaimTemplates": [{"metadata": {"name": "data"}}],
+        "template": {"spec": {"containers": [], "volumes": [volume("data"), volume("shared")]}}});
+    let pods = super::problems::without_claimed_volumes(&serde_json::from_value(set).unwrap()).unwrap();
+    assert_eq!(json!(pods.volumes), json!([volume("shared")]));
+}
