@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 const OF_HOSTS: [&str; 4] = ["host", "hosts", "addr", "address"];
 
 /// Endings of the names of settings whose value is an address if it has a port.
-const OF_ADDRESSES: [&str; 15] = [
+const OF_ADDRESSES: [&str; 13] = [
     "url",
     "urls",
     "uri",
@@ -24,8 +24,6 @@ const OF_ADDRESSES: [&str; 15] = [
     "hostname",
     "upstream",
     "upstreams",
-    "backend",
-    "backends",
 ];
 
 /// Parts of the names of settings whose value is not called.
@@ -78,10 +76,11 @@ pub(super) fn of(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Ment
         for (name, value) in variables.iter().filter(|(name, _)| !is_disabled(name, &variables)) {
             let may_be_shared = !list(container, "env").any(|it| it["name"] == *name);
             let (setting, value) = (format!("variable {name}"), expanded(value, &variables));
-            let mentions = match in_connection_string(&value) {
-                Some((host, port)) => Vec::from_iter(mention(host, Some(port), true, true, &setting)),
-                None => in_line(name, &value, port_beside(name, &variables), &setting),
-            };
+            let mut mentions = in_line(name, &value, port_beside(name, &variables), &setting);
+            if let Some((host, port)) = in_connection_string(&value).filter(|_| may_be_called(&name.to_lowercase())) {
+                mentions.retain(|it| it.host != host || it.port.is_some());
+                mentions.extend(mention(host, Some(port), true, true, &setting));
+            }
             found.extend(mentions.into_iter().map(|it| Mention { may_be_shared, ..it }));
         }
         let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(Value::as_str);
@@ -145,6 +144,11 @@ fn in_connection_string(text: &str) -> Option<(&str, u16)> {
     Some((host, port.parse().ok()?))
 }
 
+/// Whether the value of a setting with this name, in lower case, may be called.
+fn may_be_called(name: &str) -> bool {
+    !NOT_CALLED.iter().any(|part| name.contains(part))
+}
+
 /// Whether `TRACING_ENABLED`, `ENABLE_TRACING` or `TRACING` is off, for `TRACING_URL`.
 fn is_disabled(name: &str, variables: &BTreeMap<String, String>) -> bool {
     let off =
@@ -171,7 +175,7 @@ fn in_line(name: &str, line: &str, port: Option<u16>, setting: &str) -> Vec<Ment
         if !named.is_empty() {
             (key, is_first) = (format!("{name} {named}").to_lowercase(), true);
         }
-        if !value.is_empty() && !NOT_CALLED.iter().any(|part| key.contains(part)) {
+        if !value.is_empty() && may_be_called(&key) {
             let has = |endings: &[&str]| endings.iter().any(|it| key.trim_end_matches(['=', ':']).ends_with(it));
             let is_host = std::mem::take(&mut is_first) && (has(&OF_HOSTS) || port.is_some());
             found.extend(mention(value, port, is_host, has(&OF_HOSTS) || has(&OF_ADDRESSES), setting));
