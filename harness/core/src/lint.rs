@@ -269,6 +269,11 @@ fn rules_for<'a>(role: &'a Manifest, verbs: &'a [&str], resources: &'a [&str]) -
     list(&role.object, "rules").filter(move |rule| is_role && is_for(rule))
 }
 
+/// Whether a name is `other`, or continues it after a hyphen.
+fn is_named_after(name: &str, other: &str) -> bool {
+    name.strip_prefix(other).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
+}
+
 fn has_any(rule: &Value, key: &str, any: &[&str]) -> bool {
     list(rule, key).any(|it| any.iter().any(|known| *it == **known))
 }

@@ -1,6 +1,6 @@
 //! ServiceAccounts that have roles and are named after a workload, which runs without them.
 
-use super::{Lint, Problem};
+use super::{Lint, Problem, is_named_after};
 use crate::expectation::{Expectation, REFERS};
 use crate::findings;
 use crate::manifests::pod_template::service_account;
@@ -27,7 +27,7 @@ pub(super) fn unused(lint: &Lint<'_, '_>, account: &Manifest) -> Vec<(Expectatio
     }
     let is_meant = |workload: &&Workload<'_>| {
         (workload.namespace, service_account(workload.spec())) == (account.namespace(), "default")
-            && workload.name.starts_with(account.name())
+            && is_named_after(workload.name, account.name())
             && workload.spec()["automountServiceAccountToken"] != false
     };
     let meant = lint.manifests.workloads.iter().filter(is_meant).min_by_key(|workload| workload.name.len());
@@ -49,6 +49,7 @@ mod tests {
             ("sync", json!({"automountServiceAccountToken": false}), "sync", false),
             ("sync", json!({}), "other", false),
             ("web", json!({}), "sync", false),
+            ("synchronizer", json!({}), "sync", false),
         ] {
             let mut template = json!({"metadata": {"labels": {"app": "a"}}, "spec": pod});
             template["spec"]["containers"] = json!([{"name": "a"}]);

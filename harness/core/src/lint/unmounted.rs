@@ -1,6 +1,6 @@
 //! Volume claims that are meant for a workload, and that none of its containers uses.
 
-use super::{Lint, Problem};
+use super::{Lint, Problem, is_named_after};
 use crate::expectation::{Expectation, KEEPS_DATA};
 use crate::findings;
 use crate::manifests::workload::Workload;
@@ -36,7 +36,7 @@ pub(super) fn unused(lint: &Lint<'_, '_>, claim: &Manifest) -> Vec<(Expectation,
     let is_meant = |workload: &&Workload<'_>| {
         let has_claims = list(&workload.manifest.object["spec"], "volumeClaimTemplates").next().is_some()
             || list(workload.spec(), "volumes").any(|it| it["persistentVolumeClaim"].is_object());
-        let is_namesake = workload.namespace == claim.namespace() && claim.name().starts_with(workload.name);
+        let is_namesake = workload.namespace == claim.namespace() && is_named_after(claim.name(), workload.name);
         is_namesake && workload.is_serving() && !has_claims
     };
     let meant = lint.manifests.workloads.iter().filter(is_meant).max_by_key(|workload| workload.name.len());
@@ -94,6 +94,7 @@ mod tests {
             ("db-restored", mounted, "", false),
             ("db-data", json!([]), "db-data", false),
             ("exports", json!([]), "", false),
+            ("dbt-data", json!([]), "", false),
         ] {
             let pod = json!({"metadata": {"labels": {"app": "db"}}, "spec": {"containers": [{}], "volumes": volumes}});
             let objects = [
