@@ -20,8 +20,10 @@ pub enum Capability {
     StopControlPlane,
     /// Delay, drop or rate-limit a node's egress traffic.
     NodeNetwork,
-    /// Cut, drop or rate-limit the traffic between pods and nodes, and delay traffic between pods.
+    /// Cut, refuse, reset, drop or rate-limit the traffic between pods and nodes.
     ShapeNetwork,
+    /// Delay the traffic between pods.
+    DelayTraffic,
     /// Enforce NetworkPolicies. On clusters without this capability, only a probe shows whether they are enforced.
     EnforcePolicies,
     /// Cordon and drain nodes without affecting anything but the system under test.
@@ -38,6 +40,8 @@ pub enum Capability {
     ReviewAccess,
     /// Create claims, and inspect and change their volumes.
     MakeVolumes,
+    /// Leave no room on a volume, without affecting any other.
+    FillVolumes,
 }
 
 impl fmt::Display for Capability {
@@ -58,6 +62,8 @@ impl fmt::Display for Capability {
             Self::MeasureProcessors => "measure-processors",
             Self::ReviewAccess => "review-access",
             Self::MakeVolumes => "make-volumes",
+            Self::DelayTraffic => "delay-traffic",
+            Self::FillVolumes => "fill-volumes",
         })
     }
 }

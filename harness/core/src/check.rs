@@ -218,6 +218,11 @@ impl Situation {
         Self::own(kind, during, after, true)
     }
 
+    /// As [`Self::unplanned`], with words that name what the fault hit.
+    pub fn described(kind: &'static str, during: String, after: String) -> Self {
+        Self::Own(OwnSituation { kind: kind.into(), during: during.into(), after: after.into(), planned: false })
+    }
+
     const fn own(kind: &'static str, during: &'static str, after: &'static str, planned: bool) -> Self {
         Self::Own(OwnSituation {
             kind: Cow::Borrowed(kind),

@@ -214,8 +214,64 @@ pub const SPREADS: Expectation = Expectation {
     page: "concepts/scheduling-eviction/topology-spread-constraints/",
 };
 
+pub const KEEPS_RECORDS: Expectation = Expectation {
+    id: "http.keeps-records",
+    says: "What an API has acknowledged can be read back, once and unchanged",
+    reason: "A client that gets a status of success does not send its data again",
+    reference: "RFC 9110, HTTP Semantics, Successful 2xx",
+    page: "https://www.rfc-editor.org/rfc/rfc9110#name-successful-2xx",
+};
+
+pub const OUTLASTS_DEPENDENCIES: Expectation = Expectation {
+    id: "kubernetes.outlasts-dependencies",
+    says: "A workload is not restarted while a dependency is away, and recovers by itself",
+    reason: "A restart does not bring the dependency back, and all callers restart at once",
+    reference: "Kubernetes documentation, Liveness, Readiness, and Startup Probes",
+    page: "concepts/configuration/liveness-readiness-startup-probes/",
+};
+
+pub const BOUNDS_REQUESTS: Expectation = Expectation {
+    id: "http.bounds-requests",
+    says: "Requests end while a dependency is slow, and are as fast as before afterwards",
+    reason: "Requests without a deadline hold threads and connections until the caller fails too",
+    reference: "Site Reliability Engineering, Addressing Cascading Failures",
+    page: "https://sre.google/sre-book/addressing-cascading-failures/",
+};
+
+pub const OUTLASTS_DNS: Expectation = Expectation {
+    id: "kubernetes.outlasts-dns",
+    says: "Workloads recover by themselves after names did not resolve",
+    reason: "DNS is a workload like any other, and pods also start while it is away",
+    reference: "Kubernetes documentation, DNS for Services and Pods",
+    page: "concepts/services-networking/dns-pod-service/",
+};
+
+pub const HAS_ONE_PRIMARY: Expectation = Expectation {
+    id: "store.has-one-primary",
+    says: "A replicated store returns to one primary, and loses no more than its settings allow",
+    reason: "Two primaries accept different writes, and those of one are discarded",
+    reference: "Redis documentation, Sentinel, Consistency under partitions",
+    page: "https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/#consistency-under-partitions",
+};
+
+pub const RENEWS_CERTIFICATES: Expectation = Expectation {
+    id: "kubernetes.renews-certificates",
+    says: "Servers present a renewed certificate, without an interruption",
+    reason: "Kubernetes updates the files of a Secret, but a server that does not read them again goes on until its certificate expires",
+    reference: "Kubernetes documentation, Secrets, Using Secrets as files",
+    page: "concepts/configuration/secret/#using-secrets-as-files-from-a-pod",
+};
+
+pub const OUTLASTS_FULL_VOLUME: Expectation = Expectation {
+    id: "store.outlasts-full-volume",
+    says: "Writes to a full volume fail with an error, and succeed once it has room again",
+    reason: "Volumes are expanded while their pods run, and no controller restarts a pod for that",
+    reference: "Kubernetes documentation, Expanding Persistent Volumes Claims",
+    page: "concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims",
+};
+
 /// All expectations.
-pub const ALL: [Expectation; 25] = [
+pub const ALL: [Expectation; 32] = [
     ACCEPTED,
     REFERS,
     STARTS,
@@ -241,6 +297,13 @@ pub const ALL: [Expectation; 25] = [
     SERVES,
     SPREADS,
     HELM,
+    KEEPS_RECORDS,
+    OUTLASTS_DEPENDENCIES,
+    BOUNDS_REQUESTS,
+    OUTLASTS_DNS,
+    HAS_ONE_PRIMARY,
+    RENEWS_CERTIFICATES,
+    OUTLASTS_FULL_VOLUME,
 ];
 
 impl Expectation {

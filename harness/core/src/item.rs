@@ -38,6 +38,8 @@ pub enum Item {
     /// A consumer of a stream.
     Consumer { name: String },
 
+    /// A record of an HTTP API, by its id.
+    Record { id: String },
     /// An accepted job.
     Job { id: String },
     /// The completion of a job.
@@ -85,6 +87,7 @@ impl fmt::Display for Item {
             Self::MessageAt { sequence } => format!("message {sequence}"),
             Self::Sequence { sequence } => format!("sequence {sequence}"),
             Self::Consumer { name } => format!("consumer {name}"),
+            Self::Record { id } => format!("record {id}"),
             Self::Job { id } => format!("job {id}"),
             Self::JobEnd { id } => format!("the end of job {id}"),
             Self::SharedJobId { id } => format!("id {id} given to different submissions"),

@@ -17,12 +17,14 @@ pub enum ClusterNeed {
     Zones,
     /// A cluster of its own, with the release on it that is to be upgraded.
     PreviousRelease,
+    /// A cluster of its own, on which each volume is a file system that can be filled.
+    SeparateVolumes,
 }
 
 impl ClusterNeed {
     /// Whether the cluster must be created for the scenario and cannot be reused by others.
     pub fn is_particular(self) -> bool {
-        matches!(self, Self::Zones | Self::PreviousRelease)
+        matches!(self, Self::Zones | Self::PreviousRelease | Self::SeparateVolumes)
     }
 }
 
@@ -43,6 +45,8 @@ pub struct Info {
     pub is_smoke_test: bool,
     /// Runs without a contract, which should finish within minutes, omit it unless it is selected.
     pub takes_long: bool,
+    /// Runs with a contract omit it unless it is selected, or judges one of their promises.
+    pub is_optional: bool,
     /// It starts jobs of the deployment that may change something outside of it. Runs on an existing cluster omit it unless it
     /// is selected.
     pub may_reach_outside: bool,
@@ -65,6 +69,7 @@ impl Info {
         needs_contract: true,
         is_smoke_test: false,
         takes_long: false,
+        is_optional: false,
         may_reach_outside: false,
         disturbs_nothing: false,
         migrates: false,

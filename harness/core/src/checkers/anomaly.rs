@@ -35,6 +35,10 @@ pub enum Anomaly {
         found: Option<u64>,
         at_us: u64,
     },
+    /// Missing at `at_us`, so long after its acknowledgement, though it is there in the end.
+    NotVisible { what: Item, after_us: u64, at_us: u64 },
+    /// Read with another value than the one that was written.
+    WrongValue { what: Item, written: String, found: String },
     /// The total of all accounts was wrong: a transfer was partly applied.
     WrongTotal { expected: i64, total: i64, at_us: u64 },
     /// In the stream, but never delivered to its consumer.
@@ -65,6 +69,7 @@ pub enum AnomalyKind {
     Redelivered,
     FloorWentBack,
     StaleRead,
+    WrongValue,
     WrongTotal,
     Phantom,
 }
@@ -77,7 +82,8 @@ impl Anomaly {
             Self::Duplicate { .. } => AnomalyKind::Duplicate,
             Self::Reordered { .. } => AnomalyKind::Reordered,
             Self::AckedWithoutQuorum { .. } => AnomalyKind::AckedWithoutQuorum,
-            Self::StaleRead { .. } => AnomalyKind::StaleRead,
+            Self::StaleRead { .. } | Self::NotVisible { .. } => AnomalyKind::StaleRead,
+            Self::WrongValue { .. } => AnomalyKind::WrongValue,
             Self::WrongTotal { .. } => AnomalyKind::WrongTotal,
             Self::Undelivered { .. } => AnomalyKind::Undelivered,
             Self::Redelivered { .. } => AnomalyKind::Redelivered,
@@ -100,10 +106,12 @@ impl Anomaly {
             | Self::Redelivered { at_us, .. }
             | Self::FloorWentBack { at_us, .. }
             | Self::StaleRead { at_us, .. }
+            | Self::NotVisible { at_us, .. }
             | Self::WrongTotal { at_us, .. }
             | Self::RepeatedRun { at_us, .. } => Some(*at_us),
             Self::Phantom { .. }
             | Self::Duplicate { .. }
+            | Self::WrongValue { .. }
             | Self::Reordered { .. }
             | Self::Undelivered { .. }
             | Self::NotEnded { .. } => None,
@@ -151,6 +159,8 @@ pub enum Shortfall {
     NotReadToEnd { what: Item },
     /// `count` acknowledged writes were not read back.
     NotReadBack { count: u64 },
+    /// `count` records that can be read are not in the list, which so cannot show that they are there once.
+    NotListed { count: u64 },
     /// An accepted job whose state was not queried afterwards.
     NotLookedUp { job: String },
     /// Every accepted job was lost, so none can show whether it ran twice.

@@ -5,6 +5,7 @@
 //! - [`nats_consumer`]: deliveries to a durable consumer against its acknowledgements.
 //! - [`jobs`]: accepted jobs against their final states; [`job_runs`]: unnecessary reruns of a job.
 //! - [`writes`]: acknowledged writes against the values read back.
+//! - [`records`]: records that an HTTP API acknowledged against what it returns and lists.
 //! - [`revisions`]: writes to etcd against the revisions in which they were read.
 //! - [`registers`]: PostgreSQL reads against earlier acknowledged writes; [`transfers`]: the sum of all accounts.
 //! - [`availability`]: the longest time without a success, overall and per group.
@@ -23,6 +24,7 @@ pub mod jobs;
 pub mod latency;
 pub mod nats;
 pub mod nats_consumer;
+pub mod records;
 pub mod registers;
 pub mod revisions;
 pub mod sentences;

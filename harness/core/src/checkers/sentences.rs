@@ -3,7 +3,7 @@
 use super::{Anomalies, Anomaly, AnomalyKind, Counted, Shortfall};
 use crate::finding::Finding;
 use crate::findings;
-use crate::words::count;
+use crate::words::{count, milliseconds};
 
 findings! {
     /// Too little was observed for a conclusion.
@@ -42,6 +42,10 @@ fn anomaly(anomaly: &Anomaly) -> String {
         Anomaly::StaleRead { what, confirmed, found: None, .. } => {
             format!("{what} was missing after version {confirmed} was acknowledged")
         }
+        Anomaly::NotVisible { what, after_us, .. } => {
+            format!("{what} was not found {} after it was acknowledged", milliseconds(*after_us))
+        }
+        Anomaly::WrongValue { what, written, found } => format!("{what} was written as {written} and read as {found}"),
         Anomaly::WrongTotal { expected, total, .. } => {
             format!("the account balances sum to {total}, expected {expected}")
         }
@@ -105,6 +109,7 @@ fn verb(kind: AnomalyKind, found: u64) -> &'static str {
         (AnomalyKind::FloorWentBack, _) => "times the consumer's ack floor went back",
         (AnomalyKind::StaleRead, 1) => "was stale",
         (AnomalyKind::StaleRead, _) => "were stale",
+        (AnomalyKind::WrongValue, _) => "had a wrong value",
         (AnomalyKind::WrongTotal, _) => "had a wrong sum",
         (AnomalyKind::Phantom, 1) => "more was found that no client sent",
         (AnomalyKind::Phantom, _) => "more were found that no client sent",
@@ -139,6 +144,9 @@ fn shortfall(shortfall: &Shortfall) -> String {
         }
         Shortfall::NotReadToEnd { what } => format!("the final state of {} was not read completely", what.as_a_whole()),
         Shortfall::NotReadBack { count: n } => format!("{} acknowledged writes were not read back", count(*n)),
+        Shortfall::NotListed { count: n } => {
+            format!("`list` lacks {} records that can be read; it may need {{page}} or {{value}}", count(*n))
+        }
         Shortfall::NotLookedUp { job } => format!("job {job} was accepted but its final state was not read"),
         Shortfall::NoJobLeft { accepted } => {
             format!("every accepted job ({}) was lost, so none could be checked", count(*accepted))

@@ -1,7 +1,7 @@
 //! The inputs from which check results are computed. Times are in microseconds since 1970.
 
 use super::disruption::{Drain, Evictions, Quorum, SteadyState};
-use crate::check::{Check, CheckResult};
+use crate::check::{Check, CheckResult, Situation};
 use crate::checkers::TimeWindow;
 use crate::checkers::dns::PodAddress;
 use crate::dataset::comparison::{DatasetCompared, DatasetComparison};
@@ -30,6 +30,7 @@ pub enum CheckInput {
     Messages(Messages),
     Consumer(Consumer),
     Jobs(Jobs),
+    Records(Records),
     Unavailability(Unavailability),
     Failures(Failures),
     Cuts(Cuts),
@@ -55,6 +56,7 @@ impl CheckInput {
             Self::Messages(input) => vec![&input.client],
             Self::Consumer(input) => vec![&input.client],
             Self::Jobs(input) => vec![&input.client],
+            Self::Records(input) => vec![&input.client],
             Self::Unavailability(input) => {
                 std::iter::once(&input.client).chain(&input.depends_on).map(String::as_str).collect()
             }
@@ -129,6 +131,20 @@ pub struct Jobs {
     /// Windows in which faults may have interrupted runs; absent if unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub faults: Option<Vec<TimeWindow>>,
+}
+
+/// Checks that acknowledged records are kept, current and intact, and there only once.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Records {
+    pub check: Check,
+    pub client: String,
+    /// The client has a request that lists, without which duplicates are not judged.
+    pub has_list: bool,
+    /// A fault may hold records back, so that reads before the end do not count.
+    pub only_final_state: bool,
+    /// The situations with the times at which they began, in order. A broken result gets that of its first anomaly.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub situations: Vec<(u64, Situation)>,
 }
 
 /// Checks that a client's unavailability stayed within its limit.
@@ -233,6 +249,8 @@ pub enum Model {
     /// Messages that are published to a stream, and may be consumed.
     Messages,
     Jobs,
+    /// Records that are written through an HTTP API, and read back at once and at the end.
+    Records,
     /// Requests to Services: every response counts as a success.
     Requests,
 }

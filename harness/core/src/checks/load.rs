@@ -5,7 +5,7 @@ use super::findings::{
     RequestLatency, StaleAddress, Unavailable,
 };
 use super::input::{
-    Consumer, Cuts, Failures, Jobs, Latency, LoadClient, LoadControl, Messages, Model, NeedsQuorum, Refusals,
+    Consumer, Cuts, Failures, Jobs, Latency, LoadClient, LoadControl, Messages, Model, NeedsQuorum, Records, Refusals,
     Revisions, Transactions, Unavailability, Writes,
 };
 use crate::check::{CheckResult, Metric, Moment, Outcome, Situation, Unit};
@@ -13,7 +13,7 @@ use crate::checkers::availability::Gap;
 use crate::checkers::sentences::Insufficient;
 use crate::checkers::{Anomalies, Anomaly, Conclusion, Counted, Shortfall};
 use crate::checkers::{
-    availability, job_runs, jobs, latency, nats, nats_consumer, registers, revisions, transfers, writes,
+    availability, job_runs, jobs, latency, nats, nats_consumer, records, registers, revisions, transfers, writes,
 };
 use crate::checkers::{dns, sentences};
 use crate::finding::Finding;
@@ -33,6 +33,10 @@ check_kinds! {
     NO_UNKNOWN_VALUES = "no-unknown-values", "{subject} holds no value that no client wrote";
     READS_CURRENT = "reads-current", "reads of {subject} see all previously acknowledged writes";
     pub READS_NEED_QUORUM = "reads-need-quorum", "{subject} answers no linearizable read{during}";
+    RECORDS_CURRENT = "records-current", "every read of {subject} finds what was acknowledged before it";
+    RECORDS_INTACT = "records-intact", "records of {subject} have the values that were written";
+    RECORDS_KEPT = "records-kept", "no acknowledged record of {subject} is lost";
+    RECORDS_ONCE = "records-once", "no record of {subject} is stored twice";
     REPLICATED_WRITES = "replicated-writes", "writes to {subject} that a replica acknowledged are not lost";
     TRANSACTIONS_WHOLE = "transactions-whole", "transactions of {subject} are atomic";
     pub WRITES_NEED_QUORUM = "writes-need-quorum", "{subject} acknowledges no write{during}";
@@ -198,6 +202,40 @@ impl Jobs {
             concluded(&lost, (history, client), report.conclude_losses(), (accepted, "accepted jobs")),
             concluded(&duplicated, (history, client), report.conclude_duplicates(), (left, "accepted jobs")),
         ]
+    }
+}
+
+impl Records {
+    pub(super) fn check(&self, history: Option<&History>) -> Vec<CheckResult> {
+        let Some(history) = history else {
+            return vec![self.check.named(RECORDS_KEPT).unknown(no_history(&self.client))];
+        };
+        let report = records::check(history, NEEDED, self.only_final_state);
+        let of_list = [report.insufficient.as_slice(), &report.insufficient_list].concat();
+        let kinds = [
+            (RECORDS_KEPT, &report.lost, &report.insufficient, true),
+            (RECORDS_CURRENT, &report.stale, &report.insufficient, !self.only_final_state),
+            (RECORDS_INTACT, &report.wrong, &report.insufficient, true),
+            (RECORDS_ONCE, &report.duplicated, &of_list, self.has_list),
+        ];
+        let judged = kinds.into_iter().filter(|(.., is_judged)| *is_judged).map(|(kind, found, insufficient, _)| {
+            let (check, conclusion) = (self.check.named(kind), Conclusion::of(&found.anomalies, insufficient));
+            let written = (report.acknowledged, "acknowledged records of {subject}");
+            let result = concluded(&check, (history, &self.client), conclusion, written);
+            found.first_us.map_or(result.clone(), |at_us| self.placed(result, at_us))
+        });
+        judged.collect()
+    }
+
+    /// A broken result with the time and the situation of its first anomaly.
+    fn placed(&self, mut result: CheckResult, at_us: u64) -> CheckResult {
+        if let Some((_, situation)) = self.situations.iter().rfind(|(from_us, _)| *from_us <= at_us) {
+            result.check.situation = Some(situation.clone());
+            result.finding.summary.iter_mut().for_each(|summary| summary.push_str(", the first{during}"));
+        } else {
+            result.finding.summary.iter_mut().for_each(|summary| summary.push_str("{during}"));
+        }
+        if result.moment.is_some() { result } else { result.at(at_us / 1000) }
     }
 }
 
@@ -521,6 +559,7 @@ impl LoadControl {
                     conclusion => conclusion,
                 }
             }
+            Model::Records => records::check(history, NEEDED, false).conclude(),
             Model::Jobs | Model::Requests => jobs::check(history, NEEDED).conclude(),
             Model::Messages => match nats::check(history, &self.stream, NEEDED).conclude() {
                 Conclusion::Clean if consumes() => {

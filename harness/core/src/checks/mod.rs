@@ -45,6 +45,7 @@ impl CheckInput {
             Self::Messages(input) => Checked::one(input.check(histories(&input.client))),
             Self::Consumer(input) => Checked::one(input.check(histories(&input.client))),
             Self::Jobs(input) => Checked::all(input.check(histories(&input.client))),
+            Self::Records(input) => Checked::all(input.check(histories(&input.client))),
             Self::Unavailability(input) => Checked::one(input.check(histories)),
             Self::Cuts(input) => Checked::one(input.check(histories(&input.client))),
             Self::Failures(input) => Checked::one(input.check(histories(&input.client))),

@@ -511,6 +511,13 @@ fn one_of_each_kind() -> Vec<CheckInput> {
         needs_quorum(),
         CheckInput::Revisions(Revisions { check: check("revisions-kept"), client: "etcd".into() }),
         CheckInput::Transactions(Transactions { check: check("x"), client: "db".into(), may_lose: true }),
+        CheckInput::Records(Records {
+            check: check("x"),
+            client: "notes".into(),
+            has_list: true,
+            only_final_state: false,
+            situations: vec![(1, Situation::described("away", "while it is away".into(), "after that".into()))],
+        }),
         control(),
         matrix(),
         dataset(Read::Compared(redis)),
@@ -538,6 +545,7 @@ fn kind(input: &CheckInput) -> &'static str {
         CheckInput::NeedsQuorum(_) => "needs-quorum",
         CheckInput::Revisions(_) => "revisions",
         CheckInput::Transactions(_) => "transactions",
+        CheckInput::Records(_) => "records",
         CheckInput::Control(_) => "control",
         CheckInput::Matrix(_) => "matrix",
         CheckInput::Dataset(_) => "dataset",
@@ -552,7 +560,7 @@ fn kind(input: &CheckInput) -> &'static str {
 fn every_kind_of_input_is_read_as_it_was_saved() {
     let inputs = one_of_each_kind();
     let kinds: std::collections::BTreeSet<&str> = inputs.iter().map(kind).collect();
-    assert_eq!(kinds.len(), 19, "{kinds:?}");
+    assert_eq!(kinds.len(), 20, "{kinds:?}");
     for input in inputs {
         let histories: BTreeMap<String, String> =
             input.clients().into_iter().map(|client| (client.to_owned(), "h.jsonl.gz".to_owned())).collect();

@@ -3,6 +3,7 @@
 mod contradictions;
 mod names;
 mod references;
+mod requests;
 
 use super::model::Contract;
 use super::reference::{Only, Ref};
@@ -20,6 +21,7 @@ pub(super) fn problems(
     names::check(&mut validation);
     references::check(&mut validation);
     contradictions::check(&mut validation);
+    requests::check(&mut validation);
     validators.for_each(|validate| validate(&mut validation));
     validation.problems.sort_by_key(|problem| (problem.line, problem.column));
     validation.problems

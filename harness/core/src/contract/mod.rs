@@ -13,6 +13,8 @@
 //! - [`network`]: allowed connections, and the expectation for each cell of the network matrix
 //! - [`cause`]: a mistake in one object; [`command`]: commands as they are printed
 //! - [`objective`]: steady state, pipeline, budgets of time and loss
+//! - [`records`]: what clients write through an HTTP API; [`request`]: the templates for that
+//! - [`user_test`]: containers that test the system around faults
 //! - [`check`]: validation: dangling references and contradictions
 //! - `defaults`: what a contract may leave out because it follows from the rest
 //! - [`deployment`]: the contract as one overlay deploys it
@@ -35,12 +37,15 @@ pub mod object;
 pub mod objective;
 pub mod policy;
 pub mod prerequisites;
+pub mod records;
 pub mod reference;
+pub mod request;
 mod schema;
 pub mod section;
 pub mod series;
 pub mod store;
 pub mod tokens;
+pub mod user_test;
 pub mod workload;
 
 pub use deployment::Deployment;

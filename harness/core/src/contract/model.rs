@@ -7,9 +7,11 @@ use super::object::ObjectFields;
 use super::objective::{Objectives, Pipeline, Serving, SteadyState};
 use super::policy::{Autoscaler, Budget, Ingress, Limits, Monitoring, Nodes, Quorum};
 use super::prerequisites::Prerequisites;
+use super::records::Records;
 use super::reference::{Only, Ref};
 use super::store::Store;
 use super::tokens::TokenCheck;
+use super::user_test::UserTest;
 use super::workload::{Image, Security, Workload};
 use crate::yaml::Located;
 use serde::Deserialize;
@@ -92,6 +94,12 @@ pub struct Contract {
     /// APIs that accept jobs, each of which must be done exactly once.
     #[serde(default)]
     pub pipelines: Vec<Pipeline>,
+    /// What clients write through the system's own HTTP API during faults, and read back.
+    #[serde(default)]
+    pub records: Vec<Records>,
+    /// The system's own tests, which run before, during or after faults.
+    #[serde(default)]
+    pub tests: Vec<UserTest>,
     /// The requests that clients send to Services, and their limits.
     #[serde(default)]
     pub endpoints: Vec<Serving>,

@@ -1,6 +1,7 @@
 //! The steady state, client traffic, and the limits on what clients may notice of a disruption.
 
 use super::reference::{Only, Ref};
+use super::request::Request;
 use super::store::SecretKey;
 use crate::check::Situation;
 use crate::duration::HumanDuration;
@@ -36,10 +37,10 @@ pub struct Pipeline {
     /// The workloads that do the work.
     #[serde(default)]
     pub workers: Vec<Ref>,
-    /// A `POST` to this URL submits a job.
-    pub submit_url: String,
-    /// A `GET` of this URL, with `{id}` replaced, returns the state of a job.
-    pub status_url: String,
+    /// Submits a job. `{value}` and `{id}` are a name that no other job has.
+    pub submit: Located<Request>,
+    /// Reads the state of the job `{id}`. If the response is JSON, `ends` and `runs` are read from it too.
+    pub status: Located<Request>,
     /// The request header that carries `key`.
     #[serde(default)]
     pub key_header: Option<String>,
@@ -49,7 +50,7 @@ pub struct Pipeline {
     /// The entry of `tokens` for which clients send a valid token, in place of a key.
     #[serde(default)]
     pub token: Option<Ref>,
-    /// The states in which a job has ended, as `statusUrl` reports them. Case-insensitive.
+    /// The states in which a job has ended, as `status` reports them. Case-insensitive.
     pub final_states: Vec<String>,
     /// The final state of a successful job.
     pub done_state: String,
@@ -70,7 +71,7 @@ pub struct Pipeline {
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct EventStream {
-    /// The port of the pods that serves the stream, and also the path of the pipeline's `submitUrl`.
+    /// The port of the pods that serves the stream, and also the path of the pipeline's `submit`.
     pub port: u16,
     /// The path of the stream.
     pub path: String,

@@ -39,6 +39,10 @@ pub enum Operation {
     Floor { stream: String, consumer: String },
     /// A job submitted to the pipeline under a client-chosen name.
     JobSubmit { name: String },
+    /// A record with a unique value, written through an HTTP API. `id` is the one that the client proposes.
+    WriteRecord { id: String, value: String },
+    /// A read of the acknowledged record with this value, once it has to be visible.
+    ReadRecord { value: String },
     /// One HTTP request.
     HttpProbe { target: String },
     /// One gRPC health check.
@@ -96,6 +100,14 @@ pub enum Reply {
     /// The id under which the system accepted the job.
     JobSubmit {
         job: String,
+    },
+    /// The id under which the record is read.
+    WriteRecord {
+        id: String,
+    },
+    /// The record's value or what was there in its place; `None` if it is missing.
+    ReadRecord {
+        found: Option<String>,
     },
     /// The server closed the connection before responding.
     Cut,
@@ -161,6 +173,8 @@ pub enum Observation {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         revision: Option<u64>,
     },
+    /// How many records with this value the API lists.
+    Listed { value: String, times: u32 },
     /// A message found in a stream.
     Message { stream: String, sequence: u64, msg_id: String },
     /// A durable consumer's final state: its ack floor, and its counts of undelivered and unacknowledged messages.
@@ -191,6 +205,7 @@ impl Observation {
             Self::Value { .. } => Some(Dump::Values),
             Self::Message { stream, .. } => Some(Dump::Stream { stream: stream.clone() }),
             Self::JobState { .. } => Some(Dump::Jobs),
+            Self::Listed { .. } => Some(Dump::List),
             Self::Consumer { .. } | Self::Lookup { .. } | Self::DumpComplete { .. } | Self::DumpFailed { .. } => None,
         }
     }
@@ -201,8 +216,12 @@ impl Observation {
 #[serde(tag = "of", rename_all = "snake_case")]
 pub enum Dump {
     Values,
-    Stream { stream: String },
+    Stream {
+        stream: String,
+    },
     Jobs,
+    /// The list of records.
+    List,
 }
 
 /// One line. `client` names the recorder; `id` is unique within it; `process` numbers its sequential workers.

@@ -19,6 +19,7 @@ pub(super) fn check(validation: &mut Validation<'_>) {
     ports(validation);
     autoscalers(validation);
     pipelines(validation);
+    tests(validation);
     images(validation);
     losses(validation);
     failovers(validation);
@@ -221,11 +222,19 @@ fn images(validation: &mut Validation<'_>) {
     }
 }
 
+fn tests(validation: &mut Validation<'_>) {
+    for test in &validation.contract.tests {
+        if test.container["image"].as_str().is_none_or(str::is_empty) {
+            validation.add(&test.name, "`container` needs an `image`");
+        }
+        if ["env", "volumeMounts"].iter().any(|key| !test.container[key].is_null() && !test.container[key].is_array()) {
+            validation.add(&test.name, "`env` and `volumeMounts` of `container` are lists, as in a pod");
+        }
+    }
+}
+
 fn pipelines(validation: &mut Validation<'_>) {
     for pipeline in &validation.contract.pipelines {
-        if !pipeline.status_url.contains("{id}") {
-            validation.add(&pipeline.name, "statusUrl must contain {id}, where the id of the job goes");
-        }
         if pipeline.token.is_some() && (pipeline.key.is_some() || pipeline.key_header.is_some()) {
             validation
                 .add(&pipeline.name, "clients send either a token or a key: remove `token`, or `key` and `keyHeader`");

@@ -7,6 +7,17 @@ use crate::yaml::Located;
 pub(super) fn check(validation: &mut Validation<'_>) {
     not_empty(validation);
     valid_dns_names(validation);
+    names_of_clients(validation);
+}
+
+/// The pods and the histories of clients are named after what they use.
+fn names_of_clients(validation: &mut Validation<'_>) {
+    let c = validation.contract;
+    let others = c.stores.iter().map(|x| x.name.as_str()).chain(c.pipelines.iter().map(|x| x.name.as_str()));
+    let taken: Vec<&str> = others.chain(["services"]).collect();
+    for name in c.records.iter().map(|x| &x.name).filter(|name| taken.contains(&name.as_str())) {
+        validation.add(name, format!("another client is called `{}`: choose another name", name.value));
+    }
 }
 
 fn not_empty(validation: &mut Validation<'_>) {
@@ -27,6 +38,8 @@ fn not_empty(validation: &mut Validation<'_>) {
         .chain(c.budgets.iter().map(|x| &x.name))
         .chain(c.network.iter().flat_map(|x| &x.peers).map(|x| &x.name))
         .chain(c.ingresses.iter().map(|x| &x.name))
+        .chain(c.records.iter().map(|x| &x.name))
+        .chain(c.tests.iter().map(|x| &x.name))
         .chain(c.pipelines.iter().map(|x| &x.name));
     names.for_each(|name| validation.not_empty(name));
 }
@@ -35,7 +48,9 @@ fn not_empty(validation: &mut Validation<'_>) {
 fn valid_dns_names(validation: &mut Validation<'_>) {
     let c = validation.contract;
     let labels = (c.prerequisites.namespaces.iter().map(|name| ("namespace", name)))
-        .chain(c.network.iter().flat_map(|x| &x.peers).map(|peer| ("peer", &peer.name)));
+        .chain(c.network.iter().flat_map(|x| &x.peers).map(|peer| ("peer", &peer.name)))
+        .chain(c.records.iter().map(|x| ("pod", &x.name)))
+        .chain(c.tests.iter().map(|x| ("pod", &x.name)));
     for (what, name) in labels.filter(|(_, name)| !dns::is_label(&name.value)) {
         refuse(validation, what, name, "lower-case letters, digits and inner dashes, at most 63 characters");
     }

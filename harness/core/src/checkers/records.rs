@@ -1,0 +1,200 @@
+//! Checks the records that an HTTP API acknowledged against what it returned meanwhile, and what it returns and lists in the end.
+//!
+//! A record that is missing in the end is *lost*. One that was missing earlier and is there in the end was *stale*. A write with an
+//! unknown outcome may be there or not, but only once.
+
+use std::collections::HashMap;
+
+use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
+use crate::history::{Attempt, Dump, History, Observation, Operation, Reply};
+use crate::item::Item;
+
+/// Anomalies of one kind.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Found {
+    pub anomalies: Vec<Anomaly>,
+    /// When the operation with the earliest of them began, on the wall clock.
+    pub first_us: Option<u64>,
+}
+
+impl Found {
+    fn add(&mut self, attempt: &Attempt, anomaly: Anomaly) {
+        self.anomalies.push(anomaly);
+        let at_us = attempt.invoked.wall_us;
+        self.first_us = Some(self.first_us.map_or(at_us, |first| first.min(at_us)));
+    }
+}
+
+/// The result of checking the records. Each record is at most once in each kind.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Report {
+    pub acknowledged: u64,
+    pub lost: Found,
+    pub stale: Found,
+    /// Read with another value, or stored though the API refused it.
+    pub wrong: Found,
+    pub duplicated: Found,
+    pub insufficient: Vec<Shortfall>,
+    /// What else keeps the list from showing duplicates.
+    pub insufficient_list: Vec<Shortfall>,
+}
+
+impl Report {
+    /// The conclusion from all anomalies. A list is not required.
+    pub fn conclude(&self) -> Conclusion {
+        let all = [&self.lost, &self.stale, &self.wrong, &self.duplicated].map(|found| found.anomalies.as_slice());
+        Conclusion::of(&all.concat(), &self.insufficient)
+    }
+}
+
+/// What was seen of one value.
+#[derive(Default)]
+struct Seen<'a> {
+    /// The answered reads, with what each found.
+    reads: Vec<(&'a Attempt, Option<&'a str>)>,
+    /// The result of the final read, if it was answered.
+    last: Option<Option<&'a str>>,
+    listed: u32,
+}
+
+/// Judges every write; at least `needed` must be acknowledged and read. With `only_final_state`, reads before the end do not count.
+pub fn check(history: &History, needed: u64, only_final_state: bool) -> Report {
+    let (mut report, mut by_value) = (Report::default(), seen(history, only_final_state));
+    let (mut unread, mut unlisted) = (0, 0);
+    for write in &history.attempts {
+        let Operation::WriteRecord { id, value } = &write.op else { continue };
+        let id = if let Some(Reply::WriteRecord { id }) = &write.reply { id } else { id };
+        let seen = by_value.remove(value.as_str()).unwrap_or_default();
+        report.judge(write, Item::Record { id: id.clone() }, value, &seen);
+        unread += u64::from(write.is_ok() && seen.last.is_none());
+        unlisted += u64::from(write.is_ok() && seen.last == Some(Some(value)) && seen.listed == 0);
+    }
+    report.require(history, needed, unread, unlisted);
+    report
+}
+
+fn seen(history: &History, only_final_state: bool) -> HashMap<&str, Seen<'_>> {
+    let mut by_value: HashMap<&str, Seen<'_>> = HashMap::new();
+    for read in history.attempts.iter().filter(|_| !only_final_state) {
+        if let (Operation::ReadRecord { value }, Some(Reply::ReadRecord { found })) = (&read.op, &read.reply) {
+            by_value.entry(value).or_default().reads.push((read, found.as_deref()));
+        }
+    }
+    for observation in &history.observations {
+        match observation {
+            Observation::Value { key, value, .. } => by_value.entry(key).or_default().last = Some(value.as_deref()),
+            Observation::Listed { value, times } => by_value.entry(value).or_default().listed = *times,
+            _ => {}
+        }
+    }
+    by_value
+}
+
+impl Report {
+    fn judge(&mut self, write: &Attempt, what: Item, value: &str, seen: &Seen<'_>) {
+        if seen.listed > 1 {
+            self.duplicated.add(write, Anomaly::Duplicate { what: what.clone(), times: seen.listed });
+        }
+        if write.outcome.is_without_effect() && (seen.listed > 0 || seen.last == Some(Some(value))) {
+            let found = Item::Value { value: value.to_owned() };
+            self.wrong.add(write, Anomaly::Phantom { what: what.clone(), found, refused: true });
+        }
+        if !write.is_ok() {
+            return;
+        }
+        self.acknowledged += 1;
+        let acked_us = write.completed.unwrap_or_default().wall_us;
+        let mut texts = seen.reads.iter().map(|(_, found)| *found).chain(seen.last).flatten();
+        if let Some(found) = texts.find(|found| *found != value) {
+            let (written, found) = (value.to_owned(), found.to_owned());
+            self.wrong.add(write, Anomaly::WrongValue { what: what.clone(), written, found });
+        }
+        match (seen.last, seen.reads.iter().find(|(_, found)| found.is_none())) {
+            (Some(None), _) => self.lost.add(write, Anomaly::Lost { what, acked_us, found: None }),
+            (_, Some((read, _))) => {
+                let at_us = read.invoked.wall_us;
+                self.stale.add(read, Anomaly::NotVisible { what, after_us: at_us.saturating_sub(acked_us), at_us });
+            }
+            _ => {}
+        }
+    }
+
+    fn require(&mut self, history: &History, needed: u64, unread: u64, unlisted: u64) {
+        let not_read = |name: &str| Shortfall::NotReadToEnd { what: Item::Store { name: name.to_owned() } };
+        let reads = history.attempts.iter().filter(|it| matches!(it.reply, Some(Reply::ReadRecord { .. }))).count();
+        for (operations, seen) in [(Counted::Writes, self.acknowledged), (Counted::Reads, reads as u64)] {
+            self.insufficient.extend((seen < needed).then_some(Shortfall::TooFew { operations, seen, needed }));
+        }
+        if unread > 0 {
+            self.insufficient.push(Shortfall::NotReadBack { count: unread });
+        } else if !history.is_complete(&Dump::Values) {
+            self.insufficient.push(not_read("the records"));
+        }
+        if !history.is_complete(&Dump::List) {
+            self.insufficient_list.push(not_read("the list"));
+        } else if unlisted > 0 {
+            self.insufficient_list.push(Shortfall::NotListed { count: unlisted });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::checkers::testing::{attempt, history, value};
+    use crate::history::Outcome;
+
+    /// One write of `v`, one read, the final read and the list.
+    fn one(outcome: Outcome, read: Option<&str>, last: Option<&str>, times: u32) -> History {
+        let reply = (outcome == Outcome::Ok).then(|| Reply::WriteRecord { id: "7".into() });
+        let write = attempt(Operation::WriteRecord { id: "a".into(), value: "v".into() }, 0, Some(5), outcome, reply);
+        let found = Some(Reply::ReadRecord { found: read.map(str::to_owned) });
+        let read = attempt(Operation::ReadRecord { value: "v".into() }, 9, Some(12), Outcome::Ok, found);
+        let mut history = history(vec![write, read], vec![value("v", last)], Dump::Values);
+        let listed = Observation::Listed { value: "v".into(), times };
+        history.observations.extend([listed, Observation::DumpComplete { dump: Dump::List, count: 1 }]);
+        history
+    }
+
+    fn counts(report: &Report) -> [usize; 4] {
+        [&report.lost, &report.stale, &report.wrong, &report.duplicated].map(|found| found.anomalies.len())
+    }
+
+    #[test]
+    fn lost_stale_wrong_and_duplicated_records_are_distinguished() {
+        let (v, w) = (Some("v"), Some("w"));
+        for (outcome, read, last, listed, expected) in [
+            (Outcome::Ok, v, v, 1, [0, 0, 0, 0]),
+            (Outcome::Ok, v, None, 0, [1, 0, 0, 0]),
+            (Outcome::Ok, None, None, 0, [1, 0, 0, 0]),
+            (Outcome::Ok, None, v, 1, [0, 1, 0, 0]),
+            (Outcome::Ok, w, v, 1, [0, 0, 1, 0]),
+            (Outcome::Ok, v, w, 0, [0, 0, 1, 0]),
+            (Outcome::Ok, v, v, 2, [0, 0, 0, 1]),
+            (Outcome::Unknown, None, None, 0, [0, 0, 0, 0]),
+            (Outcome::Unknown, None, v, 1, [0, 0, 0, 0]),
+            (Outcome::Unknown, None, v, 2, [0, 0, 0, 1]),
+            (Outcome::Failed, None, None, 0, [0, 0, 0, 0]),
+            (Outcome::Failed, None, v, 0, [0, 0, 1, 0]),
+            (Outcome::Failed, None, None, 1, [0, 0, 1, 0]),
+        ] {
+            let report = check(&one(outcome, read, last, listed), 0, false);
+            assert_eq!(counts(&report), expected, "{outcome:?} {read:?} {last:?} {listed}");
+        }
+    }
+
+    #[test]
+    fn a_record_that_may_be_held_back_only_has_to_be_there_in_the_end() {
+        assert_eq!(check(&one(Outcome::Ok, None, Some("v"), 1), 1, true).conclude(), Conclusion::Clean);
+        assert_eq!(counts(&check(&one(Outcome::Ok, None, None, 0), 1, true)), [1, 0, 0, 0]);
+    }
+
+    #[test]
+    fn records_that_were_not_read_back_or_not_listed_prove_nothing() {
+        let mut history = one(Outcome::Ok, Some("v"), Some("v"), 0);
+        assert_eq!(check(&history, 1, false).insufficient_list, [Shortfall::NotListed { count: 1 }]);
+        assert_eq!(check(&history, 2, false).insufficient.len(), 2);
+        history.observations.clear();
+        assert_eq!(check(&history, 1, false).insufficient, [Shortfall::NotReadBack { count: 1 }]);
+    }
+}

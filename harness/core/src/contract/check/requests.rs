@@ -1,0 +1,139 @@
+//! Finds templates of records and pipelines that cannot be sent, or that could not verify anything.
+
+use super::Validation;
+use crate::contract::objective::Pipeline;
+use crate::contract::records::{Records, VISIBLE_AT_THE_LATEST, WRITES_PER_SECOND};
+use crate::contract::request::{Request, no_value, placeholders};
+use crate::yaml::Located;
+use std::collections::BTreeSet;
+
+/// The placeholders that clients supply.
+const SUPPLIED: [&str; 4] = ["client", "id", "page", "value"];
+
+pub(super) fn check(validation: &mut Validation<'_>) {
+    let contract = validation.contract;
+    contract.pipelines.iter().for_each(|entry| pipeline(validation, entry));
+    for entry in &contract.records {
+        let known = preparation(validation, entry);
+        templates(validation, entry, &known);
+        limits(validation, entry);
+    }
+}
+
+fn with(known: &BTreeSet<String>, more: &[&str]) -> BTreeSet<String> {
+    known.iter().cloned().chain(more.iter().map(|name| (*name).to_owned())).collect()
+}
+
+/// `allowed` are those of the keys about the response that the request may have.
+fn request(validation: &mut Validation<'_>, request: &Located<Request>, known: &BTreeSet<String>, allowed: &[&str]) {
+    request.problems(known).into_iter().for_each(|problem| validation.add(request, problem));
+    let keys = [
+        ("id", request.id.is_some()),
+        ("value", request.value.value.is_some()),
+        ("missing", !request.missing.is_empty()),
+        ("save", !request.save.is_empty()),
+        ("login", request.login),
+    ];
+    for (key, _) in keys.into_iter().filter(|(key, is_set)| *is_set && !allowed.contains(key)) {
+        validation.add(request, format!("`{key}` has no meaning in this request"));
+    }
+}
+
+fn pipeline(validation: &mut Validation<'_>, pipeline: &Pipeline) {
+    let known = with(&BTreeSet::new(), &["id"]);
+    request(validation, &pipeline.submit, &with(&known, &["value"]), &["id"]);
+    request(validation, &pipeline.status, &known, &["value", "missing"]);
+    if !pipeline.status.placeholders().contains("id") {
+        validation.add(&pipeline.status, "`status` must contain {id}, where the id of the job goes");
+    }
+    if pipeline.status.value.value.is_none() {
+        validation.add(&pipeline.status, "`status` needs `value`, where the response has the state of the job");
+    }
+    if pipeline.submit.id.is_none() && !pipeline.submit.placeholders().contains("id") {
+        validation.add(&pipeline.submit, "`submit` needs `id`, where the response has it, or must contain {id}");
+    }
+}
+
+/// Returns the placeholders that have a value after the last step.
+fn preparation(validation: &mut Validation<'_>, records: &Records) -> BTreeSet<String> {
+    let mut known: BTreeSet<String> = records.secrets.keys().cloned().chain(["client".to_owned()]).collect();
+    for step in &records.prepare {
+        request(validation, step, &known, &["save", "login"]);
+        known.extend(step.save.keys().cloned());
+    }
+    for name in records.secrets.keys().chain(records.prepare.iter().flat_map(|step| step.save.keys())) {
+        if SUPPLIED.contains(&name.as_str()) || !placeholders(&format!("{{{name}}}")).eq([name.clone()]) {
+            let hint = format!("use letters, digits and `_`, and none of {}", SUPPLIED.join(", "));
+            validation.add_hinted(&records.name, format!("`{name}` cannot be the name of a placeholder"), hint);
+        }
+    }
+    let of_all = records.headers.values().chain(&records.basic_auth).flat_map(|text| placeholders(text));
+    of_all.filter(|name| !known.contains(name)).for_each(|name| validation.add(&records.name, no_value(&name, &known)));
+    known
+}
+
+fn templates(validation: &mut Validation<'_>, records: &Records, known: &BTreeSet<String>) {
+    let Records { write, read, list, .. } = records;
+    request(validation, write, &with(known, &["id", "value"]), &["id"]);
+    request(validation, read, &with(known, &["id", "value"]), &["value", "missing"]);
+    list.iter().for_each(|list| request(validation, list, &with(known, &["page", "value"]), &[]));
+    let has = |request: &Request, name: &str| request.placeholders().contains(name);
+    if !has(write, "value") {
+        validation.add_hinted(write, "`write` must contain {value}", "in YAML it needs quotes: '{value}'");
+    }
+    if !has(read, "id") && !has(read, "value") {
+        validation.add(read, "`read` must contain {id} or {value}");
+    }
+    if has(read, "id") && write.id.is_none() && !has(write, "id") {
+        validation
+            .add(write, "`read` uses {id}, so `write` needs `id`, where the response has it, or must contain {id}");
+    }
+    if let Some(list) = list.as_ref().filter(|list| has(list, "page") && has(list, "value")) {
+        validation.add(list, "`list` has either {page} or {value}");
+    }
+}
+
+fn limits(validation: &mut Validation<'_>, records: &Records) {
+    if !WRITES_PER_SECOND.contains(&records.writes_per_second) {
+        let (least, most) = WRITES_PER_SECOND.into_inner();
+        validation.add(&records.name, format!("writesPerSecond is not between {least} and {most}"));
+    }
+    if records.visible_within > VISIBLE_AT_THE_LATEST {
+        validation.add(&records.name, format!("visibleWithin is more than {VISIBLE_AT_THE_LATEST}"));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::Contract;
+
+    #[test]
+    fn records_that_could_verify_nothing_are_refused() {
+        const WRITE: &str = "write: {post: 'http://web/n', body: '{value}', id: /id}";
+        const READ: &str = "read: {get: 'http://web/n/{id}'}";
+        for (entry, expected) in [
+            (format!("{WRITE}, {READ}"), ""),
+            (format!("write: {{put: 'http://web/n/{{id}}', body: '{{value}}'}}, {READ}"), ""),
+            (format!("write: {{post: 'http://web/n', body: a, id: /id}}, {READ}"), "must contain {value}"),
+            (format!("write: {{post: 'http://web/n', body: '{{value}}'}}, {READ}"), "`write` needs `id`"),
+            (format!("{WRITE}, read: {{get: 'http://web/n/1'}}"), "must contain {id} or {value}"),
+            (format!("{WRITE}, read: {{get: 'http://web/n/{{id}}', id: /id}}"), "`id` has no meaning"),
+            (format!("{WRITE}, {READ}, list: {{get: 'http://web/{{page}}/{{value}}'}}"), "either"),
+            (format!("{WRITE}, {READ}, headers: {{a: '{{token}}'}}"), "{token} has no value"),
+            (
+                format!("{WRITE}, {READ}, headers: {{a: '{{t}}'}}, prepare: [{{get: 'http://web', save: {{t: /t}}}}]"),
+                "",
+            ),
+            (format!("{WRITE}, {READ}, prepare: [{{get: 'http://web/{{t}}', save: {{t: /t}}}}]"), "{t} has no value"),
+            (format!("{WRITE}, {READ}, secrets: {{id: {{secret: a, key: b}}}}"), "cannot be the name"),
+            (format!("{WRITE}, {READ}, writesPerSecond: 0"), "not between 1 and 200"),
+            (format!("{WRITE}, {READ}, visibleWithin: 1m"), "more than 30s"),
+            (format!("{WRITE}, {READ}, promise: none"), "no promise is called"),
+        ] {
+            let text =
+                format!("name: a\noverlays: {{a: {{path: a}}}}\npromises: []\nrecords: [{{name: notes, {entry}}}]");
+            let problems = Contract::parse("system.yaml", &text).err().map(|it| it.to_string()).unwrap_or_default();
+            assert!(problems.contains(expected) && problems.is_empty() == expected.is_empty(), "{entry}: {problems}");
+        }
+    }
+}

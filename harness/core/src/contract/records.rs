@@ -1,0 +1,73 @@
+//! Records: what clients write and read through the application's own HTTP API.
+
+use super::reference::{Only, Ref};
+use super::request::Request;
+use super::store::SecretKey;
+use crate::duration::HumanDuration;
+use crate::expectation;
+use crate::yaml::Located;
+use serde::Deserialize;
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+
+/// With fewer, a control does not get its operations in time.
+pub const WRITES_PER_SECOND: RangeInclusive<u32> = 1..=200;
+
+/// The longest `visibleWithin`: a control has to read its records back within its minute.
+pub const VISIBLE_AT_THE_LATEST: HumanDuration = HumanDuration::from_secs(30);
+
+/// One kind of records that a client writes through an HTTP API, and reads back.
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Records {
+    /// The name in reports.
+    pub name: Located<String>,
+    /// Writes one record. It contains `{value}`, which is unique, and may contain `{id}`, a new UUID.
+    pub write: Located<Request>,
+    /// Reads one record by its `{id}`, or by its `{value}`.
+    pub read: Located<Request>,
+    /// Lists records, so that duplicates are found: all at once, those with one `{value}`, or each `{page}` from 1.
+    #[serde(default)]
+    pub list: Option<Located<Request>>,
+    /// Requests that each client sends first, in order. Cookies are kept. `{client}` is a name that no other client has.
+    #[serde(default)]
+    pub prepare: Vec<Located<Request>>,
+    /// Headers of all requests. One with a placeholder that `prepare` has not yet saved is left out.
+    #[serde(default)]
+    pub headers: BTreeMap<String, String>,
+    /// `USER:PASSWORD` for HTTP's basic authentication of all requests.
+    #[serde(default)]
+    pub basic_auth: Option<String>,
+    /// Placeholders whose values are in Secrets, in the namespace of the Service that `write` goes to.
+    #[serde(default)]
+    pub secrets: BTreeMap<String, SecretKey>,
+    /// How long after its acknowledgement a record may become visible, up to 30 s. With a delay, a fault may hold a record back for
+    /// longer, as long as it is there after the recovery.
+    #[serde(default)]
+    pub visible_within: HumanDuration,
+    /// The rate of writes, from 1 to 200. Each is followed by a read.
+    #[serde(default = "ten")]
+    pub writes_per_second: u32,
+    /// The id of the promise that checks of the records count for. Without it, they count for a built-in expectation.
+    #[serde(default)]
+    pub promise: Option<Ref>,
+    /// The overlays to which this entry applies; empty means all.
+    #[serde(default)]
+    pub overlays: Only,
+}
+
+const fn ten() -> u32 {
+    10
+}
+
+impl Records {
+    /// The id of its promise, or else that of the expectation.
+    pub fn promise(&self) -> &str {
+        self.promise.as_ref().map_or(expectation::KEEPS_RECORDS.id, |promise| promise.as_str())
+    }
+
+    /// All its requests, `write` first.
+    pub fn requests(&self) -> impl Iterator<Item = &Located<Request>> {
+        [&self.write, &self.read].into_iter().chain(&self.list).chain(&self.prepare)
+    }
+}
