@@ -1,10 +1,12 @@
 //! The configuration of a workload.
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use gauntlet_core::contract::request::Request;
 use gauntlet_core::manifests::certificate::ServerCertificate;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -37,7 +39,10 @@ pub struct Config {
     pub names: Vec<String>,
     /// The settings of a store's workload, which its kind defines.
     pub store: Map<String, Value>,
+    /// The session of a pipeline or of records.
+    pub api: ApiConfig,
     pub pipeline: PipelineConfig,
+    pub records: Option<RecordsConfig>,
     pub services: Vec<ServiceConfig>,
 }
 
@@ -68,16 +73,37 @@ pub struct ServiceConfig {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct PipelineConfig {
-    /// `POST` here submits a job.
-    pub submit_url: String,
-    /// `GET` here, with `{id}` replaced, returns the state of a job.
-    pub status_url: String,
-    /// The header that carries `API_KEY`.
-    pub key_header: String,
+    pub submit: Request,
+    pub status: Request,
     /// Terminal job states, case-insensitive.
     pub final_states: Vec<String>,
-    pub topic: String,
     pub workers: u32,
+}
+
+/// What all requests to an HTTP API have in common. The contract's `records` describe the fields.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct ApiConfig {
+    /// The addresses of hosts. Other names are resolved for each connection.
+    pub addresses: BTreeMap<String, IpAddr>,
+    /// The environment variable that has the value of each placeholder.
+    pub secrets: BTreeMap<String, String>,
+    pub headers: BTreeMap<String, String>,
+    pub basic_auth: Option<String>,
+    pub prepare: Vec<Request>,
+}
+
+/// An entry of the contract's `records`.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RecordsConfig {
+    /// Names its operations in the history.
+    pub name: String,
+    pub write: Request,
+    pub read: Request,
+    pub list: Option<Request>,
+    pub visible_within_ms: u64,
+    pub writes_per_second: u32,
 }
 
 impl Default for Config {
@@ -94,7 +120,9 @@ impl Default for Config {
             verify_timeout_ms: 60_000,
             names: vec![],
             store: Map::new(),
+            api: ApiConfig::default(),
             pipeline: PipelineConfig::default(),
+            records: None,
             services: vec![],
         }
     }
@@ -103,11 +131,9 @@ impl Default for Config {
 impl Default for PipelineConfig {
     fn default() -> Self {
         Self {
-            submit_url: String::new(),
-            status_url: String::new(),
-            key_header: "x-api-key".into(),
+            submit: Request::default(),
+            status: Request::default(),
             final_states: vec!["succeeded".into()],
-            topic: "job.default".into(),
             workers: 2,
         }
     }

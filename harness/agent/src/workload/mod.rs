@@ -1,6 +1,6 @@
 //! Clients that use a system from within the cluster and record a history.
 //!
-//! `agent workload pipeline|services|STORE`. Servers and credentials come from the same environment
+//! `agent workload pipeline|records|services|STORE`. Servers and credentials come from the same environment
 //! variables that the system's services use (`REDIS_URL`, `PGHOST`, `NATS_URL`, …; see [`crate::stores`]).
 //! The configuration is JSON ([`Config`]) from `--config FILE` or `GAUNTLET_WORKLOAD`. Each
 //! operation is written to the history file before it is sent. Stdout carries a best-effort copy, which may lag or
@@ -11,6 +11,7 @@
 //! `GET /status`, `GET /history` (JSON lines), `GET /peers` (for stores with voting peers). `agent control COMMAND`
 //! sends the same requests through exec. SIGTERM stops the workload, prints a summary and exits with 0.
 
+mod api;
 pub(crate) mod config;
 pub(crate) mod connection;
 mod control;
@@ -18,6 +19,7 @@ mod lookups;
 mod pipeline;
 pub(crate) mod read_back;
 pub(crate) mod recorder;
+mod records;
 mod runner;
 mod services;
 mod store_clients;
@@ -46,7 +48,7 @@ use runner::Runner;
 /// The workers of a running workload. A worker returns an error only if it cannot record any more.
 pub(crate) type Workers = JoinSet<Result<()>>;
 
-/// The client of one store, pipeline or set of Services.
+/// The client of one store, pipeline, kind of records or set of Services.
 #[async_trait]
 pub(crate) trait Workload: Send + Sync {
     /// Waits up to `timeout` for the system, then starts workers that run until `running` is cancelled.
@@ -67,11 +69,11 @@ pub(crate) trait Workload: Send + Sync {
 }
 
 /// The workloads that are not those of a store.
-pub(crate) const OTHER_KINDS: &[&str] = &["pipeline", "services"];
+pub(crate) const OTHER_KINDS: &[&str] = &["pipeline", "records", "services"];
 
 #[derive(Args)]
 pub struct WorkloadArgs {
-    /// `pipeline`, `services`, or the protocol of a store.
+    /// `pipeline`, `records`, `services`, or the protocol of a store.
     kind: String,
     /// A JSON configuration file. Without it, GAUNTLET_WORKLOAD or the defaults are used.
     #[arg(long)]
@@ -87,6 +89,7 @@ pub(crate) async fn run(args: WorkloadArgs, of_store: fn(&str, &Config) -> Resul
     let recorder = Arc::new(Recorder::create(&config.history_dir, &config.client, config.stream)?);
     let workload: Arc<dyn Workload> = match args.kind.as_str() {
         "pipeline" => Arc::new(pipeline::PipelineWorkload::new(&config)?),
+        "records" => Arc::new(records::RecordsWorkload::new(&config)?),
         "services" => Arc::new(services::ServicesWorkload::new(&config)?),
         store => of_store(store, &config)?,
     };

@@ -5,73 +5,54 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, anyhow, bail};
 use futures::{StreamExt, stream};
 use gauntlet_core::history::{Dump, JobRun, Observation, Operation, OperationGroup, Outcome, Reply};
-use reqwest::{Client, RequestBuilder, StatusCode, Url};
 use serde::Deserialize;
-use serde_json::json;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::api::{Api, Over, values};
 use super::config::{Config, PipelineConfig};
 use super::recorder::{Completion, Recorder};
 use super::{Workers, Workload};
-use crate::settings::env;
-use crate::{http_client, lifecycle};
+use crate::lifecycle;
 
 /// Number of concurrent job lookups.
 const CONCURRENCY: usize = 16;
 
 pub struct PipelineWorkload {
-    http: Client,
+    api: Api,
     pipeline: PipelineConfig,
-    /// The gateway's health endpoint.
-    health: Url,
-    api_key: Option<String>,
     pause: Duration,
     verify_timeout: Duration,
 }
 
-#[derive(Deserialize)]
-struct Accepted {
-    id: String,
-}
-
 /// A job's status as the gateway reports it.
-#[derive(Clone, Deserialize)]
+#[derive(Clone)]
 struct JobView {
     state: String,
-    /// How many times the job has completed.
-    ends: u32,
-    /// Empty if the system does not report runs.
-    #[serde(default)]
-    runs: Vec<JobRun>,
     /// Whether its state is a final one.
-    #[serde(skip)]
     has_ended: bool,
+    details: Details,
+}
+
+/// What only some gateways report.
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+struct Details {
+    /// How many times the job has completed.
+    ends: Option<u32>,
+    runs: Vec<JobRun>,
 }
 
 impl PipelineWorkload {
-    /// Takes `API_KEY` from the environment, where jobs need one.
-    ///
     /// # Errors
-    /// The submit URL is missing or invalid.
+    /// A secret is missing.
     pub fn new(config: &Config) -> Result<Self> {
-        let http = http_client::client(|builder| {
-            builder
-                .connect_timeout(config.op_timeout())
-                .timeout(config.op_timeout() * 4)
-                .pool_idle_timeout(Duration::from_secs(1))
-                .no_proxy()
-        })?;
-        let pipeline = config.pipeline.clone();
-        let health = Url::parse(&pipeline.submit_url).and_then(|url| url.join("/health"));
         Ok(Self {
-            http,
-            health: health.with_context(|| format!("jobs cannot be submitted to {:?}", pipeline.submit_url))?,
-            pipeline,
-            api_key: env("API_KEY"),
+            api: Api::new(&config.api, config.op_timeout(), config.op_timeout() * 4)?,
+            pipeline: config.pipeline.clone(),
             pause: config.pause(),
             verify_timeout: config.verify_timeout(),
         })
@@ -91,38 +72,9 @@ impl PipelineWorkload {
         Ok(())
     }
 
-    fn with_key(&self, request: RequestBuilder) -> RequestBuilder {
-        match &self.api_key {
-            Some(key) => request.header(&self.pipeline.key_header, key),
-            None => request,
-        }
-    }
-
     async fn submit(&self, name: &str) -> Completion {
-        let request = self
-            .with_key(self.http.post(&self.pipeline.submit_url))
-            .header("idempotency-key", name)
-            .json(&json!({"topic": self.pipeline.topic, "payload": {"name": name}}));
-        let answer = match request.send().await {
-            Ok(answer) => answer,
-            Err(error) if error.is_connect() => return Completion::failed(chain(&error)),
-            Err(error) if error.is_timeout() => return Completion::unknown(chain(&error)),
-            Err(error) => return Completion::cut(chain(&error)),
-        };
-        let status = answer.status();
-        if status.is_success() {
-            return match answer.json::<Accepted>().await {
-                Ok(accepted) => Completion::ok(Reply::JobSubmit { job: accepted.id }),
-                Err(error) => Completion::unknown(format!("accepted, but the response could not be read: {error}")),
-            };
-        }
-        let text = answer.text().await.unwrap_or_default();
-        if status.is_client_error() {
-            Completion::failed(format!("{status}: {text}"))
-        } else {
-            // The gateway may have enqueued the job before it failed.
-            Completion::unknown(format!("{status}: {text}"))
-        }
+        let accepted = self.api.write(&self.pipeline.submit, &values(name, name)).await;
+        accepted.map_or_else(|failure| failure.completion, |job| Completion::ok(Reply::JobSubmit { job }))
     }
 
     /// Looks up the remaining jobs and returns the last error.
@@ -146,17 +98,17 @@ impl PipelineWorkload {
     }
 
     async fn look_up(&self, job: &str) -> Result<Option<JobView>> {
-        let request = self.with_key(self.http.get(self.pipeline.status_url.replace("{id}", job)));
-        let answer = request.send().await.context("the gateway does not answer")?;
-        match answer.status() {
-            StatusCode::OK => {
-                let view: JobView = answer.json().await.context("the gateway's response is not a job")?;
-                let has_ended = self.pipeline.final_states.iter().any(|state| state.eq_ignore_ascii_case(&view.state));
-                Ok(Some(JobView { has_ended, ..view }))
-            }
-            StatusCode::NOT_FOUND => Ok(None),
-            status => bail!("the gateway answers {status}: {}", answer.text().await.unwrap_or_default()),
+        let (status, values) = (&self.pipeline.status, values(job, job));
+        let response =
+            self.api.send(status, &values, Over::KeptConnection).await.map_err(|it| anyhow!(it.message()))?;
+        if status.is_missing(response.status) {
+            return Ok(None);
         }
+        let state = status.value.as_ref().and_then(|part| part.of(&response));
+        let state =
+            state.with_context(|| self.api.failure(status, &values, &response, ", which has no state").message())?;
+        let has_ended = self.pipeline.final_states.iter().any(|it| it.eq_ignore_ascii_case(&state));
+        Ok(Some(JobView { state, has_ended, details: serde_json::from_str(&response.body).unwrap_or_default() }))
     }
 }
 
@@ -169,11 +121,13 @@ impl Workload for PipelineWorkload {
         running: CancellationToken,
         timeout: Duration,
     ) -> Result<Workers> {
+        let unknown = values(recorder.client(), recorder.client());
         lifecycle::reach("the gateway", timeout, &running, || async {
-            let answer = self.http.get(self.health.clone()).send().await.context("no answer")?;
-            // A gateway without this path also counts as reachable.
-            ensure!(!answer.status().is_server_error(), "it answers {}", answer.status());
-            Ok(())
+            match self.api.send(&self.pipeline.status, &unknown, Over::KeptConnection).await {
+                Err(failure) if failure.status.is_none_or(|status| status >= 500) => Err(failure.message()),
+                // A refusal is the gateway's, and the history will show it.
+                _ => Ok(()),
+            }
         })
         .await?;
         let mut workers = Workers::new();
@@ -253,20 +207,9 @@ fn observation(job: &str, view: Option<JobView>) -> Observation {
             job: job.into(),
             terminal: view.has_ended,
             state: Some(view.state),
-            ends: view.ends,
-            runs: view.runs,
+            ends: view.details.ends.unwrap_or(view.has_ended.into()),
+            runs: view.details.runs,
         },
         None => Observation::JobState { job: job.into(), state: None, terminal: false, ends: 0, runs: vec![] },
     }
-}
-
-/// An error with its causes, which reqwest does not show by itself.
-fn chain(error: &reqwest::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = std::error::Error::source(error);
-    while let Some(cause) = source {
-        text.push_str(&format!(": {cause}"));
-        source = cause.source();
-    }
-    text
 }

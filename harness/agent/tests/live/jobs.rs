@@ -98,5 +98,6 @@ pub fn deleted_tables_come_back_with_a_new_job_and_not_by_an_idle_worker() {
 /// The pipeline settings for a listener on this port.
 fn pipeline(port: u16) -> serde_json::Value {
     let jobs = format!("http://127.0.0.1:{port}/api/v1/jobs");
-    json!({"status_url": format!("{jobs}/{{id}}"), "submit_url": jobs})
+    let submit = json!({"post": jobs, "headers": {"Idempotency-Key": "{value}"}, "id": "/id"});
+    json!({"submit": submit, "status": {"get": format!("{jobs}/{{id}}"), "value": "/state"}})
 }
