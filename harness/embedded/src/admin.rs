@@ -53,6 +53,10 @@ pub enum Request {
     DisconnectNode { node: String },
     /// Boots a stopped node, thaws a frozen one, or reconnects a disconnected one.
     ReturnNode { node: String },
+    /// Leaves no room on a PersistentVolume of a cluster with separate volumes, or gives it back.
+    FillVolume { volume: String, is_full: bool },
+    /// The reply is the number of bytes that can still be written to a PersistentVolume.
+    VolumeRoom { volume: String },
     /// Stops the scheduler: new pods wait for a node until the API server is started.
     StopScheduler,
     /// Stops the API server and the components that depend on it. This socket keeps responding.
@@ -128,6 +132,14 @@ impl Client {
 
     pub async fn hold_container(&self, container: ContainerId) -> Result<()> {
         self.ask(&Request::HoldContainer(container)).await
+    }
+
+    pub async fn fill_volume(&self, volume: &str, is_full: bool) -> Result<()> {
+        self.ask(&Request::FillVolume { volume: volume.to_owned(), is_full }).await
+    }
+
+    pub async fn volume_room(&self, volume: &str) -> Result<u64> {
+        self.ask(&Request::VolumeRoom { volume: volume.to_owned() }).await
     }
 
     pub async fn release_container(&self, container: ContainerId) -> Result<()> {
@@ -264,6 +276,12 @@ pub trait NodeFaults: Send + Sync {
     /// Boots a stopped node, thaws a frozen one, or reconnects a disconnected one. Idempotent.
     async fn return_node(&self, node: &str) -> Result<(), String>;
 
+    /// Leaves no room on a PersistentVolume, or gives it back. Idempotent.
+    fn fill_volume(&self, volume: &str, is_full: bool) -> Result<(), String>;
+
+    /// The bytes that can still be written to a PersistentVolume.
+    fn volume_room(&self, volume: &str) -> Result<u64, String>;
+
     /// Lets pods look busy to autoscalers; a load with the same id is replaced.
     fn load(&self, id: &str, load: Load);
 
@@ -341,6 +359,8 @@ impl Server {
             Request::FreezeNode { node } => self.nodes.freeze_node(&node).await.and_then(value),
             Request::DisconnectNode { node } => self.nodes.disconnect_node(&node).await.and_then(value),
             Request::ReturnNode { node } => self.nodes.return_node(&node).await.and_then(value),
+            Request::FillVolume { volume, is_full } => self.nodes.fill_volume(&volume, is_full).and_then(value),
+            Request::VolumeRoom { volume } => self.nodes.volume_room(&volume).and_then(value),
             Request::StopScheduler => self.control_plane.stop_scheduler().await.and_then(value),
             Request::StopApi => self.control_plane.stop_api().await.and_then(value),
             Request::StartApi => self.control_plane.start_api().await.and_then(value),
@@ -457,6 +477,14 @@ mod tests {
     impl NodeFaults for Nodes {
         async fn hold(&self, container: &ContainerId) -> Result<(), String> {
             if container.pod == "web" { Ok(()) } else { Err(format!("there is no pod {:?}", container.pod)) }
+        }
+
+        fn fill_volume(&self, volume: &str, _: bool) -> Result<(), String> {
+            Err(format!("asked to fill {volume}"))
+        }
+
+        fn volume_room(&self, _: &str) -> Result<u64, String> {
+            Ok(0)
         }
 
         async fn release(&self, _: &ContainerId) -> Result<(), String> {

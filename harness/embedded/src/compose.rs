@@ -76,7 +76,7 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
     serve_nodes(config, &nodes, &network, &control_plane.pki, &mut parts).await?;
     let own = Arc::new(control_plane.client.named("gauntlet-embedded"));
     bootstrap::run(own.as_ref(), &control_plane.pki.bundle()).await.doing(|| "create the cluster's first objects")?;
-    parts.add("provisioner", always_ok(provisioner::run(own, store.clone(), paths.volumes())));
+    parts.add("provisioner", always_ok(provisioner::run(own, store.clone(), paths.volumes(), config.separate_volumes)));
     parts.add("network", run_network(network.clone(), store.clone(), delays(config), shutdown.clone()));
     let outage = Arc::new(Outage {
         control_plane,

@@ -81,6 +81,10 @@ pub struct Config {
     /// nodes have disks of their own, and privileges end at the container.
     #[serde(default)]
     pub host_access: bool,
+    /// Whether each persistent volume is a file system of its own, which can be filled. Its content is in memory, so that pods with
+    /// claims have no memory limits.
+    #[serde(default)]
+    pub separate_volumes: bool,
     /// Whether each node is labelled as a zone of its own, as clouds label nodes that are far apart: pods that must be spread over
     /// zones go to labelled nodes only.
     #[serde(default)]
@@ -161,6 +165,7 @@ impl Config {
             dns_cache_seconds: 0,
             seed: 0,
             host_access: false,
+            separate_volumes: false,
             zones: false,
             rootless: false,
             ids: Vec::new(),

@@ -43,6 +43,7 @@ mod provisioner;
 mod reach;
 mod readiness;
 mod rootless;
+mod separate_volumes;
 mod server;
 pub mod state;
 mod supervisor;

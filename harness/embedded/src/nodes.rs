@@ -37,6 +37,7 @@ pub(crate) struct Nodes {
     indices: HashMap<String, NodeIndex>,
     specs: Vec<NodeSpec>,
     enforces_limits: bool,
+    volumes: Option<std::path::PathBuf>,
 }
 
 impl Nodes {
@@ -68,6 +69,7 @@ impl Nodes {
             host_paths,
             synced: Arc::new(SyncedFiles::new(paths.nodes().join("synced"))),
             attached: AttachedVolumes::default(),
+            has_volumes_in_memory: config.separate_volumes,
             pulls: Pulls::new(config.image_pull(), config.draw(), network.met_delays().clone()),
             speeds: Speeds { longest: config.pod_start(), draw: config.draw() },
         });
@@ -81,7 +83,8 @@ impl Nodes {
             .iter()
             .filter_map(|node| Some(spec(config, node, *indices.get(&node.name)?, &container_runtime, &images)))
             .collect();
-        Ok(Self { agent, api, network, indices, specs, enforces_limits })
+        let volumes = config.separate_volumes.then(|| paths.volumes());
+        Ok(Self { agent, api, network, indices, specs, enforces_limits, volumes })
     }
 
     /// Whether containers get no more than their limits.
@@ -94,7 +97,12 @@ impl Nodes {
     }
 
     pub fn faults(&self) -> Arc<dyn NodeFaults> {
-        Arc::new(Faults { agent: self.agent.clone(), network: self.network.clone(), indices: self.indices.clone() })
+        Arc::new(Faults {
+            agent: self.agent.clone(),
+            network: self.network.clone(),
+            indices: self.indices.clone(),
+            volumes: self.volumes.clone(),
+        })
     }
 
     pub async fn run(self, shutdown: CancellationToken) -> Result<()> {

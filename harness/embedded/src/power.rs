@@ -6,6 +6,7 @@
 
 use std::collections::HashMap;
 use std::net::Ipv4Addr;
+use std::path::PathBuf;
 
 use async_trait::async_trait;
 use embedded_network::{ClusterNetwork, NodeIndex};
@@ -15,12 +16,15 @@ use embedded_node::agent::power::Phase;
 use embedded_traffic::{Effect, Party, TrafficFault};
 
 use crate::admin::{ContainerId, NodeFaults};
+use crate::separate_volumes;
 
 /// The faults of a cluster's nodes.
 pub(crate) struct Faults {
     pub agent: NodeAgent,
     pub network: ClusterNetwork,
     pub indices: HashMap<String, NodeIndex>,
+    /// The directory of the persistent volumes, if they are separate.
+    pub volumes: Option<PathBuf>,
 }
 
 #[async_trait]
@@ -69,6 +73,15 @@ impl NodeFaults for Faults {
         returned.and(restored)
     }
 
+    fn fill_volume(&self, volume: &str, is_full: bool) -> Result<(), String> {
+        let change = if is_full { separate_volumes::fill } else { separate_volumes::free };
+        change(&self.directory(volume)?).map_err(|error| error.to_string())
+    }
+
+    fn volume_room(&self, volume: &str) -> Result<u64, String> {
+        separate_volumes::room(&self.directory(volume)?).map_err(|error| error.to_string())
+    }
+
     fn load(&self, id: &str, load: Load) {
         self.agent.load(id, load);
     }
@@ -79,6 +92,11 @@ impl NodeFaults for Faults {
 }
 
 impl Faults {
+    fn directory(&self, volume: &str) -> Result<PathBuf, String> {
+        let root = self.volumes.as_ref().ok_or("the volumes of this cluster share the machine's disk")?;
+        separate_volumes::find(root, volume).map_err(|error| error.to_string())
+    }
+
     fn index(&self, node: &str) -> Result<NodeIndex, String> {
         self.indices.get(node).copied().ok_or_else(|| format!("there is no node {node:?}"))
     }

@@ -16,6 +16,8 @@ use embedded_apimachinery::resource::{PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUM
 use embedded_apimachinery::{Api, Object, Result, Status, Store};
 use serde_json::{Value, json};
 
+use crate::separate_volumes;
+
 /// The provisioner of classes whose volumes can be used on every node, as network storage can.
 pub const PROVISIONER: &str = "gauntlet.dev/host-path";
 
@@ -46,15 +48,15 @@ enum Step {
     Delete(Object),
 }
 
-/// Provisions below `root`, for as long as this runs.
-pub(crate) async fn run(api: Arc<dyn Api>, store: Arc<Store>, root: PathBuf) {
+/// Provisions below `root`, for as long as this runs. Volumes that `are_separate` get a file system each.
+pub(crate) async fn run(api: Arc<dyn Api>, store: Arc<Store>, root: PathBuf, are_separate: bool) {
     let recorder = Recorder::new(api.clone(), PROVISIONER, "");
     let mut watcher = store.watch(&[PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, STORAGE_CLASSES]);
     loop {
         watcher.drain();
         let mut wait = Duration::MAX;
         for step in plan(&store, &root) {
-            match take(api.as_ref(), &recorder, step).await {
+            match take(api.as_ref(), &recorder, step, are_separate).await {
                 // The store was late, and its next change brings another plan.
                 Err(status) if status.is_conflict() || status.is_not_found() => {}
                 Err(status) => {
@@ -123,12 +125,21 @@ fn is_to_delete(volume: &Value, root: &Path) -> bool {
     is_unwanted && is_inside && is_own(annotation(volume, PROVISIONED_BY))
 }
 
-async fn take(api: &dyn Api, recorder: &Recorder, step: Step) -> Result<()> {
+/// A step may be taken again before the store has its result.
+fn make(directory: &Path, is_separate: bool) -> std::io::Result<()> {
+    let is_new = !directory.exists();
+    fs::create_dir_all(directory)?;
+    if is_separate && is_new {
+        separate_volumes::create(directory)?;
+    }
+    fs::set_permissions(directory, fs::Permissions::from_mode(0o777))
+}
+
+async fn take(api: &dyn Api, recorder: &Recorder, step: Step, are_separate: bool) -> Result<()> {
     match step {
         Step::Create { claim, volume } => {
             let path = directory(&volume);
-            let made =
-                fs::create_dir_all(path).and_then(|()| fs::set_permissions(path, fs::Permissions::from_mode(0o777)));
+            let made = make(path, are_separate);
             let created =
                 async { api.create(&PERSISTENT_VOLUMES, made.map(|()| &volume).map_err(Status::internal)?).await };
             match created.await {
@@ -149,6 +160,9 @@ async fn take(api: &dyn Api, recorder: &Recorder, step: Step) -> Result<()> {
         }
         Step::Delete(volume) => {
             if directory(&volume).exists() {
+                if are_separate {
+                    separate_volumes::remove(directory(&volume)).map_err(Status::internal)?;
+                }
                 fs::remove_dir_all(directory(&volume)).map_err(Status::internal)?;
             }
             api.delete(&PERSISTENT_VOLUMES, &volume).await?;

@@ -7,13 +7,13 @@
 use std::fs::{self, File};
 use std::io::Write;
 use std::os::fd::AsRawFd;
-use std::os::unix::fs::{PermissionsExt, chown};
+use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use nix::mount::{MsFlags, mount};
 use nix::sched::{CloneFlags, unshare};
-use nix::sys::stat::{Mode, umask};
+use nix::sys::stat::{Mode, SFlag, mknod, umask};
 use nix::unistd::{Gid, Uid, geteuid, setgroups, setresgid, setresuid};
 
 use crate::cgroups;
@@ -49,6 +49,8 @@ pub(crate) fn enter(config: &mut Config, paths: &Paths) -> Result<PathBuf> {
     cgroups::delegate(paths, FIRST)?;
     let own = std::env::current_exe().doing(|| "find this program")?;
     let program = show_files(&own, &config.state_dir)?;
+    // Only delays need the device, and their error names it.
+    let _ = give_tun_device(paths.directory());
     become_cluster_root()?;
     config.use_program(&own, &program);
     Ok(program)
@@ -95,6 +97,19 @@ fn show_files(own: &Path, state_dir: &Path) -> Result<PathBuf> {
         mount(Some(&*hidden), &state_dir, none, MsFlags::MS_BIND | MsFlags::MS_REC, none).doing(what)?;
     }
     Ok(program)
+}
+
+/// Delayed packets pass through a TUN device. Most machines let all users create one; where only root may, the cluster gets a device
+/// file of its own, in its mounts only.
+fn give_tun_device(directory: &Path) -> std::io::Result<()> {
+    const DEVICE: &str = "/dev/net/tun";
+    let (found, own, none) = (fs::metadata(DEVICE)?, directory.join("tun"), None::<&str>);
+    if found.permissions().mode() & 0o006 != 0o006 {
+        mknod(&own, SFlag::S_IFCHR, Mode::S_IRUSR | Mode::S_IWUSR, found.rdev())?;
+        chown(&own, Some(FIRST), Some(FIRST))?;
+        mount(Some(&own), DEVICE, none, MsFlags::MS_BIND, none)?;
+    }
+    Ok(())
 }
 
 fn is_closed(directory: &Path) -> bool {

@@ -22,10 +22,33 @@ pub fn drops(fault: &TrafficFault, addresses: &str, limit: &str) -> Vec<String> 
         Effect::Cut => String::new(),
         Effect::Loss { percent } => format!("numgen random mod 100 < {percent} "),
         Effect::Rate { .. } => format!("limit {limit} "),
+        Effect::Refuse | Effect::Reset => return rejections(fault, addresses),
         Effect::Delay { .. } => return vec![],
     };
     let rule = |ports| format!("{addresses} {ports}counter name seen {share}counter name dropped drop");
     ports(fault).into_iter().map(rule).collect()
+}
+
+/// A rejection resets only the sender of a packet. To reset both ends, a client's data passes and the server's reply is rejected. The
+/// server's kernel then answers the client's retransmission with a reset of its own.
+fn rejections(fault: &TrafficFault, addresses: &str) -> Vec<String> {
+    const RESET: &str = "reject with tcp reset";
+    let ports = port_set(fault);
+    let passing = if fault.both_ways { "syn | rst | psh | fin" } else { "syn | rst" };
+    let mut rules = vec![(format!("tcp dport {ports} tcp flags & ({passing}) == 0"), RESET)];
+    if fault.both_ways {
+        rules.push((format!("tcp sport {ports} tcp flags & (syn | rst) == 0"), RESET));
+    }
+    if fault.effect == Effect::Refuse {
+        rules.push((format!("tcp dport {ports} tcp flags & (syn | ack) == syn"), RESET));
+        rules.push((format!("udp dport {ports}"), "reject"));
+    }
+    let rule = |(packets, answer)| format!("{addresses} {packets} counter name seen counter name dropped {answer}");
+    rules.into_iter().map(rule).collect()
+}
+
+fn port_set(fault: &TrafficFault) -> String {
+    format!("{{ {} }}", fault.ports.iter().map(u16::to_string).collect::<Vec<_>>().join(", "))
 }
 
 /// Matches for the ports of the fault, each with a space behind: whole conversations have them on either end.
@@ -33,9 +56,9 @@ pub fn ports(fault: &TrafficFault) -> Vec<String> {
     if fault.ports.is_empty() {
         return vec![String::new()];
     }
-    let ports: Vec<String> = fault.ports.iter().map(u16::to_string).collect();
+    let ports = port_set(fault);
     let ends: &[&str] = if fault.both_ways { &["dport", "sport"] } else { &["dport"] };
-    ends.iter().map(|end| format!("meta l4proto {{ tcp, udp, sctp }} th {end} {{ {} }} ", ports.join(", "))).collect()
+    ends.iter().map(|end| format!("meta l4proto {{ tcp, udp, sctp }} th {end} {ports} ")).collect()
 }
 
 /// Reads the answer of `nft --json list counters`.

@@ -4,7 +4,7 @@ use super::{ENDED_WITHIN, RESERVED_NODE, convert_error, silence};
 use async_trait::async_trait;
 use gauntlet_cluster::host::programs;
 use gauntlet_cluster::provider::Diagnostics;
-use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic};
+use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic, Volumes};
 use gauntlet_cluster::traffic::{Activity, Counters, Dialled, OutsideHost, TrafficFault};
 use gauntlet_cluster::{Access, Cluster, Progress};
 use gauntlet_core::checkers::TimeWindow;
@@ -103,6 +103,17 @@ impl Containers for Running {
 }
 
 #[async_trait]
+impl Volumes for Running {
+    async fn fill(&self, volume: &str, is_full: bool) -> Result<(), Error> {
+        with_timeout(format!("cannot resize the volume {volume}"), self.admin().fill_volume(volume, is_full)).await
+    }
+
+    async fn room(&self, volume: &str) -> Result<u64, Error> {
+        with_timeout(format!("cannot measure the volume {volume}"), self.admin().volume_room(volume)).await
+    }
+}
+
+#[async_trait]
 impl Traffic for Running {
     async fn disturb(&self, id: &str, fault: &TrafficFault) -> Result<(), Error> {
         with_timeout(format!("cannot disturb traffic ({id})"), self.admin().disturb_network(id, fault)).await
@@ -197,11 +208,12 @@ impl Cluster for Running {
 
     fn capabilities(&self) -> BTreeSet<Capability> {
         use Capability::{
-            DrainNodes, EnforcePolicies, EnterPods, HoldContainer, LoadPods, LoseUnsynced, MakeVolumes,
-            MeasureProcessors, RestoreData, ReviewAccess, ShapeNetwork, StopApi, StopNode,
+            DelayTraffic, DrainNodes, EnforcePolicies, EnterPods, FillVolumes, HoldContainer, LoadPods, LoseUnsynced,
+            MakeVolumes, MeasureProcessors, RestoreData, ReviewAccess, ShapeNetwork, StopApi, StopNode,
         };
-        let of_nodes = [HoldContainer, StopNode, LoseUnsynced, DrainNodes, ShapeNetwork, EnforcePolicies];
-        let others = [StopApi, EnterPods, LoadPods, RestoreData, MeasureProcessors, ReviewAccess, MakeVolumes];
+        let of_nodes = [HoldContainer, StopNode, LoseUnsynced, DrainNodes, ShapeNetwork, DelayTraffic, EnforcePolicies];
+        let others =
+            [StopApi, EnterPods, LoadPods, RestoreData, MeasureProcessors, ReviewAccess, MakeVolumes, FillVolumes];
         of_nodes.into_iter().chain(others).collect()
     }
 
@@ -292,6 +304,10 @@ impl Cluster for Running {
     }
 
     fn api_lifecycle(&self) -> Result<&dyn ApiLifecycle, Error> {
+        Ok(self)
+    }
+
+    fn volumes(&self) -> Result<&dyn Volumes, Error> {
         Ok(self)
     }
 

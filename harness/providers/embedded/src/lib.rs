@@ -203,6 +203,7 @@ impl Provider for Embedded {
         let dns_cache_seconds = self.dns_cache_seconds(wanted.seed);
         config.dns_cache_seconds = dns_cache_seconds;
         config.zones = true;
+        config.separate_volumes = wanted.has_separate_volumes;
         config.images = images::recipes(&wanted.images, &program);
         if let Some(pulled) = self.pulled.0.get() {
             (config.pulled, config.pulls) = (pulled.for_cluster(&wanted.images), pulled.settings.clone());

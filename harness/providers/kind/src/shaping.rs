@@ -24,7 +24,7 @@ pub async fn shape(docker: &Path, node: &str, effect: Effect) -> Result<(), Erro
         Error::harness(format!("cannot shape the traffic of {node}: it has no default route, only `{found}`"))
             .hint("see whether it is connected to kind's network: `docker inspect` lists its networks")
     })?;
-    let effect = netem(effect);
+    let effect = netem(effect)?;
     let queue = ["tc", "qdisc", "replace", "dev", device, "root", "handle", HANDLE, "netem"];
     let arguments: Vec<&str> = queue.into_iter().chain(effect.iter().map(String::as_str)).collect();
     let shaped = in_node(docker, node, &arguments).await.map(drop);
@@ -97,9 +97,12 @@ fn netem_queues(queues: &str) -> Vec<Queue<'_>> {
 }
 
 /// The effect as netem arguments.
-fn netem(effect: Effect) -> Vec<String> {
+fn netem(effect: Effect) -> Result<Vec<String>, Error> {
     let words = |text: String| text.split(' ').map(str::to_owned).collect();
-    match effect {
+    Ok(match effect {
+        Effect::Refuse | Effect::Reset => {
+            return Err(Error::harness("a node's queue cannot refuse or reset connections"));
+        }
         Effect::Cut => words("loss 100%".to_owned()),
         Effect::Loss { percent } => words(format!("loss {percent}%")),
         Effect::Delay { ms, jitter_ms: 0 } => words(format!("delay {ms}ms")),
@@ -107,7 +110,7 @@ fn netem(effect: Effect) -> Vec<String> {
         Effect::Rate { kilobytes_per_second } => {
             words(format!("rate {}kbit limit {HELD_BACK}", u64::from(kilobytes_per_second) * 8))
         }
-    }
+    })
 }
 
 /// Parses `Sent 980 bytes 10 pkt (dropped 2, overlimits 0 requeues 0)`; `Sent` counts the packets that passed.
@@ -132,7 +135,7 @@ mod tests {
             (Effect::Delay { ms: 200, jitter_ms: 50 }, "delay 200ms 50ms"),
             (Effect::Rate { kilobytes_per_second: 10 }, "rate 80kbit limit 20"),
         ] {
-            assert_eq!(netem(effect).join(" "), expected);
+            assert_eq!(netem(effect).unwrap().join(" "), expected);
         }
     }
 

@@ -19,6 +19,9 @@ pub fn check(name: &str, fault: &TrafficFault) -> Result<(), String> {
         Effect::Rate { kilobytes_per_second: 0 } => {
             return Err("a rate must be greater than 0; use a cut instead".into());
         }
+        Effect::Refuse | Effect::Reset if fault.ports.is_empty() => {
+            return Err("only connections to given ports can be refused or reset".into());
+        }
         Effect::Delay { ms: 0, jitter_ms: 0 } => return Err("a delay or its jitter must be greater than 0".into()),
         Effect::Delay { .. } => between_pods(fault)?,
         _ => {}

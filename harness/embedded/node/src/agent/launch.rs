@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use chrono::{DateTime, Utc};
+use embedded_apimachinery::claims::claim_names;
 use embedded_apimachinery::object;
 use embedded_apimachinery::quantity::Quantity;
 use serde_json::Value;
@@ -171,7 +172,7 @@ fn assemble(
         capabilities: security::capabilities(container),
         seccomp: security::wants_seccomp(pod, container),
         sysctls: security::sysctls(pod),
-        limits: limits(container),
+        limits: limits(container, node.machine.has_volumes_in_memory && !claim_names(pod).is_empty()),
         interaction: Interaction {
             stdin: object::bool_at(container, "/stdin"),
             stdin_once: object::bool_at(container, "/stdinOnce"),
@@ -235,11 +236,13 @@ fn all_mounts(
     Ok(all)
 }
 
-fn limits(container: &Value) -> Limits {
+fn limits(container: &Value, has_any_memory: bool) -> Limits {
     let amount = |pointer: &str| Quantity::parse(object::str_at(container, pointer));
     let milli = |pointer: &str| amount(pointer).and_then(|quantity| i64::try_from(quantity.milli()).ok());
     Limits {
-        memory_bytes: amount("/resources/limits/memory").and_then(|quantity| i64::try_from(quantity.value()).ok()),
+        memory_bytes: amount("/resources/limits/memory")
+            .filter(|_| !has_any_memory)
+            .and_then(|quantity| i64::try_from(quantity.value()).ok()),
         cpu_milli: milli("/resources/limits/cpu"),
         cpu_request_milli: milli("/resources/requests/cpu"),
         pod_processes: Some(PROCESSES),

@@ -201,6 +201,7 @@ impl TestNode {
                 .unwrap(),
             synced: Arc::new(SyncedFiles::new(disks.path().join("synced"))),
             attached: AttachedVolumes::default(),
+            has_volumes_in_memory: false,
             pulls: Pulls::default(),
             speeds: Speeds::default(),
         });

@@ -97,6 +97,8 @@ pub fn of(capability: Capability) -> BTreeSet<Need> {
         Capability::MakeVolumes => VOLUMES,
         Capability::StopNode
         | Capability::LoseUnsynced
+        | Capability::DelayTraffic
+        | Capability::FillVolumes
         | Capability::StopApi
         | Capability::StopControlPlane
         | Capability::NodeNetwork

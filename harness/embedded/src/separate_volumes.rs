@@ -1,0 +1,62 @@
+//! Persistent volumes that are file systems of their own, so that one can be full while the machine's disk is not.
+//!
+//! They are in memory (`tmpfs`), since a user namespace may mount no other file system that has a size.
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use nix::errno::Errno;
+use nix::mount::{MntFlags, MsFlags, mount, umount2};
+use nix::sys::statvfs::statvfs;
+
+/// The size of a volume that is not full. Only what is written takes memory.
+const SIZE: &str = "size=50%";
+
+/// A volume cannot be made smaller than its content, which may grow after it was measured.
+const ATTEMPTS: usize = 1000;
+
+/// Gives a new volume its file system.
+pub(crate) fn create(directory: &Path) -> io::Result<()> {
+    Ok(mount(Some("tmpfs"), directory, Some("tmpfs"), MsFlags::empty(), Some(format!("{SIZE},mode=777").as_str()))?)
+}
+
+/// Removes a volume's file system with all its content.
+pub(crate) fn remove(directory: &Path) -> io::Result<()> {
+    match umount2(directory, MntFlags::MNT_DETACH) {
+        // An earlier attempt has removed it.
+        Ok(()) | Err(Errno::EINVAL) => Ok(()),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// The directory of the PersistentVolume with this name.
+pub(crate) fn find(root: &Path, volume: &str) -> io::Result<PathBuf> {
+    let is_its = |entry: &fs::DirEntry| entry.file_name().to_string_lossy().split('_').next() == Some(volume);
+    let found = fs::read_dir(root)?.flatten().find(is_its);
+    found.map(|entry| entry.path()).ok_or_else(|| io::Error::other("this cluster has not provisioned it"))
+}
+
+/// Shrinks a volume to what it holds. An empty one keeps a page, since a size of 0 is no limit.
+pub(crate) fn fill(directory: &Path) -> io::Result<()> {
+    let shrink = |_| {
+        let usage = statvfs(directory)?;
+        resize(directory, &format!("nr_blocks={}", (usage.blocks() - usage.blocks_free()).max(1)))
+    };
+    Ok((0..ATTEMPTS).map(shrink).find(|shrunk| *shrunk != Err(Errno::EINVAL)).unwrap_or(Err(Errno::EINVAL))?)
+}
+
+/// Gives a volume its size back.
+pub(crate) fn free(directory: &Path) -> io::Result<()> {
+    Ok(resize(directory, SIZE)?)
+}
+
+fn resize(directory: &Path, size: &str) -> Result<(), Errno> {
+    mount(None::<&str>, directory, None::<&str>, MsFlags::MS_REMOUNT, Some(size))
+}
+
+/// The bytes that can still be written to a volume.
+pub(crate) fn room(directory: &Path) -> io::Result<u64> {
+    let usage = statvfs(directory)?;
+    Ok(usage.blocks_available() * usage.fragment_size())
+}
