@@ -6,9 +6,13 @@ use futures::future::join_all;
 use gauntlet_cluster::poll::{Pace, poll_with};
 use gauntlet_cluster::progress::Logged;
 use gauntlet_cluster::traffic::Dialled;
-use gauntlet_core::{Error, Finding};
+use gauntlet_core::{Error, Finding, findings};
 use std::net::SocketAddr;
 use std::time::Duration;
+
+findings! {
+    NotRefused { path: String } = "not-refused" => format!("connections from {path} are not refused");
+}
 
 /// Longer than the first retransmission of a lost packet, so a reachable target responds within this time.
 pub const SILENT_FOR: Duration = Duration::from_millis(1500);
@@ -53,6 +57,19 @@ pub async fn silent(fault_context: &FaultContext, paths: &[Path]) -> Result<(), 
         match seen? {
             Dialled::Timeout => {}
             Dialled::Open | Dialled::Refused => return Err(path.still_answered(None)),
+        }
+    }
+    Ok(())
+}
+
+/// Checks that every path is refused.
+///
+/// # Errors
+/// A path is open or silent, or could not be dialled.
+pub async fn refused(fault_context: &FaultContext, paths: &[Path]) -> Result<(), Finding> {
+    for (path, seen) in paths.iter().zip(dial_all(fault_context, paths, ANSWERS_WITHIN).await) {
+        if seen? != Dialled::Refused {
+            return Err(NotRefused { path: path.to_string() }.into());
         }
     }
     Ok(())

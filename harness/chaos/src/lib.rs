@@ -4,7 +4,7 @@
 //! - [`journal`]: the fault journal, written before injection; [`open_faults`]: reading it, and healing what is left
 //! - [`fault`]: injecting, proving and healing
 //! - [`hold`], [`cordon`], [`outage`], [`api_outage`], [`shape`], [`traffic`], [`volumes`], [`deny`], [`cut`], [`replace`], [`release`],
-//!   [`mistake`], [`upgrade`], [`canary`], [`load`], [`database_migration`], [`control_plane`]: the faults
+//!   [`mistake`], [`upgrade`], [`canary`], [`load`], [`database_migration`], [`control_plane`], [`full_volume`], [`renewal`]: the faults
 //! - [`commands`], [`small_volume`], [`wipe`]: the disturbances of faults that scenarios implement
 //! - [`rollout_history`]: the revisions that Deployments can roll back to
 //! - `paths`, `dialling`: the connections used to prove network faults
@@ -21,6 +21,7 @@ pub mod deny;
 mod dialling;
 pub mod disturbance;
 pub mod fault;
+pub mod full_volume;
 pub mod hold;
 pub mod journal;
 pub mod load;
@@ -29,6 +30,7 @@ pub mod open_faults;
 pub mod outage;
 pub mod paths;
 pub mod release;
+pub mod renewal;
 pub mod replace;
 pub mod rollout_history;
 pub mod shape;

@@ -54,7 +54,7 @@ impl ShapeNode {
     fn soon(&self) -> Option<Duration> {
         match self.effect {
             Effect::Delay { ms, jitter_ms } => Some(Duration::from_millis(ms.saturating_sub(jitter_ms).into()) * 3 / 4),
-            Effect::Cut | Effect::Loss { .. } | Effect::Rate { .. } => None,
+            _ => None,
         }
     }
 

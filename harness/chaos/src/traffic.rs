@@ -1,7 +1,7 @@
 //! Disturbs the traffic between some parties until healed.
 //!
 //! A cut is proven by connections between its parties: each responds before the cut, none responds during it while
-//! packets are dropped, and each responds again afterwards. Faults that only degrade traffic are proven by their
+//! packets are dropped, and each responds again afterwards. A refusal is proven in the same way. Faults that only degrade traffic are proven by their
 //! counters.
 
 use crate::dialling;
@@ -9,21 +9,25 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use crate::paths::{
     AnsweredAfterHealing, Connections, ConnectionsDelayed, NothingDelayed, PacketsDropped, Path, connections, paths,
-    unanswered,
+    tried, unanswered,
 };
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
-use gauntlet_cluster::traffic::{Counters, Effect, Party, TrafficFault};
+use gauntlet_cluster::traffic::{Counters, Dialled, Effect, Party, TrafficFault};
 use gauntlet_core::duration::micros;
 use gauntlet_core::words::count;
 use gauntlet_core::{Capability, Error, Finding, Proof, findings};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 findings! {
     ConnectionsCut { connections: Connections, dropped: u64 } = "connections-cut"
         => format!("{}; packets dropped: {}", unanswered(connections), count(*dropped));
+    ConnectionsRejected { connections: Connections, are_refused: bool, rejected: u64 } = "connections-rejected" => {
+        let answer = if *are_refused { "refused" } else { "reset" };
+        format!("{} are {answer}; packets rejected: {}", tried(connections), count(*rejected))
+    };
 }
 
 /// How long traffic may take to recover after healing.
@@ -32,10 +36,12 @@ const FLOWS_WITHIN: Duration = Duration::from_secs(30);
 /// How many times a path is dialled to generate traffic for the fault to affect.
 const TRIES: usize = 40;
 
-/// A cut, a loss, a limited rate or a delay.
+/// A cut, a refusal, a reset, a loss, a limited rate or a delay.
 pub struct DisturbTraffic {
     id: String,
     fault: TrafficFault,
+    /// The parties whose connections prove it, if not its own.
+    witnesses: Option<(Vec<Party>, Party)>,
     /// The connections that were answered before.
     paths: Vec<Path>,
 }
@@ -61,7 +67,7 @@ impl DisturbTraffic {
     pub const NEEDS: Capability = Capability::ShapeNetwork;
 
     pub fn new(fault: TrafficFault) -> Self {
-        Self { id: format!("traffic-{:016x}", rand::random::<u64>()), fault, paths: vec![] }
+        Self { id: format!("traffic-{:016x}", rand::random::<u64>()), fault, witnesses: None, paths: vec![] }
     }
 
     /// Restricts the fault to connections on these ports.
@@ -71,12 +77,35 @@ impl DisturbTraffic {
         self
     }
 
+    /// Proves the fault by connections between these parties, where its own are blocks of addresses.
+    #[must_use]
+    pub fn proven_between(self, from: Vec<Party>, to: Party) -> Self {
+        Self { witnesses: Some((from, to)), ..self }
+    }
+
+    /// The fault between the parties that prove it. Rejections are proven from the side of the clients.
+    fn witnessed(&self) -> TrafficFault {
+        let both_ways = self.fault.both_ways && !matches!(self.fault.effect, Effect::Refuse | Effect::Reset);
+        match self.witnesses.clone() {
+            Some((from, to)) => TrafficFault { from, to: vec![to], both_ways: false, ..self.fault.clone() },
+            None => TrafficFault { both_ways, ..self.fault.clone() },
+        }
+    }
+
     async fn effect(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
         let connections = connections(&self.paths)?;
         match self.fault.effect {
             Effect::Cut => {
                 dialling::silent(fault_context, &self.paths).await?;
                 Ok(ConnectionsCut { connections, dropped: self.dropping(fault_context).await?.dropped }.into())
+            }
+            Effect::Refuse | Effect::Reset => {
+                let are_refused = self.fault.effect == Effect::Refuse;
+                if are_refused {
+                    dialling::refused(fault_context, &self.paths).await?;
+                }
+                let rejected = self.degrades(fault_context).await?.dropped;
+                Ok(ConnectionsRejected { connections, are_refused, rejected }.into())
             }
             Effect::Loss { .. } | Effect::Rate { .. } => {
                 let Counters { dropped, seen, .. } = self.degrades(fault_context).await?;
@@ -107,18 +136,22 @@ impl DisturbTraffic {
         self.dropping(fault_context).await
     }
 
-    /// Checks that each connection takes at least the delay of its first packet or the reply. Returns the number of
-    /// delayed packets.
+    /// Checks that no connection is answered in much less than the delay, as measured in its pod. Returns the number of delayed
+    /// packets.
     async fn delays(&self, fault_context: &FaultContext, shortest: Duration) -> Result<u64, Finding> {
-        for path in &self.paths {
-            let start = Instant::now();
-            dialling::dial_all(fault_context, std::slice::from_ref(path), dialling::ANSWERS_WITHIN).await;
-            if start.elapsed() < shortest {
-                return Err(path.still_answered(Some(shortest)));
+        let within = shortest.min(dialling::SILENT_FOR) * 3 / 4;
+        for (path, seen) in self.paths.iter().zip(dialling::dial_all(fault_context, &self.paths, within).await) {
+            if seen? != Dialled::Timeout {
+                return Err(path.still_answered(Some(within)));
             }
         }
+        // Packets count as delayed once they are released, which is not awaited for a long delay.
+        let is_short = shortest < dialling::ANSWERS_WITHIN;
+        if is_short {
+            dialling::dial_all(fault_context, &self.paths, dialling::ANSWERS_WITHIN).await;
+        }
         let counters = self.counters(fault_context).await?;
-        match counters.delayed {
+        match if is_short { counters.delayed } else { counters.seen } {
             0 => Err(NothingDelayed { of: counters.seen }.into()),
             delayed => Ok(delayed),
         }
@@ -147,7 +180,7 @@ impl Fault for DisturbTraffic {
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
         fault_context.view.complete().await;
-        let paths = paths(&fault_context.view.snapshot(), &self.fault);
+        let paths = paths(&fault_context.view.snapshot(), &self.witnessed());
         self.paths = dialling::answered(fault_context, paths).await;
         fault_context.cluster.traffic()?.disturb(&self.id, &self.fault).await
     }
@@ -190,6 +223,8 @@ impl Disturbance for TrafficDisturbed {
 pub(crate) fn describe_effect(traffic: &str, effect: Effect) -> String {
     match effect {
         Effect::Cut => format!("cut {traffic}"),
+        Effect::Refuse => format!("refuse {traffic}"),
+        Effect::Reset => format!("reset the connections of {traffic}"),
         Effect::Loss { percent } => format!("drop {percent} % of {traffic}"),
         Effect::Rate { kilobytes_per_second } => format!("limit {traffic} to {kilobytes_per_second} kB/s"),
         Effect::Delay { ms, jitter_ms: 0 } => format!("delay {traffic} by {ms} ms"),

@@ -15,7 +15,7 @@
 //! - [`namespaces`]: creating missing namespaces
 //! - [`kubectl`]: running documented `kubectl` commands
 //! - [`exec`]: commands in pods, and their logs; [`forward`]: HTTP requests through port forwarding
-//! - [`mutual_tls`]: testing which client certificates a port accepts
+//! - [`mutual_tls`]: testing which client certificates a port accepts; [`presented`]: the certificates that it presents
 //! - [`tokens`]: tokens that a deployment should accept or reject
 //! - [`connections`]: the connections that pods open
 //! - [`probe`]: connections tried from inside pods
@@ -52,6 +52,7 @@ pub mod own_pods;
 pub mod ownership;
 pub mod poll;
 pub mod prerequisites;
+pub mod presented;
 pub mod probe;
 pub mod progress;
 pub mod provider;

@@ -104,6 +104,18 @@ impl Signers {
         Ok(data)
     }
 
+    /// The data of the same secret with a new key and certificate from the same authority; `None` if the certificate was not issued
+    /// here.
+    ///
+    /// # Errors
+    /// As [`Issuer::issue`].
+    pub fn renewed(&self, pem: &str) -> Result<Option<BTreeMap<String, String>>, Error> {
+        let issued = self.issued.lock().unwrap_or_else(PoisonError::into_inner);
+        let found = issued.get(pem).map(|signed| (signed.issuer.clone(), signed.certificate.clone()));
+        drop(issued);
+        found.map(|(issuer, certificate)| self.issue(&issuer, &certificate)).transpose()
+    }
+
     /// The data of the same secret with an expired certificate; `None` if the certificate was not issued here.
     ///
     /// # Errors

@@ -62,6 +62,22 @@ pub trait Traffic: Send + Sync {
     async fn dial(&self, namespace: &str, pod: &str, to: SocketAddr, within: Duration) -> Result<Dialled, Error>;
 }
 
+/// PersistentVolumes can be filled, on a cluster that was launched with separate volumes.
+#[async_trait]
+pub trait Volumes: Send + Sync {
+    /// Leaves no room on a volume, or gives it back. Its files stay as they are.
+    ///
+    /// # Errors
+    /// The cluster has not provisioned such a volume.
+    async fn fill(&self, volume: &str, is_full: bool) -> Result<(), Error>;
+
+    /// The bytes that can still be written to a volume, as its file system reports them.
+    ///
+    /// # Errors
+    /// As [`Volumes::fill`].
+    async fn room(&self, volume: &str) -> Result<u64, Error>;
+}
+
 /// Pods can be made to look busy to autoscalers.
 #[async_trait]
 pub trait PodLoad: Send + Sync {

@@ -10,7 +10,7 @@ use crate::images::AGENT_IMAGE;
 use crate::progress::Progress;
 use crate::traffic::{Activity, OutsideHost};
 use async_trait::async_trait;
-use beyond_api::{ApiLifecycle, Containers, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad, Traffic};
+use beyond_api::{ApiLifecycle, Containers, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad, Traffic, Volumes};
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::startup::Delay;
@@ -38,6 +38,8 @@ pub struct ClusterSpec {
     pub needs: BTreeSet<Capability>,
     /// The number of worker nodes for the system under test. The reserved node is additional.
     pub workers: u8,
+    /// Whether volumes are to be filled, which needs [`Capability::FillVolumes`].
+    pub has_separate_volumes: bool,
     /// One of several versions on which a run qualifies its deployment; `None` for that of the provider.
     pub kubernetes: Option<Kubernetes>,
     /// Where the images of the system come from.
@@ -64,6 +66,7 @@ impl ClusterSpec {
             beforehand: vec![],
             needs: BTreeSet::new(),
             workers,
+            has_separate_volumes: false,
             kubernetes: None,
             images: vec![],
             detached: false,
@@ -258,6 +261,12 @@ pub trait Cluster: Send + Sync {
     /// Without [`Capability::ShapeNetwork`].
     fn traffic(&self) -> Result<&dyn Traffic, Error> {
         Err(unsupported(Capability::ShapeNetwork))
+    }
+
+    /// # Errors
+    /// Without [`Capability::FillVolumes`].
+    fn volumes(&self) -> Result<&dyn Volumes, Error> {
+        Err(unsupported(Capability::FillVolumes))
     }
 
     /// # Errors

@@ -1,0 +1,83 @@
+//! Leaves no room on some PersistentVolumes until healed.
+
+use crate::disturbance::Disturbance;
+use crate::fault::{Fault, FaultContext};
+use async_trait::async_trait;
+use gauntlet_cluster::Cluster;
+use gauntlet_core::words::count;
+use gauntlet_core::{Capability, Error, Finding, Proof, findings};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+findings! {
+    /// The bytes that can still be written to each claim's volume.
+    RoomOnVolumes { bytes: BTreeMap<String, u64> } = "room-on-volumes" => {
+        let rooms = bytes.iter().map(|(claim, bytes)| format!("{claim} has room for {} bytes", count(*bytes)));
+        rooms.collect::<Vec<_>>().join(", ")
+    };
+}
+
+/// A volume with less room counts as full: its programs may have deleted a small file since it was filled.
+const FULL_BELOW: u64 = 1 << 20;
+
+/// Volumes are full. This is the fault and its disturbance.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct VolumesFull {
+    /// The names of the volumes, by those of their claims.
+    pub volumes: BTreeMap<String, String>,
+}
+
+impl VolumesFull {
+    pub const NEEDS: Capability = Capability::FillVolumes;
+
+    async fn set(&self, cluster: &dyn Cluster, is_full: bool) -> Result<(), Error> {
+        for volume in self.volumes.values() {
+            cluster.volumes()?.fill(volume, is_full).await?;
+        }
+        Ok(())
+    }
+
+    async fn shown(&self, cluster: &dyn Cluster, is_full: bool) -> Result<Finding, Finding> {
+        let mut bytes = BTreeMap::new();
+        for (claim, volume) in &self.volumes {
+            bytes.insert(claim.clone(), cluster.volumes()?.room(volume).await?);
+        }
+        let is_shown = bytes.values().all(|room| (*room < FULL_BELOW) == is_full);
+        if is_shown { Ok(RoomOnVolumes { bytes }.into()) } else { Err(RoomOnVolumes { bytes }.into()) }
+    }
+}
+
+#[async_trait]
+impl Fault for VolumesFull {
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(self.clone())
+    }
+
+    async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
+        self.set(fault_context.cluster.as_ref(), true).await
+    }
+
+    async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
+        self.shown(fault_context.cluster.as_ref(), true).await.map_or_else(Proof::Missing, Proof::Shown)
+    }
+
+    async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
+        self.shown(fault_context.cluster.as_ref(), false).await.map_or_else(Proof::Missing, Proof::Shown)
+    }
+}
+
+#[async_trait]
+impl Disturbance for VolumesFull {
+    fn name() -> &'static str {
+        "full-volumes"
+    }
+
+    fn description(&self) -> String {
+        format!("fill the volumes of {}", self.volumes.keys().cloned().collect::<Vec<_>>().join(", "))
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        self.set(cluster, false).await
+    }
+}

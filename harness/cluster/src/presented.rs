@@ -1,0 +1,173 @@
+//! The certificates that a port of a pod presents. The handshake ends as soon as they are seen, so no client certificate is needed.
+
+use crate::access::Access;
+use crate::forward::{self, Port};
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::{ClientConfig, DigitallySignedStruct, SignatureScheme};
+use std::io;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio_rustls::TlsConnector;
+use x509_parser::extensions::GeneralName;
+
+/// A server that has another protocol may wait for ever.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(3);
+
+/// PostgreSQL's `SSLRequest`: its length and its code.
+const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
+
+/// Certificates in DER, the server's own first.
+pub type Chain = Vec<Vec<u8>>;
+
+/// What comes before TLS on a connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Opening {
+    Nothing,
+    /// A line from the server, as with NATS.
+    Greeting,
+    /// A request for TLS and its answer, as with PostgreSQL.
+    Request,
+}
+
+/// The certificates in a PEM file; none if it has anything invalid.
+pub fn chain_in(pem: &[u8]) -> Chain {
+    let found: Result<Chain, _> = CertificateDer::pem_slice_iter(pem).map(|it| it.map(|it| it.to_vec())).collect();
+    found.unwrap_or_default()
+}
+
+/// A host name that the certificate covers, for servers that choose by it.
+pub fn host_of(certificate: &[u8]) -> Option<String> {
+    let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
+    parsed.subject_alternative_name().ok()??.value.general_names.iter().find_map(|name| match name {
+        GeneralName::DNSName(name) => Some(name.replace('*', "any")),
+        _ => None,
+    })
+}
+
+/// How TLS begins on a port, and what it presents to clients of `host`; `None` if no opening leads to a certificate.
+///
+/// # Errors
+/// The port could not be forwarded.
+pub async fn discover(access: &Access, port: Port<'_>, host: &str) -> Result<Option<(Opening, Chain)>, String> {
+    for opening in [Opening::Nothing, Opening::Request, Opening::Greeting] {
+        if let Some(chain) = chain(access, port, opening, host).await? {
+            return Ok(Some((opening, chain)));
+        }
+    }
+    Ok(None)
+}
+
+/// What a port presents to clients of `host`; `None` if it presents nothing after this opening.
+///
+/// # Errors
+/// As [`discover`].
+pub async fn chain(access: &Access, port: Port<'_>, opening: Opening, host: &str) -> Result<Option<Chain>, String> {
+    let (stream, refusal) = forward::connect(access, port).await.map_err(|interrupted| interrupted.why())?;
+    let witness = Arc::new(Witness::default());
+    tokio::select! {
+        // It always fails: the witness accepts no certificate.
+        _ = tokio::time::timeout(ANSWERS_WITHIN, handshake(stream, opening, host, witness.clone())) => {}
+        Some(_) = refusal => {}
+    }
+    Ok(witness.0.get().cloned())
+}
+
+async fn handshake(
+    mut stream: impl AsyncRead + AsyncWrite + Unpin,
+    opening: Opening,
+    host: &str,
+    witness: Arc<Witness>,
+) -> io::Result<()> {
+    match opening {
+        Opening::Nothing => {}
+        Opening::Greeting => while stream.read_u8().await? != b'\n' {},
+        Opening::Request => {
+            stream.write_all(&SSL_REQUEST).await?;
+            if stream.read_u8().await? != b'S' {
+                return Ok(());
+            }
+        }
+    }
+    let builder = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let builder = builder.with_safe_default_protocol_versions().map_err(io::Error::other)?;
+    let configuration = builder.dangerous().with_custom_certificate_verifier(witness).with_no_client_auth();
+    let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
+    TlsConnector::from(Arc::new(configuration)).connect(name, stream).await.map(drop)
+}
+
+/// Keeps the certificates that it is asked to verify, and refuses them.
+#[derive(Debug, Default)]
+struct Witness(OnceLock<Chain>);
+
+impl ServerCertVerifier for Witness {
+    fn verify_server_cert(
+        &self,
+        own: &CertificateDer<'_>,
+        others: &[CertificateDer<'_>],
+        _: &ServerName<'_>,
+        _: &[u8],
+        _: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        self.0.get_or_init(|| std::iter::once(own).chain(others).map(|it| it.to_vec()).collect());
+        Err(rustls::Error::HandshakeNotComplete)
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        _: &[u8],
+        _: &CertificateDer<'_>,
+        _: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        Err(rustls::Error::HandshakeNotComplete)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        _: &[u8],
+        _: &CertificateDer<'_>,
+        _: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        Err(rustls::Error::HandshakeNotComplete)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        rustls::crypto::ring::default_provider().signature_verification_algorithms.supported_schemes()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustls::ServerConfig;
+    use rustls::pki_types::PrivateKeyDer;
+    use tokio_rustls::TlsAcceptor;
+
+    #[tokio::test]
+    async fn the_certificate_is_seen_after_each_opening() {
+        let pem = crate::tls::self_signed("*.shop.test").unwrap();
+        let expected = chain_in(pem.as_bytes());
+        assert_eq!(host_of(&expected[0]).as_deref(), Some("any.shop.test"));
+        let builder = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+        let builder = builder.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
+        let key = PrivateKeyDer::from_pem_slice(pem.as_bytes()).unwrap();
+        let acceptor =
+            TlsAcceptor::from(Arc::new(builder.with_single_cert(vec![expected[0].clone().into()], key).unwrap()));
+        for (opening, request, answer) in [
+            (Opening::Nothing, 0, ""),
+            (Opening::Greeting, 0, "INFO {}\r\n"),
+            (Opening::Request, SSL_REQUEST.len(), "S"),
+        ] {
+            let ((client, mut server), witness) = (tokio::io::duplex(1 << 16), Arc::new(Witness::default()));
+            let serve = async {
+                server.read_exact(&mut vec![0; request]).await.unwrap();
+                server.write_all(answer.as_bytes()).await.unwrap();
+                acceptor.accept(server).await.is_ok()
+            };
+            let (is_complete, _) = tokio::join!(serve, handshake(client, opening, "any.shop.test", witness.clone()));
+            assert_eq!((witness.0.get(), is_complete), (Some(&expected), false), "{opening:?}");
+        }
+    }
+}
