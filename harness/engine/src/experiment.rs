@@ -8,6 +8,7 @@ use gauntlet_core::verdict::{Control, FaultId, FaultRecord};
 use gauntlet_core::{Error, Proof};
 use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
+use tokio_util::sync::CancellationToken;
 
 /// The observation made during a fault, with timestamps in microseconds since 1970.
 #[derive(Debug, Clone, Copy)]
@@ -27,6 +28,8 @@ pub struct Observed<T> {
 impl ScenarioContext {
     /// Injects a fault, observes the system under it, and heals it. `None` where the fault had no effect, which makes the
     /// verdict inconclusive: there is nothing to observe then. The system recovers when this returns.
+    ///
+    /// The contract's `tests` run before the first fault, and beside `observe`.
     ///
     /// `observe` may call this again to add a fault, which is healed before this one.
     ///
@@ -51,6 +54,8 @@ impl ScenarioContext {
         control: &Control,
         observe: impl Future<Output = Result<T, Error>> + Send,
     ) -> Result<Option<Observed<T>>, Error> {
+        let has_api = !faults.iter().any(|fault| fault.disturbance().stops_control_plane());
+        let tests = self.begin_tests(has_api).await?;
         self.phase(Phase::Inject);
         let injected_us = now_us();
         let mut ongoing = Vec::new();
@@ -62,10 +67,12 @@ impl ScenarioContext {
             for fault in ongoing {
                 self.heal(fault).await?;
             }
-            return Ok(None);
+            return self.abandon_tests(tests).await.map(|()| None);
         }
         self.phase(Phase::Observe);
-        let seen = observe.await?;
+        let is_observed = CancellationToken::new();
+        let observe = async { observe.await.inspect(|_| is_observed.cancel()) };
+        let (seen, ()) = futures::future::try_join(Box::pin(observe), self.repeat_tests(tests, &is_observed)).await?;
         let observed_us = now_us();
         self.phase(Phase::Heal);
         let mut first_healed_us = None;

@@ -124,7 +124,7 @@ pub fn on_cluster(planned: &[Planned], system: &System, objects: &[Value]) -> Ve
 /// The capabilities needed by the scenarios that apply to the deployment.
 pub fn needs(planned: &[Planned], deployment: Deployment<'_>) -> BTreeSet<Capability> {
     let applying = planned.iter().filter(|planned| applies(planned.scenario, deployment).is_ok());
-    applying.flat_map(|planned| planned.scenario.info().needs).copied().collect()
+    applying.flat_map(|it| [it.scenario.info().needs, &it.scenario.further_needs(deployment)].concat()).collect()
 }
 
 /// Why a scenario cannot run on this many worker nodes; `None` if it can.

@@ -6,7 +6,7 @@ use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::lint::Answers;
-use gauntlet_core::{CheckResult, Contract, Error, Finding, Info, Subject};
+use gauntlet_core::{Capability, CheckResult, Contract, Error, Finding, Info, Subject};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -23,6 +23,11 @@ pub trait Scenario: Send + Sync {
     /// The section of the contract that it owns.
     fn section(&self) -> Option<Section> {
         None
+    }
+
+    /// The capabilities that some of its plans use on this deployment, beyond those without which it is skipped.
+    fn further_needs(&self, _deployment: Deployment<'_>) -> Vec<Capability> {
+        vec![]
     }
 
     /// Whether it expects pods to move to another worker node. It is skipped on a cluster with only one.

@@ -78,6 +78,7 @@ pub(crate) async fn run(scenario: &dyn Scenario, first: ScenarioContext) -> Resu
                 ctx.check_memory();
                 ctx.report_bystanders().await;
                 ended?;
+                ctx.end_tests().await?;
                 ctx.observe(|observations| observations.inapplicable.take())
             }
             Ok(_) => Some(NotSteadyAfterFailure.into()),

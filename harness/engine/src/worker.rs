@@ -68,7 +68,7 @@ pub(crate) async fn work(shared: Arc<Shared>, worker: usize) {
             // A deployment that is kept would be in the way of the next one on an existing cluster.
             ClusterNeed::Shared => deployed.used && !shared.options.keep.keeps(true) && is_scaled_up(&shared, deployed),
             ClusterNeed::Own => deployed.used,
-            ClusterNeed::Zones | ClusterNeed::PreviousRelease => true,
+            ClusterNeed::Zones | ClusterNeed::PreviousRelease | ClusterNeed::SeparateVolumes => true,
         };
         if let Some(other) = current.take_if(is_in_the_way) {
             retire(&shared, &other, None).await;
@@ -204,6 +204,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         beforehand: vec![],
         needs: shared.needs.clone(),
         workers: given_size.unwrap_or_else(|| nodes_needed(&release.objects).saturating_mul(nodes_per_zone)),
+        has_separate_volumes: planned.scenario.info().cluster == ClusterNeed::SeparateVolumes,
         kubernetes: planned.kubernetes,
         images: vec![],
         detached: options.keep != Keep::Never,
@@ -421,6 +422,8 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         diagnostics: Arc::new(DiagnosticsSession::new(&name, shared.collector.clone(), shared.options.diagnostics.all)),
         observations: Arc::new(Mutex::new(Observations::default())),
         is_smoke_test: shared.options.is_smoke_test,
+        is_selected: shared.options.system.has_selection,
+        testing: Arc::default(),
         seed: planned.seed(shared.options.seed),
         folder: shared.options.folder.scenario(&name),
         run: shared.options.run.to_string(),

@@ -61,6 +61,12 @@ pub struct RunArgs {
     #[arg(long, conflicts_with = "only")]
     pub smoke: bool,
 
+    /// Let clients request URL, such as http://web/cart, in place of the path of a probe (can be repeated)
+    ///
+    /// Its host is a Service of the deployment, and a response other than 200 counts as failed.
+    #[arg(long, value_name = "URL", hide_short_help = true)]
+    pub get: Vec<String>,
+
     /// Fail on warnings too
     ///
     /// A warning is probably a defect, but a correct deployment may look the same.

@@ -34,6 +34,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.options("--load-restrictor", &arguments.render.load_restrictor);
     words.options("--namespace", &arguments.namespace);
     words.options("--overlay", overlay);
+    words.options("--get", &arguments.get);
     words.options("--accept", &arguments.accept);
     words.options("--disable", &arguments.disable);
     words.0.extend(arguments.strict.then(|| "--strict".to_owned()));

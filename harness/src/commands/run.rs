@@ -164,16 +164,20 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
 }
 
 /// Without `--only`, leaves out the scenarios that must be asked for, and notes that in the reports: long ones without a
-/// contract, and on an existing cluster those that may reach outside of the run.
+/// contract, optional ones that judge none of its promises, and on an existing cluster those that may reach outside of the run.
 fn without_unasked(mut system: System, mut planned: Vec<Planned>, arguments: &RunArgs) -> (System, Vec<Planned>) {
-    let mut leave_out = |is_meant: &dyn Fn(Info) -> bool| {
-        let left_out = planned.extract_if(.., |it| arguments.only.is_empty() && is_meant(it.scenario.info()));
-        let applies = |it: &Planned| system.deployment().is_some_and(|deployment| it.scenario.plan(deployment).is_ok());
-        let names: BTreeSet<&str> = left_out.filter(applies).map(|it| it.scenario.info().name).collect();
+    let plans = |it: &Planned| system.deployment().and_then(|deployment| it.scenario.plan(deployment).ok());
+    let mut leave_out = |is_meant: &dyn Fn(&Planned, Info) -> bool| {
+        let left_out = planned.extract_if(.., |it| arguments.only.is_empty() && is_meant(it, it.scenario.info()));
+        let names: BTreeSet<&str> =
+            left_out.filter(|it| plans(it).is_some()).map(|it| it.scenario.info().name).collect();
         (!names.is_empty()).then(|| names.into_iter().map(str::to_owned).collect::<Vec<String>>())
     };
-    let long = leave_out(&|info| info.takes_long && system.contract.promises.is_empty());
-    let reaching = leave_out(&|info| info.may_reach_outside && arguments.cluster.cluster == "kubeconfig");
+    let long = leave_out(&|it, info| match system.contract.promises.is_empty() {
+        true => info.takes_long,
+        false => info.is_optional && plans(it).iter().flatten().all(|plan| plan.promises.is_empty()),
+    });
+    let reaching = leave_out(&|_, info| info.may_reach_outside && arguments.cluster.cluster == "kubeconfig");
     system.remarks.extend(long.map(|scenarios| Finding::from(LongScenarios { scenarios })));
     system.remarks.extend(reaching.map(|scenarios| Finding::from(MayReachOutside { scenarios })));
     (system, planned)

@@ -4,12 +4,14 @@
 //! - [`manifests`]: manifests as objects, each with its file
 //! - [`namespace`]: advice on `--namespace` for objects that set none
 //! - `previous`: manifests from before an upgrade, deployed by the contract of the new ones
+//! - `requests`: the URLs of `--get`
 //! - `revision`: the files of a git revision
 
 pub mod images;
 pub mod manifests;
 pub mod namespace;
 mod previous;
+mod requests;
 mod revision;
 
 use crate::cli::RunArgs;
@@ -49,9 +51,13 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     let mut system = named(arguments, pulls_images).await?;
     system.is_strict = arguments.strict;
     system.errors_at_most = arguments.errors_at_most;
+    system.has_selection = !arguments.only.is_empty();
     if let Some(from) = &arguments.from {
-        system.previous = Some(Arc::new(previous(from, &system, arguments, pulls_images).await?));
+        let previous = previous(from, &system, arguments, pulls_images).await?;
+        system.previous = Some(Arc::new(requests::with_urls(previous, &arguments.get)?));
     }
+    requests::check(&system, &arguments.get).await?;
+    let system = requests::with_urls(system, &arguments.get)?;
     let overlays = [Some(&system), system.previous.as_deref()].into_iter().flatten();
     let overlays = overlays.filter_map(|it| Some(it.folder.join(&it.deployment()?.overlay.path.value)));
     arguments.render.check(overlays.chain(system.mutant.clone()).chain(arguments.from.iter().map(Into::into)))?;

@@ -2,11 +2,13 @@
 //!
 //! - `releases`: the deployed release, and the one to upgrade to
 //! - `noticed`: background checks that run in every scenario
+//! - `user_tests`: the contract's `tests`, which run around faults
 //! - `excuses`: causes of a failure that are not the system's
 
 mod excuses;
 pub(crate) mod noticed;
 mod releases;
+mod user_tests;
 
 use crate::bus::Emitter;
 use crate::connections::Connections;
@@ -95,6 +97,9 @@ pub struct ScenarioContext {
     pub(crate) observations: Arc<Mutex<Observations>>,
     /// Whether this is a smoke test, which runs only the most important part of the scenario.
     pub is_smoke_test: bool,
+    /// Whether the command line selects it by name. Otherwise it may run in a short form.
+    pub is_selected: bool,
+    pub(crate) testing: Arc<user_tests::Testing>,
     /// The seed of all random choices.
     pub seed: Seed,
     /// The scenario's output folder, for histories and the like.
@@ -105,7 +110,13 @@ pub struct ScenarioContext {
 impl ScenarioContext {
     /// A copy of the context for the plan with this number, which begins undisturbed.
     pub(crate) fn for_subject(&self, subject: usize) -> Self {
-        Self { subject, is_disturbed: Arc::default(), disturbances: Arc::default(), ..self.clone() }
+        Self {
+            subject,
+            is_disturbed: Arc::default(),
+            disturbances: Arc::default(),
+            testing: Arc::default(),
+            ..self.clone()
+        }
     }
 
     /// A copy of the context whose clients use these endpoints.

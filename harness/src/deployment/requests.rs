@@ -1,0 +1,75 @@
+//! The URLs of `--get`, which become entries of the contract's `endpoints`.
+
+use gauntlet_core::contract::objective::Serving;
+use gauntlet_core::manifests::endpoint::endpoints;
+use gauntlet_core::{Error, suggest, yaml};
+use gauntlet_engine::system::System;
+use serde_json::json;
+use std::sync::Arc;
+
+/// The system whose clients request these URLs. The first one of each Service replaces its probe.
+///
+/// # Errors
+/// One is not an HTTP URL of a Service.
+pub fn with_urls(mut system: System, urls: &[String]) -> Result<System, Error> {
+    for mut entry in entries(urls)? {
+        let endpoints = &mut Arc::make_mut(&mut system.contract).endpoints;
+        // The contract's own entry has limits, which stay with its request.
+        if endpoints.iter().any(|known| known.service() == entry.service() && known.is_of_service()) {
+            entry.name.clone_from(&entry.url);
+        }
+        endpoints.push(entry);
+    }
+    Ok(system)
+}
+
+/// Checks that each URL leads to a Service that clients can request.
+///
+/// # Errors
+/// One does not, or the manifests do not render.
+pub async fn check(system: &System, urls: &[String]) -> Result<(), Error> {
+    for (entry, url) in entries(urls)?.iter().zip(urls) {
+        let known = endpoints(&system.render().await?.objects);
+        let service = entry.service().unwrap_or_default();
+        if !known.iter().any(|endpoint| endpoint.service == service) {
+            let error =
+                Error::input(format!("--get {url}: the manifests have no Service {service} with an address and pods"));
+            return Err(suggest::sentence(service, known.iter().map(|it| it.service.as_str()))
+                .into_iter()
+                .fold(error, Error::hint));
+        }
+    }
+    Ok(())
+}
+
+fn entries(urls: &[String]) -> Result<Vec<Serving>, Error> {
+    let entry = |url: &String| {
+        let entry = yaml::parse::<Serving>("--get", &json!({"url": url, "expect": 200}).to_string()).ok();
+        let is_http = url.starts_with("http://") || url.starts_with("https://");
+        entry.filter(|entry| is_http && entry.service().is_some_and(|service| !service.is_empty())).ok_or_else(|| {
+            Error::input(format!("--get {url}: this is not an HTTP URL of a Service"))
+                .hint("write it as http://SERVICE/PATH or http://SERVICE.NAMESPACE.svc:PORT/PATH")
+        })
+    };
+    urls.iter().map(entry).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_http_urls_of_services_are_accepted() {
+        for (url, expected) in [
+            ("http://web/cart?all=1", Some("web")),
+            ("https://web.shop.svc:8443/", Some("web")),
+            ("http://shop.example.com/", None),
+            ("redis://cache:6379", None),
+            ("http:///cart", None),
+            ("/cart", None),
+        ] {
+            let found = entries(&[url.to_owned()]).ok();
+            assert_eq!(found.as_ref().and_then(|entries| entries[0].service()), expected, "{url}");
+        }
+    }
+}
