@@ -2,14 +2,17 @@
 //!
 //! An [`Experiment`] says which clients run, which faults it has, and what must hold. [`run`] does the rest.
 
-use crate::workload::{Fleet, Histories, Load, Writers, checks, now_us, start_asking, start_load};
+use crate::workload::{Fleet, Histories, Load, Writers, checks, now_us, start_asking, start_asking_with, start_load};
+use futures::future::try_join_all;
 use gauntlet_chaos::Fault;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::event::Phase;
+use gauntlet_core::history::History;
 use gauntlet_core::{Control, Error, Situation};
 use gauntlet_engine::ScenarioContext;
 pub use gauntlet_engine::experiment::Observed;
+use std::collections::BTreeMap;
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -35,6 +38,11 @@ pub trait Experiment: Send {
         async { Ok(1) }
     }
 
+    /// What the system goes through in a step, for results that the runner records. It is asked for after the step's faults.
+    fn situation(&self, _step: usize) -> Option<Situation> {
+        None
+    }
+
     /// A step without faults is left out.
     fn faults(&mut self, on: &Stage<'_>, step: usize) -> impl Future<Output = Result<Faults, Error>> + Send;
 
@@ -56,11 +64,11 @@ pub trait Experiment: Send {
 /// Who uses the system during an experiment.
 #[derive(Debug, Clone, Copy)]
 pub enum Clients {
-    /// The clients of stores and pipelines. The experiment judges their data.
+    /// The clients of stores, pipelines and records. The experiment judges the data of the first two.
     OfData(Load),
     /// Requests to every Service.
     OfServices,
-    /// Requests to every Service, and beside them the clients of stores and pipelines with this load. The runner judges their data.
+    /// Requests to every Service, and beside them the clients of stores, pipelines and records with this load. The runner judges their data.
     All(Load),
 }
 
@@ -94,7 +102,45 @@ pub const SERVED: u64 = 50;
 
 pub const SERVED_WITHIN: Duration = Duration::from_secs(30);
 
-impl Stage<'_> {
+impl<'a> Stage<'a> {
+    fn fleets(&mut self) -> impl Iterator<Item = &mut Fleet<'a>> {
+        std::iter::once(&mut self.fleet).chain(self.writers.as_mut().map(Writers::fleet_mut))
+    }
+
+    /// As [`Fleet::enter`], for all clients.
+    pub fn enter(&mut self, situation: &Situation) {
+        self.fleets().for_each(|fleet| fleet.enter(situation.clone()));
+    }
+
+    /// Checks that the steady state returns `within` this time, and that all clients are served again. Returns whether both hold.
+    ///
+    /// # Errors
+    /// A history could not be fetched.
+    pub async fn check_recovery(
+        &mut self,
+        promise: &str,
+        situation: &Situation,
+        within: Duration,
+    ) -> Result<bool, Error> {
+        if !self.ctx.check_steady_state(&self.ctx.check(STEADY_STATE, promise).when(situation.clone()), within).await {
+            return Ok(false);
+        }
+        let checks: Vec<_> = self.fleets().map(Fleet::has_recovered).collect();
+        Ok(try_join_all(checks).await?.into_iter().all(|has_recovered| has_recovered))
+    }
+
+    /// As [`Fleet::peek`], for all clients.
+    ///
+    /// # Errors
+    /// A history could not be fetched.
+    pub async fn peek(&self) -> Result<BTreeMap<&'a str, History>, Error> {
+        let mut histories = self.fleet.peek().await?;
+        if let Some(writers) = &self.writers {
+            histories.extend(writers.fleet().peek().await?);
+        }
+        Ok(histories)
+    }
+
     /// Checks that the steady state returns within the contract's time, and returns whether it does.
     pub async fn check_steady_state(&self, promise: &str, situation: Situation) -> bool {
         let check = self.ctx.check(STEADY_STATE, promise).when(situation);
@@ -133,6 +179,7 @@ pub async fn run(ctx: &ScenarioContext, mut experiment: impl Experiment) -> Resu
             continue;
         }
         is_steady = false;
+        experiment.situation(step).iter().for_each(|situation| on.enter(situation));
         let Some(observed) = ctx.with_faults(faults, &on.control, experiment.observe(&on, step)).await? else { break };
         is_steady = experiment.recover(&mut on, step, &observed).await?;
         recovered_us = now_us();
@@ -172,7 +219,10 @@ async fn start<'a>(
             Stage { ctx, fleet, writers: None, control }
         }
         Clients::All(load) => {
-            let Some((ctx, control, fleet)) = start_asking(ctx, narrowed).await? else { return Ok(None) };
+            let of_services = Load { is_patient: load.is_patient, ..Load::SERVICES };
+            let Some((ctx, control, fleet)) = start_asking_with(ctx, narrowed, of_services).await? else {
+                return Ok(None);
+            };
             let (control, writers) = Writers::start_with(ctx, narrowed, control, load).await?;
             Stage { ctx, fleet, writers, control }
         }

@@ -16,6 +16,9 @@
 //! - [`monitoring`]: Prometheus targets, metrics and alerts
 //! - [`ingress`]: routing of external traffic
 //! - [`node`]: losing nodes and zones
+//! - [`dependency`]: workloads or DNS that others depend on fail
+//! - [`certificate`]: renewing certificates; [`disk`]: full volumes
+//! - [`custom`]: the experiments that a contract describes
 //! - [`api`]: losing the API server
 //! - [`control_plane`]: losing members of the cluster's own etcd, and its data
 //! - [`autoscaler`]: scaling under overload
@@ -30,9 +33,13 @@
 pub mod api;
 pub mod autoscaler;
 pub mod backup;
+pub mod certificate;
 mod certificate_names;
 pub mod control_plane;
+pub mod custom;
+pub mod dependency;
 pub mod deployment;
+pub mod disk;
 pub mod drain;
 pub mod driver;
 pub mod experiment;

@@ -1,8 +1,8 @@
 //! The list of all scenarios, and the only source of them and of their sections for the command line and the tests.
 
 use crate::{
-    api, autoscaler, backup, control_plane, deployment, drain, ingress, monitoring, network, node, procedures,
-    replacement, security, sse, stores, troubleshooting, volumes, worker,
+    api, autoscaler, backup, certificate, control_plane, custom, dependency, deployment, disk, drain, ingress,
+    monitoring, network, node, procedures, replacement, security, sse, stores, troubleshooting, volumes, worker,
 };
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::problem::Problems;
@@ -35,12 +35,19 @@ const DISRUPTIONS: &[&dyn Scenario] = &[
     &replacement::ReleaseMigration,
     &replacement::ReleaseCanary,
     &replacement::PodKill,
+    &dependency::DependencyOutage,
+    &dependency::DependencySlow,
+    &dependency::DnsOutage,
+    &custom::CustomExperiments,
     &backup::BackupJobs,
     &procedures::ProceduresPrinted,
     &troubleshooting::TroubleshootingSymptoms,
     &autoscaler::AutoscalerLoad,
     &autoscaler::AutoscalerScaleDown,
     &drain::DrainNodes,
+    &stores::StorePartition,
+    &certificate::CertificateRenewal,
+    &disk::DiskFull,
     &node::LOSS,
     &node::FREEZE,
     &node::ISOLATION,
@@ -97,12 +104,25 @@ mod tests {
     #[test]
     fn a_run_needs_the_capabilities_of_its_applicable_scenarios() {
         use Capability::{
-            DrainNodes, EnterPods, HoldContainer, LoadPods, RestoreData, ReviewAccess, StopApi, StopNode,
+            DrainNodes, EnterPods, HoldContainer, LoadPods, RestoreData, ReviewAccess, ShapeNetwork, StopApi, StopNode,
         };
         for (system, filter, needs) in [
             ("cordum", "backup", &[HoldContainer, RestoreData][..]),
             ("cordum", "drain", &[DrainNodes]),
-            ("nexus", "", &[StopNode, StopApi, DrainNodes, EnterPods, LoadPods, ReviewAccess]),
+            (
+                "nexus",
+                "",
+                &[
+                    StopNode,
+                    StopApi,
+                    ShapeNetwork,
+                    Capability::DelayTraffic,
+                    DrainNodes,
+                    EnterPods,
+                    LoadPods,
+                    ReviewAccess,
+                ],
+            ),
         ] {
             let contract = systems::load(system).unwrap().contract;
             let selection = Selection { filters: vec![filter.to_owned()], ..Selection::default() };

@@ -242,7 +242,10 @@ fn trials() -> Vec<Trial> {
                 trials.push(trial(title, scenario, case, Embedded::default(), "failed"));
             }
             // Omit scenarios that do not apply to the system, unless it has mutants for them: then a skip is a failure.
-            if scenario.plan(deployment).is_err() && !of_scenario().any(|mutant| mutant.overlay.is_none()) {
+            // Optional ones find out only on a cluster whether they apply.
+            if (scenario.plan(deployment).is_err() || scenario.info().is_optional)
+                && !of_scenario().any(|mutant| mutant.overlay.is_none())
+            {
                 continue;
             }
             trials.push(trial(title("passes"), scenario, healthy.clone(), Embedded::default(), "passed"));

@@ -1,6 +1,7 @@
 //! One backup cycle: write the test dataset, back it up, lose it, restore it and compare.
 
 use super::dataset::TestDataset;
+use super::records::RecordsBefore;
 use super::restore;
 use super::section::Backup;
 use super::settling::settled;
@@ -116,6 +117,7 @@ impl BackupCycle<'_> {
         ctx.phase(Phase::Control);
         let filled = dataset.fill(self.number).await?;
         ctx.note(format!("test dataset: {filled}"));
+        let records = RecordsBefore::write(ctx, &format!("records-{}", self.number)).await?;
         let fleet = Fleet::start(ctx, &format!("load-{}", self.number), Load::every_ms(50)).await?;
         if !fleet.progress(AT_WORK, AT_WORK_WITHIN).await? {
             return Err(Error::harness("the clients make no progress before the backup"));
@@ -138,7 +140,11 @@ impl BackupCycle<'_> {
         if !lost {
             return Ok(false);
         }
-        self.restore(backup.as_ref(), time.as_deref(), succeeded, &before).await
+        let is_restored = self.restore(backup.as_ref(), time.as_deref(), succeeded, &before).await?;
+        if is_restored {
+            records.check(ctx).await?;
+        }
+        Ok(is_restored)
     }
 
     /// For point-in-time recovery: changes the data, notes the recovery target time, and changes the data again.

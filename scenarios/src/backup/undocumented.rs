@@ -5,6 +5,7 @@ use super::cycle::{DATA_RESTORED, is_restored};
 use super::damaged::{RestoredDamaged, check_name, refused};
 use super::dataset::TestDataset;
 use super::programs::ServerPrograms;
+use super::records::RecordsBefore;
 use super::settling::settled;
 use super::wipe::Wipe;
 use crate::driver::Members;
@@ -61,10 +62,13 @@ impl DatabaseTrial<'_> {
         let ctx = self.ctx;
         ctx.phase(Phase::Control);
         let control = self.control().await?;
+        let records = RecordsBefore::write(ctx, "records").await?;
         let Some((bytes, before)) = self.back_up().await? else { return Ok(()) };
         let fault = Wipe { store: self.store.name.value.clone(), dataset: &self.dataset };
-        if ctx.with_fault(fault, &control, async { Ok(()) }).await?.is_some() {
-            self.restore(bytes, &Snapshot::Tables(before)).await?;
+        if ctx.with_fault(fault, &control, async { Ok(()) }).await?.is_some()
+            && self.restore(bytes, &Snapshot::Tables(before)).await?
+        {
+            records.check(ctx).await?;
         }
         Ok(())
     }
@@ -116,7 +120,8 @@ impl DatabaseTrial<'_> {
         Ok(Some((bytes, before)))
     }
 
-    async fn restore(&self, bytes: u64, before: &Snapshot) -> Result<(), Error> {
+    /// Returns whether everything is restored, and the system is steady.
+    async fn restore(&self, bytes: u64, before: &Snapshot) -> Result<bool, Error> {
         let ctx = self.ctx;
         let mut damaged = Vec::new();
         for &damage in self.refuses {
@@ -138,13 +143,11 @@ impl DatabaseTrial<'_> {
             ctx.record(refused(&check.named(check_name(damage)), tried, accepted, is_restorable));
         }
         if !is_restorable {
-            return Ok(());
+            return Ok(false);
         }
         let read = settled(ctx, &self.dataset, before).await;
-        if is_restored(ctx, check.named(DATA_RESTORED), read) {
-            let within = ctx.deployment().contract.steady_state.within.0;
-            ctx.check_steady_state(&Check { subject: None, ..check }, within).await;
-        }
-        Ok(())
+        let within = ctx.deployment().contract.steady_state.within.0;
+        Ok(is_restored(ctx, check.named(DATA_RESTORED), read)
+            && ctx.check_steady_state(&Check { subject: None, ..check }, within).await)
     }
 }

@@ -7,7 +7,7 @@ check_kinds! {
     pub MEMBERS_AGREE = "members-agree", "all members of {subject} form one cluster with one leader";
     pub MEMBERS_CATCH_UP = "members-catch-up", "all members of {subject} have caught up{after}";
     pub ONE_PRIMARY = "one-primary", "{subject} has one primary at a time",
-        "{subject} had several primaries, which accept different writes: {finding}";
+        "{subject} was split between several primaries, which accept different writes{after}: {finding}";
     pub PRIMARY_REJOINS = "primary-rejoins", "the old primary rejoins as a replica in sync",
         "{subject} did not become an in-sync replica once it could start again: {finding}";
     pub REPLICAS_IN_SYNC = "replicas-in-sync", "every replica is in sync with its primary";

@@ -5,11 +5,13 @@
 //! - [`recognition`]: how its servers are found in manifests
 //! - [`test_data`]: the test dataset of backups and migrations
 //! - [`replication`]: an optional ability: whether replicas can take over
+//! - [`leadership`]: an optional ability: which members accept writes
 //! - [`setting`]: server settings that the contract specifies
 //! - [`checks`]: checks and findings that several kinds share
 
 pub mod checks;
 pub mod client;
+pub mod leadership;
 pub mod members;
 pub mod recognition;
 pub mod replication;
@@ -26,6 +28,7 @@ use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::expectation;
 use gauntlet_core::manifests::container::{Container, Given};
+use leadership::Leadership;
 use replication::Replication;
 use setting::Setting;
 use std::any::Any;
@@ -122,6 +125,10 @@ pub trait Driver: Any + Send + Sync {
 
     /// How its ports are probed for mutual TLS; `None` if they cannot be.
     fn mutual_tls(&self, _store: &Store) -> Option<MutualTls> {
+        None
+    }
+
+    fn leadership(&self, _store: &Store) -> Option<&dyn Leadership> {
         None
     }
 

@@ -79,7 +79,7 @@ impl ReleaseMigrate {
         ctx.prepare_release(&release).await?;
         let others = OnceLock::new();
         let Some((ctx, control, services)) = start_asking(ctx, &others).await? else { return Ok(()) };
-        let pipelines = ctx.deployment().pipelines().map(Client::Jobs).collect();
+        let pipelines = Client::of_application(ctx.deployment());
         let jobs = Fleet::start_clients(ctx, "jobs", Load::every_ms(100), pipelines).await?;
         if !jobs.progress(AT_WORK, AT_WORK_WITHIN).await? {
             return Err(Error::harness("the clients make no progress before the migration"));

@@ -181,7 +181,7 @@ impl Streams<'_> {
 
     /// Submits a job to one pod, and returns its id.
     async fn submit(&self, port: Port<'_>) -> Result<String, Error> {
-        let url = &self.pipeline.submit_url;
+        let (_, url) = self.pipeline.submit.target();
         let uri: Uri = url.parse().map_err(|error| Error::harness(format!("cannot submit a job to {url}: {error}")))?;
         let mut answer = self.send(port, Request::post(uri.path_and_query().map_or("/", |path| path.as_str()))).await?;
         let body = timeout(ANSWERS_WITHIN, read(&mut answer, |_| false)).await.unwrap_or_default();

@@ -3,6 +3,7 @@
 //! The experiments that several kinds share:
 //! - `restart`: all pods are lost
 //! - `failover`: the primary is lost
+//! - `partition`: the primary is cut off or frozen
 //! - `consensus`: members that vote are lost or cut off
 
 mod confirmation;
@@ -11,6 +12,7 @@ pub mod etcd;
 mod failover;
 pub mod mysql;
 pub mod nats;
+mod partition;
 pub mod postgres;
 #[cfg(test)]
 mod recognition_tests;
@@ -19,6 +21,7 @@ mod restart;
 mod section;
 
 pub use confirmation::confirm;
+pub use partition::StorePartition;
 pub use section::SECTION;
 
 use crate::driver::bind;

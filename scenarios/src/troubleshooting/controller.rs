@@ -158,9 +158,9 @@ impl<'a> Controller<'a> {
     /// # Errors
     /// The job was not accepted or its last status request failed, so it does not count as waiting.
     pub async fn waiting_job(&self, pipeline: &Pipeline) -> Result<Option<String>, Error> {
-        let accepted = self.ask(&pipeline.submit_url, &["--post", "--body"]).await.map_err(Error::harness)?;
+        let accepted = self.ask(pipeline.submit.target().1, &["--post", "--body"]).await.map_err(Error::harness)?;
         let id = accepted["id"].as_str().ok_or_else(|| Error::harness("a job was accepted without an id"))?;
-        let url = pipeline.status_url.replace("{id}", id);
+        let url = pipeline.status.target().1.replace("{id}", id);
         let look = async || expect_done(self.ask(&url, &["--body"]).await, &pipeline.done_state);
         let done = self.ctx.poll_until("a job to be done", JOB_WAITS_AFTER, look).await;
         done.err().map(|late| late.last_seen.waiting()).transpose()

@@ -12,8 +12,8 @@ use gauntlet_core::checkers::{Shortfall, TimeWindow, availability, jobs::not_don
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::findings::{FailedRequests, WithoutPods};
 use gauntlet_core::checks::input::{
-    self, Consumer, Jobs, LoadClient, LoadControl, Messages, Model, NeedsQuorum, Refusals, Revisions, Transactions,
-    Writes,
+    self, Consumer, Jobs, LoadClient, LoadControl, Messages, Model, NeedsQuorum, Records, Refusals, Revisions,
+    Transactions, Writes,
 };
 use gauntlet_core::checks::kinds::ALWAYS_A_POD;
 use gauntlet_core::contract::Deployment;
@@ -89,7 +89,7 @@ pub fn acknowledged_to(
         (_, Some(store)) if is_synced_first(store) => committed_rows(ctx, histories, store, promise),
         (_, Some(store)) => rows(ctx, histories, store, allowance, promise),
         (Model::Jobs, None) => jobs(ctx, histories, name, None, promise_of_jobs(ctx.deployment(), promise)),
-        // They write nothing.
+        // Requests write nothing, and records are judged whenever their client finishes.
         (_, None) => {}
     }
 }
@@ -137,6 +137,23 @@ pub fn jobs(
     histories.check(ctx, CheckInput::Jobs(Jobs { check, client: client.to_owned(), faults }));
 }
 
+/// Checks the records of every client of records in the histories. All results have the `situation`, unless a broken one
+/// falls into one of the `situations`.
+pub fn records(
+    ctx: &ScenarioContext,
+    histories: &Histories,
+    situation: Option<&Situation>,
+    situations: &[(u64, Situation)],
+) {
+    for records in ctx.deployment().records().filter(|records| histories.of(&records.name).is_some()) {
+        let (client, has_list) = (records.name.value.clone(), records.list.is_some());
+        let check = ctx.check("records", records.promise()).about(Subject::client(&client));
+        let only_final_state = !records.visible_within.0.is_zero() && situation != Some(&Situation::NoFault);
+        let (check, situations) = (Check { situation: situation.cloned(), ..check }, situations.to_vec());
+        histories.check(ctx, CheckInput::Records(Records { check, client, has_list, only_final_state, situations }));
+    }
+}
+
 /// The promise of the contract's objective for jobs, or `otherwise`.
 fn promise_of_jobs<'a>(deployment: Deployment<'a>, otherwise: &'a str) -> &'a str {
     deployment.contract.objectives.jobs.as_ref().map_or(otherwise, |jobs| jobs.promise.as_str())
@@ -170,7 +187,7 @@ pub fn jobs_done_without_fault(ctx: &ScenarioContext, histories: &Histories) {
 pub fn jobs_done(ctx: &ScenarioContext, histories: &Histories, situation: &Situation, tolerated_percent: u64) {
     for pipeline in ctx.deployment().pipelines() {
         let Some(history) = histories.of(&pipeline.name.value) else { continue };
-        let url = pipeline.submit_url.clone();
+        let url = pipeline.submit.target().1.to_owned();
         let refused = refusal(history).map(|answer| Finding::from(RequestFailed { url, message: answer.to_owned() }));
         let found = refused.or_else(|| not_done(history, &pipeline.done_state, pipeline.done_within.0));
         let Some(finding) = found.filter(|finding| !is_tolerated(finding, tolerated_percent)) else { continue };

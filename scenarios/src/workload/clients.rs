@@ -6,10 +6,12 @@ use gauntlet_core::Seed;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
+use gauntlet_core::contract::records::Records;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 /// A load client, identified by its target.
 #[derive(Debug, Clone, Copy)]
@@ -18,6 +20,7 @@ pub enum Client<'a> {
     /// A client of a store that uses one endpoint only, so that it is partitioned together with it.
     Pinned(&'a Store, &'a str),
     Jobs(&'a Pipeline),
+    Records(&'a Records),
     /// One client that sends requests to every Service.
     Services(&'a [Endpoint]),
 }
@@ -29,7 +32,12 @@ impl<'a> Client<'a> {
     /// A client for everything in the deployment that clients use.
     pub fn all(deployment: Deployment<'a>) -> Vec<Self> {
         let stores = deployment.stores().map(Self::Store);
-        stores.chain(deployment.pipelines().map(Self::Jobs)).collect()
+        stores.chain(Self::of_application(deployment)).collect()
+    }
+
+    /// The clients that use the application's own API.
+    pub fn of_application(deployment: Deployment<'a>) -> Vec<Self> {
+        deployment.pipelines().map(Self::Jobs).chain(deployment.records().map(Self::Records)).collect()
     }
 
     /// The clients of a load.
@@ -38,6 +46,7 @@ impl<'a> Client<'a> {
             Load { services: true, .. } if endpoints.is_empty() => vec![],
             Load { services: true, .. } => vec![Self::Services(endpoints)],
             Load { pinned: true, .. } => [Self::all(deployment), Self::pinned(deployment)].concat(),
+            Load { without_stores: true, .. } => Self::of_application(deployment),
             _ => Self::all(deployment),
         }
     }
@@ -54,6 +63,7 @@ impl<'a> Client<'a> {
             Self::Store(store) => &store.name.value,
             Self::Pinned(_, endpoint) => endpoint.split(['.', ':']).next().unwrap_or(endpoint),
             Self::Jobs(pipeline) => &pipeline.name.value,
+            Self::Records(records) => &records.name.value,
             Self::Services(_) => SERVICES,
         }
     }
@@ -62,7 +72,7 @@ impl<'a> Client<'a> {
     pub fn store(&self) -> Option<&'a Store> {
         match self {
             Self::Store(store) | Self::Pinned(store, _) => Some(store),
-            Self::Jobs(_) | Self::Services(_) => None,
+            Self::Jobs(_) | Self::Records(_) | Self::Services(_) => None,
         }
     }
 
@@ -71,6 +81,7 @@ impl<'a> Client<'a> {
         match self {
             Self::Store(store) | Self::Pinned(store, _) => driver::of(store).model(),
             Self::Jobs(_) => Model::Jobs,
+            Self::Records(_) => Model::Records,
             Self::Services(_) => Model::Requests,
         }
     }
@@ -80,6 +91,7 @@ impl<'a> Client<'a> {
         match self {
             Self::Store(store) | Self::Pinned(store, _) => driver::of(store).protocol(),
             Self::Jobs(_) => "pipeline",
+            Self::Records(_) => "records",
             Self::Services(_) => "services",
         }
     }
@@ -89,7 +101,7 @@ impl<'a> Client<'a> {
         match self {
             Self::Store(store) | Self::Pinned(store, _) => Some(&store.workload.value),
             Self::Jobs(pipeline) => Some(&pipeline.workload.value),
-            Self::Services(_) => None,
+            Self::Records(_) | Self::Services(_) => None,
         }
     }
 }
@@ -110,7 +122,7 @@ pub struct Placement {
     pub seed: Seed,
     /// How long an accepted job may take to finish, if the contract sets a limit.
     pub settled_within: Option<HumanDuration>,
-    /// Service addresses by endpoint name. DNS is not part of a deployment, so clients do not depend on it.
+    /// Service addresses by endpoint name, and by the hosts of records. DNS is not part of a deployment, so clients do not depend on it.
     pub addresses: BTreeMap<String, String>,
     /// The header with a valid token and its value, for each entry of the contract's `tokens`.
     pub tokens: BTreeMap<String, (String, String)>,
@@ -131,12 +143,28 @@ pub struct Load {
     pub looks_up: bool,
     /// Whether requests to an endpoint end once it stops answering.
     pub until_failure: bool,
+    /// Whether stores get no clients of their own.
+    pub without_stores: bool,
+    /// Whether requests to Services and for records wait [`PATIENCE`] for a response, so that those that never end are found.
+    pub is_patient: bool,
 }
+
+/// Longer than the timeouts that programs commonly have, of up to 30 s.
+pub const PATIENCE: Duration = Duration::from_secs(35);
 
 impl Load {
     /// Reads, writes and jobs, an operation of each worker every so many milliseconds.
     pub const fn every_ms(pause_ms: u64) -> Self {
-        Self { pause_ms, consume: false, pinned: false, services: false, looks_up: false, until_failure: false }
+        Self {
+            pause_ms,
+            consume: false,
+            pinned: false,
+            services: false,
+            looks_up: false,
+            until_failure: false,
+            without_stores: false,
+            is_patient: false,
+        }
     }
 
     /// Five operations a second per worker, for faults that last minutes.
@@ -188,7 +216,7 @@ impl<'a> Client<'a> {
         let (tls, key) = match self {
             Self::Store(store) | Self::Pinned(store, _) => (store.client_tls.as_ref(), store.password.as_ref()),
             Self::Jobs(pipeline) => (None, pipeline.key.as_ref()),
-            Self::Services(_) => (None, None),
+            Self::Records(_) | Self::Services(_) => (None, None),
         };
         let names = tls.map(|tls| &tls.value).into_iter().chain(key.map(|key| &key.secret.value));
         names.map(|name| self.secret(deployment, name)).collect()

@@ -1,16 +1,29 @@
 //! A client's configuration, as environment variables. Secrets are passed by reference only.
 
-use super::clients::{Client, Placement};
+use super::clients::{Client, PATIENCE, Placement};
 use crate::driver::{self, client::Connection};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::{CLIENTS_WAIT, Pipeline};
+use gauntlet_core::contract::records::Records;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use serde_json::{Value, json};
+use std::time::Duration;
 
 /// Where certificates are mounted.
 pub const TLS: &str = "/gauntlet-tls";
+
+/// The timeout of requests for records. Real writes take longer than probes.
+const RECORDS_WAIT: Duration = Duration::from_secs(10);
+
+/// How long the last reads of records go on without an answer. The application has had its time to recover by then.
+const RECORDS_VERIFIED_WITHIN: Duration = Duration::from_secs(30);
+
+/// The variable that has the value of a placeholder under `secrets`.
+pub fn variable_of(placeholder: &str) -> String {
+    format!("SECRET_{placeholder}")
+}
 
 /// The variables of a client.
 pub fn environment(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placement) -> Vec<Value> {
@@ -40,9 +53,10 @@ pub fn environment(deployment: Deployment<'_>, client: &Client<'_>, placement: &
                 variables.push(from_secret("API_KEY", &key.secret.value, &key.key.value));
             }
         }
-        Client::Services(_) => {}
+        Client::Records(_) | Client::Services(_) => {}
     }
-    variables.insert(0, value("GAUNTLET_WORKLOAD", settings.to_string()));
+    // Kubernetes would replace `$(NAME)` and `$$` in a template.
+    variables.insert(0, value("GAUNTLET_WORKLOAD", settings.to_string().replace('$', "\\u0024")));
     variables
 }
 
@@ -62,22 +76,27 @@ fn settings(client: &Client<'_>, placement: &Placement) -> Value {
         "stream": false,
         "pause_ms": placement.load.pause_ms,
     });
+    let waits_ms = |usual: Duration| json!(if placement.load.is_patient { PATIENCE } else { usual }.as_millis() as u64);
     match client {
         Client::Store(store) if placement.load.looks_up => {
             settings["names"] = store.endpoints.iter().filter_map(|endpoint| endpoint.split(':').next()).collect();
         }
         Client::Store(_) | Client::Pinned(..) => {}
         Client::Jobs(pipeline) => {
-            let Pipeline { submit_url, status_url, final_states, key_header, .. } = pipeline;
-            settings["pipeline"] =
-                json!({"submit_url": submit_url, "status_url": status_url, "final_states": final_states});
-            if let Some(header) = token_of(placement, pipeline).map(|(header, _)| header).or_else(|| key_header.clone())
-            {
-                settings["pipeline"]["key_header"] = header.into();
+            let Pipeline { submit, status, final_states, key, key_header, .. } = pipeline;
+            settings["pipeline"] = json!({"submit": submit, "status": status, "final_states": final_states});
+            let of_key = key.as_ref().map(|_| key_header.clone().unwrap_or_else(|| "X-API-Key".to_owned()));
+            if let Some(header) = token_of(placement, pipeline).map(|(header, _)| header).or(of_key) {
+                settings["api"] = json!({"headers": {header: "{key}"}, "secrets": {"key": "API_KEY"}});
             }
             if let Some(HumanDuration(within)) = placement.settled_within {
                 settings["verify_timeout_ms"] = json!(u64::try_from(within.as_millis()).unwrap_or(u64::MAX));
             }
+        }
+        Client::Records(records) => {
+            (settings["api"], settings["records"]) = of_records(records, placement);
+            settings["op_timeout_ms"] = waits_ms(RECORDS_WAIT);
+            settings["verify_timeout_ms"] = json!(RECORDS_VERIFIED_WITHIN.as_millis() as u64);
         }
         Client::Services(endpoints) => {
             let service = |endpoint: &Endpoint| {
@@ -91,11 +110,23 @@ fn settings(client: &Client<'_>, placement: &Placement) -> Value {
                     "certificate": endpoint.certificate, "header": endpoint.token.as_ref().and_then(|name| placement.tokens.get(name)),
                 })
             };
-            settings["op_timeout_ms"] = json!(CLIENTS_WAIT.0.as_millis() as u64);
+            settings["op_timeout_ms"] = waits_ms(CLIENTS_WAIT.0);
             settings["services"] = endpoints.iter().map(service).collect();
         }
     }
     settings
+}
+
+/// The settings of the session, and those of the operations.
+fn of_records(records: &Records, placement: &Placement) -> (Value, Value) {
+    let Records { name, write, read, list, prepare, headers, basic_auth, writes_per_second, .. } = records;
+    let secrets: Value = records.secrets.keys().map(|name| (name.clone(), variable_of(name))).collect();
+    let (addresses, visible_within_ms) = (&placement.addresses, records.visible_within.0.as_millis() as u64);
+    (
+        json!({"addresses": addresses, "secrets": secrets, "headers": headers, "basic_auth": basic_auth, "prepare": prepare}),
+        json!({"name": name, "write": write, "read": read, "list": list,
+            "visible_within_ms": visible_within_ms, "writes_per_second": writes_per_second}),
+    )
 }
 
 fn token_of(placement: &Placement, pipeline: &Pipeline) -> Option<(String, String)> {
@@ -130,18 +161,19 @@ mod tests {
             tokens: [("user".into(), ("Authorization".into(), "Bearer t".into()))].into(),
         };
         for (system, header, has_key) in [
-            ("cordum", json!("X-API-Key"), true),
-            ("volundr", json!("Authorization"), true),
+            ("cordum", json!({"X-API-Key": "{key}"}), true),
+            ("volundr", json!({"Authorization": "{key}"}), true),
             ("gorax", Value::Null, false),
         ] {
             let contract = crate::systems::load(system).unwrap().contract;
             let deployment = contract.deployment(None).unwrap();
             let pipeline = deployment.pipelines().next().unwrap();
             let client = Client::Jobs(pipeline);
-            let configured = &settings(&client, &placement)["pipeline"];
-            assert_eq!(configured["status_url"], pipeline.status_url, "{system}");
+            let settings = settings(&client, &placement);
+            let configured = &settings["pipeline"];
+            assert_eq!(configured["status"], json!(pipeline.status), "{system}");
             assert_eq!(configured["final_states"], json!(pipeline.final_states), "{system}");
-            assert_eq!(configured["key_header"], header, "{system}");
+            assert_eq!(settings["api"]["headers"], header, "{system}");
             let variables = environment(deployment, &client, &placement);
             assert_eq!(variables.iter().any(|variable| variable["name"] == "API_KEY"), has_key, "{system}");
         }

@@ -1,7 +1,7 @@
 //! Starts, monitors and stops a fleet of clients.
 
 use super::clients::{Client, Load, Placement, SecretOf};
-use super::{inferred, pods};
+use super::{inferred, pods, record_hosts};
 use futures::future::try_join_all;
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
@@ -10,12 +10,13 @@ use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::tokens::{Flaw, Signer};
-use gauntlet_core::Error;
 use gauntlet_core::checks::{CheckInput, Checked};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::history::{Entry, History, OperationGroup};
+use gauntlet_core::{Error, Situation};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::bus::now_us;
 use gauntlet_engine::histories::{self, ClientHistories};
 use k8s_openapi::api::core::v1::{Namespace, Secret, Service};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
@@ -49,6 +50,10 @@ pub struct Fleet<'a> {
     pub(super) clients: Vec<Client<'a>>,
     placement: Placement,
     pub(super) part: String,
+    /// The situations that the scenario has named, with the times at which they began.
+    pub(super) situations: Vec<(u64, Situation)>,
+    /// The clients that have recovered from the last of them, once that is checked.
+    pub(super) recovered: Option<Vec<Client<'a>>>,
 }
 
 /// The recorded histories of a fleet's clients.
@@ -115,13 +120,20 @@ impl<'a> Fleet<'a> {
         let settled_within = ctx.deployment().contract.objectives.jobs.as_ref().map(|jobs| jobs.settled_within);
         let image = ctx.cluster().agent_image().to_owned();
         let (run, fleet) = (ctx.run.clone(), format!("{}-{part}", ctx.slug()));
-        let addresses = if load.services { addresses(ctx).await? } else { BTreeMap::new() };
+        let mut addresses = if load.services { addresses(ctx).await? } else { BTreeMap::new() };
+        let mut asked = if load.services { ctx.endpoints.to_vec() } else { vec![] };
+        for client in &clients {
+            let Client::Records(records) = client else { continue };
+            let hosts = record_hosts::hosts(ctx, records).await?;
+            addresses.extend(hosts.iter().filter_map(|host| Some((host.name.clone(), host.address.clone()?))));
+            asked.extend(hosts);
+        }
         let tokens = valid_tokens(ctx).await?;
         let placement = Placement { run, fleet, node, image, load, seed: ctx.seed, settled_within, addresses, tokens };
-        let fleet = Self { ctx, clients, placement, part: part.to_owned() };
+        let fleet = Self { ctx, clients, placement, part: part.to_owned(), situations: vec![], recovered: None };
         let mut objects = pods::policies(ctx.deployment(), &fleet.clients);
-        if load.services {
-            objects.extend(pods::policies_of_services(&ctx.endpoints, &policies(ctx).await?));
+        if !asked.is_empty() {
+            objects.extend(pods::policies_of_services(&asked, &policies(ctx).await?));
         }
         objects.push(pods::namespace(&fleet.placement));
         objects.extend(prerequisites(ctx, &fleet.clients, &fleet.placement).await?);
@@ -169,6 +181,36 @@ impl<'a> Fleet<'a> {
         }
     }
 
+    /// Names what the system goes through from now on, for the results of the clients' recovery and of their records.
+    pub fn enter(&mut self, situation: Situation) {
+        self.situations.push((now_us(), situation));
+        self.recovered = None;
+    }
+
+    /// Stops the load. The clients stay until [`Fleet::finish`].
+    ///
+    /// # Errors
+    /// A client does not answer.
+    pub async fn stop(&self) -> Result<(), Error> {
+        self.send_to_all("stop").await
+    }
+
+    /// The histories so far by the names of the clients, without saving them.
+    ///
+    /// # Errors
+    /// A history could not be fetched.
+    pub async fn peek(&self) -> Result<BTreeMap<&'a str, History>, Error> {
+        let mut histories = BTreeMap::new();
+        for client in &self.clients {
+            let history = History::parse(&self.send_command(client, "history").await?.stdout);
+            histories.insert(
+                client.name(),
+                history.with_context(|| format!("the history of {} is damaged", client.name()))?,
+            );
+        }
+        Ok(histories)
+    }
+
     /// The name of the stream that the fleet publishes to.
     pub fn stream(&self) -> String {
         self.placement.stream()
@@ -200,7 +242,8 @@ impl<'a> Fleet<'a> {
             if output.success() {
                 return Ok(());
             }
-            let message = format!("{}{}", output.stdout, output.stderr);
+            let answer: Value = serde_json::from_str(&output.stdout).unwrap_or_default();
+            let message = answer["error"].as_str().map_or(format!("{}{}", output.stdout, output.stderr), str::to_owned);
             Err(Error::harness(format!("the client of {} could not {word}: {}", client.name(), message.trim())))
         }))
         .await
@@ -400,15 +443,17 @@ pub async fn prerequisites(
 ) -> Result<Vec<Value>, Error> {
     let mut objects = Vec::new();
     for client in clients {
-        if let Client::Store(store) = client
-            && store.is_inferred()
-        {
-            let login = inferred::login(ctx, store).await?;
-            objects.push(json!({"apiVersion": "v1", "kind": "Secret", "stringData": login,
-                "metadata": {"name": inferred::login_name(store), "namespace": placement.namespace()}}));
-        }
+        let variables = match client {
+            Client::Store(store) if store.is_inferred() => json!(inferred::login(ctx, store).await?),
+            Client::Records(records) => {
+                let hosts = record_hosts::hosts(ctx, records).await?;
+                json!(record_hosts::login(ctx, records, hosts.first().map_or("default", |it| &it.namespace)).await?)
+            }
+            _ => continue,
+        };
+        objects.push(pods::login(client, placement, variables));
     }
-    if !objects.is_empty() {
+    if clients.iter().filter_map(Client::store).any(|store| store.is_inferred()) {
         objects.extend(pods::policies_of_services(
             &inferred::targets(ctx.deployment(), ctx.deployed_objects()),
             &policies(ctx).await?,

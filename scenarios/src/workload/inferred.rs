@@ -63,11 +63,6 @@ pub async fn live_manifests(ctx: &ScenarioContext, store: &Store) -> Result<Vec<
     Ok([all, Manifest::rendered(&live)].concat())
 }
 
-/// The name of the Secret with the store's [`login`] in the namespace of its clients.
-pub fn login_name(store: &Store) -> String {
-    format!("login-{}", store.name.value)
-}
-
 /// The variables with which a client logs in now.
 ///
 /// # Errors

@@ -3,6 +3,7 @@
 //! - [`clients`]: the clients of a deployment
 //! - [`environment`]: a client's configuration
 //! - [`inferred`]: the login and the pods of a store that no contract names
+//! - `record_hosts`: the Services and secrets of clients of records
 //! - [`pods`]: the Kubernetes objects of a fleet
 //! - [`fleet`]: starts, monitors and stops a fleet
 //! - [`checks`]: from histories to results; [`allowance`]: how many requests may fail
@@ -19,6 +20,7 @@ pub mod environment;
 pub mod fleet;
 pub mod inferred;
 pub mod pods;
+mod record_hosts;
 pub mod recovery;
 pub mod tool;
 pub mod writers;
@@ -28,10 +30,11 @@ pub use fleet::{Fleet, Histories};
 pub use gauntlet_engine::bus::now_us;
 pub use writers::Writers;
 
+use gauntlet_core::contract::records::Records;
 use gauntlet_core::event::Phase;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::words::count;
-use gauntlet_core::{Control, Error, Proof, findings};
+use gauntlet_core::{Control, Error, Proof, Situation, findings};
 use gauntlet_engine::ScenarioContext;
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -79,16 +82,26 @@ async fn start_parts<'a>(
     let control = run_control(ctx, control, load).await?;
     let fleet = Fleet::start(ctx, fault, load).await?;
     // A control that is not clean already explains the problem, which an error would hide.
-    if !fleet.progress(AT_WORK, AT_WORK_WITHIN).await? && control.is_clean() {
-        return Err(Error::harness("the clients make no progress before the fault"));
+    match fleet.await_progress(|_| true, AT_WORK, time_to_work(ctx)).await? {
+        Err(late) if control.is_clean() => {
+            let error = Error::harness(format!("the clients make no progress before the fault; {}", late.last_seen));
+            let has_records = ctx.deployment().records().next().is_some();
+            Err(if has_records { error.hint("a slow API needs a lower `writesPerSecond`") } else { error })
+        }
+        _ => Ok((control, fleet)),
     }
-    Ok((control, fleet))
+}
+
+/// Records may be written slowly, and are read only after their delay.
+fn time_to_work(ctx: &ScenarioContext) -> Duration {
+    let of = |it: &Records| it.visible_within.0 + Duration::from_secs(AT_WORK) / it.writes_per_second.max(1);
+    AT_WORK_WITHIN + ctx.deployment().records().map(of).max().unwrap_or_default()
 }
 
 async fn run_control(ctx: &ScenarioContext, part: &str, load: Load) -> Result<Control, Error> {
     ctx.phase(Phase::Control);
     let fleet = Fleet::start(ctx, part, load).await?;
-    let worked = fleet.progress(AT_WORK, AT_WORK_WITHIN).await?;
+    let worked = fleet.progress(AT_WORK, time_to_work(ctx)).await?;
     let histories = fleet.finish().await?;
     let control = match worked {
         true => checks::control(ctx, &histories),
@@ -97,6 +110,7 @@ async fn run_control(ctx: &ScenarioContext, part: &str, load: Load) -> Result<Co
     checks::jobs_done_without_fault(ctx, &histories);
     if !control.is_clean() {
         checks::transactions_without_fault(ctx, &histories);
+        checks::records(ctx, &histories, Some(&Situation::NoFault), &[]);
     }
     Ok(control)
 }
@@ -125,8 +139,20 @@ pub async fn start_asking<'a>(
     ctx: &'a ScenarioContext,
     others: &'a OnceLock<ScenarioContext>,
 ) -> Result<Option<(&'a ScenarioContext, Control, Fleet<'a>)>, Error> {
+    start_asking_with(ctx, others, Load::SERVICES).await
+}
+
+/// Like [`start_asking`], with a variant of [`Load::SERVICES`].
+///
+/// # Errors
+/// As [`start_asking`].
+pub async fn start_asking_with<'a>(
+    ctx: &'a ScenarioContext,
+    others: &'a OnceLock<ScenarioContext>,
+    load: Load,
+) -> Result<Option<(&'a ScenarioContext, Control, Fleet<'a>)>, Error> {
     ctx.phase(Phase::Control);
-    let (fleet, histories) = ask_without_fault(ctx, "fault").await?;
+    let (fleet, histories) = ask_without_fault(ctx, "fault", load).await?;
     let answering = checks::services_answer(ctx, &histories);
     let all_answer = answering.len() == ctx.endpoints.len();
     if all_answer && !checks::began_late(&histories, &answering) {
@@ -135,7 +161,7 @@ pub async fn start_asking<'a>(
     fleet.finish().await?;
     if all_answer {
         ctx.note("a Service did not answer at first: the control is repeated before the fault");
-        let (fleet, histories) = ask_without_fault(ctx, "again").await?;
+        let (fleet, histories) = ask_without_fault(ctx, "again", load).await?;
         return Ok(Some((ctx, checks::control(ctx, &histories), fleet)));
     }
     let silent = ctx.endpoints.iter().map(|endpoint| &endpoint.name).filter(|name| !is_among(name, &answering));
@@ -146,7 +172,7 @@ pub async fn start_asking<'a>(
     }
     ctx.note(format!("these Services do not answer without a fault and get no requests during it: {silent}"));
     let ctx = others.get_or_init(|| ctx.asking(answering));
-    let (fleet, histories) = ask_without_fault(ctx, "others").await?;
+    let (fleet, histories) = ask_without_fault(ctx, "others", load).await?;
     Ok(Some((ctx, checks::control(ctx, &histories), fleet)))
 }
 
@@ -155,8 +181,12 @@ fn is_among(name: &str, endpoints: &[Endpoint]) -> bool {
 }
 
 /// Nothing has to be read back from Services, so that the same client can go on after its control.
-async fn ask_without_fault<'a>(ctx: &'a ScenarioContext, part: &str) -> Result<(Fleet<'a>, Histories), Error> {
-    let fleet = Fleet::start(ctx, part, Load::SERVICES).await?;
+async fn ask_without_fault<'a>(
+    ctx: &'a ScenarioContext,
+    part: &str,
+    load: Load,
+) -> Result<(Fleet<'a>, Histories), Error> {
+    let fleet = Fleet::start(ctx, part, load).await?;
     fleet.progress(ANSWERED, ANSWERED_WITHIN).await?;
     let histories = fleet.so_far("control").await?;
     Ok((fleet, histories))

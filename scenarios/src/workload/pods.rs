@@ -2,7 +2,6 @@
 
 use super::clients::{Client, Placement};
 use super::environment::{TLS, environment};
-use super::inferred;
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::manifests::endpoint::Endpoint;
@@ -16,6 +15,16 @@ const CONTROL_PORT: u16 = 7070;
 pub fn namespace(placement: &Placement) -> Value {
     let name = placement.namespace();
     json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": {AGENT_LABEL: "clients"}}})
+}
+
+/// The Secret with the variables with which the client of an inferred store or of records logs in.
+pub fn login(client: &Client<'_>, placement: &Placement, variables: Value) -> Value {
+    json!({"apiVersion": "v1", "kind": "Secret", "stringData": variables,
+        "metadata": {"name": login_name(client), "namespace": placement.namespace()}})
+}
+
+fn login_name(client: &Client<'_>) -> String {
+    format!("login-{}", client.name())
 }
 
 /// The pod of one client.
@@ -32,12 +41,12 @@ pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placemen
     let mut container = agent_pod::container("agent", &placement.image);
     container["args"] = json!(["workload", client.subcommand()]);
     container["env"] = environment(deployment, client, placement).into();
-    if let Some(store) = client.store().filter(|store| store.is_inferred()) {
-        container["envFrom"] = json!([{"secretRef": {"name": inferred::login_name(store)}}]);
+    if client.store().is_some_and(|store| store.is_inferred()) || matches!(client, Client::Records(_)) {
+        container["envFrom"] = json!([{"secretRef": {"name": login_name(client)}}]);
     }
     container["resources"] =
         json!({"requests": {"cpu": "50m", "memory": "32Mi"}, "limits": {"cpu": "500m", "memory": "256Mi"}});
-    if let Client::Services(_) = client {
+    if let Client::Services(_) | Client::Records(_) = client {
         // No CPU limit: this client sends at a steady rate, and throttling would distort its measurements.
         container["resources"] = json!({"requests": {"cpu": "100m", "memory": "32Mi"}, "limits": {"memory": "256Mi"}});
     }

@@ -1,7 +1,7 @@
 //! Checks that every client is served again after a fault. Ready pods and intact data do not show that: a database may
 //! have come back read-only, and an application may never reconnect to it.
 
-use super::checks::{FAILED_WITHOUT_FAULT_PERCENT, promise_to_answer};
+use super::checks::{self, FAILED_WITHOUT_FAULT_PERCENT, promise_to_answer};
 use super::fleet::ended;
 use super::writers::allowed;
 use super::{Client, Fleet, Histories, Load};
@@ -24,9 +24,10 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
 check_kinds! {
-    CLIENT_RECOVERS = "client-recovers", "{clients} able to write once all pods are ready";
+    CLIENT_RECOVERS = "client-recovers", "{clients} able to write once all pods are ready{after}",
+        "{clients} not able to write again{after}: {finding}";
     NEW_JOBS_SUCCEED = "new-jobs-succeed", "jobs that are accepted after the fault succeed";
-    SERVICE_RECOVERS = "service-recovers", "{clients} served again once all pods are ready";
+    SERVICE_RECOVERS = "service-recovers", "{clients} served again once all pods are ready{after}";
 }
 
 /// Successes in each group of a client's operations that show its recovery.
@@ -44,19 +45,34 @@ const FIRST_PAUSE: Duration = Duration::from_secs(5);
 
 impl<'a> Fleet<'a> {
     /// Like [`Fleet::finish`], after a fault. If the deployment `is_steady` again, every client must be served first,
-    /// and new jobs must succeed. Otherwise the caller has already recorded a failure.
+    /// and new jobs must succeed. Otherwise the caller has already recorded a failure. Records are judged in either case.
     ///
     /// # Errors
     /// A client could not be started or stopped, or a history could not be fetched.
-    pub async fn finish_after_recovery(self, is_steady: bool) -> Result<Histories, Error> {
+    pub async fn finish_after_recovery(mut self, is_steady: bool) -> Result<Histories, Error> {
         let (ctx, part, began) = (self.ctx, self.part.clone(), Instant::now());
-        let recovered = if is_steady { self.check_recovery().await? } else { vec![] };
+        let recovered = match self.recovered.take() {
+            Some(recovered) => recovered,
+            None if is_steady => self.check_recovery().await?,
+            None => vec![],
+        };
+        let situations = std::mem::take(&mut self.situations);
         let histories = self.finish().await?;
+        checks::records(ctx, &histories, None, &situations);
         for client in recovered {
             let Client::Jobs(pipeline) = client else { continue };
             check_new_jobs(ctx, pipeline, &histories, &part, began + time_to_recover(ctx.deployment(), client)).await?;
         }
         Ok(histories)
+    }
+
+    /// Checks that every client is served after the situation that was [entered](Fleet::enter) last, and returns whether all are.
+    ///
+    /// # Errors
+    /// A history could not be fetched.
+    pub async fn has_recovered(&mut self) -> Result<bool, Error> {
+        let recovered = self.check_recovery().await?;
+        Ok(self.recovered.insert(recovered).len() == self.clients.len())
     }
 
     /// Checks that every client is served, and returns those that are.
@@ -72,6 +88,7 @@ impl<'a> Fleet<'a> {
         for (client, timeout) in self.clients.iter().zip(&timeouts) {
             let history = so_far.as_ref().and_then(|histories| histories.of(client.name()));
             for (check, group) in checks_of(self.ctx, *client) {
+                let check = Check { situation: self.situations.last().map(|(_, it)| it.clone()), ..check };
                 self.ctx.record(judge(&check, group.as_ref(), timeout.as_ref(), history));
             }
             recovered.extend(timeout.is_none().then_some(*client));
@@ -82,8 +99,8 @@ impl<'a> Fleet<'a> {
     /// Returns the time waited and the last state if the client does not recover.
     async fn await_recovery(&self, client: Client<'a>) -> Option<(Duration, Stalled)> {
         // Half of the requests to a Service use an old connection, which may work when no new one does.
-        let is_services = matches!(client, Client::Services(_));
-        let may_fail_percent = if is_services { FAILED_WITHOUT_FAULT_PERCENT } else { FAILED_OPERATIONS_PERCENT };
+        let is_requests = matches!(client, Client::Services(_) | Client::Records(_));
+        let may_fail_percent = if is_requests { FAILED_WITHOUT_FAULT_PERCENT } else { FAILED_OPERATIONS_PERCENT };
         let (name, samples) = (client.name(), Mutex::new(Samples::new(may_fail_percent)));
         let look = async || {
             let status = self.status(name).await.map_err(Stalled::NoStatus)?;

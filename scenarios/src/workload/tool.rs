@@ -3,15 +3,18 @@
 use super::clients::{Client, Load, Placement};
 use super::fleet::prerequisites;
 use super::pods;
+use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::own_pods::{self, Namespaces};
-use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::{ownership, ready};
 use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use serde_json::Value;
+use kube::api::{Api, DeleteParams};
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -59,6 +62,34 @@ impl<'a> Tool<'a> {
         objects.extend(prerequisites(ctx, std::slice::from_ref(client), &placement).await?);
         objects.push(pods::pod(ctx.deployment(), client, &placement));
         Self::start(ctx, placement.namespace(), placement.pod_name(client), objects).await
+    }
+
+    /// Starts a pod on this node that only exists, for connections that prove a fault.
+    ///
+    /// # Errors
+    /// The pod does not start.
+    pub async fn on_node(ctx: &'a ScenarioContext, node: &str) -> Result<Self, Error> {
+        let (namespace, name) = (ownership::name(&ctx.run, &format!("{}-tool", ctx.slug())), "gauntlet-witness");
+        let mut container = agent_pod::container("agent", ctx.cluster().agent_image());
+        container["args"] = json!(["idle"]);
+        let spec = json!({"automountServiceAccountToken": false, "securityContext": agent_pod::security(),
+            "affinity": agent_pod::on_node(node), "containers": [container]});
+        let metadata = json!({"name": name, "namespace": namespace, "labels": {AGENT_LABEL: CLIENT}});
+        let objects = vec![
+            json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}),
+            json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}),
+        ];
+        Self::start(ctx, namespace, name.to_owned(), objects).await
+    }
+
+    /// Deletes the pod, which would otherwise keep its node from being drained.
+    ///
+    /// # Errors
+    /// The API refuses.
+    pub async fn remove(self) -> Result<(), Error> {
+        let pods = Api::<Pod>::namespaced(self.ctx.access().client.clone(), &self.namespace);
+        let deleted = pods.delete(&self.name, &DeleteParams::default().grace_period(0)).await;
+        deleted.map(drop).with_context(|| format!("cannot remove {}", self.name))
     }
 
     async fn start(

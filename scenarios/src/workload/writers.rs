@@ -50,7 +50,7 @@ impl<'a> Writers<'a> {
         asked: Control,
         load: Load,
     ) -> Result<(Control, Option<Self>), Error> {
-        if others.get().is_some() || !asked.is_clean() || Client::all(ctx.deployment()).is_empty() {
+        if others.get().is_some() || !asked.is_clean() || Client::of_load(ctx.deployment(), &[], load).is_empty() {
             ctx.note("no client writes to a store, so this does not test whether data is kept");
             return Ok((asked, None));
         }
@@ -83,6 +83,10 @@ impl<'a> Writers<'a> {
         &self.fleet
     }
 
+    pub fn fleet_mut(&mut self) -> &mut Fleet<'a> {
+        &mut self.fleet
+    }
+
     /// Like [`Fleet::finish_after_recovery`]: the caller checks the data.
     ///
     /// # Errors
@@ -113,7 +117,7 @@ impl<'a> Writers<'a> {
         let Self { ctx, fleet, power_lost, is_orderly } = self;
         let histories = fleet.finish_after_recovery(is_steady).await?;
         let deployment = ctx.deployment();
-        for client in Client::all(deployment) {
+        for client in Client::all(deployment).into_iter().filter(|client| histories.of(client.name()).is_some()) {
             let saved = client.store().filter(|store| is_orderly && driver::of(store).saves_when_stopped());
             let saved = saved.map(|store| (NO_LOSS, driver::durability(store)));
             let Some((allowance, promise)) = allowed(deployment, client).or(saved) else {
@@ -139,6 +143,7 @@ pub(crate) fn allowed<'a>(deployment: Deployment<'a>, client: Client<'a>) -> Opt
         Client::Jobs(pipeline) => {
             Some((NO_LOSS, pipeline.promise.as_ref().map_or(expectation::REPLACES.id, |it| it.as_str())))
         }
+        Client::Records(records) => Some((NO_LOSS, records.promise())),
         Client::Services(_) => None,
     }
 }

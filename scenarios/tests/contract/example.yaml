@@ -115,3 +115,37 @@ objectives:
 
 accepted:
   - {promise: availability, reason: a second replica comes with the next release, until: 2027-03-31}
+
+records:
+  - name: orders
+    secrets: {password: {secret: web, key: password}}
+    basicAuth: 'admin:{password}'
+    headers: {X-Token: '{token}'}
+    prepare:
+      - {post: 'http://web.shop.svc/login', form: {name: '{client}'}, expect: [302], save: {token: 'header:x-token'}, login: true}
+      - {method: PATCH, url: 'http://web.shop.svc/settings', json: {currency: EUR}}
+    write: {put: 'http://web.shop.svc/orders/{id}', json: {note: '{value}'}}
+    read: {get: 'http://web.shop.svc/orders/{id}', value: /note, missing: [404]}
+    visibleWithin: 5s
+
+tests:
+  - name: checkout
+    container: {image: "hurl:6", args: [--test, /tests/cart.hurl]}
+    files: {cart.hurl: GET http://web.shop.svc/cart}
+    when: [before, during, after]
+    scenarios: [pod.kill]
+    namespace: shop
+    labels: {role: client}
+    within: 2m
+    promise: availability
+
+experiments:
+  - name: bad-day
+    steps:
+      - faults: [{hold: db}, {restart: web}, dns-outage]
+        meanwhile: [{await-ready: {workload: web, pods: 1, within: 30s}}]
+        services: [{name: web, unavailableAtMost: 5s}]
+        recoversWithin: 2m
+      - faults: [{stop-node-of: db}, {freeze-node-of: db}, {isolate-node-of: db}]
+      - faults: [{calls: {from: web, to: db, are: {delayed: 500ms}}}, {calls: {from: db, to: web, are: {lossy: 20%}}}]
+    promise: availability

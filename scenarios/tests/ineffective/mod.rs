@@ -4,7 +4,7 @@
 mod unenforced;
 
 use async_trait::async_trait;
-use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic};
+use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic, Volumes};
 use gauntlet_cluster::provider::{ClusterSpec, Diagnostics};
 use gauntlet_cluster::traffic::{Counters, Dialled, OutsideHost, TrafficFault};
 use gauntlet_cluster::{Access, Cluster, Provider};
@@ -132,6 +132,10 @@ impl Cluster for IneffectiveCluster {
         Ok(self)
     }
 
+    fn volumes(&self) -> Result<&dyn Volumes, Error> {
+        Ok(self)
+    }
+
     fn pod_load(&self) -> Result<&dyn PodLoad, Error> {
         Ok(self)
     }
@@ -157,6 +161,17 @@ impl Containers for IneffectiveCluster {
 
     async fn release(&self, _: &str, _: &str, _: &str) -> Result<(), Error> {
         Ok(())
+    }
+}
+
+#[async_trait]
+impl Volumes for IneffectiveCluster {
+    async fn fill(&self, _: &str, _: bool) -> Result<(), Error> {
+        Ok(())
+    }
+
+    async fn room(&self, volume: &str) -> Result<u64, Error> {
+        self.real.volumes()?.room(volume).await
     }
 }
 

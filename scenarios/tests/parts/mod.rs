@@ -40,6 +40,7 @@ const fn part(system: &'static str, name: &'static str, scenarios: &'static [&'s
 pub const ALL: &[Part] = &[
     part("cordum", SHORT, &["security.pods", "security.access", "security.tls"]),
     part("guestbook", SHORT, &["drain.nodes"]),
+    part("pinboard", SHORT, &["experiment.custom"]),
     part("nexus", SHORT, &["network.matrix"]),
     part("gorax", SHORT, &["postgres.restart"]),
     part("volundr", SHORT, &["security.tokens"]),
@@ -67,5 +68,9 @@ pub const ALL: &[Part] = &[
     Part { overlay: Some("helm"), ..part("cordum", "chart", &["release.helm"]) },
     part("catalog", "database", &["mysql.restart", "store.power-loss", "backup.mysql"]),
     Part { overlay: Some("unlisted-backup"), ..part("catalog", "dump", &["backup.jobs"]) },
+    part("pinboard", "dependencies", &["dependency.outage", "dependency.slow", "dns.outage", "disk.full"]),
+    Part { overlay: Some("sentinel"), ..part("pinboard", "primaries", &["dns.outage", "store.partition"]) },
+    Part { overlay: Some("reloading"), ..part("pinboard", "reload", &["certificate.renewal"]) },
+    Part { overlay: Some("restarting"), ..part("pinboard", "restart", &["certificate.renewal"]) },
     part("voting", "ready", &["deployment.ready", "release.reapply"]),
 ];

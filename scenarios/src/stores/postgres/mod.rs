@@ -17,8 +17,10 @@ pub(super) use recognition::recognise;
 use super::restart::Restart;
 use crate::backup::{self, BackupScenario};
 use crate::driver::client::{ClientSpec, Connection};
+use crate::driver::leadership::Leadership;
 use crate::driver::test_data::{DumpPrograms, TestData};
-use crate::driver::{self, Driver};
+use crate::driver::{self, Driver, Members};
+use async_trait::async_trait;
 use gauntlet_core::checks::input::{Allowance, Model};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
@@ -27,6 +29,8 @@ use gauntlet_core::manifests::container::{Container, Given};
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
 use serde_json::json;
+use servers::Servers;
+use std::time::Duration;
 
 pub const SCENARIOS: &[&dyn Scenario] = &[
     &Restart { name: "postgres.restart", kind: "PostgreSQL", is_meant: driver::is::<Postgres> },
@@ -96,6 +100,25 @@ impl Driver for Postgres {
 
     fn allowance<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
         driver::allowance_of_primary(deployment, store)
+    }
+
+    fn leadership(&self, _: &Store) -> Option<&dyn Leadership> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl Leadership for Postgres {
+    async fn primaries(&self, members: Members<'_>) -> Vec<Vec<String>> {
+        let states = Servers(members).states().await.into_iter();
+        let pods: Vec<String> =
+            states.filter(|(_, it)| it.as_ref().is_ok_and(|it| it.is_primary)).map(|(pod, _)| pod).collect();
+        if pods.is_empty() { vec![] } else { vec![pods] }
+    }
+
+    /// With a synchronous replica, commits wait for it.
+    async fn acknowledges_alone_for(&self, members: Members<'_>, primary: &str) -> Option<Duration> {
+        Servers(members).state(primary).await.ok()?.is_confirmed().then_some(Duration::ZERO)
     }
 }
 

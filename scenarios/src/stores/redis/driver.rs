@@ -4,6 +4,7 @@ use super::live::Nodes;
 use super::placement::PlacedCluster;
 use super::{Cluster, Sentinel, Single, recognition, replication, running, settings, tls};
 use crate::driver::client::{ClientSpec, Connection};
+use crate::driver::leadership::Leadership;
 use crate::driver::replication::{Placement, Replication};
 use crate::driver::setting::Setting;
 use crate::driver::test_data::TestData;
@@ -114,6 +115,10 @@ impl Driver for Cluster {
             verifies_names: false,
         };
         Some(MutualTls { clients: tls::CLIENTS, peers: Some(bus) })
+    }
+
+    fn leadership(&self, store: &Store) -> Option<&dyn Leadership> {
+        (self.replicas_per_primary > 0 && !store.cli.is_empty()).then_some(self)
     }
 
     fn replication(&self) -> Option<&dyn Replication> {
@@ -258,6 +263,10 @@ impl Driver for Sentinel {
 
     fn confirms_by_replica(&self) -> bool {
         self.append_only
+    }
+
+    fn leadership(&self, store: &Store) -> Option<&dyn Leadership> {
+        (!store.cli.is_empty()).then_some(self)
     }
 
     fn size_problem(&self, members: u32) -> Option<String> {

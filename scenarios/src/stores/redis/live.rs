@@ -37,6 +37,15 @@ impl Nodes<'_> {
         self.0.store.cli.iter().map(String::as_str).chain(words.iter().copied()).collect()
     }
 
+    /// The pods whose servers say that they are primaries; `None` if no server reports its role.
+    pub async fn primaries(&self) -> Option<Vec<String>> {
+        let pods = self.0.names();
+        let answers = join_all(pods.iter().map(async |pod| self.ask(pod, &["INFO", "replication"]).await)).await;
+        let says = |answer: &Result<String, String>, text: &str| answer.as_ref().is_ok_and(|it| it.contains(text));
+        let primaries = pods.into_iter().zip(&answers).filter(|(_, it)| says(it, "role:master")).map(|(pod, _)| pod);
+        answers.iter().any(|it| says(it, "role:")).then(|| primaries.collect())
+    }
+
     /// The views of all nodes that answer, except `but`.
     pub async fn views(&self, but: Option<&str>) -> Vec<Topology> {
         let names: Vec<String> =

@@ -5,12 +5,14 @@
 //! - [`topology`]: one node's view of its cluster, and what several views agree on
 //! - `live`: querying the nodes
 //! - `replication`: whether replicas are in sync with their primaries
+//! - `leadership`: which servers accept writes
 //! - `settings`: the promised settings, and whether nodes run with them
 //! - `placement`: whether they can fail over when a Kubernetes node is lost
 //! - `failover`, `sentinel`: the scenario `redis.failover`
 
 mod driver;
 mod failover;
+mod leadership;
 mod live;
 mod placement;
 mod recognition;

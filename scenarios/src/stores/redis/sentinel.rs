@@ -8,7 +8,6 @@ use crate::experiment::{self, Stage};
 use crate::stores::failover::{AT_WORK, Failover, Loss, Roles};
 use crate::workload::checks::{self, SERVED_AFTER_FAULT, Served};
 use crate::workload::{Histories, Load};
-use futures::future::join_all;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::objective::Failover as Objective;
 use gauntlet_core::contract::store::Store;
@@ -42,20 +41,11 @@ pub async fn run(ctx: &ScenarioContext, store: &Store, kind: &Sentinel, objectiv
     experiment::run(ctx, failover).await
 }
 
-/// The pods whose servers say that they are primaries; `None` if no server reports its role.
-async fn primaries(nodes: &Nodes<'_>) -> Option<Vec<String>> {
-    let pods = nodes.0.names();
-    let answers = join_all(pods.iter().map(async |pod| nodes.ask(pod, &["INFO", "replication"]).await)).await;
-    let says = |answer: &Result<String, String>, text: &str| answer.as_ref().is_ok_and(|it| it.contains(text));
-    let primaries = pods.into_iter().zip(&answers).filter(|(_, it)| says(it, "role:master")).map(|(pod, _)| pod);
-    answers.iter().any(|it| says(it, "role:")).then(|| primaries.collect())
-}
-
 /// Waits until there is one primary and all other servers are in sync, and records why if there is not.
 async fn await_primary(nodes: &Nodes<'_>, promise: &str) -> Option<String> {
     let Members { ctx, store, .. } = nodes.0;
     let look = async || {
-        let primary = primaries(nodes).await.and_then(|mut all| all.pop()).ok_or("no server is a primary")?;
+        let primary = nodes.primaries().await.and_then(|mut all| all.pop()).ok_or("no server is a primary")?;
         for pod in nodes.0.names() {
             if let Some(why) = nodes.not_in_sync(&pod).await.filter(|_| pod != primary) {
                 return Err(why);
@@ -67,7 +57,7 @@ async fn await_primary(nodes: &Nodes<'_>, promise: &str) -> Option<String> {
     let check = ctx.check(ONE_PRIMARY, promise).about(Subject::store(&store.name.value)).when(Situation::NoFault);
     ctx.record(match &found {
         Ok(_) => check.held(AsExpected),
-        Err(late) => match primaries(nodes).await {
+        Err(late) => match nodes.primaries().await {
             None => check.unknown(NoMemberAnswered),
             Some(members) if members.len() > 1 => check.broken(Primaries { members }),
             Some(_) => check.named(REPLICAS_IN_SYNC).broken(late.finding(None)),
@@ -86,7 +76,7 @@ struct Watched<'a> {
 impl Roles for Watched<'_> {
     async fn check_takeover(&self, on: &Stage<'_>, check: &Check, _: u64) -> Result<bool, Error> {
         let look = async || {
-            let all = primaries(&self.nodes).await.unwrap_or_default();
+            let all = self.nodes.primaries().await.unwrap_or_default();
             all.into_iter().find(|pod| pod != self.primary).ok_or("Sentinel has promoted no replica")
         };
         let found = on.ctx.poll_until("a replica to take over", self.within, look).await;

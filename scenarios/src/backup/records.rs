@@ -1,0 +1,45 @@
+//! Records around a backup: those that the application acknowledged before it must be there after the restore.
+
+use crate::workload::{Client, Fleet, Load, checks};
+use gauntlet_core::{Error, Situation};
+use gauntlet_engine::ScenarioContext;
+use std::time::Duration;
+
+const RESTORED: Situation = Situation::unplanned("restored", "after the restore", "after the restore");
+
+/// Successes per client and kind of operation: more than the checker needs.
+const AT_WORK: u64 = 30;
+const AT_WORK_WITHIN: Duration = Duration::from_secs(120);
+
+/// Clients that have written their records, and wait to read them back. `None` if the contract has no records.
+pub struct RecordsBefore<'a>(Option<Fleet<'a>>);
+
+impl<'a> RecordsBefore<'a> {
+    /// `part` distinguishes the clients from others of the scenario.
+    ///
+    /// # Errors
+    /// The clients could not be started, or made no progress.
+    pub async fn write(ctx: &'a ScenarioContext, part: &str) -> Result<Self, Error> {
+        let clients: Vec<Client<'a>> = ctx.deployment().records().map(Client::Records).collect();
+        if clients.is_empty() {
+            return Ok(Self(None));
+        }
+        let fleet = Fleet::start_clients(ctx, part, Load::LIGHT, clients).await?;
+        fleet
+            .await_progress(|_| true, AT_WORK, AT_WORK_WITHIN)
+            .await?
+            .map_err(|late| Error::harness(late.to_string()))?;
+        fleet.stop().await.map(|()| Self(Some(fleet)))
+    }
+
+    /// Reads the records back and judges them.
+    ///
+    /// # Errors
+    /// A history could not be fetched.
+    pub async fn check(self, ctx: &ScenarioContext) -> Result<(), Error> {
+        if let Some(fleet) = self.0 {
+            checks::records(ctx, &fleet.finish().await?, Some(&RESTORED), &[]);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,42 @@
+//! The documented procedure by which certificates are renewed.
+
+use gauntlet_core::contract::check::Validation;
+use gauntlet_core::contract::command::Command;
+use gauntlet_core::contract::reference::{Only, Ref};
+use gauntlet_core::contract::section::Entry;
+use gauntlet_core::yaml::Located;
+use serde::Deserialize;
+
+/// What operators do once Secrets have their new certificates.
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Renewal {
+    /// The commands as printed, in order. Each begins with `kubectl` and needs no shell.
+    pub commands: Vec<Located<String>>,
+    /// The id of the promise that this entry is checked for.
+    pub promise: Ref,
+    /// The overlays to which this entry applies; empty means all.
+    #[serde(default)]
+    pub overlays: Only,
+}
+
+impl Entry for Renewal {
+    const KEY: &'static str = "renewals";
+    const DESCRIPTION: &'static str = "Documented commands that make servers use renewed certificates.";
+
+    fn promise(&self) -> Option<&Ref> {
+        Some(&self.promise)
+    }
+
+    fn overlays(&self) -> &Only {
+        &self.overlays
+    }
+
+    fn validate(&self, validation: &mut Validation<'_>) {
+        for command in &self.commands {
+            if let Err(why) = Command::parse(command) {
+                validation.add(command, format!("this command cannot be run: {why}"));
+            }
+        }
+    }
+}

@@ -1,0 +1,193 @@
+//! `experiment.custom`: runs the experiments that a contract describes.
+//!
+//! - `section`: their description
+//! - `faults`: from that to the faults
+
+mod faults;
+mod section;
+
+use crate::dependency::dns;
+use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
+use crate::workload::Histories;
+use crate::workload::checks::{self, FEW_REQUESTS_FAIL, Served, UNAVAILABILITY};
+use crate::workload::clients::SERVICES;
+use gauntlet_cluster::ready::is_ready;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::CheckInput;
+use gauntlet_core::checks::input::Failures;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::section::Section;
+use gauntlet_core::contract::user_test::When;
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::history::OperationGroup;
+use gauntlet_core::verdict::MissingCapability;
+use gauntlet_core::{Check, Error, Finding, Info, Situation, Subject, check_kinds, findings, names, suggest};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use section::{Action, Described, Fault, Limits};
+
+check_kinds! {
+    PODS_READY = "pods-ready", "enough pods of {subject} are ready in time{during}",
+        "too few pods of {subject} became ready{during}: {finding}";
+}
+
+findings! {
+    NoExperiments = "no-experiments" => "the contract lists no `experiments`";
+    FaultNotSupported { lack: MissingCapability } = "fault-not-supported" => {
+        let why = lack.message.as_ref().map_or(String::new(), |why| format!(": {why}"));
+        format!("a fault needs `{}`, which this cluster lacks{why}", lack.capability)
+    };
+}
+
+pub struct CustomExperiments;
+
+impl Scenario for CustomExperiments {
+    fn info(&self) -> Info {
+        Info {
+            name: "experiment.custom",
+            summary: "the contract's own experiments: their checks hold, and pods and clients recover after each step",
+            deadline: HumanDuration::from_secs(3600),
+            ..Info::USUAL
+        }
+    }
+
+    fn section(&self) -> Option<Section> {
+        Some(Section::of::<Described>())
+    }
+
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let plans = deployment.entries::<Described>().map(|entry| {
+            Plan::new(move |ctx| run(ctx, entry)).about(Subject::entry(entry.name.as_str())).judges([&entry.promise])
+        });
+        any_of(plans, NoExperiments)
+    }
+
+    fn further_needs(&self, deployment: Deployment<'_>) -> Vec<gauntlet_core::Capability> {
+        deployment.entries::<Described>().flat_map(all_faults).filter_map(faults::needs).collect()
+    }
+}
+
+fn all_faults(entry: &Described) -> impl Iterator<Item = &Fault> {
+    entry.steps.iter().flat_map(|step| &step.faults)
+}
+
+async fn run(ctx: &ScenarioContext, entry: &Described) -> Result<(), Error> {
+    let capabilities = ctx.cluster().capabilities();
+    if let Some(capability) = all_faults(entry).filter_map(faults::needs).find(|it| !capabilities.contains(it)) {
+        ctx.inapplicable(FaultNotSupported {
+            lack: MissingCapability { capability, message: ctx.cluster().missing_reason(capability) },
+        });
+        return Ok(());
+    }
+    let known = || ctx.endpoints.iter().map(|endpoint| endpoint.name.as_str());
+    if let Some(Limits { name, .. }) =
+        entry.steps.iter().flat_map(|step| &step.services).find(|it| !known().any(|name| name == it.name.value))
+    {
+        let error =
+            Error::input(format!("the experiment {}: clients request no Service {}", entry.name.value, name.value));
+        return Err(suggest::sentence(name, known()).into_iter().fold(error, Error::hint));
+    }
+    let needs_witness = all_faults(entry).any(|fault| matches!(fault, Fault::DnsOutage));
+    let witness = if needs_witness { dns::witness(ctx).await? } else { None };
+    experiment::run(ctx, Steps(entry)).await?;
+    dns::remove(witness).await
+}
+
+struct Steps<'a>(&'a Described);
+
+impl Steps<'_> {
+    fn in_step(&self, step: usize) -> Situation {
+        let place = format!("step {} of the experiment {}", step + 1, self.0.name.value);
+        Situation::described("experiment-step", format!("during {place}"), format!("after {place}"))
+    }
+
+    fn check(&self, ctx: &ScenarioContext, step: usize) -> Check {
+        ctx.check(PODS_READY, self.0.promise.as_str()).when(self.in_step(step))
+    }
+
+    async fn take(&self, ctx: &ScenarioContext, action: &Action, step: usize) -> Result<(), Error> {
+        match action {
+            Action::Wait(time) => tokio::time::sleep(time.0).await,
+            Action::Test(name) => {
+                let test = ctx.deployment().tests().find(|test| test.name.value == name.value);
+                let test = test.ok_or_else(|| Error::input(format!("this overlay has no test {}", name.value)))?;
+                ctx.run_test(test, When::During, self.in_step(step)).await?;
+            }
+            Action::AwaitReady { workload: name, pods, within } => {
+                let workload = faults::workload(ctx, name)?;
+                let unmet = |snapshot: &Snapshot| {
+                    let (current, all) =
+                        workload.counts(snapshot).map_or((0, 1), |(ready, all)| (ready as usize, all as usize));
+                    let ready = workload.pods(snapshot).filter(|pod| is_ready(pod)).count();
+                    let (ready, wanted) = pods.map_or((ready.min(current), all), |wanted| (ready, wanted));
+                    Vec::from_iter((ready < wanted).then(|| format!("{ready} of {wanted} are ready")))
+                };
+                let check = self.check(ctx, step).about(Subject::workload(name.as_str()));
+                ctx.check_until(check, &format!("pods of {} to be ready", name.value), within.0, unmet).await;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Experiment for Steps<'_> {
+    type Seen = ();
+
+    async fn prepare(&mut self, _: &Stage<'_>) -> Result<usize, Error> {
+        Ok(self.0.steps.len())
+    }
+
+    async fn faults(&mut self, on: &Stage<'_>, step: usize) -> Result<Faults, Error> {
+        let mut all = Vec::new();
+        for (number, fault) in self.0.steps[step].faults.iter().enumerate() {
+            all.push(faults::of(on.ctx, fault, &format!("{} {step} {number}", self.0.name.value)).await?);
+        }
+        Ok(all)
+    }
+
+    fn situation(&self, step: usize) -> Option<Situation> {
+        Some(self.in_step(step))
+    }
+
+    async fn observe(&mut self, on: &Stage<'_>, step: usize) -> Result<(), Error> {
+        for action in &self.0.steps[step].meanwhile {
+            self.take(on.ctx, action, step).await?;
+        }
+        Ok(())
+    }
+
+    async fn recover(&mut self, on: &mut Stage<'_>, step: usize, _: &Observed<()>) -> Result<bool, Error> {
+        let within = self.0.steps[step].recovers_within.unwrap_or(on.ctx.deployment().contract.steady_state.within);
+        on.check_recovery(self.0.promise.as_str(), &self.in_step(step), within.0).await
+    }
+
+    fn judge(&self, ctx: &ScenarioContext, record: &Record<()>) {
+        for (number, (step, observed)) in self.0.steps.iter().zip(&record.steps).enumerate() {
+            let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
+            step.services
+                .iter()
+                .for_each(|limits| check_limits(ctx, &record.histories, &self.check(ctx, number), limits, window));
+        }
+    }
+}
+
+fn check_limits(ctx: &ScenarioContext, histories: &Histories, check: &Check, limits: &Limits, window: TimeWindow) {
+    let (check, group) = (
+        check.clone().about(Subject::client(limits.name.as_str())),
+        OperationGroup::Service(limits.name.value.clone()),
+    );
+    if let Some(share) = limits.errors_at_most {
+        let (check, client, group) = (check.named(FEW_REQUESTS_FAIL), SERVICES.to_owned(), group.clone());
+        histories.check(ctx, CheckInput::Failures(Failures { check, client, group, window, limit_percent: share.0 }));
+    }
+    if let Some(HumanDuration(limit)) = limits.unavailable_at_most {
+        let served = Served {
+            client: SERVICES,
+            groups: Some(vec![group]),
+            window,
+            limit,
+            metric: Some(names::LONGEST_UNAVAILABILITY),
+        };
+        checks::served(ctx, histories, check.named(UNAVAILABILITY), served);
+    }
+}

@@ -1,0 +1,105 @@
+//! The dependencies of the running deployment, and faults on the calls of one.
+
+use super::edges::{self, Dependency};
+use gauntlet_chaos::traffic::DisturbTraffic;
+use gauntlet_cluster::images::is_substitute;
+use gauntlet_cluster::ready::is_finished;
+use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
+use gauntlet_core::connections::{Edge, Peer};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::expectation::Expectation;
+use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::{Error, Finding, findings};
+use gauntlet_engine::ScenarioContext;
+use kube::ResourceExt;
+use std::collections::BTreeSet;
+
+findings! {
+    pub NoDependencies = "no-dependencies" => "no workload is known to call another one";
+    OnlyProbes = "only-probes" => "clients request only the paths of probes, which may not use a dependency: add `records` to a \
+        contract, or --get URL, to test that requests succeed again";
+}
+
+/// Checks that the deployment has workloads that could depend on each other.
+///
+/// # Errors
+/// It has fewer than two.
+pub fn may_have_dependencies(deployment: Deployment<'_>) -> Result<(), Finding> {
+    let is_listed = !deployment.contract.promises.is_empty();
+    // A contract need not list its workloads.
+    let may_have = is_listed || deployment.records().next().is_some();
+    let has_two = deployment.workloads().filter(|workload| workload.kind.is_serving()).count() > 1;
+    if may_have || has_two { Ok(()) } else { Err(NoDependencies.into()) }
+}
+
+/// The promises that list the expectation, and those of the records.
+pub fn promises(deployment: Deployment<'_>, expectation: Expectation) -> Vec<&str> {
+    let of_records = deployment.records().map(|records| deployment.contract.promise_of(records.promise()));
+    deployment.promises_of(&[expectation]).into_iter().chain(of_records).collect()
+}
+
+/// Whether clients send requests that the user has chosen.
+pub fn has_real_requests(ctx: &ScenarioContext) -> bool {
+    let deployment = ctx.deployment();
+    let is_chosen = ctx.endpoints.iter().any(|it| it.is_from_contract && it.url.starts_with("http"));
+    is_chosen || deployment.records().next().is_some() || deployment.pipelines().next().is_some()
+}
+
+/// The dependencies that settings declare or that pods have used so far. A stand-in makes only the calls that were seen.
+///
+/// # Errors
+/// The cluster does not answer.
+pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
+    let mut graph = ctx.connections();
+    graph.add(ctx.recent_calls().await?.edges().to_vec());
+    let all = Manifest::rendered(ctx.deployed_objects());
+    let manifests = Manifests::of(&all);
+    let is_made = |edge: &&Edge| {
+        let callers = manifests.workloads.iter().filter(|it| Peer::of(it.manifest) == edge.from);
+        let mut containers = callers.flat_map(|caller| caller.containers());
+        edge.is_observed || !containers.any(|it| is_substitute(it, &ctx.deployment().contract.images))
+    };
+    let found = edges::dependencies(graph.edges().iter().filter(is_made), &ctx.workloads);
+    Ok(found.into_iter().filter(|it| !ports(ctx, it).is_empty()).collect())
+}
+
+/// The groups of dependencies that can fail together. Without any, the scenario is skipped.
+///
+/// # Errors
+/// As [`find`].
+pub async fn groups(ctx: &ScenarioContext) -> Result<Vec<Vec<Dependency>>, Error> {
+    let found = find(ctx).await?;
+    if found.is_empty() {
+        ctx.inapplicable(NoDependencies);
+    } else if !has_real_requests(ctx) {
+        ctx.remark(OnlyProbes);
+    }
+    Ok(edges::independent(&found))
+}
+
+/// The dependency's ports, or else all of its callee.
+fn ports(ctx: &ScenarioContext, dependency: &Dependency) -> BTreeSet<u16> {
+    if !dependency.ports.is_empty() {
+        return dependency.ports.clone();
+    }
+    let (all, callee) = (Manifest::rendered(ctx.deployed_objects()), &dependency.callee);
+    let manifests = Manifests::of(&all);
+    let found = manifests.workloads.iter().filter(|it| (it.namespace, it.name) == (&callee.namespace, &callee.name));
+    found.flat_map(|workload| manifests.ports(workload)).map(|(_, port)| port).collect()
+}
+
+/// The current pods of a workload.
+pub fn parties(ctx: &ScenarioContext, workload: &Workload) -> Vec<Party> {
+    let snapshot = ctx.view().snapshot();
+    let staying = workload.pods(&snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none() && !is_finished(pod));
+    staying.map(|pod| Party::pod(&workload.namespace, pod.name_any())).collect()
+}
+
+/// The fault that has this effect on the calls from all pods of the caller to all pods of the callee.
+pub fn disturbed(ctx: &ScenarioContext, dependency: &Dependency, effect: Effect) -> DisturbTraffic {
+    let (from, to) = (parties(ctx, &dependency.caller), parties(ctx, &dependency.callee));
+    // Both ends of a connection are to be reset.
+    let both_ways = matches!(effect, Effect::Refuse | Effect::Reset);
+    DisturbTraffic::new(TrafficFault { from, to, both_ways, ports: Vec::from_iter(ports(ctx, dependency)), effect })
+}

@@ -1,0 +1,109 @@
+//! The dependencies between workloads, and which of them can fail at the same time. Pure.
+
+use gauntlet_cluster::startup::Workload;
+use gauntlet_core::connections::{Edge, Peer};
+use gauntlet_core::words::list;
+use std::collections::BTreeSet;
+
+/// The calls of one workload to another.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Dependency {
+    pub caller: Workload,
+    pub callee: Workload,
+    /// Ports of the callee's pods; empty if any of them may be meant.
+    pub ports: BTreeSet<u16>,
+}
+
+/// The dependencies between these long-running workloads, in the order of the edges. Calls that already fail are left out, and those
+/// among the pods of one workload.
+pub fn dependencies<'a>(edges: impl Iterator<Item = &'a Edge>, workloads: &[Workload]) -> Vec<Dependency> {
+    let find = |peer: &Peer| {
+        let is_it = |it: &&Workload| (&it.kind, &it.namespace, &it.name) == (&peer.kind, &peer.namespace, &peer.name);
+        workloads.iter().find(is_it).filter(|workload| workload.is_serving())
+    };
+    let mut all: Vec<Dependency> = Vec::new();
+    for edge in edges.filter(|edge| edge.obstacles.is_empty() && edge.from != edge.to) {
+        let Some((caller, callee)) = find(&edge.from).zip(find(&edge.to)) else { continue };
+        match all.iter_mut().find(|known| (&known.caller, &known.callee) == (caller, callee)) {
+            Some(known) => known.ports.extend(edge.port),
+            None => all.push(Dependency {
+                caller: caller.clone(),
+                callee: callee.clone(),
+                ports: edge.port.into_iter().collect(),
+            }),
+        }
+    }
+    all
+}
+
+/// Puts dependencies that do not affect each other into groups. Two do if they have the same caller, or one caller depends on the other,
+/// however indirectly: its behaviour could then have either cause.
+pub fn independent(all: &[Dependency]) -> Vec<Vec<Dependency>> {
+    let affect =
+        |a: &Dependency, b: &Dependency| reaches(all, &a.caller, &b.caller) || reaches(all, &b.caller, &a.caller);
+    let mut groups: Vec<Vec<Dependency>> = Vec::new();
+    for dependency in all {
+        match groups.iter_mut().find(|group| !group.iter().any(|other| affect(dependency, other))) {
+            Some(group) => group.push(dependency.clone()),
+            None => groups.push(vec![dependency.clone()]),
+        }
+    }
+    groups
+}
+
+fn reaches(all: &[Dependency], from: &Workload, to: &Workload) -> bool {
+    let (mut reached, mut next) = (vec![from], 0);
+    while let Some(caller) = reached.get(next).copied() {
+        let callees = all.iter().filter(|it| it.caller == *caller).map(|it| &it.callee);
+        reached.extend(callees.filter(|callee| !reached.contains(callee)).collect::<Vec<_>>());
+        next += 1;
+    }
+    reached.contains(&to)
+}
+
+/// `from web to db and from worker to cache`
+pub fn named(group: &[Dependency]) -> String {
+    list(&group.iter().map(|it| format!("from {} to {}", it.caller.name, it.callee.name)).collect::<Vec<_>>())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::Finding;
+
+    fn edge(call: &str, port: Option<u16>) -> Edge {
+        let peer = |name: &str| Peer { kind: kind(name).into(), namespace: "shop".into(), name: name.into() };
+        let (from, to) = call.split_once('>').unwrap();
+        Edge { from: peer(from), to: peer(to), port, setting: None, is_observed: false, obstacles: vec![] }
+    }
+
+    fn kind(name: &str) -> &'static str {
+        if name == "job" { "Job" } else { "Deployment" }
+    }
+
+    fn of(edges: &[Edge]) -> Vec<Dependency> {
+        dependencies(edges.iter(), &["a", "b", "c", "d", "job"].map(|name| Workload::new(kind(name), "shop", name)))
+    }
+
+    #[test]
+    fn only_working_calls_between_two_long_running_workloads_are_dependencies() {
+        let blocked = Edge { obstacles: vec![Finding::quote("denied")], ..edge("a>c", Some(1)) };
+        let others = ["a>a", "job>a", "a>outside"].map(|call| edge(call, Some(1)));
+        let found =
+            of(&[&[edge("a>b", None), edge("a>b", Some(1)), edge("a>b", Some(2)), blocked], &others[..]].concat());
+        assert_eq!((named(&found), &found[0].ports), ("from a to b".to_owned(), &[1, 2].into()));
+    }
+
+    #[test]
+    fn dependencies_fail_together_unless_one_caller_depends_on_the_other() {
+        for (calls, expected) in [
+            ("a>c b>c", &["from a to c and from b to c"][..]),
+            ("a>b a>c", &["from a to b", "from a to c"]),
+            ("a>b b>c c>d", &["from a to b", "from b to c", "from c to d"]),
+            ("a>b b>a c>d", &["from a to b and from c to d", "from b to a"]),
+        ] {
+            let edges: Vec<Edge> = calls.split(' ').map(|call| edge(call, None)).collect();
+            assert_eq!(independent(&of(&edges)).iter().map(|group| named(group)).collect::<Vec<_>>(), expected);
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! `dependency.slow`: the calls of each workload to each other one are delayed. Requests must end, and afterwards be as fast and as
+//! successful as in the control.
+
+use super::calls;
+use super::edges::{Dependency, named};
+use super::responses::{Sample, samples};
+use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
+use crate::workload::clients::PATIENCE;
+use crate::workload::{Load, now_us};
+use gauntlet_chaos::traffic::DisturbTraffic;
+use gauntlet_cluster::traffic::Effect;
+use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::duration::{HumanDuration, micros};
+use gauntlet_core::expectation::BOUNDS_REQUESTS;
+use gauntlet_core::history::OperationGroup;
+use gauntlet_core::words::seconds;
+use gauntlet_core::{Capability, Error, Finding, Info, Situation, Subject, check_kinds, findings};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+check_kinds! {
+    REQUESTS_END = "requests-end", "every request to {subject} ends{during}", "requests to {subject} do not end{during}: {finding}";
+    SPEED_RETURNS = "speed-returns", "latency and errors are those of the control again{after}",
+        "latency and errors did not return to those of the control{after}: {finding}";
+}
+
+findings! {
+    Unanswered { unanswered: usize, of: usize, longest_us: u64 } = "unanswered-requests" => match unanswered {
+        0 => format!("the longest of {of} took {}", seconds(*longest_us)),
+        _ => format!("{unanswered} of {of} got no response within {}, so the call has no timeout or a longer one", seconds(micros(PATIENCE))),
+    };
+}
+
+/// The delays, each with how long it lasts. With the last, only a timeout of the caller ends a request before its client gives up.
+const DELAYS: [(Duration, Duration); 3] = [
+    (Duration::from_millis(100), Duration::from_secs(10)),
+    (Duration::from_secs(1), Duration::from_secs(10)),
+    (Duration::from_secs(60), PATIENCE.saturating_add(Duration::from_secs(2))),
+];
+
+/// The length of a sample.
+const SAMPLED: Duration = Duration::from_secs(4);
+
+/// The time for queues to drain once the pods are ready.
+const RETURNS_WITHIN: Duration = Duration::from_secs(60);
+
+pub struct DependencySlow;
+
+impl Scenario for DependencySlow {
+    fn info(&self) -> Info {
+        Info {
+            name: "dependency.slow",
+            summary: "calls between workloads are delayed: requests end, and are as fast as before afterwards",
+            needs: &[DisturbTraffic::NEEDS, Capability::DelayTraffic],
+            deadline: HumanDuration::from_secs(3600),
+            needs_contract: false,
+            takes_long: true,
+            is_optional: true,
+            ..Info::USUAL
+        }
+    }
+
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        calls::may_have_dependencies(deployment)?;
+        let plan = Plan::new(|ctx| experiment::run(ctx, Delays::default()));
+        Ok(vec![plan.judges(calls::promises(deployment, BOUNDS_REQUESTS))])
+    }
+}
+
+#[derive(Default)]
+struct Delays {
+    /// The groups, each with its delay and how long that lasts.
+    steps: Vec<(Vec<Dependency>, Duration, Duration)>,
+    control: Samples,
+}
+
+type Samples = BTreeMap<OperationGroup, Sample>;
+
+/// The samples of requests to Services and for records that began in the window.
+async fn sampled(on: &Stage<'_>, window: TimeWindow) -> Result<Samples, Error> {
+    let mut histories = on.peek().await?;
+    // Their clients wait for each response, and not for long.
+    histories.retain(|name, _| on.ctx.deployment().pipelines().all(|pipeline| pipeline.name.value != *name));
+    Ok(samples(histories.values(), window, now_us()))
+}
+
+fn last_sample() -> TimeWindow {
+    TimeWindow { from_us: now_us() - micros(SAMPLED), to_us: now_us() }
+}
+
+impl Delays {
+    fn delayed(&self, step: usize) -> Situation {
+        let (group, delay, _) = &self.steps[step];
+        let (calls, delay) = (format!("calls {}", named(group)), HumanDuration(*delay));
+        let (during, after) =
+            (format!("while {calls} are delayed by {delay}"), format!("after {calls} were delayed by {delay}"));
+        Situation::described("dependency-slow", during, after)
+    }
+
+    /// Only samples that begin after the fault count.
+    async fn check_speed(&self, on: &Stage<'_>, step: usize, healed_us: u64) -> Result<bool, Error> {
+        let look = async || {
+            let window =
+                Some(last_sample()).filter(|it| it.from_us >= healed_us).ok_or("the sample is not complete")?;
+            let now = match sampled(on, window).await {
+                Ok(now) => now,
+                Err(error) => return Ok(Err(error)),
+            };
+            let unlike = now.iter().find_map(|(group, now)| {
+                let control = self.control.get(group).filter(|control| !now.is_like(control))?;
+                Some(format!("{}: {now}; in the control {control}", group.title()))
+            });
+            unlike.map_or(Ok(Ok(())), Err)
+        };
+        let (began, check) = (Instant::now(), on.ctx.check(SPEED_RETURNS, BOUNDS_REQUESTS.id).when(self.delayed(step)));
+        let returned = on.ctx.poll_until("requests to be as in the control", RETURNS_WITHIN, look).await;
+        on.ctx.record(match &returned {
+            Ok(fetched) => {
+                fetched.clone().map(|()| check.held(Finding::took(began.elapsed(), Some(RETURNS_WITHIN))))?
+            }
+            Err(late) => check.broken(late.finding(None)),
+        });
+        Ok(returned.is_ok())
+    }
+}
+
+impl Experiment for Delays {
+    type Seen = ();
+
+    fn clients(&self) -> Clients {
+        Clients::All(Load { without_stores: true, is_patient: true, ..Load::LIGHT })
+    }
+
+    /// The sample of the control has the same clients at the same time as those after a fault.
+    async fn prepare(&mut self, on: &Stage<'_>) -> Result<usize, Error> {
+        for group in calls::groups(on.ctx).await? {
+            self.steps.extend(DELAYS.map(|(delay, lasts)| (group.clone(), delay, lasts)));
+        }
+        tokio::time::sleep(SAMPLED).await;
+        self.control = sampled(on, last_sample()).await?;
+        Ok(self.steps.len())
+    }
+
+    async fn faults(&mut self, on: &Stage<'_>, step: usize) -> Result<Faults, Error> {
+        let (group, delay, _) = &self.steps[step];
+        let effect = Effect::Delay { ms: delay.as_millis() as u32, jitter_ms: 0 };
+        Ok(experiment::faults(group.iter().map(|dependency| calls::disturbed(on.ctx, dependency, effect))))
+    }
+
+    fn situation(&self, step: usize) -> Option<Situation> {
+        Some(self.delayed(step))
+    }
+
+    /// The length is a parameter of the fault, not a timeout.
+    async fn observe(&mut self, _: &Stage<'_>, step: usize) -> Result<(), Error> {
+        tokio::time::sleep(self.steps[step].2).await;
+        Ok(())
+    }
+
+    async fn recover(&mut self, on: &mut Stage<'_>, step: usize, observed: &Observed<()>) -> Result<bool, Error> {
+        let (situation, within) = (self.delayed(step), on.ctx.deployment().contract.steady_state.within.0);
+        let has_recovered = on.check_recovery(BOUNDS_REQUESTS.id, &situation, within).await?
+            && self.check_speed(on, step, observed.healed_us).await?;
+        if self.steps[step].2 > PATIENCE {
+            let during = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
+            sampled(on, during).await?.iter().for_each(|(group, sample)| check_ends(on.ctx, group, sample, &situation));
+        }
+        Ok(has_recovered)
+    }
+
+    /// Each step is judged at its recovery, and the runner judges what was acknowledged.
+    fn judge(&self, _: &ScenarioContext, _: &Record<()>) {}
+}
+
+fn check_ends(ctx: &ScenarioContext, group: &OperationGroup, sample: &Sample, situation: &Situation) {
+    // Reads follow writes, and there are none while all writes wait.
+    let Some(&longest_us) = sample.times.last() else { return };
+    let unanswered = sample.times.iter().filter(|us| **us >= micros(PATIENCE)).count();
+    let finding = Unanswered { unanswered, of: sample.times.len(), longest_us };
+    let check =
+        ctx.check(REQUESTS_END, BOUNDS_REQUESTS.id).about(Subject::client(group.title())).when(situation.clone());
+    ctx.record(if unanswered == 0 { check.held(finding) } else { check.broken(finding) });
+}
