@@ -51,6 +51,10 @@ jobs:
           - {system: ledger, overlay: production}
           - {system: ledger, overlay: single}
           - {system: nexus, overlay: base}
+          - {system: pinboard, overlay: notes}
+          - {system: pinboard, overlay: reloading}
+          - {system: pinboard, overlay: restarting}
+          - {system: pinboard, overlay: sentinel}
           - {system: volundr, overlay: alternatives}
           - {system: volundr, overlay: development}
           - {system: volundr, overlay: production}
@@ -75,7 +79,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [catalog, cordum, gorax, kosmos, nexus, volundr]
+        system: [catalog, cordum, gorax, kosmos, nexus, pinboard, volundr]
     steps:
       - uses: actions/checkout@v5
       - run: cargo build --locked --package gauntlet

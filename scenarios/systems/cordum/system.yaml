@@ -852,6 +852,14 @@ limits:
 
 # Findings of FINDINGS.md.
 accepted:
+  - &stores-keep-certificates
+    promise: certificates.rotation
+    check: certificate.renewal/new-certificate-served
+    subject: cordum-nats
+    overlays: [production]
+    reason: the guide restarts only Deployments, so NATS and Redis keep their old certificates (finding 48)
+    link: FINDINGS.md#finding-48
+  - {<<: *stores-keep-certificates, subject: cordum-redis}
   - promise: kubernetes.keeps-data
     subject: nats
     overlays: [base, local]
@@ -1346,8 +1354,12 @@ pipelines:
   - name: jobs
     workload: cordum-api-gateway
     workers: [cordum-scheduler]
-    submitUrl: http://cordum-api-gateway.cordum.svc:8081/api/v1/jobs
-    statusUrl: http://cordum-api-gateway.cordum.svc:8081/api/v1/jobs/{id}
+    submit:
+      post: http://cordum-api-gateway.cordum.svc:8081/api/v1/jobs
+      headers: {Idempotency-Key: "{value}"}
+      json: {topic: job.default, payload: {name: "{value}"}}
+      id: /id
+    status: {get: "http://cordum-api-gateway.cordum.svc:8081/api/v1/jobs/{id}", value: /state}
     keyHeader: X-API-Key
     key: {secret: cordum-api-key, key: API_KEY}
     finalStates: [succeeded, failed, denied]
@@ -1437,6 +1449,9 @@ procedures:
 
 # Symptoms from both tables. The slowest come first, since three are reproduced at a time; together their pods fit in the quota.
 # Where the guide names a symptom that never appears, a second row has the real one, so that its fix is judged too.
+renewals:
+  - {commands: [kubectl rollout restart deployment -n cordum], promise: certificates.rotation, overlays: [production]}
+
 troubleshooting:
   - symptom: CrashLoopBackOff on gateway
     cause: {kind: Secret, name: cordum-api-key, namespace: cordum, data: {API_KEY: null}, restarts: cordum-api-gateway}

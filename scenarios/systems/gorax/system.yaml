@@ -445,8 +445,8 @@ pipelines:
   - name: workflows
     workload: dev-gorax-api
     workers: [dev-gorax-worker]
-    submitUrl: http://dev-gorax-api.gorax-dev.svc/api/v1/executions
-    statusUrl: http://dev-gorax-api.gorax-dev.svc/api/v1/executions/{id}
+    submit: {post: "http://dev-gorax-api.gorax-dev.svc/api/v1/executions", headers: {Idempotency-Key: "{value}"}, id: /id}
+    status: {get: "http://dev-gorax-api.gorax-dev.svc/api/v1/executions/{id}", value: /state}
     finalStates: [succeeded]
     doneState: succeeded
     doneWithin: 30s
@@ -455,8 +455,8 @@ pipelines:
   - name: workflows
     workload: staging-gorax-api
     workers: [staging-gorax-worker]
-    submitUrl: http://staging-gorax-api.gorax-staging.svc/webhooks
-    statusUrl: http://staging-gorax-api.gorax-staging.svc/api/v1/executions/{id}
+    submit: {post: "http://staging-gorax-api.gorax-staging.svc/webhooks", headers: {Idempotency-Key: "{value}"}, id: /id}
+    status: {get: "http://staging-gorax-api.gorax-staging.svc/api/v1/executions/{id}", value: /state}
     finalStates: [succeeded]
     doneState: succeeded
     doneWithin: 30s
@@ -465,8 +465,8 @@ pipelines:
   - name: workflows
     workload: prod-gorax-api
     workers: [prod-gorax-worker]
-    submitUrl: http://prod-gorax-api.gorax-prod.svc/api/v1/executions
-    statusUrl: http://prod-gorax-api.gorax-prod.svc/api/v1/executions/{id}
+    submit: {post: "http://prod-gorax-api.gorax-prod.svc/api/v1/executions", headers: {Idempotency-Key: "{value}"}, id: /id}
+    status: {get: "http://prod-gorax-api.gorax-prod.svc/api/v1/executions/{id}", value: /state}
     finalStates: [succeeded]
     doneState: succeeded
     doneWithin: 30s

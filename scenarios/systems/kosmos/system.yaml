@@ -462,8 +462,8 @@ pipelines:
   - name: tasks
     workload: zeus-orchestrator
     workers: [athena-knowledge, hermes, chronos]
-    submitUrl: http://zeus-orchestrator.kosmos-core.svc:8000/api/v1/tasks
-    statusUrl: http://zeus-orchestrator.kosmos-core.svc:8000/api/v1/tasks/{id}
+    submit: {post: "http://zeus-orchestrator.kosmos-core.svc:8000/api/v1/tasks", headers: {Idempotency-Key: "{value}"}, id: /id}
+    status: {get: "http://zeus-orchestrator.kosmos-core.svc:8000/api/v1/tasks/{id}", value: /state}
     finalStates: [succeeded]
     doneState: succeeded
     doneWithin: 30s

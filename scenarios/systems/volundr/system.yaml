@@ -379,8 +379,8 @@ pipelines:
   - name: sessions
     workload: volundr
     workers: [volundr]
-    submitUrl: http://volundr.volundr.svc:8000/api/v1/volundr/sessions
-    statusUrl: http://volundr.volundr.svc:8000/api/v1/volundr/sessions/{id}
+    submit: {post: "http://volundr.volundr.svc:8000/api/v1/volundr/sessions", headers: {Idempotency-Key: "{value}"}, id: /id}
+    status: {get: "http://volundr.volundr.svc:8000/api/v1/volundr/sessions/{id}", value: /state}
     token: user
     finalStates: [succeeded]
     doneState: succeeded
@@ -390,8 +390,8 @@ pipelines:
   - name: sessions
     workload: volundr
     workers: [volundr]
-    submitUrl: http://volundr.volundr.svc:8000/api/v1/volundr/sessions
-    statusUrl: http://volundr.volundr.svc:8000/api/v1/volundr/sessions/{id}
+    submit: {post: "http://volundr.volundr.svc:8000/api/v1/volundr/sessions", headers: {Idempotency-Key: "{value}"}, id: /id}
+    status: {get: "http://volundr.volundr.svc:8000/api/v1/volundr/sessions/{id}", value: /state}
     token: user
     finalStates: [succeeded]
     doneState: succeeded
@@ -401,8 +401,8 @@ pipelines:
   - name: sessions
     workload: volundr
     workers: [volundr]
-    submitUrl: http://volundr.volundr.svc:8080/api/v1/volundr/sessions
-    statusUrl: http://volundr.volundr.svc:8080/api/v1/volundr/sessions/{id}
+    submit: {post: "http://volundr.volundr.svc:8080/api/v1/volundr/sessions", headers: {Idempotency-Key: "{value}"}, id: /id}
+    status: {get: "http://volundr.volundr.svc:8080/api/v1/volundr/sessions/{id}", value: /state}
     finalStates: [succeeded]
     doneState: succeeded
     doneWithin: 30s
@@ -410,8 +410,8 @@ pipelines:
   # What a session stores is on its claim, and so outlives its broker.
   - name: messages
     workload: session-a
-    submitUrl: http://session-a.volundr.svc:8081/messages
-    statusUrl: http://session-a.volundr.svc:8081/messages/{id}
+    submit: {post: "http://session-a.volundr.svc:8081/messages", headers: {Idempotency-Key: "{value}"}, id: /id}
+    status: {get: "http://session-a.volundr.svc:8081/messages/{id}", value: /state}
     finalStates: [stored]
     doneState: stored
     doneWithin: 30s

@@ -120,8 +120,8 @@ pipelines:
   - name: votes
     workload: vote
     workers: [worker]
-    submitUrl: http://vote.voting.svc:8080/api/v1/jobs
-    statusUrl: http://vote.voting.svc:8080/api/v1/jobs/{id}
+    submit: {post: "http://vote.voting.svc:8080/api/v1/jobs", headers: {Idempotency-Key: "{value}"}, id: /id}
+    status: {get: "http://vote.voting.svc:8080/api/v1/jobs/{id}", value: /state}
     finalStates: [succeeded]
     doneState: succeeded
     doneWithin: 30s

@@ -46,7 +46,12 @@ impl Cordum {
     /// The gateway settings for a job client.
     fn pipeline(&self) -> serde_json::Value {
         let jobs = format!("http://127.0.0.1:{}/api/v1/jobs", self.ports["gateway HTTP_ADDR"]);
-        json!({"status_url": format!("{jobs}/{{id}}"), "submit_url": jobs})
+        let job = json!({"topic": "job.default", "payload": {"name": "{value}"}});
+        let headers = json!({"Idempotency-Key": "{value}", "X-API-Key": "a-key"});
+        json!({
+            "submit": {"post": jobs, "headers": headers, "json": job, "id": "/id"},
+            "status": {"get": format!("{jobs}/{{id}}"), "headers": {"X-API-Key": "a-key"}, "value": "/state"},
+        })
     }
 
     fn service(&mut self, service: &str, name: &str, ports: &[(&str, u16)]) -> Process {
