@@ -1,6 +1,9 @@
-//! A service that counts its visitors in a file.
+//! A service that counts its visitors in a file, and keeps their notes in the Redis that `REDIS` names.
 
-use std::io::{BufRead, BufReader, Write};
+mod notes;
+mod redis;
+
+use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 
 const FILE: &str = "/data/visits";
@@ -29,8 +32,28 @@ fn main() {
     }
 }
 
-fn answer(mut client: TcpStream, visits: usize) -> std::io::Result<()> {
-    BufReader::new(&client).lines().map_while(Result::ok).find(String::is_empty);
+fn answer(mut client: TcpStream, visits: usize) -> io::Result<()> {
+    let (line, body) = request(&client)?;
     std::fs::write(FILE, visits.to_string())?;
-    client.write_all(format!("HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n{visits}\n").as_bytes())
+    let answer = match line.split(' ').collect::<Vec<_>>()[..] {
+        ["POST", "/notes", _] => notes::add(&body).map(|id| (201, format!(r#"{{"id": "{id}"}}"#))),
+        ["GET", "/notes", _] => notes::all().map(|all| (200, all.join("\n"))),
+        ["GET", path, _] if path.starts_with("/notes/") => {
+            notes::get(&path["/notes/".len()..]).map(|note| note.map_or((404, String::new()), |text| (200, text)))
+        }
+        _ => Ok((200, visits.to_string())),
+    };
+    let (status, text) = answer.unwrap_or_else(|error| (503, error.to_string()));
+    let length = text.len() + 1;
+    let response = format!("HTTP/1.1 {status} \r\nconnection: close\r\ncontent-length: {length}\r\n\r\n{text}\n");
+    client.write_all(response.as_bytes())
+}
+
+/// The first line of a request, and its body.
+fn request(client: &TcpStream) -> io::Result<(String, String)> {
+    let mut reader = BufReader::new(client);
+    let head: Vec<String> = (&mut reader).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
+    let length = head.iter().find_map(|line| line.to_lowercase().strip_prefix("content-length:")?.trim().parse().ok());
+    let body = io::read_to_string(reader.take(length.unwrap_or(0)))?;
+    Ok((head.into_iter().next().unwrap_or_default(), body))
 }

@@ -1,0 +1,2 @@
+# The example with its Redis, and a replica of that, which the correct program does not use.
+resources: [../../../../docs/example/notes, replica.yaml]
