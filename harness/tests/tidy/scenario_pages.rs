@@ -51,6 +51,7 @@ fn needs_contract(info: &Info) -> &'static str {
     match (info.needs_contract, info.takes_long) {
         (true, _) => "yes",
         (false, false) => "no",
+        (false, true) if info.is_optional => "no, on request",
         (false, true) => "no, slow",
     }
 }
@@ -60,6 +61,7 @@ fn reference_page(Page { info, path, summary, body }: &Page) -> String {
         ClusterNeed::Shared => "shared with other scenarios",
         ClusterNeed::Own => "its own",
         ClusterNeed::Zones => "its own, with several nodes in each zone",
+        ClusterNeed::SeparateVolumes => "its own, whose volumes can be filled",
         ClusterNeed::PreviousRelease => "its own, with the previous release",
     };
     let needs: Vec<String> = info.needs.iter().map(|capability| format!("`{capability}`")).collect();

@@ -74,6 +74,8 @@ spec:
             - {name: GITEA__database__PASSWD, valueFrom: {secretKeyRef: {name: postgres, key: password}}}
             - {name: GITEA__database__DB_RETRIES, value: "40"}
             - {name: GITEA__security__INSTALL_LOCK, value: "true"}
+            # Every request has the password, so its hash is a cheap one.
+            - {name: GITEA__security__PASSWORD_HASH_ALGO, value: pbkdf2_v1}
             - {name: GITEA__server__DISABLE_SSH, value: "true"}
           ports: [{name: http, containerPort: 3000}]
           startupProbe: {tcpSocket: {port: http}, periodSeconds: 2, failureThreshold: 90}
