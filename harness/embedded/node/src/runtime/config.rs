@@ -59,6 +59,9 @@ pub trait SyncObserver: Debug + Send + Sync {
     /// A regular file is synced, or is about to replace another one, which makes file systems flush it first.
     fn file(&self, file: &File);
 
+    /// A regular file was opened with `O_SYNC` or `O_DSYNC`.
+    fn written_through(&self, file: &std::fs::Metadata);
+
     /// A directory is synced. `path` leads to what the process has open, which may be something else.
     fn directory(&self, path: &Path);
 

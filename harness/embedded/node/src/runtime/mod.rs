@@ -33,6 +33,7 @@ mod spec;
 mod standstill;
 mod syncs;
 pub mod usage;
+mod write_through;
 
 pub use api::{ContainerRuntime, RuntimeError, Started};
 pub use exec::dispatch;

@@ -45,23 +45,28 @@ impl Name {
 /// # Errors
 /// The memory or the files of the process cannot be read, or it has exited.
 pub fn replacing(process: u32, [from, to]: [Name; 2]) -> io::Result<Option<File>> {
-    let memory = File::open(format!("/proc/{process}/mem"))?;
-    // As the process sees it: a link there must not lead to files of this machine.
-    let root = File::open(format!("/proc/{process}/root"))?;
-    let find = |name: Name| -> io::Result<Option<OwnedFd>> {
-        let Some(path) = path_in(&memory, name.text) else { return Ok(None) };
-        let begins_at = match name.directory.cast_signed() {
-            // For an absolute path the kernel ignores the descriptor, which may be invalid.
-            _ if path.is_absolute() => return Ok(find_in(&root, &path)),
-            AT_FDCWD => format!("/proc/{process}/cwd"),
-            descriptor => format!("/proc/{process}/fd/{descriptor}"),
-        };
-        Ok(find_in(&root, &fs::read_link(begins_at)?.join(path)))
-    };
+    let find = |name| Ok::<_, io::Error>(located(process, name)?.and_then(|(root, path)| find_in(&root, &path)));
     let (Some(_), Some(found)) = (find(to)?, find(from)?) else { return Ok(None) };
     let place = format!("/proc/self/fd/{}", found.as_raw_fd());
     // Opening anything else may block or have side effects.
     if fs::metadata(&place)?.is_file() { File::open(place).map(Some) } else { Ok(None) }
+}
+
+/// The process's root, and the path below it. A link there must not lead to files of this machine, so [`find_in`] resolves it.
+///
+/// # Errors
+/// As [`replacing`].
+pub fn located(process: u32, name: Name) -> io::Result<Option<(File, PathBuf)>> {
+    let memory = File::open(format!("/proc/{process}/mem"))?;
+    let root = File::open(format!("/proc/{process}/root"))?;
+    let Some(path) = path_in(&memory, name.text) else { return Ok(None) };
+    let begins_at = match name.directory.cast_signed() {
+        // For an absolute path the kernel ignores the descriptor, which may be invalid.
+        _ if path.is_absolute() => return Ok(Some((root, path))),
+        AT_FDCWD => format!("/proc/{process}/cwd"),
+        descriptor => format!("/proc/{process}/fd/{descriptor}"),
+    };
+    Ok(Some((root, fs::read_link(begins_at)?.join(path))))
 }
 
 /// Reads a NUL-terminated path. `None` if there is none: the kernel then rejects the call.
@@ -73,7 +78,7 @@ fn path_in(memory: &File, at: u64) -> Option<PathBuf> {
 }
 
 /// Opens a path below `root` with `O_PATH`; a trailing symlink is not followed.
-fn find_in(root: &File, path: &Path) -> Option<OwnedFd> {
+pub fn find_in(root: &File, path: &Path) -> Option<OwnedFd> {
     let resolve = ResolveFlag::RESOLVE_IN_ROOT | ResolveFlag::RESOLVE_NO_MAGICLINKS;
     let flags = OFlag::O_PATH | OFlag::O_NOFOLLOW | OFlag::O_CLOEXEC;
     let look = || openat2(root, path, OpenHow::new().flags(flags).resolve(resolve));

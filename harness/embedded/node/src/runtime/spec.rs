@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use nix::libc::O_DSYNC;
 use rustix::thread::CapabilitySet;
 use serde_json::{Value, json};
 
@@ -182,6 +183,11 @@ pub fn notify_syncs(spec: &mut Value, listener: &Path) {
     seccomp["listenerPath"] = json!(listener);
     if let Some(rules) = seccomp["syscalls"].as_array_mut() {
         rules.push(json!({"names": SYNC_CALLS, "action": "SCMP_ACT_NOTIFY"}));
+        // `O_SYNC` includes the bit of `O_DSYNC`.
+        for (call, flags) in [("open", 1), ("openat", 2)] {
+            let has_bit = json!({"index": flags, "op": "SCMP_CMP_MASKED_EQ", "value": O_DSYNC, "valueTwo": O_DSYNC});
+            rules.push(json!({"names": [call], "action": "SCMP_ACT_NOTIFY", "args": [has_bit]}));
+        }
     }
 }
 
@@ -385,7 +391,9 @@ pub(crate) mod tests {
             notify_syncs(&mut spec, Path::new("/socket"));
             let filter = &spec["linux"]["seccomp"];
             let actions = filter["syscalls"].as_array().unwrap().iter().map(|rule| rule["action"].as_str().unwrap());
-            assert_eq!(actions.collect::<Vec<_>>(), expected);
+            let mut actions: Vec<&str> = actions.collect();
+            actions.dedup();
+            assert_eq!(actions, expected);
             assert_eq!(
                 (&filter["defaultAction"], &filter["listenerPath"]),
                 (&json!("SCMP_ACT_ALLOW"), &json!("/socket"))

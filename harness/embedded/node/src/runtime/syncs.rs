@@ -18,12 +18,16 @@ use super::config::SyncObserver;
 use super::renames::{self, Name};
 use super::socket::RuntimeSocket;
 use super::spec;
+use super::write_through::Awaited;
 
 /// `SECCOMP_USER_NOTIF_FLAG_CONTINUE`: the kernel does what the process has asked for.
 const CONTINUE: u32 = 1;
 
 /// `MS_SYNC`: without it, `msync` only hands over what is to be written.
 const MS_SYNC: u64 = 4;
+
+/// How often files are looked for that a container is about to create, in milliseconds.
+const LOOKS_EVERY_MS: u8 = 10;
 
 nix::ioctl_readwrite!(receive_call, b'!', 0, seccomp_notif);
 nix::ioctl_readwrite!(answer_call, b'!', 1, seccomp_notif_resp);
@@ -46,29 +50,38 @@ enum Synced {
     Opened(u64),
     /// A file that may take the place of another one: both names.
     Renamed([Name; 2]),
+    /// Every write to the file that is being opened.
+    WrittenThrough(Name),
     Everything,
 }
 
 /// Reports a container's syncs to `observer` until its last process exits.
 pub fn follow(calls: OwnedFd, observer: Arc<dyn SyncObserver>) -> io::Result<()> {
     let serve = move || {
-        while is_called(&calls, PollTimeout::NONE) {
-            answer_all(&calls, observer.as_ref());
+        let mut awaited = Awaited::default();
+        loop {
+            let timeout = if awaited.is_empty() { PollTimeout::NONE } else { LOOKS_EVERY_MS.into() };
+            let events = wait(&calls, timeout);
+            answer_all(&calls, observer.as_ref(), &mut awaited);
+            if events.is_none_or(|events| !events.is_empty() && !events.contains(PollFlags::POLLIN)) {
+                return;
+            }
         }
     };
     std::thread::Builder::new().name("syncs".into()).stack_size(256 << 10).spawn(serve).map(drop)
 }
 
 /// Answers all pending calls. Calls that sync everything share one notification.
-fn answer_all(calls: &OwnedFd, observer: &dyn SyncObserver) {
+fn answer_all(calls: &OwnedFd, observer: &dyn SyncObserver, awaited: &mut Awaited) {
     let mut waiting = Vec::new();
-    while is_called(calls, PollTimeout::ZERO) {
+    while wait(calls, PollTimeout::ZERO).is_some_and(|events| events.contains(PollFlags::POLLIN)) {
         // The caller may have died meanwhile.
         waiting.extend(receive(calls).map(|call| (synced(c_long::from(call.data.nr), call.data.args), call)));
     }
+    awaited.appeared().iter().for_each(|file| observer.written_through(file));
     let (of_all, others): (Vec<_>, Vec<_>) = waiting.into_iter().partition(|(what, _)| *what == Synced::Everything);
     for (what, call) in others {
-        notify(what, call.pid, observer);
+        notify(what, call.pid, observer, awaited);
         go_on(calls, call.id);
     }
     if !of_all.is_empty() {
@@ -77,14 +90,14 @@ fn answer_all(calls: &OwnedFd, observer: &dyn SyncObserver) {
     }
 }
 
-/// Waits for a call. `false` on timeout, or once no process is left.
-fn is_called(calls: &OwnedFd, timeout: PollTimeout) -> bool {
+/// Waits for a call, which is `POLLIN`. There is no event on timeout, and another one once no process is left.
+fn wait(calls: &OwnedFd, timeout: PollTimeout) -> Option<PollFlags> {
     loop {
         let mut polled = [PollFd::new(calls.as_fd(), PollFlags::POLLIN)];
         match poll(&mut polled, timeout) {
             Err(Errno::EINTR) => {}
-            Err(_) => return false,
-            Ok(_) => return polled[0].revents().is_some_and(|events| events.contains(PollFlags::POLLIN)),
+            Err(_) => return None,
+            Ok(_) => return polled[0].revents(),
         }
     }
 }
@@ -120,13 +133,17 @@ fn synced(number: c_long, arguments: [u64; 6]) -> Synced {
         libc::SYS_renameat => Synced::Renamed([Name::at(first, second), Name::at(third, fourth)]),
         libc::SYS_renameat2 if fifth & keeps_both != 0 => Synced::Nothing,
         libc::SYS_renameat2 => Synced::Renamed([Name::at(first, second), Name::at(third, fourth)]),
+        #[cfg(target_arch = "x86_64")]
+        libc::SYS_open => Synced::WrittenThrough(Name::plain(first)),
+        libc::SYS_openat => Synced::WrittenThrough(Name::at(first, second)),
         _ => Synced::Everything,
     }
 }
 
-fn notify(what: Synced, process: u32, observer: &dyn SyncObserver) {
+fn notify(what: Synced, process: u32, observer: &dyn SyncObserver, awaited: &mut Awaited) {
     let notified = match what {
         Synced::Nothing => Ok(()),
+        Synced::WrittenThrough(name) => awaited.add(process, name),
         Synced::Everything => {
             observer.all();
             Ok(())
@@ -175,6 +192,7 @@ mod tests {
             (libc::SYS_fdatasync, [7, 0, 0, 0, 0, 0], Synced::Opened(7)),
             (libc::SYS_msync, [1, 2, 4, 0, 0, 0], Synced::Everything),
             (libc::SYS_msync, [1, 2, 1, 0, 0, 0], Synced::Nothing),
+            (libc::SYS_openat, [1, 2, 0, 0, 0, 0], Synced::WrittenThrough(Name::at(1, 2))),
             (libc::SYS_sync, [0; 6], Synced::Everything),
             (libc::SYS_syncfs, [7, 0, 0, 0, 0, 0], Synced::Everything),
             (libc::SYS_renameat2, [1, 2, 3, 4, 0, 0], renamed),

@@ -43,6 +43,8 @@ pub struct SyncedFiles {
     volumes: Mutex<Vec<Volume>>,
     /// Keyed by the name of the file's copy. Locked while a copy is made.
     files: Mutex<HashMap<String, Known>>,
+    /// The names of files that were opened with `O_SYNC` or `O_DSYNC`. They lose nothing.
+    written_through: Mutex<HashSet<String>>,
     /// Coalesces the copies of all volumes that a sync of everything triggers.
     of_all: Coalesced,
     /// Why the syncs of some container cannot be observed.
@@ -107,6 +109,7 @@ impl SyncedFiles {
             directory,
             volumes: Mutex::default(),
             files: Mutex::default(),
+            written_through: Mutex::default(),
             of_all: Coalesced::default(),
             unseen: Mutex::default(),
         }
@@ -248,7 +251,7 @@ impl SyncedFiles {
         let found = file.metadata()?;
         let name = name_of(&found);
         let on_disk = self.files.lock().get(&name).map_or(OnDisk::Nothing, |known| known.on_disk);
-        match restored(found.len(), on_disk) {
+        match restored(found.len(), on_disk).filter(|_| !self.written_through.lock().contains(&name)) {
             None => self.remember(&file, None),
             Some(0) => file.set_len(0)?,
             Some(length) => {
@@ -264,8 +267,12 @@ impl SyncObserver for SyncedFiles {
         self.sync(file, None);
     }
 
+    fn written_through(&self, file: &Metadata) {
+        self.written_through.lock().insert(name_of(file));
+    }
+
     fn directory(&self, path: &Path) {
-        // Its new files may have been written with `O_SYNC` and closed, which is not observable otherwise.
+        // Its new files may have been written with `O_SYNC` and closed by a command whose calls are not observed.
         let entries = fs::read_dir(path).into_iter().flatten().flatten();
         let found = entries.filter_map(|entry| entry.metadata().ok()).filter(Metadata::is_file);
         let names: Vec<String> = found.map(|file| name_of(&file)).collect();

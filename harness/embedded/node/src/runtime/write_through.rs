@@ -1,0 +1,74 @@
+//! Files that a process opens with `O_SYNC` or `O_DSYNC`, so that each write is on the disk without a sync.
+//!
+//! The call is seen before it runs, when the file may not exist. So it is looked for later, and before the container's next rename.
+
+use std::fs::{self, File, Metadata};
+use std::io;
+use std::os::fd::AsRawFd;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use super::renames::{self, Name};
+
+/// A file that has not appeared by then could not be created.
+const APPEARS_WITHIN: Duration = Duration::from_secs(5);
+
+/// The files that one container is about to open.
+#[derive(Debug, Default)]
+pub struct Awaited(Vec<Opening>);
+
+#[derive(Debug)]
+struct Opening {
+    directory: File,
+    name: PathBuf,
+    since: Instant,
+}
+
+impl Awaited {
+    /// # Errors
+    /// The memory or the files of the process cannot be read, or it has exited.
+    pub fn add(&mut self, process: u32, name: Name) -> io::Result<()> {
+        self.0.extend(renames::located(process, name)?.and_then(|(root, path)| {
+            let directory = renames::find_in(&root, &path.parent()?.join("."))?.into();
+            Some(Opening { directory, name: path.file_name()?.into(), since: Instant::now() })
+        }));
+        Ok(())
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Those that exist by now. They are no longer awaited.
+    pub fn appeared(&mut self) -> Vec<Metadata> {
+        let mut appeared = Vec::new();
+        self.0.retain(|Opening { directory, name, since }| {
+            let place = PathBuf::from(format!("/proc/self/fd/{}", directory.as_raw_fd())).join(name);
+            let found = fs::symlink_metadata(place).ok();
+            let is_awaited = found.is_none() && since.elapsed() < APPEARS_WITHIN;
+            appeared.extend(found.filter(Metadata::is_file));
+            is_awaited
+        });
+        appeared
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::ffi::CString;
+    use std::os::unix::ffi::OsStrExt;
+
+    use super::*;
+
+    #[test]
+    fn a_file_is_found_once_it_exists() {
+        let (dir, mut awaited) = (tempfile::tempdir().unwrap(), Awaited::default());
+        let path = dir.path().join("object");
+        let text = CString::new(path.as_os_str().as_bytes()).unwrap();
+        awaited.add(std::process::id(), Name::at(0, text.as_ptr() as u64)).unwrap();
+        assert!(awaited.appeared().is_empty() && !awaited.is_empty());
+        fs::write(&path, "data").unwrap();
+        assert_eq!(awaited.appeared().iter().map(Metadata::len).collect::<Vec<_>>(), [4]);
+        assert!(awaited.is_empty());
+    }
+}
