@@ -14,6 +14,7 @@ pub const POLICY_ENFORCEMENT_TIME: &str = "policy-enforcement-time";
 pub const PODS_AT_MOST: &str = "pods-at-most";
 pub const PROBES: &str = "probes";
 pub const PROBE_TIME: &str = "probe-time";
+pub const RECORDS_ACKNOWLEDGED: &str = "records-acknowledged";
 pub const REJOIN_TIME: &str = "rejoin-time";
 pub const REPLICAS_CURRENT_TIME: &str = "replicas-current-time";
 pub const REPLICATED_WRITES_LOST: &str = "replicated-writes-lost";

@@ -59,6 +59,11 @@ pub struct Info {
 }
 
 impl Info {
+    /// Whether a contract's `tests` may run in it.
+    pub const fn may_inject_faults(&self) -> bool {
+        !self.disturbs_nothing && !self.is_smoke_test
+    }
+
     /// The values of most scenarios. Each sets its own `name` and `summary`.
     pub const USUAL: Self = Self {
         name: "",

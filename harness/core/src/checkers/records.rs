@@ -13,14 +13,14 @@ use crate::item::Item;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Found {
     pub anomalies: Vec<Anomaly>,
-    /// When the operation with the earliest of them began, on the wall clock.
+    /// When the operation with the earliest of them ended, on the wall clock.
     pub first_us: Option<u64>,
 }
 
 impl Found {
     fn add(&mut self, attempt: &Attempt, anomaly: Anomaly) {
         self.anomalies.push(anomaly);
-        let at_us = attempt.invoked.wall_us;
+        let at_us = attempt.completed.unwrap_or(attempt.invoked).wall_us;
         self.first_us = Some(self.first_us.map_or(at_us, |first| first.min(at_us)));
     }
 }
@@ -28,6 +28,8 @@ impl Found {
 /// The result of checking the records. Each record is at most once in each kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
+    /// With any outcome.
+    pub written: u64,
     pub acknowledged: u64,
     pub lost: Found,
     pub stale: Found,
@@ -92,6 +94,7 @@ fn seen(history: &History, only_final_state: bool) -> HashMap<&str, Seen<'_>> {
 
 impl Report {
     fn judge(&mut self, write: &Attempt, what: Item, value: &str, seen: &Seen<'_>) {
+        self.written += 1;
         if seen.listed > 1 {
             self.duplicated.add(write, Anomaly::Duplicate { what: what.clone(), times: seen.listed });
         }

@@ -33,8 +33,8 @@ check_kinds! {
     NO_UNKNOWN_VALUES = "no-unknown-values", "{subject} holds no value that no client wrote";
     READS_CURRENT = "reads-current", "reads of {subject} see all previously acknowledged writes";
     pub READS_NEED_QUORUM = "reads-need-quorum", "{subject} answers no linearizable read{during}";
-    RECORDS_CURRENT = "records-current", "every read of {subject} finds what was acknowledged before it";
-    RECORDS_INTACT = "records-intact", "records of {subject} have the values that were written";
+    RECORDS_CURRENT = "records-current", "no read of {subject} is stale";
+    RECORDS_INTACT = "records-intact", "no record of {subject} has a wrong value";
     RECORDS_KEPT = "records-kept", "no acknowledged record of {subject} is lost";
     RECORDS_ONCE = "records-once", "no record of {subject} is stored twice";
     REPLICATED_WRITES = "replicated-writes", "writes to {subject} that a replica acknowledged are not lost";
@@ -220,11 +220,17 @@ impl Records {
         ];
         let judged = kinds.into_iter().filter(|(.., is_judged)| *is_judged).map(|(kind, found, insufficient, _)| {
             let (check, conclusion) = (self.check.named(kind), Conclusion::of(&found.anomalies, insufficient));
-            let written = (report.acknowledged, "acknowledged records of {subject}");
+            // A write that was not acknowledged may be stored twice too.
+            let written = match kind == RECORDS_ONCE {
+                true => (report.written, "written records of {subject}"),
+                false => (report.acknowledged, "acknowledged records of {subject}"),
+            };
             let result = concluded(&check, (history, &self.client), conclusion, written);
             found.first_us.map_or(result.clone(), |at_us| self.placed(result, at_us))
         });
-        judged.collect()
+        let mut results: Vec<CheckResult> = judged.collect();
+        results[0].metrics.push(Metric::new(names::RECORDS_ACKNOWLEDGED, report.acknowledged as f64, Unit::Writes));
+        results
     }
 
     /// A broken result with the time and the situation of its first anomaly.

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 pub struct UserTest {
     /// The name in reports.
     pub name: Located<String>,
-    /// The container as in a pod, without a name: `image`, and `command`, `env` or any other field. It gets the variable
+    /// The container as in a pod, without a name: `image`, and fields such as `command`, `env` and `resources`. It gets the variable
     /// `GAUNTLET_WHEN`.
     pub container: Value,
     /// Files that the container finds in `/tests`, by their names.
