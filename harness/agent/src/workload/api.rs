@@ -23,15 +23,19 @@ use crate::{http_client, lifecycle};
 /// How much of a body a message quotes, in characters.
 const QUOTED: usize = 300;
 
+const PATIENCE: Duration = Duration::from_secs(50);
+
 /// Shorter values are no secrets, and replacing them would garble messages.
 const SHORTEST_SECRET: usize = 4;
 
 /// Which connection a request uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Over {
-    KeptConnection,
+    Kept,
     /// It may lead to another pod.
-    NewConnection,
+    New,
+    /// A new one that waits long for its response: a step that prepares may be slow, and may fail if it is repeated.
+    Patient,
 }
 
 /// A request that did not succeed.
@@ -126,7 +130,7 @@ impl Api {
 
     async fn take(&self, step: &Request) -> Result<(), Failure> {
         let none = Values::new();
-        let response = self.exchange(step, &none, Over::NewConnection).await?;
+        let response = self.exchange(step, &none, Over::Patient).await?;
         if !step.is_success(response.status) {
             return Err(self.failure(step, &none, &response, ""));
         }
@@ -157,7 +161,7 @@ impl Api {
     /// # Errors
     /// The write is not acknowledged, or its id is not known.
     pub async fn write(&self, request: &Request, own: &Values) -> Result<String, Failure> {
-        let response = self.send(request, own, Over::KeptConnection).await?;
+        let response = self.send(request, own, Over::Kept).await?;
         match &request.id {
             _ if !request.is_success(response.status) => Err(self.failure(request, own, &response, "")),
             Some(part) => self.part(request, own, &response, part),
@@ -236,9 +240,11 @@ impl Api {
             let invalid = || anyhow!("the header {name} is not valid");
             headers.insert(name.parse::<HeaderName>().map_err(|_| invalid())?, text.parse().map_err(|_| invalid())?);
         }
-        let ((method, url), client) =
-            (request.target(), if over == Over::KeptConnection { &self.kept } else { &self.fresh });
+        let ((method, url), client) = (request.target(), if over == Over::Kept { &self.kept } else { &self.fresh });
         let mut built = client.request(Method::from_bytes(method.as_bytes())?, url);
+        if over == Over::Patient {
+            built = built.timeout(PATIENCE);
+        }
         let basic = self.config.basic_auth.as_ref().filter(has_values).filter(|_| !headers.contains_key(AUTHORIZATION));
         if let Some(login) = basic.map(|login| fill(login, &values)) {
             let (user, password) = login.split_once(':').unwrap_or((&login, ""));

@@ -99,8 +99,7 @@ impl PipelineWorkload {
 
     async fn look_up(&self, job: &str) -> Result<Option<JobView>> {
         let (status, values) = (&self.pipeline.status, values(job, job));
-        let response =
-            self.api.send(status, &values, Over::KeptConnection).await.map_err(|it| anyhow!(it.message()))?;
+        let response = self.api.send(status, &values, Over::Kept).await.map_err(|it| anyhow!(it.message()))?;
         if status.is_missing(response.status) {
             return Ok(None);
         }
@@ -123,7 +122,7 @@ impl Workload for PipelineWorkload {
     ) -> Result<Workers> {
         let unknown = values(recorder.client(), recorder.client());
         lifecycle::reach("the gateway", timeout, &running, || async {
-            match self.api.send(&self.pipeline.status, &unknown, Over::KeptConnection).await {
+            match self.api.send(&self.pipeline.status, &unknown, Over::Kept).await {
                 Err(failure) if failure.status.is_none_or(|status| status >= 500) => Err(failure.message()),
                 // A refusal is the gateway's, and the history will show it.
                 _ => Ok(()),

@@ -21,6 +21,7 @@ pub(super) const LAGS_AT_MOST: Duration = Duration::from_secs(5);
 pub(super) const PAUSE: Duration = Duration::from_millis(250);
 
 const CONCURRENCY: usize = 4;
+const MOST_LISTS: u32 = 4;
 const MOST_PAGES: u32 = 10_000;
 
 /// What a list has.
@@ -92,7 +93,7 @@ impl RecordsWorkload {
         loop {
             let open: Vec<&mut Pending> = all.iter_mut().filter(|it| !it.is_settled()).collect();
             let reads: Vec<_> =
-                open.into_iter().map(|it| async { (self.read(&it.record, Over::NewConnection).await, it) }).collect();
+                open.into_iter().map(|it| async { (self.read(&it.record, Over::New).await, it) }).collect();
             let mut reads = stream::iter(reads).buffer_unordered(CONCURRENCY);
             let mut answered = changed;
             while let Ok(Some((read, pending))) = timeout_at(answered + self.verify_timeout, reads.next()).await {
@@ -121,8 +122,8 @@ impl RecordsWorkload {
             Operation::WriteRecord { id, value } => Some(Record { id: id.clone(), value: value.clone() }),
             _ => None,
         });
-        let (written, never): (Vec<Record>, _) = (written.collect(), CancellationToken::new());
-        let listed = match patiently(self.verify_timeout * 4, &never, || self.list(&written)).await {
+        let written: Vec<Record> = written.collect();
+        let listed = match self.settled_list(&written).await {
             Ok(listed) => listed,
             Err(error) => return failed(recorder, Dump::List, format!("{error:#}")),
         };
@@ -132,6 +133,23 @@ impl RecordsWorkload {
             recorder.observe(Observation::Listed { value, times })?;
         }
         recorder.observe(Observation::DumpComplete { dump: Dump::List, count })
+    }
+
+    /// Writes that have timed out may still be stored, and move a record from one page to the next while they are read.
+    async fn settled_list(&self, records: &[Record]) -> Result<Listed> {
+        let never = CancellationToken::new();
+        let list = || patiently(self.verify_timeout * 4, &never, || self.list(records));
+        let mut listed = list().await?;
+        if !self.config.list.as_ref().is_some_and(|list| list.placeholders().contains("page")) {
+            return Ok(listed);
+        }
+        for _ in 0..MOST_LISTS {
+            let earlier = std::mem::replace(&mut listed, list().await?);
+            if records.iter().all(|it| earlier.mentions.get(&it.value) == listed.mentions.get(&it.value)) {
+                return Ok(listed);
+            }
+        }
+        bail!("the list kept changing while its pages were read")
     }
 
     /// Lists at least these records.
@@ -144,7 +162,7 @@ impl RecordsWorkload {
         let (mut listed, mut previous) = (Listed::default(), None);
         for page in 1..=if placeholders.contains("page") { MOST_PAGES } else { 1 } {
             let values: Values = [("page".to_owned(), page.to_string())].into();
-            let response = match self.api.send(list, &values, Over::KeptConnection).await {
+            let response = match self.api.send(list, &values, Over::Kept).await {
                 Err(failure) if page > 1 && failure.status == Some(400) => break,
                 answered => answered?,
             };
@@ -171,7 +189,7 @@ impl RecordsWorkload {
     }
 
     async fn search_one(&self, list: &Request, record: Record) -> Result<(u32, String), Failure> {
-        let response = self.api.send(list, &record.values(), Over::KeptConnection).await?;
+        let response = self.api.send(list, &record.values(), Over::Kept).await?;
         let mentions = response.body.matches(&record.value).count() as u32;
         Ok((mentions, self.api.failure(list, &record.values(), &response, "").message()))
     }

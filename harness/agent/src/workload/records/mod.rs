@@ -111,7 +111,7 @@ impl RecordsWorkload {
         let Some(record) = record else { return Ok(()) };
         let operation = Operation::ReadRecord { value: record.value.clone() };
         let number = recorder.invoke(READER, &OperationGroup::reads(name), operation)?;
-        let read = self.read(&record, Over::NewConnection).await;
+        let read = self.read(&record, Over::New).await;
         recorder
             .complete(number, read.map_or_else(|it| it.completion, |found| Completion::ok(Reply::ReadRecord { found })))
     }

@@ -32,7 +32,7 @@ impl RecordsWorkload {
         let (read, values, deadline) =
             (&self.config.read, record.values(), Instant::now() + self.visible_within + LAGS_AT_MOST);
         loop {
-            let response = patiently(within, running, || self.api.send(read, &values, Over::NewConnection)).await?;
+            let response = patiently(within, running, || self.api.send(read, &values, Over::New)).await?;
             if record.found_in(read, &response).as_ref() == Some(&record.value) {
                 return Ok(());
             }
@@ -45,7 +45,7 @@ impl RecordsWorkload {
 
     async fn try_miss(&self, record: &Record, within: Duration, running: &CancellationToken) -> Result<()> {
         let (read, values) = (&self.config.read, record.values());
-        let answered = patiently(within, running, || self.api.send(read, &values, Over::NewConnection)).await;
+        let answered = patiently(within, running, || self.api.send(read, &values, Over::New)).await;
         let response = answered.context("if this status means that there is no such record, add it to `missing`")?;
         if record.found_in(read, &response).is_some() {
             bail!(self.api.failure(read, &values, &response, "").message());
