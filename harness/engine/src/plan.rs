@@ -4,6 +4,7 @@ use crate::scenario::Scenario;
 use crate::system::System;
 use gauntlet_cluster::Kubernetes;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::user_test::UserTest;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::{MissingCapability, SkipReason};
 use gauntlet_core::{Capability, Error, Finding, Seed, Selection, findings, suggest};
@@ -98,8 +99,13 @@ pub fn applies(scenario: &dyn Scenario, deployment: Deployment<'_>) -> Result<()
 pub fn judges(all: &[&'static dyn Scenario], deployment: Deployment<'_>) -> BTreeMap<String, BTreeSet<String>> {
     let mut judges: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for scenario in all {
-        for promise in scenario.plan(deployment).into_iter().flatten().flat_map(|plan| plan.promises) {
-            judges.entry(promise).or_default().insert(scenario.info().name.to_owned());
+        let (Ok(plans), info) = (scenario.plan(deployment), scenario.info()) else { continue };
+        let runs = |test: &&UserTest| info.may_inject_faults() && test.when.iter().any(|it| test.runs(*it, info.name));
+        // An optional scenario may not be in the run, unless a test names it.
+        let tests = deployment.tests().filter(runs).filter(|test| !info.is_optional || !test.scenarios.is_empty());
+        let of_tests = tests.map(|test| test.promise.value.clone());
+        for promise in plans.into_iter().flat_map(|plan| plan.promises).chain(of_tests) {
+            judges.entry(promise).or_default().insert(info.name.to_owned());
         }
     }
     judges

@@ -173,9 +173,12 @@ fn without_unasked(mut system: System, mut planned: Vec<Planned>, arguments: &Ru
             left_out.filter(|it| plans(it).is_some()).map(|it| it.scenario.info().name).collect();
         (!names.is_empty()).then(|| names.into_iter().map(str::to_owned).collect::<Vec<String>>())
     };
-    let long = leave_out(&|it, info| match system.contract.promises.is_empty() {
-        true => info.takes_long,
-        false => info.is_optional && plans(it).iter().flatten().all(|plan| plan.promises.is_empty()),
+    let long = leave_out(&|it, info| {
+        let is_unasked = || plans(it).iter().flatten().all(|plan| plan.promises.is_empty());
+        match system.contract.promises.is_empty() {
+            true => info.takes_long && (!info.is_optional || is_unasked()),
+            false => info.is_optional && is_unasked(),
+        }
     });
     let reaching = leave_out(&|_, info| info.may_reach_outside && arguments.cluster.cluster == "kubeconfig");
     system.remarks.extend(long.map(|scenarios| Finding::from(LongScenarios { scenarios })));

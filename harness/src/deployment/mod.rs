@@ -56,12 +56,29 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
         let previous = previous(from, &system, arguments, pulls_images).await?;
         system.previous = Some(Arc::new(requests::with_urls(previous, &arguments.get)?));
     }
+    check_tests(&system)?;
     requests::check(&system, &arguments.get).await?;
     let system = requests::with_urls(system, &arguments.get)?;
     let overlays = [Some(&system), system.previous.as_deref()].into_iter().flatten();
     let overlays = overlays.filter_map(|it| Some(it.folder.join(&it.deployment()?.overlay.path.value)));
     arguments.render.check(overlays.chain(system.mutant.clone()).chain(arguments.from.iter().map(Into::into)))?;
     Ok(system)
+}
+
+/// Checks that each name under `scenarios` of a test selects a scenario in which it can run.
+fn check_tests(system: &System) -> Result<(), Error> {
+    let infos = registry::all().into_iter().map(|scenario| scenario.info());
+    let known: Vec<&str> = infos.filter(|info| info.may_inject_faults()).map(|info| info.name).collect();
+    for test in &system.contract.tests {
+        if let Some(part) = test.scenarios.iter().find(|part| !known.iter().any(|name| name.contains(part.as_str()))) {
+            let (test, part) = (test.name.as_str(), part.as_str());
+            let error = Error::input(format!("the test {test}: no scenario with a fault has `{part}` in its name"));
+            return Err(gauntlet_core::suggest::sentence(part, known.iter().copied())
+                .into_iter()
+                .fold(error, Error::hint));
+        }
+    }
+    Ok(())
 }
 
 /// The system with the source overlay of its first migration as the previous release. Unchanged without a migration, or with `--from`.

@@ -44,6 +44,11 @@ impl ScenarioContext {
         }
     }
 
+    /// Changes the outcome to unknown if the check has broken after a minute of extreme pressure.
+    pub fn unless_starved(&self, result: CheckResult) -> CheckResult {
+        if result.is_broken() { self.processors.unless_pods_starved(result) } else { result }
+    }
+
     /// The result for a Job that has not succeeded `within` its time: broken, with its cause and log. It is not judged if the Job
     /// might succeed elsewhere: with its real image and Secrets, or with hosts outside of the cluster.
     pub async fn judge_failed_job(&self, check: &Check, job: &Workload, within: Duration) -> CheckResult {

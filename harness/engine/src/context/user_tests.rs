@@ -17,7 +17,7 @@ use k8s_openapi::api::core::v1::{ContainerState, Pod};
 use kube::ResourceExt;
 use serde_json::{Value, json};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio_util::sync::CancellationToken;
 
 check_kinds! {
@@ -29,6 +29,8 @@ findings! {
     TestEnded { exit_code: Option<i32>, limit_us: u64, file: String, log: String } = "test-ended"
         => format!("{}; its log is in {file}\n{log}", ending(*exit_code, *limit_us)).trim_end().to_owned()
         => format!("the test {{subject}} fails{{during}}: {}", ending(*exit_code, *limit_us));
+    TestPaused { test: String, us: u64 } = "test-paused"
+        => format!("the test {test} did not run for {} of a fault, while its next pod started", seconds(*us));
 }
 
 fn ending(exit_code: Option<i32>, limit_us: u64) -> String {
@@ -46,6 +48,9 @@ const STARTS_WITHIN: Duration = Duration::from_secs(180);
 
 /// A scenario has already waited for the recovery; a container may just have been started.
 const STEADY_WITHIN: Duration = Duration::from_secs(15);
+
+/// A longer time between two runs during a fault is reported.
+const USUAL_PAUSE: Duration = Duration::from_secs(5);
 
 /// How much of the end of a log is in the result.
 const LOG_LINES: usize = 20;
@@ -115,13 +120,17 @@ impl ScenarioContext {
 
     async fn repeat_test<'a>(&'a self, mut run: Started<'a>, is_observed: &CancellationToken) -> Result<(), Error> {
         let mut has_met_fault = state(&self.view().snapshot(), &run).is_ok_and(|state| state.terminated.is_none());
+        let mut has_paused = false;
         loop {
-            let (test, result) = (run.test, self.finish_test(run, DURING_FAULT).await?);
+            let (test, (result, ended)) = (run.test, self.finish_test(run, DURING_FAULT).await?);
             if result.outcome != Outcome::Held || (has_met_fault && is_observed.is_cancelled()) {
                 self.record(result);
                 return Ok(());
             }
             (run, has_met_fault) = (self.start_test(test, When::During).await?, true);
+            if ended.elapsed() > USUAL_PAUSE && !std::mem::replace(&mut has_paused, true) {
+                self.remark(TestPaused { test: test.name.value.clone(), us: micros(ended.elapsed()) });
+            }
         }
     }
 
@@ -156,7 +165,7 @@ impl ScenarioContext {
     /// Its container did not start, or its log cannot be saved.
     pub async fn run_test(&self, test: &UserTest, when: When, situation: Situation) -> Result<(), Error> {
         let run = self.start_test(test, when).await?;
-        self.record(self.finish_test(run, situation).await?);
+        self.record(self.finish_test(run, situation).await?.0);
         Ok(())
     }
 
@@ -179,11 +188,13 @@ impl ScenarioContext {
         Ok(run)
     }
 
-    async fn finish_test(&self, run: Started<'_>, situation: Situation) -> Result<CheckResult, Error> {
+    /// Returns its result, and when it has ended.
+    async fn finish_test(&self, run: Started<'_>, situation: Situation) -> Result<(CheckResult, Instant), Error> {
         let Started { test, when, namespace, pod, file, objects } = &run;
         let ended = |snapshot: &Snapshot| Ok(state(snapshot, &run)?.terminated.ok_or("it runs")?.exit_code);
         let what = format!("the test {} to end ({} the fault)", test.name.value, when.as_str());
         let exit_code = self.view().wait_for(&what, test.within.0, self.progress(), ended).await.ok();
+        let ended_at = Instant::now();
         let log = exec::logs(self.access(), ContainerRef { namespace, pod, container: CONTAINER }, false, None).await;
         let log = self.redactor.lines(&log.unwrap_or_else(|why| format!("the log cannot be read: {why}")));
         std::fs::write(self.folder.join(file), &log).with_context(|| format!("cannot write {file}"))?;
@@ -191,7 +202,7 @@ impl ScenarioContext {
         let finding = TestEnded { exit_code, limit_us: micros(test.within.0), file: file.clone(), log: tail(&log) };
         let check = self.check(TEST_PASSES, test.promise.as_str()).about(Subject::entry(test.name.as_str()));
         let outcome = if exit_code == Some(0) { Outcome::Held } else { Outcome::Broken };
-        Ok(check.when(situation).with_outcome(outcome, finding))
+        Ok((check.when(situation).with_outcome(outcome, finding), ended_at))
     }
 }
 
