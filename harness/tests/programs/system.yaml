@@ -2,7 +2,6 @@
 name: notes
 title: Notes
 document: ../../../docs/guide/tutorial.md
-packagedPrograms: true
 overlays:
   notes: {path: ../../../docs/example/notes, default: true}
   replica: {path: deploy}

@@ -33,6 +33,9 @@ impl Entry for Renewal {
     }
 
     fn validate(&self, validation: &mut Validation<'_>) {
+        if self.commands.is_empty() {
+            validation.add(&self.promise, "an entry of `renewals` needs `commands`");
+        }
         for command in &self.commands {
             if let Err(why) = Command::parse(command) {
                 validation.add(command, format!("this command cannot be run: {why}"));

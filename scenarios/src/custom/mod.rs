@@ -79,18 +79,24 @@ async fn run(ctx: &ScenarioContext, entry: &Described) -> Result<(), Error> {
         });
         return Ok(());
     }
-    let known = || ctx.endpoints.iter().map(|endpoint| endpoint.name.as_str());
-    if let Some(Limits { name, .. }) =
-        entry.steps.iter().flat_map(|step| &step.services).find(|it| !known().any(|name| name == it.name.value))
-    {
-        let error =
-            Error::input(format!("the experiment {}: clients request no Service {}", entry.name.value, name.value));
-        return Err(suggest::sentence(name, known()).into_iter().fold(error, Error::hint));
-    }
+    check_services(ctx)?;
     let needs_witness = all_faults(entry).any(|fault| matches!(fault, Fault::DnsOutage));
     let witness = if needs_witness { dns::witness(ctx).await? } else { None };
     experiment::run(ctx, Steps(entry)).await?;
     dns::remove(witness).await
+}
+
+/// Checks those of all experiments, so that a mistake in the last does not wait for the others.
+fn check_services(ctx: &ScenarioContext) -> Result<(), Error> {
+    let known = || ctx.endpoints.iter().map(|endpoint| endpoint.name.as_str());
+    for entry in ctx.deployment().entries::<Described>() {
+        let mut names = entry.steps.iter().flat_map(|step| &step.services).map(|limits| limits.name.as_str());
+        if let Some(name) = names.find(|name| !known().any(|it| it == *name)) {
+            let error = Error::input(format!("the experiment {}: clients request no Service {name}", entry.name.value));
+            return Err(suggest::sentence(name, known()).into_iter().fold(error, Error::hint));
+        }
+    }
+    Ok(())
 }
 
 struct Steps<'a>(&'a Described);

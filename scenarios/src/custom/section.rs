@@ -12,6 +12,9 @@ use std::time::Duration;
 /// The longest delay of calls.
 const LONGEST_DELAY: Duration = Duration::from_secs(600);
 
+/// Half of the time limit of an experiment.
+const LONGEST_WAIT: Duration = Duration::from_secs(1800);
+
 /// Steps of faults under the load of all clients. After each step, pods and clients must recover.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -155,6 +158,10 @@ impl Entry for Described {
         for step in &self.steps {
             step.faults.iter().for_each(|fault| fault.validate(validation));
             step.meanwhile.iter().for_each(|action| action.validate(validation));
+            step.check_replaced_pods(validation);
+            if step.meanwhile.iter().any(|it| matches!(it, Action::Wait(time) if time.0 > LONGEST_WAIT)) {
+                validation.add(&self.name, "a `wait` is at most 30m");
+            }
             let has_api = !step.faults.iter().any(|fault| matches!(fault, Fault::ApiOutage));
             if !has_api && (step.faults.len() > 1 || step.meanwhile.iter().any(|it| !matches!(it, Action::Wait(_)))) {
                 validation
@@ -164,6 +171,24 @@ impl Entry for Described {
                 step.services.iter().filter(|it| it.errors_at_most.is_none() && it.unavailable_at_most.is_none())
             {
                 validation.add(&limits.name, "the Service needs `errorsAtMost` or `unavailableAtMost`");
+            }
+        }
+    }
+}
+
+impl Step {
+    /// A fault on calls holds for the pods that exist when it is injected, so a new pod would be tested without it.
+    fn check_replaced_pods(&self, validation: &mut Validation<'_>) {
+        let is_end = |name: &Ref| {
+            let is_it = |calls: &Calls| [&calls.from, &calls.to].iter().any(|end| end.value == name.value);
+            self.faults.iter().any(|fault| matches!(fault, Fault::Calls(calls) if is_it(calls)))
+        };
+        for fault in &self.faults {
+            if let Fault::Kill(name) | Fault::Restart(name) = fault
+                && is_end(name)
+            {
+                let hint = "to start a pod without its dependency, use `hold` on the dependency in place of `calls`";
+                validation.add_hinted(name, "`calls` would not hold for the pods that this fault creates", hint);
             }
         }
     }

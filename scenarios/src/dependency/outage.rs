@@ -136,7 +136,7 @@ impl Experiment for Outages {
 
     async fn prepare(&mut self, on: &Stage<'_>) -> Result<usize, Error> {
         let groups = calls::groups(on.ctx).await?;
-        let is_short = !on.ctx.is_selected && on.ctx.deployment().contract.promises.is_empty();
+        let is_short = !on.ctx.is_selected && calls::promises(on.ctx.deployment(), OUTLASTS_DEPENDENCIES).is_empty();
         if is_short && !groups.is_empty() {
             on.ctx.remark(ShortForm);
         }

@@ -165,7 +165,11 @@ impl Experiment for Delays {
             && self.check_speed(on, step, observed.healed_us).await?;
         if self.steps[step].2 > PATIENCE {
             let during = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
-            sampled(on, during).await?.iter().for_each(|(group, sample)| check_ends(on.ctx, group, sample, &situation));
+            let delayed = sampled(on, TimeWindow { from_us: observed.effective_us, ..during }).await?;
+            for (group, sample) in &sampled(on, during).await? {
+                let has_met_delay = delayed.get(group).is_some_and(|it| !it.times.is_empty());
+                check_ends(on.ctx, (group, sample), has_met_delay, &situation);
+            }
         }
         Ok(has_recovered)
     }
@@ -174,10 +178,18 @@ impl Experiment for Delays {
     fn judge(&self, _: &ScenarioContext, _: &Record<()>) {}
 }
 
-fn check_ends(ctx: &ScenarioContext, group: &OperationGroup, sample: &Sample, situation: &Situation) {
-    // Reads follow writes, and there are none while all writes wait.
+fn check_ends(
+    ctx: &ScenarioContext,
+    (group, sample): (&OperationGroup, &Sample),
+    has_met_delay: bool,
+    situation: &Situation,
+) {
     let Some(&longest_us) = sample.times.last() else { return };
     let unanswered = sample.times.iter().filter(|us| **us >= micros(PATIENCE)).count();
+    // Reads follow writes, so there are none while all writes wait. Those from before the delay show nothing.
+    if unanswered == 0 && !has_met_delay {
+        return;
+    }
     let finding = Unanswered { unanswered, of: sample.times.len(), longest_us };
     let check =
         ctx.check(REQUESTS_END, BOUNDS_REQUESTS.id).about(Subject::client(group.title())).when(situation.clone());

@@ -47,7 +47,9 @@ struct Placement {
 impl Placement {
     fn of(ctx: &ScenarioContext) -> Self {
         let (snapshot, deployment) = (ctx.view().snapshot(), ctx.deployment());
-        let pods = || ctx.workloads.iter().flat_map(|workload| workload.pods(&snapshot));
+        let pods = || {
+            ctx.workloads.iter().flat_map(|workload| workload.pods(&snapshot)).filter(|pod| !ready::is_finished(pod))
+        };
         let services = ctx.endpoints.iter().filter(|endpoint| endpoint.replicas > 1);
         let serving = ctx.workloads.iter().filter(|workload| workload.is_serving());
         let members = deployment.stores().filter_map(|store| deployment.workload(&store.workload.value));

@@ -204,3 +204,21 @@ fn an_unknown_key_or_value_is_reported_with_all_that_are_allowed_there() {
         assert!(expected.iter().all(|part| errors.contains(part)), "{errors}");
     }
 }
+
+#[test]
+fn records_tests_and_experiments_that_would_verify_nothing_are_refused() {
+    let pinboard = include_str!("../../systems/pinboard/system.yaml");
+    for (from, to, expected) in [
+        ("body: '{value}'", "body: text", "`write` must contain {value}"),
+        ("get?{id}", "get?{key}", "{key} has no value here"),
+        ("command: [sh,", "comand: [sh,", "has no field `comand`"),
+        ("when: []", "files: {../x: a}", "the name of a file"),
+        ("are: refused}}]", "are: refused}}, {kill: web}]", "`calls` would not hold"),
+        ("wait: 6s", "wait: 5h", "at most 30m"),
+        ("[kubectl rollout restart statefulset/bus -n pinboard]", "[]", "needs `commands`"),
+    ] {
+        let parsed = scenarios::registry::parse("system.yaml", &pinboard.replacen(from, to, 1));
+        let errors = parsed.err().map(|problems| problems.to_string()).unwrap_or_default();
+        assert!(errors.contains(expected), "{to}: {errors}");
+    }
+}

@@ -116,7 +116,7 @@ async fn check_requests(
         let result = requests::judge(&check, &pod.name_any(), &attempts, begun_us);
         ctx.record(match checks::why_late(attempts, &direct).filter(|_| result.is_broken()) {
             Some(slowness) => result.excused(slowness),
-            None => result,
+            None => ctx.unless_starved(result),
         });
     }
     Ok(())
