@@ -110,7 +110,7 @@ jobs:
       - if: always()
         run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
-          cargo test --no-fail-fast -p gauntlet --test live --test kind --test cleanup --test defects -- --include-ignored --test-threads=1
+          cargo test --no-fail-fast -p gauntlet --test live --test kind --test cleanup --test defects --test programs -- --include-ignored --test-threads=1
       - if: always()
         run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
@@ -122,7 +122,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [catalog, cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, volundr, voting]
+        system: [catalog, cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, pinboard, volundr, voting]
     steps:
       - uses: actions/checkout@v5
       - name: Install the Kyverno CLI, which mutants of policies need

@@ -1,10 +1,9 @@
 //! Deployments with a known defect, each before and after its fix. `track-record/` has those of `docs/track-record.md`, and
-//! `defects/` has others. Those of [`programs`] are in an image.
+//! `defects/` has others.
 //!
 //! A line of a folder's `index.tsv` has four columns: the name of a subfolder; the arguments, with `{}` for `before` or `after`;
 //! a pattern that names the defect in the output; and `found` or `missed`. A fixed version must pass in either case.
 
-mod programs;
 #[allow(dead_code)] // not every function is used here
 mod support;
 
@@ -69,6 +68,6 @@ fn trials(collection: &str) -> Vec<Trial> {
 }
 
 fn main() -> ExitCode {
-    let trials = ["defects", "track-record"].into_iter().flat_map(trials).chain(programs::trials()).collect();
+    let trials = ["defects", "track-record"].into_iter().flat_map(trials).collect();
     libtest_mimic::run(&live_test::Arguments::from_args(), trials).exit_code()
 }

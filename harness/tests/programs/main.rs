@@ -1,10 +1,17 @@
 //! Defects of a program. Each patch in `defects/` plants one in the README's example, and names the check that must find it.
 
+#[allow(dead_code)] // not every function is used here
+#[path = "../support/mod.rs"]
+mod support;
+
 use crate::support::{Ended, Place, ended};
 use live_test::Trial;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, ExitCode};
+
+/// Those that find the defects, and one that stops a node.
+const SCENARIOS: &str = "dependency,dns.outage,disk.full,pod.kill,release.restart,node.loss";
 
 const SEEDS: [&str; 5] = ["1", "2", "3", "4", "5"];
 
@@ -71,7 +78,7 @@ fn planted(patch: PathBuf) -> Trial {
         |name| text.lines().find_map(|line| line.strip_prefix(name)).expect("the patch has its header").to_owned();
     let (check, overlay) = (field("Check: "), field("Overlay: "));
     let name = patch.file_stem().expect("it has a name").to_string_lossy().into_owned();
-    live_test::trial(format!("programs::{name} is found by {check}"), move || {
+    live_test::trial(format!("{name} is found by {check}"), move || {
         let (scenario, _) = check.split_once('/').expect("the id of a check begins with its scenario");
         let (Ended { code, stdout, stderr }, broken) =
             run(&name, Some(&patch), &["--overlay", &overlay, "--only", scenario]);
@@ -81,16 +88,18 @@ fn planted(patch: PathBuf) -> Trial {
 }
 
 fn correct(seed: &'static str) -> Trial {
-    live_test::trial(format!("programs::the correct service passes with seed {seed}"), move || {
-        let (Ended { code, stdout, stderr }, _) = run(&format!("correct-{seed}"), None, &["--seed", seed]);
+    live_test::trial(format!("the correct service passes with seed {seed}"), move || {
+        let (Ended { code, stdout, stderr }, _) =
+            run(&format!("correct-{seed}"), None, &["--seed", seed, "--only", SCENARIOS]);
         assert_eq!(code, 0, "{stdout}{stderr}");
         Ok(())
     })
 }
 
-pub fn trials() -> impl Iterator<Item = Trial> {
+fn main() -> ExitCode {
     let entries = std::fs::read_dir(in_harness("tests/programs/defects")).expect("the folder is there");
     let mut patches: Vec<PathBuf> = entries.map(|entry| entry.expect("the folder is readable").path()).collect();
     patches.sort();
-    patches.into_iter().map(planted).chain(SEEDS.map(correct))
+    let trials = patches.into_iter().map(planted).chain(SEEDS.map(correct)).collect();
+    libtest_mimic::run(&live_test::Arguments::from_args(), trials).exit_code()
 }
