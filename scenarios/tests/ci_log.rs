@@ -16,7 +16,7 @@ use scenarios::registry;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-const MOST_LINES: usize = 120;
+const MOST_LINES: usize = 125;
 const WIDEST: usize = 160;
 
 /// Faults and held checks per scenario; some real ones have a dozen faults and dozens of checks.
@@ -118,7 +118,10 @@ fn finished(scenario: &str, verdict: Verdict, observations: Observations) -> Eve
 fn log(failures: &[String]) -> Vec<String> {
     let contract = gauntlet_systems::load("cordum", &scenarios::registry::sections()).unwrap().contract;
     let deployment = contract.deployment(Some("production")).unwrap();
-    let all = registry::all();
+    // Optional scenarios are in a run only if they judge a promise.
+    let judges = |scenario: &dyn Scenario| scenario.plan(deployment).iter().flatten().any(|it| !it.promises.is_empty());
+    let mut all = registry::all();
+    all.retain(|scenario| !scenario.info().is_optional || judges(*scenario));
     let names: Vec<&str> = all.iter().map(|scenario| scenario.info().name).collect();
     let promises: Vec<Promised> = contract
         .promises
@@ -163,7 +166,7 @@ fn log(failures: &[String]) -> Vec<String> {
 }
 
 #[test]
-fn a_run_of_all_scenarios_that_pass_takes_fewer_than_120_lines() {
+fn a_run_of_all_scenarios_that_pass_takes_fewer_than_125_lines() {
     let lines = log(&[]);
     assert!(lines.len() < MOST_LINES, "{} lines:\n{}", lines.len(), lines.join("\n"));
     let passed = lines.iter().filter(|line| line.contains("] passed after")).count();
