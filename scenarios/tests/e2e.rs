@@ -30,7 +30,7 @@ use scenarios::registry;
 use scenarios::replacement::overlay_before;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, LazyLock, Mutex};
 use tokio::sync::{Semaphore, SemaphorePermit, watch};
 use tokio_util::sync::CancellationToken;
 
@@ -199,8 +199,10 @@ fn part_trial(part: &'static Part, earlier: usize, capacity: Arc<Capacity>) -> T
 }
 
 fn needs_no_cluster(scenario: &dyn Scenario) -> bool {
-    let found = systems::load(parts::ALL[0].system, &scenarios::registry::sections()).ok();
-    let deployment = found.as_ref().and_then(|found| found.contract.deployment(None));
+    // This is asked for hundreds of tests, and reading the contract takes most of a second.
+    static CONTRACT: LazyLock<Option<gauntlet_core::Contract>> =
+        LazyLock::new(|| Some(systems::load(parts::ALL[0].system, &registry::sections()).ok()?.contract));
+    let deployment = CONTRACT.as_ref().and_then(|contract| contract.deployment(None));
     deployment.is_some_and(|deployment| scenario.check_manifests(deployment, &[], &Ok(vec![])).is_some())
 }
 
