@@ -53,7 +53,7 @@ prerequisites:
       overlays: [reloading, restarting]
 
 workloads:
-  - {name: web, kind: Deployment, namespace: pinboard, labels: {app: web}, replicas: 2, overlays: [notes]}
+  - {name: web, kind: Deployment, namespace: pinboard, labels: {app: web}, replicas: 2, promise: notes, overlays: [notes]}
   - {name: redis, kind: StatefulSet, namespace: pinboard, labels: {app: redis}, replicas: 1, overlays: [notes]}
   - name: board
     kind: StatefulSet
@@ -62,8 +62,10 @@ workloads:
     container: redis
     replicas: 3
     ports: [{name: redis, port: 6379}]
+    promise: primary
     overlays: [sentinel]
-  - {name: bus, kind: StatefulSet, namespace: pinboard, labels: {app: bus}, replicas: 1, overlays: [reloading, restarting]}
+  - {name: bus, kind: StatefulSet, namespace: pinboard, labels: {app: bus}, replicas: 1, promise: reload, overlays: [reloading]}
+  - {name: bus, kind: StatefulSet, namespace: pinboard, labels: {app: bus}, replicas: 1, promise: restart, overlays: [restarting]}
 
 stores:
   - name: board
