@@ -2,7 +2,7 @@
 
 use crate::finding::{Excused, Finding};
 use crate::history::OperationGroup;
-use crate::timeline::Operations;
+use crate::timeline::{Loss, Operations};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::fmt;
@@ -524,6 +524,9 @@ pub struct Moment {
     pub group: Option<OperationGroup>,
     #[serde(default, skip_serializing_if = "Operations::is_empty")]
     pub operations: Operations,
+    /// Set if writes were lost. No history shows when that happened, so the moment is that of the last of them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub loss: Option<Loss>,
 }
 
 /// Which quantity was measured, such as `failover-time`. Once runs were recorded with it, it does not change.

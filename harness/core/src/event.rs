@@ -5,6 +5,7 @@
 use crate::accepted::Accepted;
 use crate::baseline::{Comparison, Origin};
 use crate::check::{CheckResult, Metric};
+use crate::contents::{Commit, Contents};
 use crate::digest::Digest;
 use crate::expectation::{self, Expectation};
 use crate::finding::Finding;
@@ -14,6 +15,7 @@ use crate::property::Compared;
 use crate::run::{ExitCode, RunId};
 use crate::scenario::ClusterNeed;
 use crate::seed::Seed;
+use crate::shard::Whole;
 use crate::timeline::{Action, DiagnosticsFile, KubernetesEvent, PodSeen, Series};
 use crate::verdict::{FaultId, Observations, Verdict};
 use serde::{Deserialize, Serialize};
@@ -94,8 +96,20 @@ pub struct RunHeader {
     pub versions: BTreeMap<String, String>,
     /// The scenarios that will run, in order; with `--repeat` a name has a `#2` suffix and so on.
     pub scenarios: Vec<String>,
+    /// How long each of those that apply to the deployment usually takes, in milliseconds.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub expected_ms: BTreeMap<String, u64>,
+    /// Set if the run is one shard of a larger one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub part_of: Option<Whole>,
+    /// Absent for a bundled system, and outside of a git repository.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub commit: Option<Commit>,
     /// The command that repeats the run with the same seed.
     pub rerun: String,
+    /// Its part that can affect a verdict: without the seed and the selection of scenarios.
+    #[serde(default)]
+    pub options: String,
     /// Location of the document that makes the promises.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub document: Option<String>,
@@ -259,6 +273,8 @@ impl Phase {
 #[serde(rename_all = "kebab-case", tag = "event")]
 pub enum Event {
     RunStarted(RunHeader),
+    /// What is deployed; recorded once it is rendered.
+    Contents(Contents),
     /// Digests of the deployment; recorded once it is rendered.
     DeploymentDigest {
         #[serde(flatten)]
@@ -320,8 +336,14 @@ pub enum Event {
         scenario: String,
         summary: String,
         cluster: ClusterNeed,
+        /// The value of `--seed` that repeats it.
         seed: Seed,
         deadline_ms: u64,
+    },
+    /// The scenario was inconclusive while the run's own clusters overloaded the machine. It starts anew when it can run alone, and
+    /// its events so far do not count.
+    ScenarioPostponed {
+        scenario: String,
     },
     PhaseStarted {
         scenario: String,

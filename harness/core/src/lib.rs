@@ -37,6 +37,7 @@
 //! - [`terminal`]: escaping of control characters in output
 //! - [`pattern`]: patterns in which `*` stands for anything
 //! - [`bytes`]: base64 as Kubernetes reads it
+//! - [`cause`]: what led to a failure; [`contents`]: what was deployed; [`shard`]: a part of a run
 //! - [`duration`]: human-readable durations
 //! - [`dns`]: Kubernetes name validation
 
@@ -45,12 +46,14 @@ pub mod address;
 pub mod baseline;
 pub mod bytes;
 pub mod capability;
+pub mod cause;
 pub mod check;
 pub mod checkers;
 pub mod checks;
 pub mod confinement;
 pub mod conformance;
 pub mod connections;
+pub mod contents;
 pub mod contract;
 pub mod database_migration;
 pub mod dataset;
@@ -80,6 +83,7 @@ pub mod run;
 pub mod scaling;
 pub mod scenario;
 pub mod seed;
+pub mod shard;
 pub mod startup;
 pub mod suggest;
 pub mod supply;

@@ -39,6 +39,10 @@ pub struct Info {
     pub cluster: ClusterNeed,
     /// The time limit for each subject; past it the verdict is inconclusive.
     pub deadline: HumanDuration,
+    /// How long it usually takes for each subject, without the start of a cluster. Shards and the time that is left follow from it.
+    pub expected: HumanDuration,
+    /// It finds many of the defects in the track record, and so runs early.
+    pub fails_often: bool,
     /// Other scenarios also run on plain manifests.
     pub needs_contract: bool,
     /// It is quick, and most broken deployments fail it.
@@ -71,6 +75,8 @@ impl Info {
         needs: &[],
         cluster: ClusterNeed::Shared,
         deadline: HumanDuration::from_secs(1200),
+        expected: HumanDuration::from_secs(60),
+        fails_often: false,
         needs_contract: true,
         is_smoke_test: false,
         takes_long: false,

@@ -5,6 +5,7 @@
 //! missing, the verdict is inconclusive.
 
 use crate::capability::Capability;
+use crate::cause::Explanation;
 use crate::check::{Check, CheckResult, Metric, Outcome, Situation};
 use crate::finding::Finding;
 use crate::proof::Proof;
@@ -70,6 +71,9 @@ pub struct FaultRecord {
     pub id: FaultId,
     /// What the fault does and to what, in the imperative.
     pub description: String,
+    /// When it was injected, in milliseconds since 1970.
+    #[serde(default)]
+    pub at_ms: u64,
     /// Proof that the fault took effect.
     pub effect: Proof,
     /// Proof that the fault is healed.
@@ -82,7 +86,7 @@ impl FaultRecord {
     /// A fault record without proofs yet.
     pub fn new(id: FaultId, description: impl Into<String>, control: Control) -> Self {
         let (effect, healed) = (Proof::not_looked_at(), Proof::not_looked_at());
-        Self { id, description: description.into(), effect, healed, control }
+        Self { id, description: description.into(), at_ms: 0, effect, healed, control }
     }
 
     fn gaps(&self) -> impl Iterator<Item = Reason> + '_ {
@@ -129,6 +133,9 @@ pub struct Observations {
     /// Why the scenario does not apply to the deployment, if that is only known at run time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inapplicable: Option<Finding>,
+    /// What is known of the causes of broken checks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub explanations: Vec<Explanation>,
 }
 
 /// Proof that a verdict came from [`Observations::judge`]. The only other way to construct it is to deserialize a run's

@@ -120,7 +120,6 @@ fn verb(kind: AnomalyKind, found: u64) -> &'static str {
 pub fn moment(anomalies: &[Anomaly]) -> Option<&'static str> {
     let first = anomalies.iter().filter(|one| one.at_us().is_some()).min_by_key(|one| one.at_us())?;
     match first.kind() {
-        AnomalyKind::Lost => Some("acknowledged, and lost later"),
         AnomalyKind::AckedWithoutQuorum => Some("acknowledged without a quorum"),
         AnomalyKind::Redelivered => Some("delivered again after it was acknowledged"),
         AnomalyKind::FloorWentBack => Some("the consumer's ack floor went back"),

@@ -222,7 +222,9 @@ impl Drain {
         match &self.result {
             DrainResult::Empty { evicted, refusals } => {
                 let metric = Metric::seconds(names::DRAIN_TIME, us as f64 / 1e6).limit(self.limit_us as f64 / 1e6);
-                self.check.held(NodeEmptied { evicted: *evicted, refusals: *refusals }).with(metric)
+                let result = self.check.held(NodeEmptied { evicted: *evicted, refusals: *refusals });
+                // The time of a node without pods says nothing.
+                if *evicted == 0 { result } else { result.with(metric) }
             }
             DrainResult::NotEmpty { left } => {
                 let finding = Finding::from(TimedOut { after_us: us, limit_us: None, last_seen: Some(left.clone()) });

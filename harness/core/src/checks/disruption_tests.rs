@@ -130,6 +130,7 @@ fn unfinished_drain_is_reported_at_the_deadline() {
     };
     let result = drain(DrainResult::NotEmpty { left: "pod a".into() }).check();
     assert_eq!((result.outcome, result.moment.unwrap().at_ms), (Outcome::Broken, 121_000));
+    assert_eq!(drain(DrainResult::Empty { evicted: 0, refusals: 0 }).check().metrics, []);
     let result = drain(DrainResult::Empty { evicted: 3, refusals: 1 }).check();
     assert_eq!(result.finding, Finding::from(NodeEmptied { evicted: 3, refusals: 1 }));
     assert_eq!((result.metrics[0].value, result.metrics[0].limit), (120.0, Some(120.0)));

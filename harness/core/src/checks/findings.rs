@@ -114,6 +114,7 @@ fn losses(lost: u64, acknowledged: u64, allowed: Allowed, examples: &Anomalies) 
         Allowed::Count(allowed) => format!("{share}, {allowed} allowed"),
         Allowed::Percent(allowed) => {
             let percent = if acknowledged > 0 { lost as f64 / acknowledged as f64 * 100.0 } else { 0.0 };
+            let percent = if percent > 2.0 * allowed + 1.0 { (percent * 10.0).floor() / 10.0 } else { percent };
             format!("{share} ({} %), {} % allowed", number(percent), number(allowed))
         }
     };

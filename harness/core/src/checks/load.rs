@@ -9,6 +9,7 @@ use super::input::{
     Revisions, Transactions, Unavailability, Writes,
 };
 use crate::check::{CheckResult, Metric, Moment, Outcome, Situation, Unit};
+use crate::checkers::AnomalyKind;
 use crate::checkers::availability::Gap;
 use crate::checkers::sentences::Insufficient;
 use crate::checkers::{Anomalies, Anomaly, Conclusion, Counted, Shortfall};
@@ -20,7 +21,7 @@ use crate::finding::Finding;
 use crate::history::Reply;
 use crate::history::{Attempt, History, Operation, OperationGroup, Outcome as OperationOutcome};
 use crate::quantile::quantile;
-use crate::timeline::around;
+use crate::timeline::{Loss, around};
 use crate::verdict::Control;
 use crate::words::{plural, seconds};
 use crate::{check_kinds, names};
@@ -58,12 +59,36 @@ fn no_history(client: &str) -> Finding {
 /// A moment with the surrounding operations, optionally limited to one group.
 fn moment(history: &History, client: &str, at_us: u64, group: Option<&OperationGroup>) -> Moment {
     let concerned = |attempt: &Attempt| group.is_none() || attempt.group.as_ref() == group;
-    let operations = around(history, at_us, EACH_SIDE, concerned);
-    Moment { at_ms: at_us / 1000, label: None, client: Some(client.to_owned()), group: group.cloned(), operations }
+    let operations = around(history, (at_us, &[]), EACH_SIDE, concerned);
+    Moment {
+        at_ms: at_us / 1000,
+        client: Some(client.to_owned()),
+        group: group.cloned(),
+        operations,
+        ..Moment::default()
+    }
 }
 
-/// Adds the time of the earliest anomaly to a broken result.
+/// The moment of the last write that is lost, with the writes around it. `None` if none is lost.
+fn moment_of_loss(history: &History, client: &str, anomalies: &[Anomaly]) -> Option<Moment> {
+    let lost = anomalies.iter().filter(|anomaly| anomaly.kind() == AnomalyKind::Lost);
+    let lost_us: Vec<u64> = lost.filter_map(Anomaly::at_us).collect();
+    let last_us = *lost_us.iter().max()?;
+    Some(Moment {
+        at_ms: last_us / 1000,
+        label: Some("the last write that was acknowledged and lost".to_owned()),
+        client: Some(client.to_owned()),
+        group: None,
+        operations: around(history, (last_us, &lost_us), EACH_SIDE, |_| true),
+        loss: Loss::of(history, &lost_us),
+    })
+}
+
+/// Adds to a broken result the time of its lost writes, or else that of its earliest anomaly.
 fn at_first(result: CheckResult, history: &History, client: &str, anomalies: &[Anomaly]) -> CheckResult {
+    if let Some(moment) = result.is_broken().then(|| moment_of_loss(history, client, anomalies)).flatten() {
+        return result.at_moment(moment);
+    }
     let first = anomalies.iter().filter_map(Anomaly::at_us).min().filter(|_| result.is_broken());
     let label = sentences::moment(anomalies).unwrap_or("broken");
     match first {
@@ -96,6 +121,7 @@ impl Writes {
             (false, true) => Outcome::Held,
             (false, false) => Outcome::Unknown,
         };
+        let all_lost = [report.lost_waited.as_slice(), &report.lost_plain].concat();
         let finding = |outcome: Outcome, finding: Finding| match outcome {
             Outcome::Unknown => Finding::from(Insufficient { reasons: report.insufficient.clone() }),
             _ => finding,
@@ -113,7 +139,7 @@ impl Writes {
         });
         let metric = Metric::new(names::REPLICATED_WRITES_LOST, lost as f64, Unit::Writes).limit(allowed as f64);
         let replicated = replicated.with_outcome(with_outcome, finding(with_outcome, losses)).with(metric);
-        let replicated = at_first(replicated, history, client, &report.lost_waited);
+        let replicated = at_first(replicated, history, client, &all_lost);
 
         let percent = report.plain.share_lost().unwrap_or(0.0) * 100.0;
         let allowed = self.allowance.plain_percent;
@@ -129,7 +155,7 @@ impl Writes {
         });
         let metric = Metric::new(names::ACKNOWLEDGED_WRITES_LOST, percent, Unit::Percent).limit(allowed);
         let acknowledged = acknowledged.with_outcome(with_outcome, finding(with_outcome, losses)).with(metric);
-        let acknowledged = at_first(acknowledged, history, client, &report.lost_plain);
+        let acknowledged = at_first(acknowledged, history, client, &all_lost);
 
         let anomalies = Anomalies::of(&report.phantoms);
         let is_broken = anomalies.total() > 0;

@@ -94,6 +94,8 @@ pub struct StoreKind {
     pub exporter: Option<&'static str>,
     /// What diagnostics ask each member.
     pub status: &'static [StatusQuery],
+    /// The variable from which its `cli` reads the password.
+    pub password_variable: Option<&'static str>,
     /// Whether its endpoints are other servers, on a port of their own, that name the member to use.
     pub is_indirect: bool,
     /// The driver with its settings, which only scenarios use.
@@ -105,6 +107,8 @@ pub struct StoreKind {
 pub enum StatusQuery {
     /// Arguments for the store's `cli`.
     Cli(&'static [&'static str]),
+    /// A title, and a shell script for the server's container.
+    Script(&'static str, &'static str),
     /// A path on the workload's port `monitor`.
     Http(&'static str),
 }

@@ -1,5 +1,6 @@
 //! The operations around a point in time, formatted for reports.
 
+use super::loss::acknowledged_us;
 use crate::history::{Attempt, History, Operation, OperationGroup, Outcome, Reply};
 use serde::{Deserialize, Serialize};
 
@@ -34,11 +35,19 @@ pub struct OperationSeen {
     /// The reply or the error message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reply: Option<String>,
+    /// It was acknowledged, and is lost.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_lost: bool,
 }
 
 /// The last success before `at_us` (wall clock), `each_side` operations before and after, and the first success after,
-/// of those that `select` picks.
-pub fn around(history: &History, at_us: u64, each_side: usize, select: impl Fn(&Attempt) -> bool) -> Operations {
+/// of those that `select` picks. Writes that were acknowledged at one of the times `lost_us` are marked as lost.
+pub fn around(
+    history: &History,
+    (at_us, lost_us): (u64, &[u64]),
+    each_side: usize,
+    select: impl Fn(&Attempt) -> bool,
+) -> Operations {
     let mut picked: Vec<&Attempt> = history.attempts.iter().filter(|attempt| select(attempt)).collect();
     picked.sort_by_key(|attempt| attempt.invoked.wall_us);
     let middle = picked.partition_point(|attempt| attempt.invoked.wall_us < at_us);
@@ -48,10 +57,13 @@ pub fn around(history: &History, at_us: u64, each_side: usize, select: impl Fn(&
     let next_ok = picked[near.end..].iter().position(|attempt| attempt.is_ok()).map(|n| n + near.end);
     let chosen: Vec<usize> = last_ok.into_iter().chain(near).chain(next_ok).collect();
     let span = chosen.last().zip(chosen.first()).map_or(0, |(last, first)| last - first + 1);
-    Operations { left_out: (span - chosen.len()) as u64, shown: chosen.into_iter().map(|n| seen(picked[n])).collect() }
+    Operations {
+        left_out: (span - chosen.len()) as u64,
+        shown: chosen.into_iter().map(|n| seen(picked[n], lost_us)).collect(),
+    }
 }
 
-fn seen(attempt: &Attempt) -> OperationSeen {
+fn seen(attempt: &Attempt, lost_us: &[u64]) -> OperationSeen {
     let took = attempt.completed.map(|at| at.mono_us.saturating_sub(attempt.invoked.mono_us));
     OperationSeen {
         at_ms: attempt.invoked.wall_us / 1000,
@@ -60,6 +72,7 @@ fn seen(attempt: &Attempt) -> OperationSeen {
         what: what(&attempt.op),
         outcome: attempt.outcome,
         reply: attempt.error.clone().or_else(|| attempt.reply.as_ref().map(describe_reply)),
+        is_lost: acknowledged_us(attempt).is_some_and(|at| lost_us.contains(&at)),
     }
 }
 
@@ -158,7 +171,7 @@ mod tests {
     fn a_gap_is_shown_with_the_successes_that_bound_it() {
         let mut outcomes = vec![Outcome::Failed; 20];
         (outcomes[1], outcomes[18]) = (Outcome::Ok, Outcome::Ok);
-        let found = around(&history(&outcomes), 100_000, 2, |_| true);
+        let found = around(&history(&outcomes), (100_000, &[]), 2, |_| true);
         assert_eq!(names(&found), ["1", "8", "9", "10", "11", "18"]);
         assert_eq!(found.left_out, 12);
     }
@@ -166,9 +179,9 @@ mod tests {
     #[test]
     fn handles_both_ends_of_a_history() {
         for (at_us, expected) in [(0, vec!["0", "1"]), (u64::MAX, vec!["1", "2"])] {
-            assert_eq!(names(&around(&history(&[Outcome::Ok; 3]), at_us, 1, |_| true))[..1], expected[..1]);
+            assert_eq!(names(&around(&history(&[Outcome::Ok; 3]), (at_us, &[]), 1, |_| true))[..1], expected[..1]);
         }
-        assert_eq!(around(&history(&[]), 5, 3, |_| true), Operations::default());
+        assert_eq!(around(&history(&[]), (5, &[]), 3, |_| true), Operations::default());
     }
 
     #[test]

@@ -1,14 +1,17 @@
 //! Timeline data that reports overlay on one time axis.
 //!
 //! - [`mod@series`]: throughput, errors and latency of clients, second by second
+//! - [`Loss`]: when lost writes were acknowledged
 //! - [`mod@around`]: the operations around a point in time, formatted for reports
 //!
 //! These types are parts of events.
 
 mod around;
+mod loss;
 mod series;
 
 pub use around::{Operations, around};
+pub use loss::Loss;
 pub use series::{Series, series};
 
 use serde::{Deserialize, Serialize};

@@ -1,0 +1,48 @@
+//! What led to a failure, as far as observations show it. No verdict depends on it.
+
+use crate::check::Check;
+use crate::finding::Finding;
+use crate::manifests::field::Field;
+use crate::manifests::lines::Line;
+use serde::{Deserialize, Serialize};
+
+/// What is known of one broken check beyond its own finding.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Explanation {
+    pub check: Check,
+    /// Which writes were lost, in relation to the fault.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lost: Option<Finding>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub causes: Vec<Cause>,
+    /// The logs of the affected pods that are gone or have crashed, relative to the run's folder.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub logs: Vec<String>,
+}
+
+/// An observation that points to the cause of a failure.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Cause {
+    /// Absent if the finding of the check says it all, and only the field is added.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub finding: Option<Finding>,
+    /// What to look at in the manifests.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub field: Option<Field>,
+    /// Where that field is written.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub line: Option<Line>,
+}
+
+impl Cause {
+    pub fn new(finding: impl Into<Finding>, field: impl Into<Option<Field>>) -> Self {
+        Self { finding: Some(finding.into()), field: field.into(), line: None }
+    }
+
+    /// The field of a failure whose own finding names the cause.
+    pub fn at(field: Field) -> Self {
+        Self { finding: None, field: Some(field), line: None }
+    }
+}

@@ -1,0 +1,41 @@
+//! The address of one field of one object.
+
+use super::Manifest;
+use serde::{Deserialize, Serialize};
+use std::fmt;
+
+/// A field of an object in the manifests. It need not exist: its absence may be the cause.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Field {
+    pub kind: String,
+    pub namespace: String,
+    pub name: String,
+    /// Keys joined by dots, with the name or the index of a list's item in brackets: `containers[web].livenessProbe`. Outer keys
+    /// may be left out. Empty for the whole object.
+    pub path: String,
+    /// Its rendered value, which tells a patch from what it overrides. It is not recorded, since it may be secret.
+    #[serde(skip)]
+    pub value: Option<String>,
+}
+
+impl Field {
+    pub fn of(manifest: &Manifest, path: impl Into<String>) -> Self {
+        let [kind, namespace, name] = [manifest.kind(), manifest.namespace(), manifest.name()].map(str::to_owned);
+        Self { kind, namespace, name, path: path.into(), value: None }
+    }
+
+    /// Sets [`Self::value`], unless the value is a list, a map or null.
+    #[must_use]
+    pub fn with_value(self, value: &serde_json::Value) -> Self {
+        let of_other = || (value.is_number() || value.is_boolean()).then(|| value.to_string());
+        Self { value: value.as_str().map(str::to_owned).or_else(of_other), ..self }
+    }
+}
+
+impl fmt::Display for Field {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let separator = if self.path.is_empty() { "" } else { ", " };
+        write!(f, "{} {}{separator}{}", self.kind, self.name, self.path)
+    }
+}

@@ -1,0 +1,304 @@
+//! Finds the line on which an object, or one of its fields, is written. It reads text and parses no YAML, so that it works on the
+//! templates of charts too.
+
+use super::field::Field;
+use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
+use std::fmt;
+
+/// A line of a file.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Line {
+    /// Relative to the working directory of the run.
+    pub file: String,
+    /// Counted from 1.
+    pub number: usize,
+}
+
+impl fmt::Display for Line {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}", self.file, self.number)
+    }
+}
+
+/// A file from which manifests are rendered.
+#[derive(Debug, Clone, Default)]
+pub struct Source {
+    /// As shown to users.
+    pub file: String,
+    pub text: String,
+    /// The kinds and names of the objects that are known to come from it.
+    pub objects: Vec<[String; 2]>,
+    /// Whether it is a kustomization or one of its patches.
+    pub has_patches: bool,
+}
+
+/// A line with its number, counted from 1.
+type Numbered<'a> = (usize, &'a str);
+
+/// How the name in a document fits that of a rendered object.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Fit {
+    Template,
+    /// It lacks a prefix or a suffix, and has this many letters.
+    Part(usize),
+    Exact,
+}
+
+/// A YAML document that may be that of an object.
+struct Document<'a> {
+    lines: Vec<Numbered<'a>>,
+    /// The number of the line with its name.
+    named_on: usize,
+    fit: Fit,
+    has_namespace: bool,
+}
+
+/// The 1-based line on which an object's document has its name. `None` for generated objects.
+///
+/// Among several documents of this kind, prefers the one that also has the namespace. If none has this exact name,
+/// picks one whose name lacks only a prefix or suffix, or is a template.
+pub fn line_of(text: &str, object: [&str; 3]) -> Option<usize> {
+    let best = documents(text, object).into_iter().max_by_key(|it| (it.fit, it.has_namespace, Reverse(it.named_on)));
+    best.map(|document| document.named_on)
+}
+
+/// The line of a field, or else that of the nearest key above it. `sources` has patches before what they patch. `None` if the
+/// object is in no source, or may be in several.
+pub fn locate(sources: &[Source], field: &Field) -> Option<Line> {
+    let candidates = candidates(sources, field);
+    let line = |source: &Source, number| Line { file: source.file.clone(), number };
+    let found = candidates.iter().map(|(source, document)| (*source, document, follow(document, field)));
+    let found: Vec<_> = found.collect();
+    if let Some((source, _, (number, _))) = found.iter().find(|(.., (_, is_whole))| *is_whole) {
+        return Some(line(source, *number));
+    }
+    let mut patches = sources.iter().filter(|source| source.has_patches);
+    let in_patch = patches.find_map(|source| Some(line(source, line_in_patch(&source.text, field)?)));
+    in_patch.or_else(|| found.last().map(|(source, _, (number, _))| line(source, *number)))
+}
+
+/// The documents that fit the field's object best.
+fn candidates<'a>(sources: &'a [Source], field: &Field) -> Vec<(&'a Source, Document<'a>)> {
+    let object = [field.kind.clone(), field.name.clone()];
+    let is_known = sources.iter().any(|source| source.objects.contains(&object));
+    let possible = sources.iter().filter(|source| !is_known || source.has_patches || source.objects.contains(&object));
+    let of = |source: &'a Source| {
+        documents(&source.text, [&field.kind, &field.name, &field.namespace]).into_iter().map(move |it| (source, it))
+    };
+    let mut all: Vec<(&Source, Document<'_>)> = possible.flat_map(of).collect();
+    let best = all.iter().map(|(_, document)| document.fit).max();
+    all.retain(|(_, document)| Some(document.fit) == best);
+    if all.iter().any(|(source, document)| !source.has_patches && document.has_namespace) {
+        all.retain(|(source, document)| source.has_patches || document.has_namespace);
+    }
+    let is_ambiguous = all.iter().filter(|(source, _)| !source.has_patches).count() > 1;
+    if is_ambiguous { vec![] } else { all }
+}
+
+fn documents<'a>(text: &'a str, [kind, name, namespace]: [&str; 3]) -> Vec<Document<'a>> {
+    let lines: Vec<Numbered<'a>> =
+        (1..).zip(text.lines()).filter(|(_, line)| !line.trim_start().starts_with('#')).collect();
+    // A more deeply indented `kind` belongs to a reference to another object.
+    let of_kind = lines.split(|(_, line)| line.starts_with("---")).filter(|document| {
+        let kinds = || document.iter().filter_map(|(_, line)| Some((indent(line), values(line, "kind").next()?)));
+        let least = kinds().map(|(indent, _)| indent).min();
+        kinds().any(|(indent, value)| Some(indent) == least && value == kind)
+    });
+    let fit = |declared: &str| match declared {
+        "" => None,
+        _ if declared == name => Some(Fit::Exact),
+        _ if name.contains(declared) => Some(Fit::Part(declared.len())),
+        _ => (declared.contains("{{") || name.is_empty()).then_some(Fit::Template),
+    };
+    let document = |lines: &[Numbered<'a>]| {
+        let (named_on, declared) = own_name(lines)?;
+        let has_namespace = lines.iter().any(|(_, line)| values(line, "namespace").next() == Some(namespace));
+        Some(Document { lines: lines.to_vec(), named_on, fit: fit(declared)?, has_namespace })
+    };
+    of_kind.filter_map(document).collect()
+}
+
+/// The least indented name from the outermost `metadata` on. Others are those of labels, containers or referenced objects.
+fn own_name<'a>(lines: &[Numbered<'a>]) -> Option<Numbered<'a>> {
+    let has_metadata = |at: &usize| values(lines[*at].1, "metadata").next().is_some();
+    let start = (0..lines.len()).filter(has_metadata).min_by_key(|at| indent(lines[*at].1))?;
+    let names =
+        lines[start..].iter().filter_map(|(number, line)| Some((indent(line), *number, values(line, "name").next()?)));
+    names.min().map(|(_, number, name)| (number, name))
+}
+
+/// The deepest line of the field's path, and whether that is the field itself with its rendered value.
+fn follow(document: &Document<'_>, field: &Field) -> (usize, bool) {
+    let (lines, mut at, mut number, mut is_whole) = (&document.lines, 0, document.named_on, false);
+    let mut last_key = "";
+    for step in field.path.split('.').filter(|step| !step.is_empty()) {
+        let (key, item) = step.split_once('[').map_or((step, None), |(key, item)| (key, item.strip_suffix(']')));
+        let with_key = |at: &usize| values(lines[*at].1, key).next().is_some();
+        let found = (at..block_end(lines, at, number == document.named_on))
+            .filter(with_key)
+            .min_by_key(|at| indent(lines[*at].1));
+        (is_whole, last_key) = (found.is_some(), key);
+        let Some(found) = found else { continue };
+        at = item.and_then(|name| item_named(lines, found, name)).unwrap_or(found);
+        number = lines[at].0;
+    }
+    let written: Vec<&str> = values(lines[at].1, last_key).collect();
+    let is_as_rendered =
+        |value: &String| written.iter().any(|it| it.is_empty() || it.contains("{{") || value.starts_with(it));
+    match field.value.as_ref().is_none_or(is_as_rendered) {
+        true => (number, is_whole),
+        false => (number, false),
+    }
+}
+
+/// The index after the lines that belong to the key or the list item at `start`; that of the whole document if `is_all`.
+fn block_end(lines: &[Numbered<'_>], start: usize, is_all: bool) -> usize {
+    let (own, is_item) = (indent(lines[start].1), lines[start].1.trim_start().starts_with('-'));
+    let ends = |line: &str| {
+        let text = line.trim_start();
+        // The items of a list may be indented like its key.
+        let is_below = indent(line) > own || (indent(line) == own && !is_item && text.starts_with('-'));
+        !is_all && !is_below && !text.is_empty() && !text.starts_with("{{")
+    };
+    (start + 1..lines.len()).find(|at| ends(lines[*at].1)).unwrap_or(lines.len())
+}
+
+/// The index of the line on which the item of this name begins, in the list whose key is at `list`.
+fn item_named(lines: &[Numbered<'_>], list: usize, name: &str) -> Option<usize> {
+    let with_name =
+        (list..block_end(lines, list, false)).filter(|at| values(lines[*at].1, "name").any(|it| it == name));
+    let named = with_name.min_by_key(|at| indent(lines[*at].1))?;
+    let begins = |at: &usize| {
+        lines[*at].1.trim_start().starts_with('-') && (*at == named || indent(lines[*at].1) < indent(lines[named].1))
+    };
+    (list + 1..=named).rfind(begins).or(Some(list))
+}
+
+/// The line of an inline or JSON patch that gives the field its rendered value.
+fn line_in_patch(text: &str, field: &Field) -> Option<usize> {
+    let (key, value) = (field.path.rsplit('.').next()?, field.value.as_ref()?);
+    let lines: Vec<&str> = text.lines().collect();
+    let has = |line: &str, key| values(line, key).any(|it| it == value);
+    let sets = |at: &usize| {
+        let is_its_path = values(lines[*at], "path").any(|path| path.rsplit('/').next() == Some(key));
+        has(lines[*at], key) || (is_its_path && lines[*at..].iter().take(2).any(|line| has(line, "value")))
+    };
+    (0..lines.len()).find(sets).map(|at| at + 1)
+}
+
+fn indent(line: &str) -> usize {
+    line.len() - line.trim_start().len()
+}
+
+/// The first word after each occurrence of the key on a line. In JSON, keys are quoted.
+fn values<'a>(line: &'a str, key: &str) -> impl Iterator<Item = &'a str> {
+    let found = line.match_indices(key).filter_map(|(at, _)| {
+        let rest = &line[at + key.len()..];
+        let is_whole = !line[..at].ends_with(|letter: char| letter.is_alphanumeric() || letter == '/');
+        let after =
+            rest.strip_prefix(['"', '\'']).unwrap_or(rest).trim_start().strip_prefix(':').filter(|_| is_whole)?;
+        after.trim().trim_matches(['"', '\'']).split([',', '}', ' ', '"', '\'']).next()
+    });
+    found.collect::<Vec<&str>>().into_iter()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_object_is_found_by_its_kind_and_name() {
+        let text = "# both\nkind: Service\nmetadata:\n  name: web\n---\nmetadata:\n  name: web\nkind: Deployment\n---\n{kind: Secret, metadata: {name: web}}\n";
+        for (kind, line) in [("Service", Some(4)), ("Deployment", Some(7)), ("Secret", Some(10)), ("Pod", None)] {
+            assert_eq!(line_of(text, [kind, "web", "default"]), line, "{kind}");
+        }
+        let text =
+            "kind: Pod\nmetadata: {name: web, namespace: a}\n---\nkind: Pod\nmetadata: {name: web, namespace: b}\n";
+        assert_eq!(line_of(text, ["Pod", "web", "b"]), Some(5));
+    }
+
+    #[test]
+    fn an_object_in_json_is_found() {
+        let scaler = "{\n  \"kind\": \"HorizontalPodAutoscaler\",\n  \"metadata\": {\n    \"name\": \"web\"\n  },\n  \"spec\": {\"scaleTargetRef\": {\n    \"kind\": \"Deployment\", \"name\": \"web\"\n  }}\n}\n";
+        let deployment = "{\n  \"kind\": \"Deployment\",\n  \"metadata\": {\n    \"name\": \"web\"\n  }\n}\n";
+        let text = format!("{scaler}---\n{deployment}---\n{{\"kind\":\"Secret\",\"metadata\":{{\"name\":\"web\"}}}}\n");
+        for (kind, line) in [("HorizontalPodAutoscaler", 4), ("Deployment", 14), ("Secret", 18)] {
+            assert_eq!(line_of(&text, [kind, "web", "default"]), Some(line), "{kind}");
+        }
+    }
+
+    #[test]
+    fn an_object_with_a_prefixed_or_templated_name_is_found() {
+        let text = "kind: Pod\nmetadata:\n  name: db\n---\nkind: Pod\nmetadata:\n  name: web\n";
+        assert_eq!(line_of(text, ["Pod", "live-web-v1", "default"]), Some(7));
+        let text = "# pods\n---\nkind: Pod\nmetadata:\n  name: {{ .Release.Name }}-web\n";
+        assert_eq!(line_of(text, ["Pod", "shop-web", "default"]), Some(5));
+    }
+
+    const WEB: &str = "\
+kind: Deployment
+metadata:
+  name: web
+spec:
+  replicas: 2
+  template:
+    spec:
+      containers:
+      - livenessProbe: {tcpSocket: {port: 80}}
+        name: proxy
+      - env:
+        - name: proxy
+        livenessProbe:
+          periodSeconds: 1
+        name: app
+        volumeMounts: [{name: data, mountPath: /var/lib}]
+";
+
+    fn source(file: &str, text: &str) -> Source {
+        Source { file: file.to_owned(), text: text.to_owned(), objects: vec![], has_patches: file.starts_with("patch") }
+    }
+
+    fn located(sources: &[Source], name: &str, path: &str, value: Option<&str>) -> String {
+        let [kind, namespace, name, path] = ["Deployment", "shop", name, path].map(str::to_owned);
+        let field = Field { kind, namespace, name, path, value: value.map(str::to_owned) };
+        locate(sources, &field).map(|line| line.to_string()).unwrap_or_default()
+    }
+
+    #[test]
+    fn a_field_is_found_in_its_own_container_or_else_the_key_above_it() {
+        for (path, line) in [
+            ("", 3),
+            ("spec.replicas", 5),
+            ("spec.strategy", 4),
+            ("containers[proxy].livenessProbe", 9),
+            ("containers[app].livenessProbe", 13),
+            ("containers[app].volumeMounts[data].mountPath", 16),
+            ("containers[proxy].volumeMounts", 9),
+            ("containers[app].lifecycle.preStop", 11),
+        ] {
+            assert_eq!(located(&[source("web", WEB)], "live-web", path, None), format!("web:{line}"), "{path}");
+        }
+    }
+
+    #[test]
+    fn a_patched_field_is_found_in_its_patch() {
+        let merged = "kind: Deployment\nmetadata: {name: web}\nspec:\n  replicas: 1\n";
+        let json = "patches:\n- target: {kind: Deployment}\n  patch: |\n    - path: /spec/replicas\n      value: 1\n";
+        for patch in [merged, json] {
+            let sources = [source("patch", patch), source("web", WEB)];
+            assert_eq!(located(&sources, "web", "spec.replicas", Some("1")), "patch:4");
+            assert_eq!(located(&sources, "web", "containers[app].livenessProbe", None), "web:13");
+        }
+    }
+
+    #[test]
+    fn an_object_that_may_come_from_several_templates_has_a_line_only_if_its_own_is_known() {
+        let template = WEB.replace("name: web", "name: {{ .Release.Name }}");
+        let mut sources = [source("a", &template), source("b", &template)];
+        assert_eq!(located(&sources, "shop", "spec.replicas", None), "");
+        sources[1].objects.push(["Deployment", "shop"].map(str::to_owned));
+        assert_eq!(located(&sources, "shop", "spec.replicas", None), "b:5");
+    }
+}

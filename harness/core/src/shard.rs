@@ -1,0 +1,146 @@
+//! Shards: the parts of one run or audit that separate machines execute.
+
+use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::str::FromStr;
+use std::time::Duration;
+
+/// The most shards of one run.
+const MOST: usize = 1000;
+
+/// One of several shards, written `2/4`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Shard {
+    /// Counted from 1.
+    pub number: usize,
+    pub of: usize,
+}
+
+impl Shard {
+    /// This shard's items, in their order. Every shard computes the same split: the longest item that is left goes to the shard
+    /// with the least work so far.
+    pub fn select<T>(self, items: Vec<T>, expected: impl Fn(&T) -> Duration) -> Vec<T> {
+        let mut longest_first: Vec<(Reverse<Duration>, usize)> =
+            items.iter().map(expected).map(Reverse).zip(0..).collect();
+        longest_first.sort();
+        let (mut loads, mut own) = (vec![Duration::ZERO; self.of], BTreeSet::new());
+        for (Reverse(time), item) in longest_first {
+            let least = (0..self.of).min_by_key(|shard| loads[*shard]).unwrap_or(0);
+            loads[least] += time;
+            own.extend((least + 1 == self.number).then_some(item));
+        }
+        items.into_iter().zip(0..).filter(|(_, at)| own.contains(at)).map(|(item, _)| item).collect()
+    }
+}
+
+impl FromStr for Shard {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let parse = || {
+            let (number, of) = text.split_once('/')?;
+            Some(Self { number: number.parse().ok()?, of: of.parse().ok()? })
+        };
+        let shard = parse().filter(|it| (1..=it.of).contains(&it.number) && it.of <= MOST);
+        shard.ok_or_else(|| format!("expected I/N, such as 2/4, with I from 1 to N and N at most {MOST}"))
+    }
+}
+
+impl fmt::Display for Shard {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.number, self.of)
+    }
+}
+
+/// What a shard of a run records about the whole.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Whole {
+    pub shard: Shard,
+    /// The scenarios of all shards.
+    pub scenarios: Vec<String>,
+    /// The command of the whole run, with `--seed` only if that was given.
+    pub command: String,
+    /// Whether the run passes if every scenario is skipped.
+    pub allow_empty: bool,
+    /// Whether a chart was rendered, which may give other Secrets each time.
+    pub has_chart: bool,
+}
+
+/// What a shard was given, by name. A shard may lack an entry, such as the images if it has started no cluster.
+pub type Inputs = BTreeMap<String, String>;
+
+/// Checks that these are all the shards of one whole. Each comes with its folder, for messages.
+///
+/// # Errors
+/// Which inputs differ, or which shards are missing or there twice.
+pub fn check_complete(shards: &[(String, Shard, Inputs)]) -> Result<(), String> {
+    let Some((first_folder, first, _)) = shards.first() else { return Err("there is no shard".to_owned()) };
+    let mut known: BTreeMap<&String, (&String, &String)> = BTreeMap::new();
+    for (at, (folder, shard, inputs)) in shards.iter().enumerate() {
+        if shard.of != first.of {
+            return Err(format!("{first_folder} is shard {first}, but {folder} is shard {shard}"));
+        }
+        if let Some((other, ..)) = shards[..at].iter().find(|(_, other, _)| other == shard) {
+            return Err(format!("shard {shard} is there twice: {other} and {folder}"));
+        }
+        for (name, value) in inputs {
+            let (other_folder, other) = *known.entry(name).or_insert((folder, value));
+            if other != value {
+                return Err(format!("the shards differ in {name}: {other} in {other_folder}, and {value} in {folder}"));
+            }
+        }
+    }
+    let missing = (1..=first.of).filter(|number| shards.iter().all(|(_, shard, _)| shard.number != *number));
+    let missing: Vec<String> = missing.map(|number| Shard { number, ..*first }.to_string()).collect();
+    match missing.len() {
+        0 => Ok(()),
+        1 => Err(format!("shard {} is missing", missing[0])),
+        _ => Err(format!("the shards {} are missing", crate::words::list(&missing))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_item_is_in_one_shard_and_the_times_are_balanced() {
+        let part =
+            |text: &str| text.parse::<Shard>().unwrap().select(vec![1, 9, 2, 0, 3, 4], |it| Duration::from_secs(*it));
+        assert_eq!([part("1/2"), part("2/2")], [vec![1, 9], vec![2, 0, 3, 4]]);
+        assert_eq!((part("1/1").len(), part("9/9").len()), (6, 0));
+    }
+
+    #[test]
+    fn a_shard_is_a_number_up_to_the_count() {
+        for text in ["0/2", "3/2", "1/0", "2", "a/b", "1/2/3", "-1/2", "1/1001", ""] {
+            assert!(text.parse::<Shard>().is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn shards_must_be_complete_and_have_the_same_inputs() {
+        let check = |shards: &[(&str, Option<&str>)]| {
+            let shard = |((shard, image), folder): (&(&str, Option<&str>), char)| {
+                (
+                    folder.to_string(),
+                    shard.parse().unwrap(),
+                    image.map(|it| ("the image".into(), it.into())).into_iter().collect(),
+                )
+            };
+            check_complete(&shards.iter().zip('a'..).map(shard).collect::<Vec<_>>()).err().unwrap_or_default()
+        };
+        assert_eq!(check(&[("2/2", None), ("1/2", Some("x"))]), "");
+        assert_eq!(check(&[("2/2", None)]), "shard 1/2 is missing");
+        assert_eq!(check(&[("1/2", None), ("1/2", None)]), "shard 1/2 is there twice: a and b");
+        assert_eq!(check(&[("1/2", None), ("2/3", None)]), "a is shard 1/2, but b is shard 2/3");
+        assert_eq!(
+            check(&[("1/3", None), ("2/3", Some("x")), ("3/3", Some("y"))]),
+            "the shards differ in the image: x in b, and y in c"
+        );
+    }
+}
