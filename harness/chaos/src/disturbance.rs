@@ -37,6 +37,11 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
         false
     }
 
+    /// Whether the pod's logs may be lost with the disturbance, without a termination during which they could be saved.
+    fn may_lose_logs(&self, _pod: &Pod) -> bool {
+        false
+    }
+
     /// Whether the disturbance itself may terminate the pod's containers. True for disturbances without a specific target.
     fn may_end(&self, _pod: &Pod) -> bool {
         true

@@ -351,6 +351,10 @@ impl Disturbance for NodesDown {
         all.into_iter().collect()
     }
 
+    fn may_lose_logs(&self, pod: &Pod) -> bool {
+        self.may_end(pod)
+    }
+
     fn may_end(&self, pod: &Pod) -> bool {
         let node = pod.spec.as_ref().and_then(|spec| spec.node_name.as_ref());
         node.is_none_or(|node| self.nodes.contains(node))

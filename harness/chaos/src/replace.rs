@@ -241,6 +241,10 @@ impl Disturbance for PodsForceDeleted {
         Ok(())
     }
 
+    fn may_lose_logs(&self, pod: &Pod) -> bool {
+        self.may_end(pod)
+    }
+
     fn may_end(&self, pod: &Pod) -> bool {
         self.pods.contains(&pod.name_any())
     }

@@ -9,7 +9,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Status, StatusCause};
 use kube::api::{AttachParams, LogParams};
 use kube::{Api, Client};
 use std::time::Duration;
-use tokio::io::AsyncReadExt;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// The output and exit code of a command in a pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -50,7 +50,7 @@ pub async fn exec(
     command: &[&str],
     deadline: Duration,
 ) -> Result<Output, Error> {
-    let once = async { run(access, place, command).await.map_err(Interrupted::why) };
+    let once = async { run(access, place, command, None).await.map_err(Interrupted::why) };
     within(deadline, place, command, once).await
 }
 
@@ -64,8 +64,26 @@ pub async fn ask(
     command: &[&str],
     deadline: Duration,
 ) -> Result<Output, Error> {
-    let asking = retry::over_broken_streams(&access.retry_stats, || run(access, place, command));
+    let asking = retry::over_broken_streams(&access.retry_stats, || run(access, place, command, None));
     within(deadline, place, command, asking).await
+}
+
+/// As [`exec`], with a secret in a variable of the command. The secret is sent as input, which no audit log or list of processes
+/// shows. The container needs a shell.
+///
+/// # Errors
+/// As [`exec`].
+pub async fn exec_with_secret(
+    access: &Access,
+    place: ContainerRef<'_>,
+    command: &[&str],
+    (variable, secret): (&str, &str),
+    deadline: Duration,
+) -> Result<Output, Error> {
+    let script = format!(r#"IFS= read -r {variable} && export {variable} && exec "$@""#);
+    let (wrapped, input) = ([&["sh", "-c", &script, "sh"], command].concat(), format!("{secret}\n"));
+    let once = async { run(access, place, &wrapped, Some(&input)).await.map_err(Interrupted::why) };
+    within(deadline, place, command, once).await
 }
 
 async fn within(
@@ -90,11 +108,22 @@ fn first_line(command: &[&str]) -> String {
     command.split_once('\n').map_or_else(|| command.clone(), |(first, _)| format!("{} …", first.trim_end()))
 }
 
-async fn run(access: &Access, place: ContainerRef<'_>, command: &[&str]) -> Result<Output, Interrupted> {
+async fn run(
+    access: &Access,
+    place: ContainerRef<'_>,
+    command: &[&str],
+    input: Option<&str>,
+) -> Result<Output, Interrupted> {
     let pods: Api<Pod> = Api::namespaced(access.client.clone(), place.namespace);
-    let parameters = AttachParams::default().container(place.container).stdin(false).stdout(true).stderr(true);
+    let parameters =
+        AttachParams::default().container(place.container).stdin(input.is_some()).stdout(true).stderr(true);
     let process = pods.exec(place.pod, command.iter().copied(), &parameters).await;
     let mut process = process.map_err(|error| Interrupted::not_begun(&error))?;
+    // It stays open to the end: older API servers close the whole stream with it.
+    let mut stdin = process.stdin();
+    if let Some((stdin, input)) = stdin.as_mut().zip(input) {
+        stdin.write_all(input.as_bytes()).await.map_err(|error| Interrupted::StreamBroke(error.to_string()))?;
+    }
     let (mut stdout, mut stderr) = (Vec::new(), Vec::new());
     let (out, err) = (process.stdout(), process.stderr());
     let status = process.take_status();

@@ -147,7 +147,7 @@ fn is_of_a_budget(status: &kube::core::Status) -> bool {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Emptied {
     Empty(Drained),
-    /// The drain timed out: the remaining pods, and why their eviction was refused.
+    /// The drain timed out or was given up: the remaining pods, and why their eviction was refused.
     Late {
         left: String,
     },
@@ -163,7 +163,7 @@ pub struct Drained {
 }
 
 /// Evicts every pod from a node that is cordoned, and waits until they are gone. Pods of DaemonSets and mirrors of static
-/// pods stay, as with `kubectl drain --ignore-daemonsets`.
+/// pods stay, as with `kubectl drain --ignore-daemonsets`. After a refused eviction it gives up if the drain `is_hopeless`.
 ///
 /// # Errors
 /// The API server failed or stayed overloaded, so the result says nothing about the node.
@@ -172,6 +172,7 @@ pub async fn empty(
     view: &View,
     node: &str,
     deadline: Duration,
+    is_hopeless: impl Fn(&Snapshot) -> bool + Sync,
     progress: &dyn Progress,
 ) -> Result<Emptied, Error> {
     let (mut drained, mut busy) = (Drained::default(), None);
@@ -185,12 +186,15 @@ pub async fn empty(
             changes.mark_unchanged();
             let left = left_on(&view.snapshot().pods, node);
             if left.is_empty() {
-                return Ok(());
+                return Ok(None);
             }
             let refused = evict_all(access, &left, &mut granted, &mut drained, progress).await?;
             busy = refused.busy;
             let refused = refused.by_budgets;
             waiting.seen(&describe(&left, &refused));
+            if !refused.is_empty() && is_hopeless(&view.snapshot()) {
+                return Ok(Some(describe(&left, &refused)));
+            }
             let again = match busy {
                 Some(again) => again,
                 None if refused.is_empty() => deadline,
@@ -200,7 +204,8 @@ pub async fn empty(
         }
     };
     match tokio::time::timeout_at(until, work).await {
-        Ok(Ok(())) => Ok(Emptied::Empty(drained)),
+        Ok(Ok(None)) => Ok(Emptied::Empty(drained)),
+        Ok(Ok(Some(left))) => Ok(Emptied::Late { left }),
         Ok(Err(error)) => Err(error),
         Err(_) if busy.is_some() => Err(Error::harness(format!(
             "the API server was too busy to evict all pods from {node} within {}",

@@ -11,19 +11,25 @@ use kube::ResourceExt;
 use std::path::Path;
 
 /// Writes the last `room` bytes of the log of each of the pod's containers, and returns the bytes written. If a log
-/// cannot be read, the error is written instead.
+/// cannot be read and has not been saved before, the error is written instead. A log never replaces a longer one: that of a pod
+/// which is going may already be empty, or be its successor's.
 pub async fn keep_logs(access: &Access, pod: &Pod, folder: &Path, redactor: &Redactor, room: usize) -> usize {
     let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
     let mut taken = 0;
     for container in logs::started(pod) {
         let place = ContainerRef { namespace: &namespace, pod: &name, container: &container };
+        let file = folder.join(file_name(pod, &container));
         let text = match exec::logs(access, place, false, None).await {
             Ok(text) => text,
+            Err(_) if file.exists() => continue,
             Err(why) => format!("no log of {place}: {why}\n"),
         };
         let text = redactor.text(&text);
         let kept = cut(&text, room, Keep::End);
-        let file = folder.join(file_name(pod, &container));
+        if file.metadata().is_ok_and(|saved| saved.len() > kept.len() as u64) {
+            continue;
+        }
+
         let written = std::fs::create_dir_all(folder).and_then(|()| std::fs::write(&file, kept));
         match written {
             Ok(()) => taken += kept.len(),
@@ -31,6 +37,14 @@ pub async fn keep_logs(access: &Access, pod: &Pod, folder: &Path, redactor: &Red
         }
     }
     taken
+}
+
+/// Removes what [`keep_logs`] has saved of a pod that has stayed after all.
+pub fn discard_logs(pod: &Pod, folder: &Path) {
+    for container in logs::started(pod) {
+        // Most pods have no such file.
+        let _ = std::fs::remove_file(folder.join(file_name(pod, &container)));
+    }
 }
 
 /// Includes part of the uid, since a StatefulSet's pod has the same name as its predecessor.

@@ -22,7 +22,7 @@ mod sink;
 mod stores;
 mod versions;
 
-pub use deleted_pod_logs::keep_logs;
+pub use deleted_pod_logs::{discard_logs, keep_logs};
 pub use sink::{Bounds, Collected, Missing};
 
 use crate::access::{Access, RUN_LABEL, error_message};

@@ -2,13 +2,14 @@
 
 use super::sink::{Keep, Sink};
 use super::{Scope, Task, not_running};
+use crate::access::error_message;
 use crate::exec::{self, ContainerRef};
 use crate::forward::{self, Port};
 use gauntlet_core::contract::store::{StatusQuery, Store};
 use gauntlet_core::contract::workload::{Workload, WorkloadKind};
 use gauntlet_core::manifests::selector;
-use k8s_openapi::api::core::v1::Pod;
-use kube::ResourceExt;
+use k8s_openapi::api::core::v1::{Pod, Secret};
+use kube::{Api, ResourceExt};
 use std::fmt::Write as _;
 use std::time::Duration;
 
@@ -65,6 +66,9 @@ impl Member<'_> {
                     break;
                 }
                 StatusQuery::Cli(words) => answer(words.join(" "), self.ask(words).await),
+                StatusQuery::Script(title, script) => {
+                    answer(title.to_owned(), self.run(&["sh", "-c", script], None).await)
+                }
                 StatusQuery::Http(path) => answer(path.to_owned(), self.get(path).await),
             }
         }
@@ -73,9 +77,30 @@ impl Member<'_> {
 
     async fn ask(&self, question: &[&str]) -> Result<String, String> {
         let command: Vec<&str> = self.store.cli.iter().map(String::as_str).chain(question.iter().copied()).collect();
-        let container = self.workload.main_container();
+        let password = self.password().await?;
+        self.run(&command, self.store.kind.password_variable.zip(password.as_deref())).await
+    }
+
+    /// The password that the contract names, if the store's `cli` reads one.
+    async fn password(&self) -> Result<Option<String>, String> {
+        let (Some(named), Some(_)) = (&self.store.password, self.store.kind.password_variable) else { return Ok(None) };
+        let api: Api<Secret> = Api::namespaced(self.scope.access().client.clone(), &self.workload.namespace.value);
+        let secret = api
+            .get(named.secret.as_str())
+            .await
+            .map_err(|error| format!("cannot read its password: {}", error_message(&error)))?;
+        let value = secret.data.and_then(|mut data| data.remove(named.key.as_str()));
+        Ok(value.map(|value| String::from_utf8_lossy(&value.0).into_owned()))
+    }
+
+    async fn run(&self, command: &[&str], password: Option<(&str, &str)>) -> Result<String, String> {
+        let (access, container) = (self.scope.access(), self.workload.main_container());
         let place = ContainerRef { namespace: &self.workload.namespace.value, pod: &self.pod, container };
-        match exec::exec(self.scope.access(), place, &command, ANSWERS_WITHIN).await {
+        let output = match password {
+            Some(password) => exec::exec_with_secret(access, place, command, password, ANSWERS_WITHIN).await,
+            None => exec::exec(access, place, command, ANSWERS_WITHIN).await,
+        };
+        match output {
             Ok(output) if output.success() => Ok(output.stdout),
             Ok(output) => Err(output.stderr.trim().to_owned()),
             Err(error) => Err(error.message),

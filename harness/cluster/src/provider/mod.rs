@@ -108,11 +108,11 @@ pub trait Provider: Send + Sync {
         Vec::new()
     }
 
-    /// How many clusters a run of the system uses at once; `requested` is what its user asked for.
+    /// How many clusters a run may use at once. Without a `requested` number, it uses only as many of them as this machine has room for.
     ///
     /// # Errors
     /// This provider cannot supply as many.
-    fn parallelism(&self, _system: &Contract, requested: Option<usize>) -> Result<usize, Error> {
+    fn parallelism(&self, requested: Option<usize>) -> Result<usize, Error> {
         Ok(requested.unwrap_or(1))
     }
 

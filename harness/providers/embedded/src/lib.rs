@@ -63,6 +63,9 @@ const MOST_AT_ONCE: usize = 8;
 /// each would be slower than its promises allow.
 const BUSY_PROCESSORS: usize = 2;
 
+/// Clusters that one CPU serves while their scenarios mostly wait.
+const WAITING_PER_PROCESSOR: usize = 4;
+
 /// How many clusters this machine can run concurrently. Without stores, clients only probe Services and scenarios
 /// mostly wait.
 pub fn clusters_at_once(with_stores: bool) -> usize {
@@ -154,8 +157,8 @@ impl Provider for Embedded {
         shortage.into_iter().chain(ignored::remark(objects)).collect()
     }
 
-    fn parallelism(&self, system: &Contract, requested: Option<usize>) -> Result<usize, Error> {
-        Ok(requested.unwrap_or_else(|| clusters_at_once(!system.stores.is_empty())))
+    fn parallelism(&self, requested: Option<usize>) -> Result<usize, Error> {
+        Ok(requested.unwrap_or_else(|| (clusters_at_once(false) * WAITING_PER_PROCESSOR).min(MOST_AT_ONCE)))
     }
 
     async fn versions(&self, system: &Contract) -> Result<BTreeMap<String, String>, Error> {

@@ -115,7 +115,7 @@ impl Provider for Kubeconfig {
     }
 
     /// Only one copy of a system's namespaces can exist.
-    fn parallelism(&self, _system: &Contract, requested: Option<usize>) -> Result<usize, Error> {
+    fn parallelism(&self, requested: Option<usize>) -> Result<usize, Error> {
         match requested {
             None | Some(1) => Ok(1),
             Some(_) => Err(Error::input("--parallel must be 1 with --cluster kubeconfig")),
