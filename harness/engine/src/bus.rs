@@ -24,6 +24,11 @@ pub struct Emitter {
 }
 
 impl Emitter {
+    /// An emitter whose events go nowhere.
+    pub(crate) fn muted() -> Self {
+        Self { sender: channel().0 }
+    }
+
     pub fn emit(&self, event: Event) {
         // The receiver is dropped only after `Bus::close`, when there is nothing left to report.
         let _ = self.sender.send(Message::Event(Box::new(Record::new(now_ms(), event))));
@@ -132,6 +137,30 @@ pub fn read(path: &Path) -> Result<Vec<Record>, Error> {
     let unreadable = |error: String| Error::input(format!("cannot read {}: {error}", path.display()));
     let text = std::fs::read_to_string(path).map_err(|error| unreadable(error.to_string()))?;
     event::parse(&text).map_err(unreadable)
+}
+
+/// Like [`read`], with only the events that say what was tested and how it ended, which is much faster.
+///
+/// # Errors
+/// As [`read`].
+pub fn read_outline(path: &Path) -> Result<Vec<Record>, Error> {
+    const EVENTS: [&str; 8] = [
+        "run-started",
+        "contents",
+        "deployment-digest",
+        "images",
+        "cluster-ready",
+        "scenario-finished",
+        "interrupted",
+        "run-finished",
+    ];
+    let unreadable = |error: String| Error::input(format!("cannot read {}: {error}", path.display()));
+    let text = std::fs::read_to_string(path).map_err(|error| unreadable(error.to_string()))?;
+    let is_other = |line: &str| {
+        let name = line.split_once(r#""event":""#).and_then(|(_, rest)| rest.split_once('"'));
+        name.is_some_and(|(name, _)| !EVENTS.contains(&name))
+    };
+    event::parse(&text.split_inclusive('\n').filter(|line| !is_other(line)).collect::<String>()).map_err(unreadable)
 }
 
 #[cfg(test)]

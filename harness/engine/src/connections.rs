@@ -58,29 +58,30 @@ impl Connections {
         read.map_err(|error| error.doing("cannot read the connections of pods"))
     }
 
-    /// Adds the calls of an undisturbed deployment to the graph.
-    pub async fn record(&self, has_failed: bool) {
+    /// Adds the calls of an undisturbed deployment to the graph, and returns them.
+    pub async fn record(&self, has_failed: bool) -> Vec<Edge> {
         let edges = self.edges().await;
         if has_failed {
             self.explain(&edges);
         }
-        self.add(edges);
+        self.add(edges.clone());
+        edges
     }
 
-    /// To be called before diagnostics are collected, which look up names from inside pods.
-    pub async fn after_scenario(&self, info: Info, has_failed: bool) {
+    /// Returns the calls that may explain a failure. To be called before diagnostics are collected, which look up names from inside pods.
+    pub async fn after_scenario(&self, info: Info, has_failed: bool) -> Vec<Edge> {
         // Gauntlet's probes from inside pods cannot be distinguished from the pods' own calls.
-        if info.needs.contains(&Capability::EnterPods) {
-            return;
+        if info.needs.contains(&Capability::EnterPods) || !(info.disturbs_nothing || has_failed) {
+            return vec![];
         }
         if info.disturbs_nothing {
-            self.record(has_failed).await;
-        } else if has_failed {
-            let mut edges = self.edges().await;
-            // Diagnostics may have been collected during a fault.
-            edges.retain(|edge| edge.to != Peer::dns());
-            self.explain(&edges);
+            return self.record(has_failed).await;
         }
+        let mut edges = self.edges().await;
+        // Diagnostics may have been collected during a fault.
+        edges.retain(|edge| edge.to != Peer::dns());
+        self.explain(&edges);
+        edges
     }
 
     /// Keeps what a scenario has caused from the next one.

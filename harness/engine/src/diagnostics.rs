@@ -9,6 +9,7 @@ use futures::future::BoxFuture;
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::diagnostics::{self, Bounds, Missing, Scope};
 use gauntlet_core::event::{Event, Stage};
+use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::{Error, Redactor};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -48,7 +49,7 @@ pub struct Collector {
     folder: PathBuf,
     bounds: Bounds,
     /// Files already reported in events.
-    reported: Arc<Mutex<BTreeSet<String>>>,
+    reported: Arc<Mutex<Vec<DiagnosticsFile>>>,
     versions: BTreeMap<String, String>,
 }
 
@@ -146,10 +147,28 @@ impl Collector {
         self.report(Path::new(FOLDER), None, problem.as_slice());
     }
 
+    /// The files that were collected below a folder, which is relative to the run's.
+    pub(crate) fn files(&self, folder: &Path) -> Vec<DiagnosticsFile> {
+        let reported = self.reported.lock().unwrap_or_else(PoisonError::into_inner);
+        reported.iter().filter(|file| Path::new(&file.path).starts_with(folder)).cloned().collect()
+    }
+
+    /// Removes what was collected below a folder, so that it can be collected anew.
+    pub(crate) fn discard(&self, folder: &Path) {
+        self.reported
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .retain(|file| !Path::new(&file.path).starts_with(folder));
+        // Nothing may have been collected.
+        let _ = std::fs::remove_dir_all(self.path(folder));
+    }
+
     fn report(&self, folder: &Path, scenario: Option<&str>, problems: &[Missing]) {
         let scenario = scenario.map(str::to_owned);
         let mut reported = self.reported.lock().unwrap_or_else(PoisonError::into_inner);
-        for file in excerpt::files(&self.folder, folder, &mut reported) {
+        let mut known = reported.iter().map(|file| file.path.clone()).collect();
+        for file in excerpt::files(&self.folder, folder, &mut known) {
+            reported.push(file.clone());
             self.emitter.emit(Event::DiagnosticsCollected { scenario: scenario.clone(), file });
         }
         for problem in by_reason(problems) {

@@ -3,15 +3,18 @@
 
 use crate::diagnostics::{Collector, Target};
 use crate::folder::Folder;
-use gauntlet_cluster::diagnostics::{Bounds, keep_logs};
+use gauntlet_cluster::diagnostics::{Bounds, discard_logs, keep_logs};
 use gauntlet_cluster::{Access, Cluster};
 use k8s_openapi::api::core::v1::Pod;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// The maximum time by which collecting diagnostics prolongs a fault.
 const DURING_A_FAULT: Duration = Duration::from_secs(20);
+
+const LOGS_WITHIN: Duration = Duration::from_secs(10);
 
 /// The folder for logs of pods deleted during the scenario.
 const DELETED_POD_LOGS: &str = "logs/gone";
@@ -108,8 +111,10 @@ impl DiagnosticsSession {
         self.collect(cluster, &self.folder.join(part), bounds).await;
     }
 
-    /// Collects diagnostics after the scenario. Returns the folder of all collections.
-    pub async fn afterwards(&self, cluster: &dyn Cluster) -> String {
+    /// Collects diagnostics after the scenario, which has left these `pods`. Returns the folder of all collections.
+    pub async fn afterwards(&self, cluster: &dyn Cluster, pods: &[Arc<Pod>]) -> String {
+        let gone = self.collector.path(&self.folder.join(DELETED_POD_LOGS));
+        pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none()).for_each(|pod| discard_logs(pod, &gone));
         self.collect(cluster, &self.folder, self.bounds(1)).await;
         self.folder.display().to_string()
     }
@@ -129,12 +134,14 @@ impl DiagnosticsSession {
         self.state().room.take(bytes);
     }
 
-    /// Saves the logs of a terminating pod.
+    /// Saves the logs of a pod that is about to go.
     pub async fn save_pod_logs(&self, access: &Access, pod: &Pod) {
         let folder = self.collector.path(&self.folder.join(DELETED_POD_LOGS));
         let room = self.bounds(8).file;
-        let taken = keep_logs(access, pod, &folder, self.collector.redactor(), room).await;
-        self.took(taken);
+        // A node that is down does not answer.
+        let taken =
+            tokio::time::timeout(LOGS_WITHIN, keep_logs(access, pod, &folder, self.collector.redactor(), room)).await;
+        self.took(taken.unwrap_or(0));
     }
 
     /// Removes the precautionary logs after a successful scenario. Returns the folder if a collection has already been

@@ -1,11 +1,14 @@
 //! Faults of a scenario: injected, observed, healed, each step proven and recorded.
 
-use crate::bus::now_us;
+use crate::bus::{now_ms, now_us};
 use crate::context::ScenarioContext;
+use futures::StreamExt;
+use gauntlet_chaos::disturbance::Disturbance;
 use gauntlet_chaos::{Fault, Injected};
 use gauntlet_core::event::{Event, Phase};
 use gauntlet_core::verdict::{Control, FaultId, FaultRecord};
 use gauntlet_core::{Error, Proof};
+use std::sync::Arc;
 use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 use tokio_util::sync::CancellationToken;
@@ -56,6 +59,7 @@ impl ScenarioContext {
     ) -> Result<Option<Observed<T>>, Error> {
         let has_api = !faults.iter().any(|fault| fault.disturbance().stops_control_plane());
         let tests = self.begin_tests(has_api).await?;
+        self.save_endangered_logs(faults.iter().map(Fault::disturbance).collect()).await;
         self.phase(Phase::Inject);
         let injected_us = now_us();
         let mut ongoing = Vec::new();
@@ -74,6 +78,7 @@ impl ScenarioContext {
         let observe = async { observe.await.inspect(|_| is_observed.cancel()) };
         let (seen, ()) = futures::future::try_join(Box::pin(observe), self.repeat_tests(tests, &is_observed)).await?;
         let observed_us = now_us();
+        self.pause_in(ongoing.iter().map(|fault| fault.index).collect()).await;
         self.phase(Phase::Heal);
         let mut first_healed_us = None;
         for fault in ongoing {
@@ -107,6 +112,27 @@ impl ScenarioContext {
         Ok(effect)
     }
 
+    /// Saves the logs that these faults may take with them.
+    async fn save_endangered_logs(&self, faults: Vec<Arc<dyn Disturbance>>) {
+        const AT_ONCE: usize = 8;
+        let snapshot = self.view().snapshot();
+        let mut saves = Vec::new();
+        for pod in self.workloads.iter().flat_map(|workload| workload.pods(&snapshot)) {
+            if faults.iter().any(|fault| fault.may_lose_logs(pod)) {
+                saves.push(self.diagnostics.save_pod_logs(self.access(), pod));
+            }
+        }
+        futures::stream::iter(saves).buffer_unordered(AT_ONCE).collect::<()>().await;
+    }
+
+    /// Pauses under the faults with these records, if that is asked for and something is broken.
+    async fn pause_in(&self, faults: Vec<usize>) {
+        let Some(pause) = &self.pause else { return };
+        let faults: Vec<String> =
+            self.observe(|seen| faults.iter().map(|at| seen.faults[*at].description.clone()).collect());
+        pause.take(&self.name, &faults, self.cluster(), &self.emitter).await;
+    }
+
     /// Judges the time without a fault. Pods that restart or are replaced from now on may have been disturbed.
     async fn end_undisturbed(&self) {
         self.check_undisturbed().await;
@@ -122,7 +148,9 @@ impl ScenarioContext {
         let (index, id) = self.observe(|observations| {
             let index = observations.faults.len();
             let id = FaultId::new(disturbance.kind(), index + 1);
-            observations.faults.push(FaultRecord::new(id.clone(), description.clone(), control));
+            observations
+                .faults
+                .push(FaultRecord { at_ms: now_ms(), ..FaultRecord::new(id.clone(), description.clone(), control) });
             (index, id)
         });
         self.emitter.emit(Event::FaultInjecting { scenario: scenario.clone(), fault: id.clone(), description });

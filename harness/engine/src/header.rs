@@ -6,14 +6,17 @@ use crate::rerun::RerunCommand;
 use crate::scenario::Scenario;
 use crate::system::System;
 use gauntlet_cluster::images;
+use gauntlet_core::contents::{Contents, object_digests};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::Promise;
 use gauntlet_core::contract::prerequisites::SecretValue;
 use gauntlet_core::contract::workload::{Image, ImageSource};
+use gauntlet_core::duration::micros;
 use gauntlet_core::event::{Promised, RunHeader};
 use gauntlet_core::expectation;
 use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::proposal::is_official;
+use gauntlet_core::supply::Supply;
 use gauntlet_core::{Contract, Redactor, pattern};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -21,6 +24,9 @@ use std::path::Path;
 
 /// The header of the run's first event.
 pub(crate) fn header(options: &Options) -> RunHeader {
+    // With `--until-fail` the number of repetitions is not known in advance.
+    let planned = || options.scenarios.iter().filter(|it| !options.until_fail || it.repetition == 1);
+    let expected_ms = |it: &Planned| Some((it.name(), micros(it.expected(&options.system)?) / 1000));
     RunHeader {
         run: options.run.clone(),
         seed: options.seed,
@@ -29,20 +35,33 @@ pub(crate) fn header(options: &Options) -> RunHeader {
         mutant: options.system.mutant.as_deref().map(mutant),
         provider: options.provider.name().to_owned(),
         versions: options.versions.clone(),
-        // With `--until-fail` the number of repetitions is not known in advance.
-        scenarios: options
-            .scenarios
-            .iter()
-            .filter(|p| !options.until_fail || p.repetition == 1)
-            .map(Planned::name)
-            .collect(),
+        scenarios: planned().map(Planned::name).collect(),
+        expected_ms: planned().filter_map(expected_ms).collect(),
+        part_of: options.part_of.clone(),
+        commit: options.system.commit.clone(),
         rerun: options.rerun.run(options.seed),
+        options: options.rerun.command.clone(),
         document: options.system.contract.document_url.as_ref().map(|url| url.value.clone()),
         promises: promised(&options.system, &options.known_scenarios),
         stand_ins: stand_ins(&options.system.contract, options.system.known_objects()),
         has_real_programs: ran_own_programs(&options.system.contract, options.system.known_objects()),
         accepted: options.system.accepted.to_vec(),
         remarks: options.system.remarks.clone(),
+    }
+}
+
+/// What is deployed of these rendered objects. The system must have its supplies.
+pub(crate) fn contents(options: &Options, objects: &[Value]) -> Contents {
+    let system = &options.system;
+    let is_real = |name: &&str| match system.supplies.get(*name) {
+        Some(supply) => matches!(supply, Supply::Real { .. }),
+        None => options.provider.pulls_images() && !images::has_stand_in(name, &system.contract.images),
+    };
+    let names = || objects.iter().flat_map(images::names);
+    Contents {
+        objects: object_digests(objects),
+        containers: names().count(),
+        real_containers: names().filter(is_real).count(),
     }
 }
 

@@ -20,6 +20,8 @@
 //! - [`listing`]: the files of a system, by digest
 //! - [`header`]: the run header
 //! - [`worker`]: scenarios one after the other on clusters; `replicas`: whether one has room for the next
+//! - `queue`: which scenario runs next; `capacity`: how many clusters the machine has room for
+//! - [`failure`]: what is known when a scenario has failed; `pause`: stopping at a failure
 //! - [`recorder`]: records pod changes and Kubernetes Events while a scenario runs
 //! - [`mod@run`]: the top-level run
 //! - [`clean`]: healing what dead runs left
@@ -31,6 +33,7 @@
 //! - `shared`: what the workers of a run share
 
 pub mod bus;
+mod capacity;
 pub mod clean;
 mod connections;
 mod containers;
@@ -39,18 +42,21 @@ pub mod diagnostics;
 mod diagnostics_session;
 mod excerpt;
 pub mod experiment;
+pub mod failure;
 pub mod folder;
 mod header;
 pub mod histories;
 pub mod invented;
 mod killed;
-mod listing;
+pub mod listing;
 mod options;
 mod outside;
 mod overload;
+mod pause;
 pub mod phases;
 mod placement;
 pub mod plan;
+mod queue;
 mod recorder;
 pub mod release;
 mod replicas;
@@ -71,7 +77,7 @@ pub mod worker;
 
 pub use context::ScenarioContext;
 pub use header::redactor;
-pub use options::Options;
+pub use options::{OnFailure, Options, Schedule};
 pub use rerun::RerunCommand;
 pub use run::run;
 pub use scenario::{Plan, Scenario, any_of};

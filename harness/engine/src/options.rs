@@ -1,6 +1,7 @@
 //! The configuration of a run.
 
 use crate::diagnostics;
+use crate::failure::Explain;
 use crate::folder::Folder;
 use crate::plan::Planned;
 use crate::rerun::RerunCommand;
@@ -11,8 +12,9 @@ use gauntlet_cluster::Provider;
 use gauntlet_cluster::validation::Validator;
 use gauntlet_core::baseline::Baseline;
 use gauntlet_core::digest::Expected;
+use gauntlet_core::shard::Whole;
 use gauntlet_core::{Redactor, RunId, Seed};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -27,15 +29,18 @@ pub struct Options {
     /// All scenarios, also those that are not selected: reports name the ones that a promise lacks.
     pub known_scenarios: Vec<&'static dyn Scenario>,
     pub confirm_stores: ConfirmStores,
+    pub explain: Explain,
     pub seed: Seed,
-    /// Number of clusters that run concurrently.
-    pub parallel: usize,
+    pub schedule: Schedule,
+    /// Set if `scenarios` are one shard of a run.
+    pub part_of: Option<Whole>,
     /// Number of worker nodes per cluster.
     pub workers: Option<u8>,
     /// Which clusters are retained after the run.
     pub keep: Keep,
     /// Start no further scenario after one has failed or was inconclusive.
     pub until_fail: bool,
+    pub on_failure: OnFailure,
     /// Smoke test: scenarios run only their most important part.
     pub is_smoke_test: bool,
     /// Exit successfully even if every scenario was skipped.
@@ -54,4 +59,25 @@ pub struct Options {
     pub diagnostics: diagnostics::DiagnosticsOptions,
     /// The baseline that metrics are compared with at the end of the run.
     pub baseline: Option<Baseline>,
+}
+
+/// How many scenarios run at once, and in which order. By default one at a time, as they are planned.
+#[derive(Debug, Clone, Default)]
+pub struct Schedule {
+    /// The number of clusters that run concurrently.
+    pub parallel: usize,
+    /// Whether fewer run while this machine has no room for them.
+    pub adapts: bool,
+    /// Groups of scenarios, by name, that run before the others.
+    pub first: Vec<BTreeSet<String>>,
+}
+
+/// What a run does once a scenario has failed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OnFailure {
+    Continue,
+    /// The scenarios that run are broken off, and the others skipped.
+    Stop,
+    /// It waits for the user, if possible before the fault is healed.
+    Pause,
 }

@@ -10,11 +10,16 @@ use gauntlet_core::verdict::{MissingCapability, SkipReason};
 use gauntlet_core::{Capability, Error, Finding, Seed, Selection, findings, suggest};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 findings! {
+    NoPreviousRelease = "no-previous-release" => "--from names no release to upgrade";
     NoContract = "no-contract" => "it checks promises of a contract; `gauntlet init` proposes one";
     OneWorkerNode = "one-worker-node" => "the cluster has one worker node, so its pods have no other to move to";
 }
+
+/// How long a cluster usually takes until the system is up on it.
+pub const USUAL_START: Duration = Duration::from_secs(30);
 
 /// One scenario of a run.
 #[derive(Clone, Copy)]
@@ -30,6 +35,28 @@ impl Planned {
     /// Unique within the run.
     pub fn name(&self) -> String {
         name_of(self.scenario.info().name, self.kubernetes, self.repetition)
+    }
+
+    /// Whether it has something to judge on the system.
+    ///
+    /// # Errors
+    /// The reason why it does not, with which it is skipped.
+    pub fn applies(&self, system: &System) -> Result<(), Finding> {
+        let is_for_it = !system.is_previous_implied || self.scenario.info().migrates;
+        if self.starts_from_previous_release() && !(system.previous.is_some() && is_for_it) {
+            return Err(NoPreviousRelease.into());
+        }
+        system.deployment().map_or(Ok(()), |deployment| applies(self.scenario, deployment))
+    }
+
+    /// How long it usually takes on the system, with the start of a cluster if it needs its own. `None` if it does not apply.
+    pub fn expected(&self, system: &System) -> Option<Duration> {
+        self.applies(system).ok()?;
+        let info = self.scenario.info();
+        let plans = system.deployment().and_then(|deployment| self.scenario.plan(deployment).ok());
+        let subjects = plans.map_or(1, |plans| plans.iter().filter(|plan| plan.obstacle().is_none()).count());
+        let start = if info.cluster == ClusterNeed::Shared { Duration::ZERO } else { USUAL_START };
+        Some(info.expected.0 * u32::try_from(subjects).unwrap_or(1) + start)
     }
 
     /// Whether it deploys the release that `--from` names first.

@@ -42,6 +42,7 @@ impl ScenarioContext {
         self.emitter.emit(Event::Checked { scenario: self.name.clone(), result: result.clone() });
         if result.is_broken() {
             self.diagnostics.suspect();
+            self.pause.iter().for_each(|pause| pause.set_due());
         }
         self.observe(|observations| observations.checks.push(result));
     }
@@ -97,7 +98,9 @@ impl ScenarioContext {
             Some((client.to_owned(), file.clone()))
         });
         let saved = SavedInput { histories: files.collect(), input };
-        if let Err(error) = histories::save_input(&self.folder, &saved, &self.redactor) {
+        if !self.is_preview
+            && let Err(error) = histories::save_input(&self.folder, &saved, &self.redactor)
+        {
             self.note(format!("cannot save the input for a recheck: {error}"));
         }
         checked.results.iter().for_each(|result| self.record(result.clone()));

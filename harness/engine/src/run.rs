@@ -1,9 +1,10 @@
 //! Executes one run, from rendering the overlay to the last event.
 
 use crate::bus::{Bus, Emitter};
+use crate::capacity::Capacity;
 use crate::diagnostics::Collector;
 use crate::folder::RunRecord;
-use crate::header::header;
+use crate::header::{contents, header};
 use crate::listing;
 use crate::options::Options;
 use crate::plan;
@@ -180,6 +181,9 @@ async fn execute(
     options.system = options.system.with_containers(&objects).with_namespaces(&objects);
     options.system.supplies = used_supplies(&supplied, &options.system, &objects);
     options.redactor.learn(objects.iter().chain(&options.system.left_out));
+    if setup_error.is_none() {
+        emitter.emit(Event::Contents(contents(&options, &rendered)));
+    }
     let (run, folder, bounds) = (options.run.to_string(), options.folder.path().to_owned(), options.diagnostics.bounds);
     let collector =
         Collector::new(emitter.clone(), options.redactor.clone(), options.system.clone(), run, folder, bounds);
@@ -187,7 +191,7 @@ async fn execute(
     collector.system(&objects, listing.as_deref().unwrap_or_default());
     let deployment = options.system.deployment();
     let needs = deployment.map(|deployment| plan::needs(&options.scenarios, deployment)).unwrap_or_default();
-    let workers = options.parallel.clamp(1, options.scenarios.len().max(1));
+
     let (previous, setup_error) = match (&options.system.previous, setup_error) {
         (Some(previous), None) => match Release::before(previous, options.provider.as_ref(), &supplied).await {
             Ok(release) => (Some(Arc::new(release)), None),
@@ -204,6 +208,8 @@ async fn execute(
     let release = Release::new(options.system.clone(), objects);
     let release = Arc::new(if options.is_smoke_test { release.without_end_of_jobs() } else { release });
     let shared = Arc::new(Shared {
+        capacity: Capacity::new(&options.schedule),
+        stopped: CancellationToken::new(),
         options,
         origin,
         rendered,
@@ -219,15 +225,27 @@ async fn execute(
     if let Some(error) = setup_error {
         shared.give_up(GivenUp::Error(error));
     }
-    for (round, scenarios) in shared.options.scenarios.chunk_by(|a, b| a.kubernetes == b.kubernetes).enumerate() {
-        shared.begin(scenarios);
-        // The number of a worker is part of the ids of its clusters.
-        futures::future::join_all((1..=workers).map(|worker| worker::work(shared.clone(), round * workers + worker)))
-            .await;
-        worker::report_start_failure(&shared, None);
+    tokio::select! {
+    () = run_scenarios(&shared) => {}
+    () = shared.capacity.measure() => {}
     }
     let exit = shared.exit();
     shared.options.baseline.as_ref().map_or(exit, |baseline| shared.compare_with_baseline(baseline, exit))
+}
+
+/// Runs the scenarios of each version of Kubernetes in turn.
+async fn run_scenarios(shared: &Shared) {
+    let mut first = 0;
+    for scenarios in shared.options.scenarios.chunk_by(|a, b| a.kubernetes == b.kubernetes) {
+        shared.begin(first..first + scenarios.len());
+        first += scenarios.len();
+        let workers = 0..shared.options.schedule.parallel.clamp(1, scenarios.len());
+        futures::future::join_all(workers.map(|number| Box::pin(worker::work(shared, number == 0)))).await;
+        if shared.queue_postponed() {
+            Box::pin(worker::work(shared, true)).await;
+        }
+        worker::report_start_failure(shared, None);
+    }
 }
 
 #[cfg(test)]

@@ -3,6 +3,8 @@
 use crate::bus::Emitter;
 use crate::connections::Connections;
 use crate::diagnostics::{self, Collector, Target};
+use crate::failure::{self, Facts};
+use crate::pause::Pause;
 use crate::phases;
 use crate::release::Release;
 use crate::replicas::Replicas;
@@ -17,14 +19,16 @@ use gauntlet_cluster::startup::{Created, Operators, Workload, workloads};
 use gauntlet_cluster::view::View;
 use gauntlet_cluster::{Access, Cluster, Provider, apply, node_loss, prerequisites};
 use gauntlet_core::Contract;
+use gauntlet_core::connections::Edge;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::manifests::{Manifest, custom};
-use gauntlet_core::{Error, Finding, findings};
+use gauntlet_core::{CheckResult, Error, Finding, findings};
+use k8s_openapi::jiff::Timestamp;
 use serde_json::Value;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::OnceCell;
+use tokio::sync::{OnceCell, SemaphorePermit};
 use tokio_util::sync::CancellationToken;
 
 findings! {
@@ -49,6 +53,8 @@ pub struct Deployed {
     pub(crate) release: Arc<Release>,
     /// A scenario has run on it.
     pub used: bool,
+    /// The position in the plan of the last scenario that has disturbed it.
+    pub(crate) disturbed_by: Option<usize>,
     /// As they were right after the deployment.
     pub(crate) replicas: Replicas,
     pub(crate) connections: Arc<Connections>,
@@ -74,6 +80,10 @@ pub struct Deployer<'a> {
     /// Folder for diagnostics if something fails after the cluster is up, relative to the run's folder.
     pub diagnostics: &'a Path,
     pub interrupted: &'a CancellationToken,
+    /// Cancelled if the run no longer needs the cluster, which is then deleted without diagnostics.
+    pub abandoned: &'a CancellationToken,
+    /// Whether to wait for the user if the deployment does not come up.
+    pub pauses: bool,
 }
 
 /// A failed deployment.
@@ -81,27 +91,29 @@ pub struct Failed {
     pub cause: NotUp,
     /// The cluster, if it is retained.
     pub kept: Option<Arc<dyn Cluster>>,
+    pub facts: Facts,
 }
 
-impl From<Error> for Failed {
-    fn from(error: Error) -> Self {
-        Self { cause: NotUp::Error(error), kept: None }
+impl<T: Into<NotUp>> From<T> for Failed {
+    fn from(cause: T) -> Self {
+        Self { cause: cause.into(), kept: None, facts: Facts::default() }
     }
 }
 
 impl Deployer<'_> {
     /// Launches a cluster and deploys the system on it. If something fails after the cluster is up, diagnostics are
-    /// collected and the cluster is deleted, unless it is retained.
+    /// collected and the cluster is deleted, unless it is retained. `launch` is held until the cluster is up.
     ///
     /// # Errors
     /// The first stage that failed, or the interruption.
-    pub async fn deploy(&self, wanted: ClusterSpec) -> Result<Deployed, Failed> {
+    pub async fn deploy(&self, wanted: ClusterSpec, launch: Option<SemaphorePermit<'_>>) -> Result<Deployed, Failed> {
         let stages = Stages { emitter: self.emitter };
         let keep = wanted.detached;
         // Not cancelled from here: only the provider knows what to clean up, so the spec passes it the cancellation
         // token.
         let detail = format!("{} {}", self.provider.name(), wanted.id);
         let launched = stages.stage(Stage::Cluster, detail, self.provider.launch(wanted)).await?;
+        drop(launch);
         let cluster: Arc<dyn Cluster> = Arc::from(launched);
         self.emitter.emit(Event::ClusterReady {
             cluster: cluster.id().to_owned(),
@@ -118,6 +130,10 @@ impl Deployer<'_> {
         let installed = tokio::select! {
             installed = self.install(&stages, cluster.as_ref(), &view) => installed,
             () = self.interrupted.cancelled() => Err(NotUp::Error(Error::harness("interrupted"))),
+            () = self.abandoned.cancelled() => {
+                tear_down(&stages, cluster.as_ref()).await;
+                return Err(Error::harness("the cluster is no longer needed").into());
+            }
             ended = cluster.ended(&progress) => {
                 // Emit the error before the teardown, which is slow.
                 let (message, hints) = (ended.message.clone(), ended.hints.clone());
@@ -128,7 +144,8 @@ impl Deployer<'_> {
         };
         let release = installed.as_ref().unwrap_or(self.release);
         let connections = Arc::new(Connections::new(cluster.clone(), release, self.emitter.clone()));
-        self.interrupted.run_until_cancelled(connections.record(installed.is_err())).await;
+        let calls =
+            self.interrupted.run_until_cancelled(connections.record(installed.is_err())).await.unwrap_or_default();
         let cause = match installed {
             Ok(release) => {
                 let replicas = Replicas::of(&release.objects, &release.workloads, &view.snapshot());
@@ -137,6 +154,7 @@ impl Deployer<'_> {
                     view,
                     release: Arc::new(release),
                     used: false,
+                    disturbed_by: None,
                     confirmed: Arc::default(),
                     replicas,
                     connections,
@@ -144,16 +162,36 @@ impl Deployer<'_> {
             }
             Err(cause) => cause,
         };
-        let mut bounds = self.collector.bounds();
+        let facts = self.diagnose(cluster.as_ref(), &view, calls).await;
+        if self.pauses && matches!(&cause, NotUp::Broken(checks) if checks.iter().any(CheckResult::is_broken)) {
+            let pause = Pause::default();
+            pause.set_due();
+            self.interrupted.run_until_cancelled(pause.take(self.scenario, &[], cluster.as_ref(), self.emitter)).await;
+        }
+        if keep {
+            return Err(Failed { cause, kept: Some(cluster), facts });
+        }
+        tear_down(&stages, cluster.as_ref()).await;
+        Err(Failed { cause, kept: None, facts })
+    }
+
+    /// Collects the diagnostics of a deployment that has not come up.
+    async fn diagnose(&self, cluster: &dyn Cluster, view: &View, calls: Vec<Edge>) -> Facts {
+        let (mut bounds, after) = (self.collector.bounds(), view.snapshot().pods);
         if self.interrupted.is_cancelled() {
             bounds.within = bounds.within.min(COLLECTED_AFTER_INTERRUPT);
         }
-        self.collector.collect(cluster.as_ref(), Target { folder: self.diagnostics, scenario: None, bounds }).await;
-        if keep {
-            return Err(Failed { cause, kept: Some(cluster) });
+        self.collector.collect(cluster, Target { folder: self.diagnostics, scenario: None, bounds }).await;
+        let namespaces = diagnostics::namespaces(&self.release.system);
+        let events =
+            self.interrupted.run_until_cancelled(failure::events(cluster.access(), &namespaces, Timestamp::MIN)).await;
+        Facts {
+            before: vec![],
+            after,
+            events: events.unwrap_or_default(),
+            calls,
+            files: self.collector.files(self.diagnostics),
         }
-        tear_down(&stages, cluster.as_ref()).await;
-        Err(Failed { cause, kept: None })
     }
 
     async fn install(&self, stages: &Stages<'_>, cluster: &dyn Cluster, view: &View) -> Result<Release, NotUp> {

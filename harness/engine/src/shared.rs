@@ -1,26 +1,30 @@
 //! What the workers of a run share: the releases, the queue of scenarios and the verdicts so far.
 
 use crate::bus::Emitter;
+use crate::capacity::Capacity;
+use crate::context::controls::Controls;
 use crate::diagnostics::Collector;
-use crate::options::Options;
+use crate::failure::{Facts, Failure};
+use crate::options::{OnFailure, Options};
 use crate::plan::{self, Planned};
+use crate::queue::{self, Queued};
 use crate::release::Release;
 use gauntlet_chaos::Journal;
 use gauntlet_cluster::Kubernetes;
 use gauntlet_core::baseline::{Baseline, Measurement, Origin};
+use gauntlet_core::cause::Explanation;
 use gauntlet_core::event::Event;
+use gauntlet_core::manifests::{Manifest, lines};
 use gauntlet_core::run::judged_nothing;
-use gauntlet_core::scenario::ClusterNeed;
+use std::ops::Range;
+use std::time::Duration;
+
 use gauntlet_core::verdict::SkipReason;
-use gauntlet_core::{Capability, CheckResult, Error, ExitCode, Finding, Metric, Verdict, findings};
+use gauntlet_core::{Capability, CheckResult, Error, ExitCode, Metric, Observations, Verdict};
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio_util::sync::CancellationToken;
-
-findings! {
-    NoPreviousRelease = "no-previous-release" => "--from names no release to upgrade";
-}
 
 /// State shared by the workers of a run.
 pub(crate) struct Shared {
@@ -37,6 +41,9 @@ pub(crate) struct Shared {
     pub collector: Collector,
     pub journal: Arc<Journal>,
     pub interrupted: CancellationToken,
+    /// Cancelled at the first failure, if the run is to stop there.
+    pub stopped: CancellationToken,
+    pub capacity: Capacity,
     pub state: Mutex<State>,
 }
 
@@ -45,8 +52,63 @@ impl Shared {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub fn next(&self) -> Option<Planned> {
-        self.state().queue.pop_front()
+    /// The next scenario of a worker, by its position in the plan. The first worker takes the likely failures first, and the others
+    /// also see to it that the run ends early. `disturbed_by` is the last scenario that has changed the worker's cluster.
+    pub fn next(&self, is_first: bool, disturbed_by: Option<usize>) -> Option<Queued> {
+        let workers = if is_first { 1 } else { u32::try_from(self.options.schedule.parallel).unwrap_or(1) };
+        queue::take(&mut self.state().queue, disturbed_by, workers)
+    }
+
+    /// Whether the queue has work for a worker. A further cluster that the user has not asked for must be worth its start.
+    pub fn has_work(&self, is_first: bool) -> bool {
+        let queue = &self.state().queue;
+        match is_first || !self.options.schedule.adapts {
+            true => !queue.is_empty(),
+            false => queue.iter().map(|it| it.expected).sum::<Duration>() >= plan::USUAL_START,
+        }
+    }
+
+    /// Keeps a scenario until the others are done.
+    pub fn postpone(&self, queued: Queued) {
+        self.state().postponed.push(queued);
+    }
+
+    /// Queues the scenarios that were postponed, and returns whether there are any.
+    pub fn queue_postponed(&self) -> bool {
+        let mut state = self.state();
+        state.queue = std::mem::take(&mut state.postponed);
+        !state.queue.is_empty()
+    }
+
+    /// The number of a new worker, which is part of the ids of its clusters.
+    pub fn new_worker(&self) -> usize {
+        let mut state = self.state();
+        state.workers += 1;
+        state.workers
+    }
+
+    /// Cancelled once no further cluster is needed.
+    pub fn abandoned(&self) -> CancellationToken {
+        self.state().abandoned.clone()
+    }
+
+    /// The controls that a scenario shares with others; `None` if its cluster is not like theirs.
+    pub fn controls(&self, planned: &Planned) -> Option<Arc<Controls>> {
+        let is_usual = !planned.scenario.info().cluster.is_particular();
+        is_usual.then(|| self.state().controls.entry(planned.repetition).or_default().clone())
+    }
+
+    /// The explanations of the broken checks, with the lines of their fields.
+    pub fn explain(&self, observations: &Observations, facts: &Facts) -> Vec<Explanation> {
+        let is_broken = observations.checks.iter().any(CheckResult::is_broken);
+        let Some(deployment) = self.options.system.deployment().filter(|_| is_broken) else { return vec![] };
+        let (manifests, endpoints) = (&Manifest::rendered(&self.rendered), &self.release.endpoints);
+        let mut explanations =
+            (self.options.explain)(Failure { deployment, manifests, endpoints, observations, facts });
+        for cause in explanations.iter_mut().flat_map(|explanation| &mut explanation.causes) {
+            cause.line = cause.field.as_ref().and_then(|field| lines::locate(&self.options.system.sources, field));
+        }
+        explanations
     }
 
     /// The verdict for all remaining scenarios if the run was interrupted or aborted.
@@ -61,18 +123,10 @@ impl Shared {
         })
     }
 
-    /// Whether `until_fail` is set and a scenario has failed or was inconclusive.
+    /// Whether no further scenario is to run because of the verdict of one.
     pub fn is_stopped(&self) -> bool {
         let open = |verdict: &Verdict| matches!(verdict, Verdict::Failed | Verdict::Inconclusive { .. });
-        self.options.until_fail && self.state().verdicts.iter().any(open)
-    }
-
-    pub fn applies(&self, planned: &Planned) -> Result<(), Finding> {
-        let is_for_it = !self.options.system.is_previous_implied || planned.scenario.info().migrates;
-        if planned.scenario.info().cluster == ClusterNeed::PreviousRelease && !(self.previous.is_some() && is_for_it) {
-            return Err(NoPreviousRelease.into());
-        }
-        self.options.system.deployment().map_or(Ok(()), |deployment| plan::applies(planned.scenario, deployment))
+        self.stopped.is_cancelled() || (self.options.until_fail && self.state().verdicts.iter().any(open))
     }
 
     /// The results of a scenario that only checks the manifests.
@@ -80,6 +134,7 @@ impl Shared {
         let deployment = self.options.system.deployment()?;
         let answers = match planned.scenario.asks_api_server(deployment, &self.rendered) {
             true => {
+                let _launch = self.capacity.launch().await;
                 let asked = self.options.validator.answers(&self.rendered, planned.kubernetes);
                 self.interrupted.run_until_cancelled(asked).await.unwrap_or_else(|| Err(Error::harness("interrupted")))
             }
@@ -89,9 +144,21 @@ impl Shared {
     }
 
     /// Queues the scenarios of the next version of Kubernetes, on which a deployment that did not start is tried again.
-    pub fn begin(&self, scenarios: &[Planned]) {
+    pub fn begin(&self, positions: Range<usize>) {
+        let (first, mut times) = (&self.options.schedule.first, BTreeMap::new());
+        let queued = |position: usize| {
+            let planned = &self.options.scenarios[position];
+            let name = planned.scenario.info().name;
+            let expected = *times.entry(name).or_insert_with(|| planned.expected(&self.options.system));
+            // One that does not apply is skipped at once.
+            let rank =
+                expected.map_or(0, |_| 1 + first.iter().position(|group| group.contains(name)).unwrap_or(first.len()));
+            Queued { position, repetition: planned.repetition, rank, expected: expected.unwrap_or_default() }
+        };
         let mut state = self.state();
-        state.queue = scenarios.iter().copied().collect();
+        state.queue = positions.map(queued).collect();
+        state.abandoned = self.stopped.child_token();
+        state.controls.clear();
         state.given_up.take_if(|why| matches!(why, GivenUp::NotStarted));
     }
 
@@ -106,7 +173,9 @@ impl Shared {
 
     /// Aborts the run. The first reason counts.
     pub fn give_up(&self, why: GivenUp) {
-        self.state().given_up.get_or_insert(why);
+        let mut state = self.state();
+        state.given_up.get_or_insert(why);
+        state.abandoned.cancel();
     }
 
     /// Aborts the run, and keeps the failure until it is reported. Other workers meet the same one.
@@ -116,6 +185,7 @@ impl Shared {
             state.start_failure.get_or_insert(failure);
         }
         state.given_up.get_or_insert(GivenUp::NotStarted);
+        state.abandoned.cancel();
     }
 
     pub fn take_start_failure(&self) -> Option<StartFailure> {
@@ -138,6 +208,9 @@ impl Shared {
         let mut state = self.state();
         if matches!(verdict, Verdict::Passed(_) | Verdict::Failed) {
             state.measured.extend(self.origin.measurements(scenario, metrics));
+        }
+        if verdict == Verdict::Failed && self.options.on_failure == OnFailure::Stop {
+            self.stopped.cancel();
         }
         state.judged.insert(scenario.to_owned());
         state.verdicts.push(verdict);
@@ -164,7 +237,12 @@ impl Shared {
 
 #[derive(Default)]
 pub(crate) struct State {
-    queue: VecDeque<Planned>,
+    queue: Vec<Queued>,
+    postponed: Vec<Queued>,
+    workers: usize,
+    abandoned: CancellationToken,
+    /// By repetition.
+    controls: BTreeMap<u32, Arc<Controls>>,
     verdicts: Vec<Verdict>,
     measured: Vec<Measurement>,
     /// If set, no further scenario runs.
@@ -183,6 +261,7 @@ pub(crate) struct StartFailure {
     /// The scenario that it was started for.
     pub planned: Planned,
     pub checks: Vec<CheckResult>,
+    pub facts: Facts,
 }
 
 /// Why the remaining scenarios are not run.

@@ -6,11 +6,13 @@ use gauntlet_cluster::host::programs;
 use gauntlet_cluster::render::{Rendered, Renderer};
 use gauntlet_cluster::{apply, images, namespaces, overlay, render};
 use gauntlet_core::accepted::{self, Accepted};
+use gauntlet_core::contents::Commit;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::lint::WITHOUT_NAME;
+use gauntlet_core::manifests::lines::Source;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::supply::Supplies;
 use gauntlet_core::{CheckResult, Contract, Error, Finding, Observations, findings};
@@ -61,6 +63,9 @@ pub struct System {
     pub previous: Option<Arc<System>>,
     /// `previous` comes from the contract's migration and not from `--from`: only scenarios that migrate use it.
     pub is_previous_implied: bool,
+    /// The files that its manifests are rendered from, with patches before what they patch.
+    pub sources: Arc<[Source]>,
+    pub commit: Option<Commit>,
     /// What runs for its images, where Gauntlet supplies them.
     pub(crate) supplies: Supplies,
     rendered: Arc<OnceCell<Rendered>>,
@@ -92,6 +97,8 @@ impl System {
             left_out,
             previous: None,
             is_previous_implied: false,
+            sources: Arc::default(),
+            commit: None,
             supplies: Supplies::new(),
             rendered,
             rendered_steps: Arc::default(),

@@ -3,14 +3,17 @@
 use crate::context::ScenarioContext;
 use crate::diagnostics;
 use crate::diagnostics_session::DiagnosticsSession;
+use crate::failure::{self, Facts};
 use crate::folder::Folder;
+use crate::options::OnFailure;
 use crate::overload::{LateRules, Processors};
 use crate::placement;
 use crate::plan::{Planned, skip_reason, too_few_nodes};
+use crate::queue::Queued;
 use crate::recorder::Recorder;
 use crate::release::{self, Release};
 use crate::retained::{self, Keep};
-use crate::setup::{self, Deployed, Deployer};
+use crate::setup::{self, Deployed, Deployer, Failed};
 use crate::shared::{GivenUp, Shared, StartFailure};
 use crate::stages::{EventProgress, Stages, elapsed_ms};
 use crate::startup::{self, NotUp};
@@ -27,82 +30,152 @@ use gauntlet_core::event::Event;
 use gauntlet_core::manifests::apart::nodes_needed;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::{Reason, SkipReason};
-use gauntlet_core::{CheckResult, Error, Observations, Outcome, Verdict};
+use gauntlet_core::{CheckResult, Error, Observations, Outcome, Verdict, findings};
+use k8s_openapi::api::core::v1::Pod;
 use std::num::NonZeroU8;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
-/// Works through the queue until it is empty. Every scenario taken gets a verdict.
-pub(crate) async fn work(shared: Arc<Shared>, worker: usize) {
-    let mut current: Option<Deployed> = None;
-    let mut clusters = 0;
-    while let Some(planned) = shared.next() {
-        let (is_stopped, abort) = (shared.is_stopped(), shared.why_not());
-        if shared.options.until_fail && planned.repetition > 1 && (is_stopped || abort.is_some()) {
-            continue;
-        }
-        let not_run = match (is_stopped, shared.applies(&planned), abort) {
-            (true, ..) => Some(Verdict::Skipped { reason: SkipReason::Stopped }),
-            (_, Err(cause), _) => Some(Verdict::Skipped { reason: SkipReason::NotApplicable { cause } }),
-            (_, Ok(()), abort) => abort,
-        };
-        if let Some(verdict) = not_run {
-            match verdict {
-                Verdict::Skipped { reason: SkipReason::NotStarted } => not_started(&shared, &planned),
-                verdict => finish_without_running(&shared, &planned, verdict),
+findings! {
+    Postponed { scenario: String, verdict: String } = "postponed" => format!(
+        "{scenario} runs again at the end, alone: it was inconclusive while several clusters saturated the machine ({verdict})"
+    );
+}
+
+/// Works through the queue until it is empty. Every scenario taken gets a verdict, or is postponed. All workers but the first
+/// pause while the machine has no room for them.
+pub(crate) async fn work(shared: &Shared, is_first: bool) {
+    let mut worker = Worker { shared, number: shared.new_worker(), clusters: 0, current: None };
+    while let Some(_admission) = shared.capacity.admit(is_first, || shared.has_work(is_first)).await {
+        while let Some(queued) = shared.next(is_first, worker.current.as_ref().and_then(|it| it.disturbed_by)) {
+            worker.take(queued).await;
+            if !is_first && shared.capacity.is_saturated() {
+                break;
             }
-            continue;
         }
-        if let Some(checks) = shared.check_manifests(&planned).await {
-            finish_with(&shared, (&planned.name(), &planned), shared.options.system.counted(checks), None);
-            continue;
+        if let Some(deployed) = worker.current.take() {
+            retire(shared, &deployed, None).await;
         }
-        let lacking = current.as_ref().and_then(|deployed| why_skipped(&shared, &planned, deployed.cluster.as_ref()));
-        if let Some(reason) = lacking {
-            finish_without_running(&shared, &planned, Verdict::Skipped { reason });
-            continue;
+    }
+}
+
+struct Worker<'a> {
+    shared: &'a Shared,
+    number: usize,
+    /// How many it has launched.
+    clusters: usize,
+    current: Option<Deployed>,
+}
+
+impl Worker<'_> {
+    async fn take(&mut self, queued: Queued) {
+        let (shared, planned) = (self.shared, &self.shared.options.scenarios[queued.position]);
+        if is_settled(shared, planned) {
+            return;
         }
+        if let Some(checks) = shared.check_manifests(planned).await {
+            return finish_with(
+                shared,
+                (&planned.name(), planned),
+                shared.options.system.counted(checks),
+                None,
+                &Facts::default(),
+            );
+        }
+        if let Some(reason) = self.current.as_ref().and_then(|it| why_skipped(shared, planned, it.cluster.as_ref())) {
+            return finish_without_running(shared, planned, Verdict::Skipped { reason });
+        }
+        let Some(deployed) = self.cluster_for(queued).await else { return };
+        self.current = run_on(shared, queued, deployed).await;
+        let info = planned.scenario.info();
+        if let Some(particular) = self.current.take_if(|_| info.cluster.is_particular() || info.uninstalls) {
+            retire(shared, &particular, None).await;
+        }
+    }
+
+    /// The current cluster if the scenario can use it, or else a new one. Without one, the scenario has been dealt with.
+    async fn cluster_for(&mut self, queued: Queued) -> Option<Deployed> {
+        let (shared, planned) = (self.shared, &self.shared.options.scenarios[queued.position]);
         let need = planned.scenario.info().cluster;
         let is_in_the_way = |deployed: &mut Deployed| match need {
             // A deployment that is kept would be in the way of the next one on an existing cluster.
-            ClusterNeed::Shared => deployed.used && !shared.options.keep.keeps(true) && is_scaled_up(&shared, deployed),
+            ClusterNeed::Shared if !deployed.used || shared.options.keep.keeps(true) => false,
+            ClusterNeed::Shared => deployed.disturbed_by > Some(queued.position) || is_scaled_up(shared, deployed),
             ClusterNeed::Own => deployed.used,
             ClusterNeed::Zones | ClusterNeed::PreviousRelease | ClusterNeed::SeparateVolumes => true,
         };
-        if let Some(other) = current.take_if(is_in_the_way) {
-            retire(&shared, &other, None).await;
+        match self.current.take_if(is_in_the_way) {
+            Some(other) => retire(shared, &other, None).await,
+            None if self.current.is_some() => return self.current.take(),
+            None => {}
         }
-        let deployed = match current.take() {
-            Some(deployed) => deployed,
-            None => {
-                if let Err(cause) = startup::check_images(startup::SCENARIO, &shared.release, &shared.emitter) {
-                    not_up(&shared, &planned, cause);
-                    continue;
-                }
-                clusters += 1;
-                let id = format!("{}-{worker}-{clusters}", shared.options.run);
-                match deploy(&shared, id, &planned).await {
-                    Ok(deployed) => deployed,
-                    Err(cause) if need == ClusterNeed::PreviousRelease => {
-                        previous_not_up(&shared, &planned, cause);
-                        continue;
-                    }
-                    Err(cause) => {
-                        not_up(&shared, &planned, cause);
-                        continue;
-                    }
-                }
-            }
+        if let Err(cause) = startup::check_images(startup::SCENARIO, &shared.release, &shared.emitter) {
+            not_up(shared, planned, cause, Facts::default());
+            return None;
+        }
+        self.clusters += 1;
+        let (id, mark) = (format!("{}-{}-{}", shared.options.run, self.number, self.clusters), shared.capacity.mark());
+        let Failed { cause, facts, .. } = match deploy(shared, id, planned).await {
+            Ok(deployed) => return Some(deployed),
+            Err(failed) => failed,
         };
-        current = run_on(&shared, &planned, deployed).await;
-        if let Some(particular) = current.take_if(|_| need.is_particular() || planned.scenario.info().uninstalls) {
-            retire(&shared, &particular, None).await;
+        match cause {
+            _ if shared.abandoned().is_cancelled() && is_settled(shared, planned) => {}
+            NotUp::Broken(checks)
+                if !checks.iter().any(CheckResult::is_broken) && shared.capacity.was_crowded_since(mark) =>
+            {
+                postpone(shared, queued, "the deployment did not start".to_owned());
+            }
+            cause if need == ClusterNeed::PreviousRelease => previous_not_up(shared, planned, cause),
+            cause => not_up(shared, planned, cause, facts),
         }
+        None
     }
-    if let Some(deployed) = current {
-        retire(&shared, &deployed, None).await;
+}
+
+/// Finishes a scenario that does not apply, or that the run has no use for any more. Returns whether it is one of those.
+fn is_settled(shared: &Shared, planned: &Planned) -> bool {
+    let (is_stopped, abort) = (shared.is_stopped(), shared.why_not());
+    if shared.options.until_fail && planned.repetition > 1 && (is_stopped || abort.is_some()) {
+        return true;
     }
+    let verdict = match (planned.applies(&shared.options.system), is_stopped, abort) {
+        (Err(cause), ..) => Verdict::Skipped { reason: SkipReason::NotApplicable { cause } },
+        (_, true, _) => Verdict::Skipped { reason: SkipReason::Stopped },
+        (.., Some(abort)) => abort,
+        (.., None) => return false,
+    };
+    match verdict {
+        Verdict::Skipped { reason: SkipReason::NotStarted } => not_started(shared, planned),
+        verdict => finish_without_running(shared, planned, verdict),
+    }
+    true
+}
+
+/// Discards an attempt that the run's own parallelism may have spoilt.
+fn postpone(shared: &Shared, queued: Queued, verdict: String) {
+    let planned = &shared.options.scenarios[queued.position];
+    let scenario = planned.name();
+    shared.collector.discard(&Folder::diagnostics(&scenario));
+    shared.collector.discard(&setup_diagnostics(planned));
+    // It does not exist if the deployment did not start.
+    let _ = std::fs::remove_dir_all(shared.options.folder.scenario(&scenario));
+    shared.emitter.emit(Event::ScenarioPostponed { scenario: scenario.clone() });
+    shared.emitter.emit(Event::Remark { remark: Postponed { scenario, verdict }.into() });
+    shared.postpone(queued);
+}
+
+/// What a busy machine may have left undecided in a scenario in which nothing looks broken.
+fn left_open(verdict: &Verdict, observations: &Observations) -> Option<String> {
+    let Verdict::Inconclusive { reasons } = verdict else { return None };
+    let open = reasons.iter().find_map(|reason| match reason {
+        Reason::Unproven { fault, .. } => Some(format!("a proof of {fault} is missing")),
+        Reason::Undecided { check } => Some(format!("unknown: {}", check.title())),
+        Reason::Error { message } => message.lines().next().map(str::to_owned),
+        Reason::NoFault | Reason::NoCheck | Reason::NothingConfirmed => None,
+    });
+    open.filter(|_| !observations.checks.iter().any(CheckResult::is_broken))
 }
 
 /// Whether an earlier scenario has left a workload with more replicas, which is then noted.
@@ -114,7 +187,7 @@ fn is_scaled_up(shared: &Shared, deployed: &Deployed) -> bool {
 }
 
 /// Handles a failed setup: gives the current scenario its verdict and aborts the remaining ones.
-fn not_up(shared: &Shared, planned: &Planned, cause: NotUp) {
+fn not_up(shared: &Shared, planned: &Planned, cause: NotUp, facts: Facts) {
     match cause {
         NotUp::Error(error) => {
             let verdict = Verdict::error(format!("the system could not be set up: {error}"));
@@ -123,7 +196,7 @@ fn not_up(shared: &Shared, planned: &Planned, cause: NotUp) {
             finish(shared, (&planned.name(), planned), verdict, Observations::default(), 0, diagnostics);
         }
         NotUp::Broken(checks) => {
-            shared.fail_start(StartFailure { planned: *planned, checks });
+            shared.fail_start(StartFailure { planned: *planned, checks, facts });
             not_started(shared, planned);
         }
     }
@@ -139,11 +212,11 @@ fn not_started(shared: &Shared, planned: &Planned) {
 /// Reports why the deployment does not come up as the verdict of [`startup::SCENARIO`]: of `own`, or else of one that
 /// was not planned. Returns whether there was a failure to report.
 pub(crate) fn report_start_failure(shared: &Shared, own: Option<&Planned>) -> bool {
-    let Some(StartFailure { planned, checks }) = shared.take_start_failure() else { return false };
+    let Some(StartFailure { planned, checks, facts }) = shared.take_start_failure() else { return false };
     let name = own.map_or_else(|| shared.unjudged_name(startup::SCENARIO, planned.kubernetes), Planned::name);
     // These failures cannot be accepted, because nothing else was tested.
     let seen = Observations { checks, ..Observations::default() };
-    finish_with(shared, (&name, own.unwrap_or(&planned)), seen, collected(shared, &planned));
+    finish_with(shared, (&name, own.unwrap_or(&planned)), seen, collected(shared, &planned), &facts);
     true
 }
 
@@ -159,16 +232,23 @@ fn previous_not_up(shared: &Shared, planned: &Planned, cause: NotUp) {
             shared.emitter.emit(Event::Note { scenario: Some(planned.name()), text });
             let checks = checks.into_iter().map(|result| CheckResult { outcome: Outcome::Unknown, ..result }).collect();
             let seen = Observations { checks, ..Observations::default() };
-            finish_with(shared, (&planned.name(), planned), seen, collected(shared, planned));
+            finish_with(shared, (&planned.name(), planned), seen, collected(shared, planned), &Facts::default());
         }
     }
 }
 
 /// Judges observations that were made without running the scenario.
-fn finish_with(shared: &Shared, (name, planned): Named<'_>, seen: Observations, diagnostics: Option<String>) {
+fn finish_with(
+    shared: &Shared,
+    (name, planned): Named<'_>,
+    seen: Observations,
+    diagnostics: Option<String>,
+    facts: &Facts,
+) {
     let unconfirmed = |result: &CheckResult| shared.options.system.contract.is_unconfirmed(&result.check.promise);
     let checks = seen.checks.into_iter().map(|result| if unconfirmed(&result) { result.unconfirmed() } else { result });
-    let observations = Observations { checks: checks.collect(), without_fault: true, ..seen };
+    let mut observations = Observations { checks: checks.collect(), without_fault: true, ..seen };
+    observations.explanations = shared.explain(&observations, facts);
     for result in observations.checks.iter().cloned() {
         shared.emitter.emit(Event::Checked { scenario: name.to_owned(), result });
     }
@@ -185,7 +265,7 @@ fn collected(shared: &Shared, planned: &Planned) -> Option<String> {
     shared.collector.path(&folder).is_dir().then(|| folder.display().to_string())
 }
 
-async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deployed, NotUp> {
+async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deployed, Failed> {
     let options = &shared.options;
     let (release, next) = releases(shared, planned);
     if next.is_some() {
@@ -241,13 +321,14 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         collector: &shared.collector,
         diagnostics: &folder,
         interrupted: &shared.interrupted,
+        abandoned: &shared.abandoned(),
+        pauses: options.on_failure == OnFailure::Pause,
     };
-    deployer.deploy(wanted).await.map_err(|failed| {
-        if let Some(cluster) = failed.kept {
+    deployer.deploy(wanted, shared.capacity.launch().await).await.inspect_err(|failed| {
+        if let Some(cluster) = &failed.kept {
             let why = format!("kept by run {}: the system could not be set up on it", options.run);
             kept(shared, cluster.as_ref(), &why);
         }
-        failed.cause
     })
 }
 
@@ -289,23 +370,25 @@ fn kept(shared: &Shared, cluster: &dyn Cluster, why: &str) {
 }
 
 /// Runs one scenario. Returns the cluster if it can be reused.
-async fn run_on(shared: &Shared, planned: &Planned, mut deployed: Deployed) -> Option<Deployed> {
+async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Option<Deployed> {
+    let planned = &shared.options.scenarios[queued.position];
     let info = planned.scenario.info();
     if let Some(reason) = why_skipped(shared, planned, deployed.cluster.as_ref()) {
         finish_without_running(shared, planned, Verdict::Skipped { reason });
         return Some(deployed);
     }
     let name = planned.name();
-    let started = Instant::now();
+    let (started, mark, before) = (Instant::now(), shared.capacity.mark(), deployed.view.snapshot().pods);
     let ctx = context(shared, planned, &deployed);
     shared.emitter.emit(Event::ScenarioStarted {
         scenario: name.clone(),
         summary: info.summary.to_owned(),
         cluster: info.cluster,
-        seed: ctx.seed,
+        seed: planned.repetition_seed(shared.options.seed),
         deadline_ms: u64::try_from(info.deadline.0.as_millis()).unwrap_or(u64::MAX),
     });
     deployed.used = true;
+    deployed.disturbed_by = if info.disturbs_nothing { deployed.disturbed_by } else { Some(queued.position) };
     placement::record(shared, &ctx);
     let recorder = Recorder::start(&ctx, diagnostics::namespaces(&shared.options.system));
     let result = match attempt(shared, planned, &deployed, &ctx).await {
@@ -317,7 +400,8 @@ async fn run_on(shared: &Shared, planned: &Planned, mut deployed: Deployed) -> O
             return None;
         }
     };
-    if result.is_err() && !shared.interrupted.is_cancelled() && has_open_faults(shared, &deployed) {
+    let is_stopped = result.is_err() && shared.stopped.is_cancelled();
+    if result.is_err() && !is_stopped && !shared.interrupted.is_cancelled() && has_open_faults(shared, &deployed) {
         ctx.diagnostics.broken_off(deployed.cluster.as_ref()).await;
     }
     let unhealed = heal_all(&shared.journal, deployed.cluster.as_ref()).await;
@@ -325,23 +409,53 @@ async fn run_on(shared: &Shared, planned: &Planned, mut deployed: Deployed) -> O
     if let Some(text) = deployed.cluster.access().retry_stats.take_summary() {
         shared.emitter.emit(Event::Note { scenario: Some(name.clone()), text });
     }
-    let observations = ctx.observations.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let mut observations = ctx.observations.lock().unwrap_or_else(PoisonError::into_inner).clone();
     let verdict = verdict(result, &unhealed, &observations);
+    let may_be_repeated = unhealed.is_empty() && !shared.interrupted.is_cancelled();
+    let open =
+        left_open(&verdict, &observations).filter(|_| may_be_repeated && shared.capacity.was_crowded_since(mark));
+    if (is_stopped && unhealed.is_empty()) || open.is_some() {
+        match open.filter(|_| !is_stopped) {
+            Some(open) => postpone(shared, queued, open),
+            None => finish_without_running(shared, planned, Verdict::Skipped { reason: SkipReason::Stopped }),
+        }
+        ctx.diagnostics.forget();
+        retire(shared, &deployed, None).await;
+        return None;
+    }
     let clean = matches!(verdict, Verdict::Passed(_) | Verdict::Skipped { .. });
-    shared.interrupted.run_until_cancelled(deployed.connections.after_scenario(info, !clean)).await;
-    let diagnostics = if (clean && !shared.options.diagnostics.all) || shared.interrupted.is_cancelled() {
-        ctx.diagnostics.forget()
-    } else {
-        Some(ctx.diagnostics.afterwards(deployed.cluster.as_ref()).await)
-    };
+    let (diagnostics, facts) = diagnose(shared, &ctx, clean, before).await;
+    observations.explanations = shared.explain(&observations, &facts);
+    let took_ms = elapsed_ms(started);
+    if let Some(pause) = ctx.pause.as_ref().filter(|_| !clean) {
+        shared.interrupted.run_until_cancelled(pause.take(&name, &[], ctx.cluster(), &shared.emitter)).await;
+    }
     let word = verdict.word();
-    finish(shared, (&name, planned), verdict, observations, elapsed_ms(started), diagnostics);
+    finish(shared, (&name, planned), verdict, observations, took_ms, diagnostics);
     if clean {
         deployed.connections.forget().await;
         return Some(deployed);
     }
     retire(shared, &deployed, Some(&format!("{name} {word}"))).await;
     None
+}
+
+/// Collects diagnostics after a scenario, if they are due. Returns their folder, and what may explain a failure.
+async fn diagnose(
+    shared: &Shared,
+    ctx: &ScenarioContext,
+    is_clean: bool,
+    before: Vec<Arc<Pod>>,
+) -> (Option<String>, Facts) {
+    let calls = shared.interrupted.run_until_cancelled(ctx.connections.after_scenario(ctx.info, !is_clean)).await;
+    if (is_clean && !shared.options.diagnostics.all) || shared.interrupted.is_cancelled() {
+        return (ctx.diagnostics.forget(), Facts::default());
+    }
+    let after = ctx.view().snapshot().pods;
+    let folder = ctx.diagnostics.afterwards(ctx.cluster(), &after).await;
+    let events = failure::events(ctx.access(), &diagnostics::namespaces(&shared.options.system), ctx.begun).await;
+    let files = shared.collector.files(Path::new(&folder));
+    (Some(folder), Facts { before, after, events, calls: calls.unwrap_or_default(), files })
 }
 
 /// Why a scenario cannot run on this cluster; `None` when it can.
@@ -421,6 +535,9 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         redactor: shared.collector.redactor().clone(),
         diagnostics: Arc::new(DiagnosticsSession::new(&name, shared.collector.clone(), shared.options.diagnostics.all)),
         observations: Arc::new(Mutex::new(Observations::default())),
+        controls: shared.controls(planned),
+        pause: (shared.options.on_failure == OnFailure::Pause).then(Arc::default),
+        is_preview: false,
         is_smoke_test: shared.options.is_smoke_test,
         is_selected: shared.options.system.has_selection,
         testing: Arc::default(),
@@ -443,30 +560,27 @@ async fn attempt(shared: &Shared, planned: &Planned, deployed: &Deployed, ctx: &
     let subjects = planned.scenario.plan(ctx.deployment()).map_or(1, |plans| plans.len());
     let deadline = HumanDuration(planned.scenario.info().deadline.0 * u32::try_from(subjects).unwrap_or(1));
     let progress = EventProgress { emitter: shared.emitter.clone(), scenario: None };
-    let ended = tokio::select! {
-        ended = &mut task => Some(ended),
-        () = tokio::time::sleep(deadline.0) => None,
-        () = shared.interrupted.cancelled() => {
-            task.abort();
-            let _ = task.await;
-            return Err(Broken::Off(Error::harness("interrupted")));
-        }
-        error = ctx.cluster().ended(&progress) => {
-            task.abort();
-            let _ = task.await;
-            return Err(Broken::Cluster(error));
+    let overdue = async {
+        tokio::time::sleep(deadline.0).await;
+        // The user decides how long a pause takes.
+        if ctx.pause.as_ref().is_some_and(|pause| pause.has_begun()) {
+            std::future::pending::<()>().await;
         }
     };
-    let result = match ended {
-        Some(Ok(result)) => result,
-        Some(Err(error)) => Err(Error::harness(format!("the scenario panicked: {}", panic_message(error)))),
-        None => {
-            task.abort();
-            let _ = task.await;
-            Err(Error::harness(format!("the scenario did not end within its deadline of {deadline}")))
-        }
+    let off = |why: String| Broken::Off(Error::harness(why));
+    let broken = tokio::select! {
+        ended = &mut task => return match ended {
+            Ok(result) => result.map_err(Broken::Off),
+            Err(error) => Err(off(format!("the scenario panicked: {}", panic_message(error)))),
+        },
+        () = overdue => off(format!("the scenario did not end within its deadline of {deadline}")),
+        () = shared.interrupted.cancelled() => off("interrupted".to_owned()),
+        () = shared.stopped.cancelled() => off("another scenario has failed".to_owned()),
+        error = ctx.cluster().ended(&progress) => Broken::Cluster(error),
     };
-    result.map_err(Broken::Off)
+    task.abort();
+    let _ = task.await;
+    Err(broken)
 }
 
 fn panic_message(error: tokio::task::JoinError) -> String {
@@ -520,5 +634,18 @@ mod tests {
     fn a_fault_that_could_not_be_healed_is_never_a_pass() {
         let verdict = verdict(Ok(()), &[Error::harness("cannot uncordon n")], &Observations::default());
         assert_eq!(verdict.word(), "inconclusive");
+    }
+
+    #[test]
+    fn only_a_scenario_in_which_nothing_looks_broken_may_run_again() {
+        let check = gauntlet_core::Check::new("a", "in-time", "p");
+        let finding = || gauntlet_core::Finding::quote("late");
+        let seen = |checks| Observations { checks, without_fault: true, ..Observations::default() };
+        let unknown = seen(vec![check.unknown(finding())]);
+        assert_eq!(left_open(&unknown.judge(), &unknown).as_deref(), Some("unknown: in-time"));
+        assert_eq!(left_open(&Verdict::error("late"), &seen(vec![check.broken(finding())])), None);
+        for decided in [seen(vec![check.broken(finding())]), seen(vec![check.held(finding()).unconfirmed()])] {
+            assert_eq!(left_open(&decided.judge(), &decided), None);
+        }
     }
 }

@@ -3,8 +3,10 @@
 //! - `releases`: the deployed release, and the one to upgrade to
 //! - `noticed`: background checks that run in every scenario
 //! - `user_tests`: the contract's `tests`, which run around faults
+//! - `controls`: the controls that scenarios share
 //! - `excuses`: causes of a failure that are not the system's
 
+pub(crate) mod controls;
 mod excuses;
 pub(crate) mod noticed;
 mod releases;
@@ -14,6 +16,7 @@ use crate::bus::Emitter;
 use crate::connections::Connections;
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::overload::{LateRules, Processors};
+use crate::pause::Pause;
 use crate::release::Release;
 use crate::startup::NotUp;
 use gauntlet_chaos::disturbance::Disturbance;
@@ -95,6 +98,12 @@ pub struct ScenarioContext {
     pub redactor: Redactor,
     pub(crate) diagnostics: Arc<DiagnosticsSession>,
     pub(crate) observations: Arc<Mutex<Observations>>,
+    /// `None` if its cluster differs from those of other scenarios.
+    pub(crate) controls: Option<Arc<controls::Controls>>,
+    /// Set if the run pauses at a failure.
+    pub(crate) pause: Option<Arc<Pause>>,
+    /// Nothing that it records is saved.
+    pub(crate) is_preview: bool,
     /// Whether this is a smoke test, which runs only the most important part of the scenario.
     pub is_smoke_test: bool,
     /// Whether the command line selects it by name. Otherwise it may run in a short form.
@@ -130,6 +139,13 @@ impl ScenarioContext {
     #[must_use]
     pub fn without_phases(&self, phases: &'static [Phase]) -> Self {
         Self { omitted_phases: phases, ..self.clone() }
+    }
+
+    /// If the run is going to pause at a failure: a copy of the context on which checks can be tried before the fault is healed. A
+    /// broken one makes the run pause; nothing is reported or counted.
+    pub fn preview(&self) -> Option<Self> {
+        self.pause.as_ref().filter(|pause| !pause.has_begun())?;
+        Some(Self { emitter: Emitter::muted(), observations: Arc::default(), is_preview: true, ..self.clone() })
     }
 
     /// The contract, resolved for the run's overlay.

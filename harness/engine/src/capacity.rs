@@ -1,0 +1,220 @@
+//! How many clusters this machine has room for, as measured while they run.
+//!
+//! Scenarios mostly wait, but what a cluster needs meanwhile depends on the deployment: from a tenth of a processor to two. So a
+//! run begins with one worker, admits another whenever there is room for one more like those that work, and lets one go when the
+//! processors are saturated.
+
+use crate::options::Schedule;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::sync::{Semaphore, SemaphorePermit};
+
+/// The time of one sample.
+const EVERY: Duration = Duration::from_secs(1);
+
+/// The shares of the processors that workers may be expected to use, and from which they are saturated.
+const TARGET: f64 = 0.85;
+const SATURATED: f64 = 0.95;
+
+/// The number of samples that show the present load, a lasting one, and the usual one.
+const PRESENT: usize = 3;
+const LASTING: usize = 8;
+const USUAL: usize = 30;
+
+/// The memory that stays free, in bytes.
+const SPARE_BYTES: u64 = 1 << 30;
+
+/// A control plane keeps two processors busy for the seconds that it takes to start.
+const PROCESSORS_PER_LAUNCH: usize = 2;
+
+/// The load of the machine in one second.
+#[derive(Debug, Clone, Copy)]
+struct Sample {
+    /// The share of the processors that were busy.
+    busy: f64,
+    workers: usize,
+    /// Whether a control plane started, which says nothing about what scenarios need.
+    has_launch: bool,
+}
+
+pub(crate) struct Capacity {
+    adapts: bool,
+    processors: usize,
+    free_bytes_before: Option<u64>,
+    workers: AtomicUsize,
+    launches: Semaphore,
+    most_launches: usize,
+    samples: Mutex<Vec<Sample>>,
+}
+
+/// The permission to work. It is given back when this is dropped.
+pub(crate) struct Admission<'a>(&'a Capacity);
+
+impl Drop for Admission<'_> {
+    fn drop(&mut self) {
+        self.0.workers.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+impl Capacity {
+    pub fn new(schedule: &Schedule) -> Self {
+        let processors = std::thread::available_parallelism().map_or(1, usize::from);
+        let most_launches =
+            if schedule.adapts { processors.div_ceil(PROCESSORS_PER_LAUNCH) } else { schedule.parallel.max(1) };
+        Self {
+            adapts: schedule.adapts,
+            processors,
+            free_bytes_before: free_bytes(),
+            workers: AtomicUsize::new(0),
+            launches: Semaphore::new(most_launches),
+            most_launches,
+            samples: Mutex::default(),
+        }
+    }
+
+    fn samples(&self) -> MutexGuard<'_, Vec<Sample>> {
+        self.samples.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Takes samples, and never returns. Without them, no further worker is admitted.
+    pub async fn measure(&self) {
+        loop {
+            let is_launching = || self.launches.available_permits() < self.most_launches;
+            let (before, was_launching) = (Ticks::read(), is_launching());
+            tokio::time::sleep(EVERY).await;
+            let Some(busy) = Ticks::read().zip(before).map(|(now, before)| now.busy_since(before)) else { continue };
+            let (workers, has_launch) = (self.workers.load(Ordering::Relaxed), was_launching || is_launching());
+            self.samples().push(Sample { busy: busy / self.processors as f64, workers, has_launch });
+        }
+    }
+
+    /// Waits until there is room for another worker; the first needs none. `None` once it is no longer `needed`.
+    pub async fn admit(&self, is_first: bool, needed: impl Fn() -> bool) -> Option<Admission<'_>> {
+        while needed() {
+            let workers = self.workers.load(Ordering::Relaxed);
+            if is_first || !self.adapts || (has_room(&self.samples(), workers) && self.has_memory(workers)) {
+                self.workers.fetch_add(1, Ordering::Relaxed);
+                return Some(Admission(self));
+            }
+            tokio::time::sleep(EVERY / 4).await;
+        }
+        None
+    }
+
+    /// Whether twice of what each worker has taken so far is free.
+    fn has_memory(&self, workers: usize) -> bool {
+        let Some((before, now)) = self.free_bytes_before.zip(free_bytes()) else { return false };
+        now >= SPARE_BYTES + 2 * before.saturating_sub(now) / workers.max(1) as u64
+    }
+
+    /// Waits until a control plane may start. The permit is to be held until it is up.
+    pub async fn launch(&self) -> Option<SemaphorePermit<'_>> {
+        self.launches.acquire().await.ok()
+    }
+
+    /// Whether a worker should leave.
+    pub fn is_saturated(&self) -> bool {
+        self.adapts && mean(&self.samples(), LASTING, |it| it.busy) >= SATURATED
+    }
+
+    /// The present, for [`Self::was_crowded_since`].
+    pub fn mark(&self) -> usize {
+        self.samples().len()
+    }
+
+    /// Whether several workers that the user has not asked for have saturated the processors.
+    pub fn was_crowded_since(&self, mark: usize) -> bool {
+        self.adapts && is_crowded(self.samples().get(mark..).unwrap_or_default())
+    }
+}
+
+/// The mean of a value over the last `count` samples without a launch.
+fn mean(samples: &[Sample], count: usize, value: impl Fn(&Sample) -> f64) -> f64 {
+    let values: Vec<f64> = samples.iter().rev().filter(|it| !it.has_launch).take(count).map(value).collect();
+    values.iter().sum::<f64>() / values.len().max(1) as f64
+}
+
+/// Whether the load of these workers has been seen, and leaves room for another one like them.
+fn has_room(samples: &[Sample], workers: usize) -> bool {
+    let is_seen = samples
+        .last_chunk::<PRESENT>()
+        .is_some_and(|last| last.iter().all(|it| it.workers == workers && !it.has_launch));
+    let of_one = |count| mean(samples, count, |it| it.busy / it.workers.max(1) as f64);
+    is_seen && of_one(PRESENT).max(of_one(USUAL)) * (workers + 1) as f64 <= TARGET
+}
+
+fn is_crowded(samples: &[Sample]) -> bool {
+    samples.windows(PRESENT).any(|window| window.iter().all(|it| it.workers > 1 && it.busy >= SATURATED))
+}
+
+/// The kernel's count of the time of all processors.
+#[derive(Clone, Copy)]
+struct Ticks {
+    all: u64,
+    idle: u64,
+    processors: usize,
+}
+
+impl Ticks {
+    fn read() -> Option<Self> {
+        let stat = std::fs::read_to_string("/proc/stat").ok()?;
+        let mut lines = stat.lines().filter(|line| line.starts_with("cpu"));
+        // User, nice, system, idle, iowait, irq, softirq, steal.
+        let times: Vec<u64> =
+            lines.next()?.split_whitespace().skip(1).take(8).map_while(|it| it.parse().ok()).collect();
+        Some(Self { all: times.iter().sum(), idle: times.get(3..5)?.iter().sum(), processors: lines.count() })
+    }
+
+    /// The number of processors that were busy.
+    fn busy_since(self, before: Self) -> f64 {
+        let (all, idle) = (self.all.saturating_sub(before.all), self.idle.saturating_sub(before.idle));
+        all.saturating_sub(idle) as f64 / all.max(1) as f64 * self.processors as f64
+    }
+}
+
+/// The memory that the machine has available, or less in a container with a limit.
+fn free_bytes() -> Option<u64> {
+    let number = |file: &str, key: &str| -> Option<u64> {
+        let text = std::fs::read_to_string(file).ok()?;
+        text.lines().find_map(|line| line.strip_prefix(key))?.split_whitespace().next()?.parse().ok()
+    };
+    let in_container = number("/sys/fs/cgroup/memory.max", "").zip(number("/sys/fs/cgroup/memory.stat", "anon "));
+    let available = number("/proc/meminfo", "MemAvailable:")? * 1024;
+    Some(in_container.map_or(available, |(limit, used)| available.min(limit.saturating_sub(used))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Periods of so many seconds, with their load and their workers. A full load stands for a launch.
+    fn samples(periods: &[(usize, f64, usize)]) -> Vec<Sample> {
+        periods
+            .iter()
+            .flat_map(|&(seconds, busy, workers)| vec![Sample { busy, workers, has_launch: busy == 1.0 }; seconds])
+            .collect()
+    }
+
+    #[test]
+    fn a_worker_is_admitted_only_if_those_that_work_were_seen_to_leave_room() {
+        for (why, periods, workers, expected) in [
+            ("nothing is known", &[][..], 1, false),
+            ("a launch does not count", &[(6, 1.0, 1), (3, 0.2, 1)], 1, true),
+            ("a launch goes on", &[(9, 0.2, 1), (1, 1.0, 1)], 1, false),
+            ("the last one has just come", &[(9, 0.1, 1)], 2, false),
+            ("one needs more than half", &[(30, 0.6, 1)], 1, false),
+            ("a short lull", &[(27, 0.7, 1), (3, 0.1, 1)], 1, false),
+            ("the load has just begun", &[(27, 0.1, 1), (3, 0.7, 1)], 1, false),
+            ("five wait", &[(30, 0.6, 5)], 5, true),
+        ] {
+            assert_eq!(has_room(&samples(periods), workers), expected, "{why}");
+        }
+    }
+
+    #[test]
+    fn only_several_workers_crowd_the_machine() {
+        assert!(is_crowded(&samples(&[(9, 0.5, 2), (3, 0.99, 2), (9, 0.5, 1)])));
+        assert!(!is_crowded(&samples(&[(30, 0.99, 1), (30, 0.8, 2)])));
+    }
+}

@@ -1,0 +1,61 @@
+//! What is known when a scenario has failed, from which its cause may follow.
+
+use gauntlet_cluster::{Access, timeline};
+use gauntlet_core::Observations;
+use gauntlet_core::cause::Explanation;
+use gauntlet_core::connections::Edge;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::timeline::{DiagnosticsFile, KubernetesEvent};
+use k8s_openapi::api::core::v1::{Event, Pod};
+use k8s_openapi::jiff::Timestamp;
+use kube::api::{Api, ListParams};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+const LISTED_WITHIN: Duration = Duration::from_secs(10);
+
+/// Explains the broken checks of a failure. The engine adds the lines of their fields.
+pub type Explain = fn(Failure<'_>) -> Vec<Explanation>;
+
+/// A scenario with broken checks.
+#[derive(Clone, Copy)]
+pub struct Failure<'a> {
+    pub deployment: Deployment<'a>,
+    /// As they were rendered, without stand-ins.
+    pub manifests: &'a [Manifest],
+    pub endpoints: &'a [Endpoint],
+    pub observations: &'a Observations,
+    pub facts: &'a Facts,
+}
+
+/// What the cluster has shown. Empty if the manifests alone have decided.
+#[derive(Debug, Default)]
+pub struct Facts {
+    /// The pods when the scenario began, and when it ended.
+    pub before: Vec<Arc<Pod>>,
+    pub after: Vec<Arc<Pod>>,
+    /// The events in between.
+    pub events: Vec<KubernetesEvent>,
+    /// The calls that pods have tried.
+    pub calls: Vec<Edge>,
+    /// The scenario's diagnostics.
+    pub files: Vec<DiagnosticsFile>,
+}
+
+/// The events of these namespaces since a time. One that cannot be read has none, and its diagnostics say why.
+pub(crate) async fn events(access: &Access, namespaces: &BTreeSet<String>, since: Timestamp) -> Vec<KubernetesEvent> {
+    let is_recent = |event: &&Event| {
+        let last = event.last_timestamp.as_ref().map(|it| it.0).or_else(|| event.event_time.as_ref().map(|it| it.0));
+        last.is_none_or(|last| last >= since)
+    };
+    let mut events = Vec::new();
+    for namespace in namespaces {
+        let (api, all) = (Api::<Event>::namespaced(access.client.clone(), namespace), ListParams::default());
+        let Ok(Ok(listed)) = tokio::time::timeout(LISTED_WITHIN, api.list(&all)).await else { continue };
+        events.extend(listed.items.iter().filter(is_recent).map(timeline::event_seen));
+    }
+    events
+}

@@ -1,0 +1,60 @@
+//! Which scenario a worker runs next. Pure.
+//!
+//! The scenarios that are most likely to fail come first. A cluster sees scenarios only in the order of the plan, in which none
+//! is misled by what the ones before have changed; for an earlier one, it is replaced.
+
+use std::time::Duration;
+
+/// A scenario that has not begun.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Queued {
+    /// Its index in the plan.
+    pub position: usize,
+    pub repetition: u32,
+    /// Lower ones are more likely to fail.
+    pub rank: usize,
+    pub expected: Duration,
+}
+
+/// Removes the next scenario for a worker whose cluster was last disturbed by the one at `position`. If the rest can be
+/// spread over this many `workers`, one that would otherwise end after all others goes first.
+pub(crate) fn take(queue: &mut Vec<Queued>, position: Option<usize>, workers: u32) -> Option<Queued> {
+    let all: Duration = queue.iter().map(|it| it.expected).sum();
+    let longest = (0..queue.len()).rev().max_by_key(|at| queue[*at].expected);
+    let critical = longest.filter(|at| workers > 1 && queue[*at].expected * workers >= all);
+    let order = |it: Queued| (it.repetition, it.rank, Some(it.position) < position, it.position);
+    let next = critical.or_else(|| (0..queue.len()).min_by_key(|at| order(queue[*at])))?;
+    Some(queue.remove(next))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The order of one worker's scenarios, which are given by rank and seconds.
+    fn order(scenarios: &[(usize, u64)], workers: u32) -> Vec<usize> {
+        let queued = |(position, (rank, seconds)): (usize, &(usize, u64))| Queued {
+            position,
+            repetition: 1,
+            rank: *rank,
+            expected: Duration::from_secs(*seconds),
+        };
+        let (mut queue, mut taken): (Vec<Queued>, Vec<usize>) =
+            (scenarios.iter().enumerate().map(queued).collect(), vec![]);
+        while let Some(next) = take(&mut queue, taken.last().copied(), workers) {
+            taken.push(next.position);
+        }
+        taken
+    }
+
+    #[test]
+    fn likely_failures_come_first_and_then_what_fits_the_same_cluster() {
+        assert_eq!(order(&[(1, 9), (1, 9), (0, 9), (1, 9), (1, 90)], 1), [2, 3, 4, 0, 1]);
+    }
+
+    #[test]
+    fn a_scenario_that_would_end_last_begins_early() {
+        assert_eq!(order(&[(0, 9), (1, 9), (1, 9), (1, 30)], 2)[0], 3);
+        assert_eq!(order(&[(0, 9), (1, 9), (1, 9), (1, 20)], 2)[0], 0);
+    }
+}
