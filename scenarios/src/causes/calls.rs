@@ -1,0 +1,79 @@
+//! Calls of a failing workload that were seen to fail: dropped by a policy, to a name or a port that does not exist, or denied by
+//! the API.
+
+use super::fields::with_value;
+use super::suspects::Broken;
+use crate::workload::checks::SERVICE_ANSWERS;
+use gauntlet_core::cause::Cause;
+use gauntlet_core::manifests::field::Field;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_core::{Finding, findings};
+
+findings! {
+    CallFails { caller: String, obstacle: Finding } = "call-fails" => format!("{caller}: {obstacle}");
+    LacksPermission { account: String, has_role: bool } = "lacks-permission" => match has_role {
+        true => format!("the roles of ServiceAccount {account} lack this permission"),
+        false => format!("no role of the manifests is bound to ServiceAccount {account}"),
+    };
+}
+
+/// The most calls of one workload. A program that cannot reach one peer often reaches none.
+const NAMED: usize = 2;
+
+pub(super) fn failed(broken: &Broken<'_>) -> Vec<Cause> {
+    let is_failing = broken.is_of_pods() || broken.result.check.is(SERVICE_ANSWERS);
+    let of = |workload: &Workload<'_>| {
+        let calls = broken.failure.facts.calls.iter();
+        let own = calls
+            .filter(|it| it.is_observed && it.from.name == workload.name && it.from.namespace == workload.namespace);
+        let cause = |obstacle: &Finding| {
+            let finding =
+                CallFails { caller: format!("{} {}", workload.kind, workload.name), obstacle: obstacle.clone() };
+            Cause::new(finding, field(broken, workload, obstacle))
+        };
+        own.flat_map(|call| &call.obstacles).take(NAMED).map(cause).collect::<Vec<Cause>>()
+    };
+    broken.workloads.iter().filter(|_| is_failing).flat_map(of).collect()
+}
+
+/// The cause of a workload's request that the API has denied. `None` for any other finding.
+pub(super) fn denied(broken: &Broken<'_>, caller: &Manifest, finding: &Finding) -> Option<Cause> {
+    let account = finding.values.get("account").filter(|_| finding.values.contains_key("request"))?.as_str()?;
+    let workload = broken.manifests.workloads.iter().find(|it| std::ptr::eq(it.manifest, caller))?;
+    let lacks = LacksPermission { account: account.to_owned(), has_role: role_of(broken, account).is_some() };
+    Some(Cause::new(lacks, field(broken, workload, finding)))
+}
+
+fn field(broken: &Broken<'_>, workload: &Workload<'_>, obstacle: &Finding) -> Option<Field> {
+    let text = |key: &str| obstacle.values.get(key)?.as_str();
+    if let Some(by) = text("by") {
+        let is_named = |policy: &&Manifest| by.split([' ', ',', '/', '(', ')']).any(|word| word == policy.name());
+        let policy = broken.manifests.of_kind("NetworkPolicy").find(is_named)?;
+        let is_of_caller =
+            workload.is_selected(&policy.object["spec"]["podSelector"]) && by.to_lowercase().contains("egress");
+        return Some(Field::of(policy, if is_of_caller { "spec.egress" } else { "spec.ingress" }));
+    }
+    if let Some(account) = text("account") {
+        return Some(role_of(broken, account).map_or_else(
+            || Field::of(workload.manifest, "template.spec.serviceAccountName"),
+            |role| Field::of(role, "rules"),
+        ));
+    }
+    let host = text("name").or_else(|| text("service"))?.split(['.', '/']).next()?;
+    let has_host = |value: &str| value.split(|it: char| !it.is_alphanumeric() && it != '-').any(|word| word == host);
+    let settings =
+        broken.manifests.of_kind("ConfigMap").filter(|map| workload.needs().iter().any(|it| it.name == map.name()));
+    [workload.manifest].into_iter().chain(settings).find_map(|manifest| with_value(manifest, &has_host))
+}
+
+/// The first role that is bound to a ServiceAccount.
+fn role_of<'a>(broken: &Broken<'a>, account: &str) -> Option<&'a Manifest> {
+    let name = account.rsplit(['/', ':']).next()?;
+    let mut bindings =
+        broken.manifests.all.iter().filter(|it| list(&it.object, "subjects").any(|subject| subject["name"] == name));
+    bindings.find_map(|binding| {
+        let role = &binding.object["roleRef"];
+        broken.manifests.of_kind(role["kind"].as_str()?).find(|it| role["name"] == it.name())
+    })
+}

@@ -1,0 +1,116 @@
+//! Why containers do not start or stay: a missing object, their memory limit, a file that they cannot write, or a probe.
+
+use super::fields::{mount_of, of_container, outlasts_pod, with_value};
+use super::suspects::{Broken, statuses};
+use gauntlet_cluster::ready::was_oom_killed;
+use gauntlet_core::cause::Cause;
+use gauntlet_core::findings;
+use gauntlet_core::manifests::field::Field;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::startup::{NotStarted, StartupCause};
+use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
+use kube::ResourceExt;
+use serde_json::Value;
+
+findings! {
+    OverMemoryLimit { container: String, limit: String } = "over-memory-limit"
+        => format!("the container {container} was killed at its memory limit of {limit}");
+    ReadOnlyRoot { container: String, line: String } = "read-only-root"
+        => format!("the root file system of the container {container} is read-only, and it wrote: {line}");
+    VolumeNotWritable { container: String, volume: String, line: String } = "volume-not-writable"
+        => format!("the pods have no fsGroup that gives the container {container} its volume {volume}, and it wrote: {line}");
+    ProbeFails { container: String, probe: String, has_killed: bool, answer: String } = "probe-fails" => {
+        let effect = if *has_killed { "has killed it" } else { "keeps it from being ready" };
+        format!("the {probe} probe of the container {container} {effect}: {answer}")
+    };
+}
+
+/// One container of a pod.
+struct Running<'a> {
+    workload: &'a Workload<'a>,
+    spec: &'a Value,
+    pod: &'a Pod,
+    status: &'a ContainerStatus,
+}
+
+/// What a rule finds for each container of the workloads, in the first of its pods that shows it.
+fn each(broken: &Broken<'_>, rule: impl Fn(Running<'_>) -> Option<Cause>) -> Vec<Cause> {
+    let mut causes = Vec::new();
+    for workload in broken.workloads.iter().filter(|_| broken.is_of_pods()) {
+        for spec in workload.all_containers() {
+            let mut pods =
+                broken.pods(workload).filter_map(|pod| Some((pod, statuses(pod).find(|it| spec["name"] == it.name)?)));
+            causes.extend(pods.find_map(|(pod, status)| rule(Running { workload, spec, pod, status })));
+        }
+    }
+    causes
+}
+
+/// The reference to an object or an image that does not exist.
+pub(super) fn missing_object(broken: &Broken<'_>) -> Vec<Cause> {
+    let name = match broken.result.finding.read::<NotStarted>().map(|it| it.cause) {
+        Some(StartupCause::MissingObject { object }) => object.rsplit([' ', '/']).next().unwrap_or_default().to_owned(),
+        Some(StartupCause::Image { image, .. }) => image,
+        _ => return vec![],
+    };
+    broken.workloads.iter().filter_map(|it| with_value(it.manifest, &|value| value == name)).map(Cause::at).collect()
+}
+
+pub(super) fn out_of_memory(broken: &Broken<'_>) -> Vec<Cause> {
+    each(broken, |Running { workload, spec, pod, status }| {
+        let field = of_container(workload, spec, "resources.limits.memory");
+        let limit = field.value.clone().filter(|_| was_oom_killed(pod, &status.name))?;
+        Some(Cause::new(OverMemoryLimit { container: status.name.clone(), limit }, field))
+    })
+}
+
+/// A container that has failed after it complained of a write that its security context forbids.
+pub(super) fn unwritable(broken: &Broken<'_>) -> Vec<Cause> {
+    each(broken, |Running { workload, spec, pod, status }| {
+        let logs = broken.logs_of(pod, &status.name).into_iter().filter(|_| !status.ready || status.restart_count > 0);
+        // Each line begins with a timestamp.
+        let mut lines = logs
+            .flat_map(|log| log.excerpt.lines().rev())
+            .map(|line| line.split_once(' ').map_or(line, |(_, text)| text));
+        lines.find_map(|line| {
+            let (container, lower) = (status.name.clone(), line.to_lowercase());
+            let mut paths = line.split([' ', '\'', '"', ':', '`']).filter(|word| word.starts_with('/'));
+            let mount = paths.find_map(|path| mount_of(spec, path));
+            if lower.contains("read-only file system")
+                && mount.is_none()
+                && spec["securityContext"]["readOnlyRootFilesystem"] == true
+            {
+                let field = of_container(workload, spec, "securityContext.readOnlyRootFilesystem");
+                return Some(Cause::new(ReadOnlyRoot { container, line: line.to_owned() }, field));
+            }
+            let is_denied =
+                lower.contains("permission denied") && workload.spec()["securityContext"]["fsGroup"].is_null();
+            let volume =
+                mount.filter(|it| is_denied && outlasts_pod(workload, &it["name"]))?["name"].as_str()?.to_owned();
+            let field = Field::of(workload.manifest, "template.spec.securityContext");
+            Some(Cause::new(VolumeNotWritable { container, volume, line: line.to_owned() }, field))
+        })
+    })
+}
+
+/// A probe that has killed its container, or that fails while the container runs. Those of one that crashes fail as a consequence.
+pub(super) fn probes(broken: &Broken<'_>) -> Vec<Cause> {
+    each(broken, |Running { workload, spec, pod, status }| {
+        let about = format!("Pod/{}", pod.name_any());
+        let message = |start: &str| {
+            let mut events = broken.failure.facts.events.iter().filter(|it| it.about == about);
+            events.rfind(|it| it.message.to_lowercase().starts_with(start)).map(|it| it.message.as_str())
+        };
+        let is_stuck =
+            !status.ready && status.restart_count == 0 && status.state.as_ref().is_some_and(|it| it.running.is_some());
+        ["liveness", "startup", "readiness"].into_iter().find_map(|probe| {
+            let (container, key) = (status.name.clone(), format!("{probe}Probe"));
+            let has_killed = message(&format!("container {container} failed {probe} probe")).is_some();
+            let is_cause = !spec[&key].is_null() && (has_killed || (is_stuck && probe != "liveness"));
+            let failure = message(&format!("{probe} probe ")).filter(|_| is_cause)?;
+            let answer = failure.split_once(": ").map_or(failure, |(_, answer)| answer).trim().to_owned();
+            let finding = ProbeFails { container, probe: probe.to_owned(), has_killed, answer };
+            Some(Cause::new(finding, of_container(workload, spec, &key)))
+        })
+    })
+}

@@ -1,0 +1,64 @@
+//! Fields of objects, by their values and by their containers.
+
+use gauntlet_core::manifests::field::Field;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, list};
+use serde_json::Value;
+
+/// The first field outside of `metadata` whose value, as text, is accepted.
+pub(super) fn with_value(manifest: &Manifest, accepts: &dyn Fn(&str) -> bool) -> Option<Field> {
+    let fields = manifest.object.as_object()?.iter().filter(|(key, _)| !["metadata", "kind"].contains(&key.as_str()));
+    let (path, value) = fields.into_iter().find_map(|(key, value)| find(key.clone(), value, accepts))?;
+    // The path to the pod's spec says nothing.
+    let path = path.rsplit_once("template.spec.").map_or(path.as_str(), |(_, inside)| inside);
+    Some(Field::of(manifest, path).with_value(value))
+}
+
+fn find<'a>(path: String, value: &'a Value, accepts: &dyn Fn(&str) -> bool) -> Option<(String, &'a Value)> {
+    match value {
+        Value::Object(fields) => {
+            let mut others = fields.iter().filter(|(key, _)| !["labels", "matchLabels"].contains(&key.as_str()));
+            others.find_map(|(key, field)| find(format!("{path}.{key}"), field, accepts))
+        }
+        Value::Array(items) => items.iter().enumerate().find_map(|(at, item)| {
+            let name = item["name"].as_str().filter(|name| !name.contains('.')).map_or(at.to_string(), str::to_owned);
+            find(format!("{path}[{name}]"), item, accepts)
+        }),
+        Value::String(text) => accepts(text).then_some((path, value)),
+        Value::Number(number) => accepts(&number.to_string()).then_some((path, value)),
+        _ => None,
+    }
+}
+
+/// The first of these keys of an object's `spec` that it has, or else the first.
+pub(super) fn of_spec(manifest: &Manifest, keys: &[&str]) -> Field {
+    let spec = &manifest.object["spec"];
+    let key = keys.iter().find(|key| !spec[**key].is_null()).or(keys.first()).copied().unwrap_or_default();
+    Field::of(manifest, format!("spec.{key}")).with_value(&spec[key])
+}
+
+/// A field of a container, by its keys.
+pub(super) fn of_container(workload: &Workload<'_>, container: &Value, path: &str) -> Field {
+    let is_init = list(workload.spec(), "initContainers").any(|it| it["name"] == container["name"]);
+    let (among, name) =
+        (if is_init { "initContainers" } else { "containers" }, container["name"].as_str().unwrap_or_default());
+    let value = path.split('.').fold(container, |value, key| &value[key]);
+    Field::of(workload.manifest, format!("{among}[{name}].{path}")).with_value(value)
+}
+
+/// The mount of a container that has this path.
+pub(super) fn mount_of<'a>(container: &'a Value, path: &str) -> Option<&'a Value> {
+    let at = |mount: &'a Value| mount["mountPath"].as_str().unwrap_or_default();
+    let covering = list(container, "volumeMounts").filter(|mount| std::path::Path::new(path).starts_with(at(mount)));
+    covering.max_by_key(|mount| at(mount).len())
+}
+
+/// Whether a volume of the workload is a claim, or a folder of the node.
+pub(super) fn outlasts_pod(workload: &Workload<'_>, volume: &Value) -> bool {
+    let own = list(workload.spec(), "volumes").find(|it| it["name"] == *volume);
+    // A StatefulSet's template takes the place of a volume of the same name.
+    list(&workload.manifest.object["spec"], "volumeClaimTemplates").any(|it| it["metadata"]["name"] == *volume)
+        || own.is_some_and(|it| {
+            ["emptyDir", "ephemeral", "configMap", "secret", "projected"].iter().all(|key| it[*key].is_null())
+        })
+}

@@ -1,0 +1,93 @@
+//! Which writes were lost, in relation to the fault.
+
+use super::suspects::{Broken, pods_of, statuses};
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::timeline::Loss;
+use gauntlet_core::words::{count, seconds};
+use gauntlet_core::{Finding, findings};
+use kube::ResourceExt;
+
+findings! {
+    LostBefore { event: String } = "lost-before" => format!("everything written before {event}");
+    LostAll = "lost-all" => "everything that was written, before and after the fault";
+    /// Times are relative to the injection of the fault.
+    LostAround { lost: u64, of: u64, from_ms: i64, to_ms: i64, fault: String } = "lost-around" => {
+        let time = |ms: i64| seconds(ms.unsigned_abs() * 1000);
+        let when = match (*from_ms < 0, *to_ms < 0) {
+            (true, true) => format!("from {} to {} before", time(*from_ms), time(*to_ms)),
+            (true, false) => format!("from {} before to {} after", time(*from_ms), time(*to_ms)),
+            (false, _) => format!("from {} to {} after", time(*from_ms), time(*to_ms)),
+        };
+        format!("{} of the {} writes {when} the start of the fault `{fault}`", count(*lost), count(*of))
+    };
+}
+
+/// The error of a container's start time, which is in whole seconds.
+const TOLERANCE_MS: u64 = 2000;
+
+/// A container that has started during the scenario.
+pub(super) struct Start {
+    pub pod: String,
+    /// Otherwise only the container is new, and the pod's `emptyDir` volumes have stayed.
+    pub is_new_pod: bool,
+    at_ms: u64,
+}
+
+impl Start {
+    /// Whether all writes before it are lost, and none after it.
+    pub fn divides(&self, loss: &Loss) -> bool {
+        let is_between = loss.to_ms <= self.at_ms + TOLERANCE_MS
+            && loss.next_ms.is_none_or(|next| next + TOLERANCE_MS >= self.at_ms);
+        is_between && loss.others_before + loss.others_among == 0
+    }
+}
+
+/// The containers of a workload that have started since the scenario began.
+pub(super) fn starts(broken: &Broken<'_>, workload: &Workload<'_>) -> Vec<Start> {
+    let facts = broken.failure.facts;
+    let mut starts = Vec::new();
+    for pod in pods_of(workload, &facts.after) {
+        let old = facts.before.iter().find(|it| it.uid() == pod.uid());
+        let new = statuses(pod)
+            .filter(|it| old.is_none_or(|old| statuses(old).all(|own| own.container_id != it.container_id)));
+        let times =
+            new.filter_map(|it| Some(it.state.as_ref()?.running.as_ref()?.started_at.as_ref()?.0.as_millisecond()));
+        starts.extend(times.map(|at| Start {
+            pod: pod.name_any(),
+            is_new_pod: old.is_none(),
+            at_ms: at.unsigned_abs(),
+        }));
+    }
+    starts
+}
+
+pub(super) fn of<'a>(broken: &Broken<'a>) -> Option<&'a Loss> {
+    broken.result.moment.as_ref()?.loss.as_ref()
+}
+
+pub(super) fn described(broken: &Broken<'_>) -> Option<Finding> {
+    let loss = of(broken)?;
+    let starts = broken.workloads.iter().flat_map(|workload| starts(broken, workload));
+    if let Some(Start { pod, is_new_pod, .. }) = starts.into_iter().find(|start| start.divides(loss)) {
+        let event = if is_new_pod {
+            format!("the pod {pod} was replaced")
+        } else {
+            format!("the container of {pod} was restarted")
+        };
+        return Some(LostBefore { event }.into());
+    }
+    let fault = broken.failure.observations.faults.iter().min_by_key(|fault| fault.at_ms.abs_diff(loss.to_ms))?;
+    let is_all_before = loss.others_before + loss.others_among == 0 && loss.from_ms < fault.at_ms;
+    let since = |at_ms: u64| at_ms.cast_signed() - fault.at_ms.cast_signed();
+    Some(match loss.next_ms {
+        None if is_all_before && loss.to_ms > fault.at_ms + TOLERANCE_MS => LostAll.into(),
+        Some(next) if is_all_before && next >= fault.at_ms && loss.to_ms <= fault.at_ms + TOLERANCE_MS => {
+            LostBefore { event: format!("the fault `{}`", fault.description) }.into()
+        }
+        _ => {
+            let (lost, from_ms, to_ms) = (loss.count(), since(loss.from_ms), since(loss.to_ms));
+            LostAround { lost, of: lost + loss.others_among as u64, from_ms, to_ms, fault: fault.description.clone() }
+                .into()
+        }
+    })
+}

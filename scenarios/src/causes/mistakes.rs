@@ -1,0 +1,105 @@
+//! Mistakes that the lint rules find: their fields, and those that explain a drain or a Service that has failed.
+
+use super::calls;
+use super::fields::{of_spec, with_value};
+use super::suspects::Broken;
+use crate::deployment::InManifests;
+use crate::drain::DRAIN_COMPLETES;
+use crate::workload::checks::SERVICE_ANSWERS;
+use gauntlet_core::cause::Cause;
+use gauntlet_core::expectation::DRAINS;
+use gauntlet_core::lint::{self, Mistake};
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::field::Field;
+use gauntlet_core::{Finding, findings};
+use serde_json::Value;
+
+findings! {
+    MistakeIn { object: String, mistake: Finding } = "mistake-in" => format!("{object}: {mistake}");
+}
+
+/// The keys of `spec` that mistakes are about whose values name no field, by their codes.
+const KEYS: [(&[&str], &[&str]); 4] = [
+    (&["no-eviction", "no-eviction-at-minimum", "no-quorum"], &["minAvailable", "maxUnavailable"]),
+    (
+        &["selects-none", "two-budgets", "uncounted-pods", "selects-bystander", "selects-other-release"],
+        &["selector", "podSelector"],
+    ),
+    (&["replicas-beside-autoscaler"], &["replicas"]),
+    (&["claim-held-in-update"], &["strategy"]),
+];
+
+/// The fields of the mistakes that a check has listed.
+pub(super) fn in_manifests(broken: &Broken<'_>) -> Vec<Cause> {
+    let Some(InManifests { mistakes }) = broken.result.finding.read() else { return vec![] };
+    let of = |manifest: &&Manifest| {
+        let found = mistakes.get(&format!("{} {}", manifest.kind(), manifest.name())).into_iter().flatten();
+        let cause = |mistake| {
+            calls::denied(broken, manifest, mistake).unwrap_or_else(|| Cause::at(field_of(manifest, mistake)))
+        };
+        found.map(cause).collect::<Vec<Cause>>()
+    };
+    broken.manifests.all.iter().flat_map(of).collect()
+}
+
+/// The budget that has refused a drain.
+pub(super) fn of_budgets(broken: &Broken<'_>) -> Vec<Cause> {
+    if !broken.result.check.is(DRAIN_COMPLETES) {
+        return vec![];
+    }
+    let named = broken.result.finding.values.get("budget");
+    let is_meant = |it: &Mistake<'_>| it.breaks == DRAINS && named.is_none_or(|name| *name == it.manifest.name());
+    let mut causes = matching(broken, is_meant);
+    let budget =
+        broken.manifests.of_kind("PodDisruptionBudget").find(|it| named.is_some_and(|name| *name == it.name()));
+    causes.extend(budget.filter(|_| causes.is_empty()).map(|it| Cause::at(of_spec(it, KEYS[0].1))));
+    causes
+}
+
+/// The mistakes of a Service that does not answer, and of the routes that lead to it.
+pub(super) fn of_services(broken: &Broken<'_>) -> Vec<Cause> {
+    let Some(service) = broken.service.filter(|_| broken.result.check.is(SERVICE_ANSWERS)) else { return vec![] };
+    let endpoint = broken.failure.endpoints.iter().find(|it| it.name == broken.result.check.subject_name());
+    let is_outside = endpoint.is_some_and(|it| it.is_outside());
+    matching(broken, |it| {
+        let is_route = ["Ingress", "HTTPRoute", "GRPCRoute"].contains(&it.manifest.kind());
+        std::ptr::eq(it.manifest, service)
+            || (is_outside && is_route && it.problem.about.split(' ').next() == Some(service.name()))
+    })
+}
+
+/// The accepted ones of all mistakes and warnings.
+pub(super) fn matching(broken: &Broken<'_>, accepts: impl Fn(&Mistake<'_>) -> bool) -> Vec<Cause> {
+    let cause = |Mistake { manifest, problem, .. }: Mistake<'_>| {
+        let (object, field) = (format!("{} {}", manifest.kind(), manifest.name()), field_of(manifest, &problem.kind));
+        Cause::new(MistakeIn { object, mistake: problem.kind }, field)
+    };
+    lint::check(broken.failure.manifests, &[]).mistakes.into_iter().filter(accepts).map(cause).collect()
+}
+
+/// The field that the mistake names, or that has one of its values. Without one, the whole object.
+fn field_of(manifest: &Manifest, mistake: &Finding) -> Field {
+    if let Some((_, keys)) = KEYS.iter().find(|(codes, _)| codes.contains(&mistake.code.as_str())) {
+        return of_spec(manifest, keys);
+    }
+    let text = |key: &str| mistake.values.get(key).map(|it| it.as_str().map_or_else(|| it.to_string(), str::to_owned));
+    if let Some(path) =
+        text("field").or_else(|| Some(named_path(mistake.values.get("message").and_then(Value::as_str)?)?.to_owned()))
+    {
+        return Field::of(manifest, path);
+    }
+    // An object is named with its kind.
+    let exact = ["key", "port", "object", "claim", "volume", "service", "path"].into_iter().filter_map(text);
+    let exact = exact.into_iter().find_map(|value| with_value(manifest, &|it| value.rsplit(' ').next() == Some(it)));
+    let call = || {
+        text("call")
+            .and_then(|call| with_value(manifest, &|it| it.contains(call.split([' ', ':']).next().unwrap_or(&call))))
+    };
+    exact.or_else(call).unwrap_or_else(|| Field::of(manifest, ""))
+}
+
+/// The first path of a field in a message of the API.
+pub(super) fn named_path(message: &str) -> Option<&str> {
+    let mut words = message.split([' ', '"', ',', ':', '(']).map(|word| word.trim_start_matches(['[', '.']));
+    words.find(|word| ["spec.", "metadata.", "data."].iter().any(|start| word.starts_with(start)))
+}

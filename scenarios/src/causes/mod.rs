@@ -1,0 +1,59 @@
+//! What led to a failure. Each rule reads what was observed, and says nothing unless that points to a cause. Pure.
+//!
+//! - `suspects`: the workloads and pods that a broken check is about
+//! - `fields`: finds a field by its value
+//! - `loss`: which writes were lost, in relation to the fault; `data`: why
+//! - `mistakes`: what the lint rules have found, and Services and budgets that have such a mistake
+//! - `containers`: probes, memory, files and missing objects
+//! - `calls`: network policies, names and permissions
+//! - `requests`: requests that failed while pods were replaced
+//! - `releases`: refused upgrades, stale settings and regenerated Secrets
+
+mod calls;
+mod containers;
+mod data;
+mod fields;
+mod loss;
+mod mistakes;
+mod releases;
+mod requests;
+mod suspects;
+#[cfg(test)]
+mod tests;
+
+use gauntlet_core::cause::{Cause, Explanation};
+use gauntlet_core::manifests::Manifests;
+use gauntlet_engine::failure::Failure;
+use suspects::Broken;
+
+/// All rules, the most specific first.
+const RULES: &[fn(&Broken<'_>) -> Vec<Cause>] = &[
+    mistakes::in_manifests,
+    mistakes::of_budgets,
+    mistakes::of_services,
+    data::not_kept,
+    releases::refused,
+    releases::stale,
+    releases::regenerated,
+    releases::held_volume,
+    containers::missing_object,
+    containers::out_of_memory,
+    containers::unwritable,
+    calls::failed,
+    containers::probes,
+    requests::without_pods,
+    requests::to_terminating_pods,
+];
+
+/// One explanation for each broken check about which there is anything to say.
+pub fn explain(failure: Failure<'_>) -> Vec<Explanation> {
+    let manifests = Manifests::of(failure.manifests);
+    let results = failure.observations.checks.iter().filter(|result| result.is_broken());
+    let explanations = results.map(|result| {
+        let broken = Broken::of(failure, &manifests, result);
+        let mut causes: Vec<Cause> = RULES.iter().flat_map(|rule| rule(&broken)).collect();
+        causes.dedup();
+        Explanation { check: result.check.clone(), lost: loss::described(&broken), causes, logs: broken.logs() }
+    });
+    explanations.filter(|it| it.lost.is_some() || !it.causes.is_empty() || !it.logs.is_empty()).collect()
+}

@@ -1,0 +1,57 @@
+//! The fields behind a release that fails. Its findings name the cause themselves.
+
+use super::fields::{of_spec, with_value};
+use super::mistakes::named_path;
+use super::suspects::Broken;
+use crate::replacement::StaleSettings;
+use gauntlet_cluster::apply::name_of;
+use gauntlet_core::cause::Cause;
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::field::Field;
+use gauntlet_core::startup::{NotStarted, StartupCause};
+use gauntlet_engine::startup::NotAccepted;
+use serde_json::Value;
+
+/// The fields for which the API has refused objects.
+pub(super) fn refused(broken: &Broken<'_>) -> Vec<Cause> {
+    let finding = &broken.result.finding;
+    let Some(messages) = finding.values.get("messages").filter(|_| finding.is::<NotAccepted>()) else { return vec![] };
+    let of = |manifest: &&Manifest| {
+        let mut placed = manifest.object.clone();
+        placed["metadata"]["namespace"] = manifest.namespace().into();
+        let message = [&manifest.object, &placed].into_iter().find_map(|object| messages[name_of(object)].as_str())?;
+        Some(Cause::at(Field::of(manifest, named_path(message).unwrap_or_default())))
+    };
+    broken.manifests.all.iter().filter_map(of).collect()
+}
+
+/// Where a workload that was not restarted reads the settings that have changed.
+pub(super) fn stale(broken: &Broken<'_>) -> Vec<Cause> {
+    let finding = &broken.result.finding;
+    let object = finding.values.get("object").and_then(Value::as_str).filter(|_| finding.is::<StaleSettings>());
+    let Some((_, name)) = object.and_then(|object| object.split_once(' ')) else { return vec![] };
+    broken.workloads.iter().filter_map(|it| with_value(it.manifest, &|value| value == name)).map(Cause::at).collect()
+}
+
+/// The keys of Secrets that a release has changed. Findings list each as `Secret db (password, token)`.
+pub(super) fn regenerated(broken: &Broken<'_>) -> Vec<Cause> {
+    let changed = broken.result.finding.values.get("changed").and_then(Value::as_array).into_iter().flatten();
+    let of = |changed: &Value| {
+        let mut words =
+            changed.as_str()?.strip_prefix("Secret ")?.split([' ', '(', ',', ')']).filter(|word| !word.is_empty());
+        let name = words.next()?;
+        Some(Cause::at(Field::of(broken.manifests.of_kind("Secret").find(|it| it.name() == name)?, words.next()?)))
+    };
+    changed.filter_map(of).collect()
+}
+
+/// The strategy that starts a new pod while the old one holds its volume.
+pub(super) fn held_volume(broken: &Broken<'_>) -> Vec<Cause> {
+    let cause = broken.result.finding.read::<NotStarted>().map(|it| it.cause);
+    let Some(StartupCause::VolumeInUse { is_update, .. }) = cause else { return vec![] };
+    broken
+        .workloads
+        .iter()
+        .map(|it| Cause::at(of_spec(it.manifest, &[if is_update { "strategy" } else { "replicas" }])))
+        .collect()
+}

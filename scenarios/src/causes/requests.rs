@@ -1,0 +1,66 @@
+//! Why a Service has failed requests while its pods were replaced or lost.
+
+use super::fields::{of_container, of_spec};
+use super::suspects::{Broken, pods_of};
+use crate::replacement::FailedWhileTerminating;
+use crate::workload::checks::{FEW_REQUESTS_FAIL, UNAVAILABILITY};
+use gauntlet_core::cause::Cause;
+use gauntlet_core::checks::findings::FailedRequests;
+use gauntlet_core::checks::kinds::ALWAYS_A_POD;
+use gauntlet_core::manifests::field::Field;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::{Situation, findings};
+use std::collections::BTreeSet;
+
+findings! {
+    StopsAllPods { workload: String, replicas: u64 } = "stops-all-pods"
+        => format!("the strategy of {workload} lets a rollout stop all {replicas} pods before a new one is ready");
+    AllOnOneNode { workload: String, node: String } = "all-on-one-node" => format!("all pods of {workload} were on {node}");
+    NoPauseBeforeStop { container: String, workload: String } = "no-pause-before-stop" => format!(
+        "the container {container} of {workload} has no preStop hook, so it gets SIGTERM while its Service still sends it requests"
+    );
+}
+
+/// A time without any pod, which the strategy allows or the loss of one node has caused.
+pub(super) fn without_pods(broken: &Broken<'_>) -> Vec<Cause> {
+    let check = &broken.result.check;
+    if ![ALWAYS_A_POD, UNAVAILABILITY, FEW_REQUESTS_FAIL].into_iter().any(|kind| check.is(kind)) {
+        return vec![];
+    }
+    let is_rollout = matches!(check.situation, Some(Situation::Restarted | Situation::Upgraded));
+    let of = |it: &Workload<'_>| {
+        let (workload, replicas) = (format!("{} {}", it.kind, it.name), it.replicas());
+        if is_rollout {
+            let stops_all = it.rollout_limits(replicas)?.unavailable >= replicas;
+            return stops_all
+                .then(|| Cause::new(StopsAllPods { workload, replicas }, of_spec(it.manifest, &["strategy"])));
+        }
+        let nodes = pods_of(it, &broken.failure.facts.before).filter_map(|pod| pod.spec.as_ref()?.node_name.clone());
+        let [node] = <[String; 1]>::try_from(Vec::from_iter(nodes.collect::<BTreeSet<String>>())).ok()?;
+        let mut words = broken.failure.observations.faults.iter().flat_map(|fault| fault.description.split([' ', ',']));
+        let key = ["affinity", "nodeSelector", "topologySpreadConstraints"]
+            .into_iter()
+            .find(|key| !it.spec()[*key].is_null());
+        let field = Field::of(it.manifest, format!("template.spec.{}", key.unwrap_or("topologySpreadConstraints")));
+        words.any(|word| word == node).then(|| Cause::new(AllOnOneNode { workload, node: node.clone() }, field))
+    };
+    broken.workloads.iter().filter_map(of).collect()
+}
+
+/// Requests that have failed just as pods began to terminate.
+pub(super) fn to_terminating_pods(broken: &Broken<'_>) -> Vec<Cause> {
+    let (result, finding) = (broken.result, &broken.result.finding);
+    let is_planned = result.check.situation.as_ref().is_some_and(Situation::is_planned);
+    let in_bursts = finding.read::<FailedRequests>().is_some_and(|it| it.in_short_bursts);
+    if !is_planned || !(in_bursts || finding.is::<FailedWhileTerminating>()) {
+        return vec![];
+    }
+    let of = |it: &Workload<'_>| {
+        let serving =
+            it.containers().find(|container| container["ports"].is_array()).or_else(|| it.containers().next())?;
+        let (container, workload) = (serving["name"].as_str()?.to_owned(), format!("{} {}", it.kind, it.name));
+        let field = of_container(it, serving, "lifecycle.preStop");
+        serving["lifecycle"]["preStop"].is_null().then(|| Cause::new(NoPauseBeforeStop { container, workload }, field))
+    };
+    broken.workloads.iter().filter_map(of).collect()
+}

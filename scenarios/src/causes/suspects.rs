@@ -1,0 +1,121 @@
+//! A broken check with the workloads that it is about, and what was seen of their pods.
+
+use gauntlet_cluster::ready::is_ready;
+use gauntlet_core::checks::kinds::STEADY_STATE;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests, selector};
+use gauntlet_core::startup::NotStarted;
+use gauntlet_core::timeline::DiagnosticsFile;
+use gauntlet_core::{CheckResult, Subject};
+use gauntlet_engine::failure::Failure;
+use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
+use kube::ResourceExt;
+use std::sync::Arc;
+
+/// The most logs of one explanation. Replicas write much the same.
+const LOGS: usize = 4;
+
+pub(super) struct Broken<'a> {
+    pub failure: Failure<'a>,
+    pub manifests: &'a Manifests<'a>,
+    pub result: &'a CheckResult,
+    /// The Service that its subject names.
+    pub service: Option<&'a Manifest>,
+    pub workloads: Vec<Workload<'a>>,
+}
+
+impl<'a> Broken<'a> {
+    pub fn of(failure: Failure<'a>, manifests: &'a Manifests<'a>, result: &'a CheckResult) -> Self {
+        let mut broken = Self { failure, manifests, result, service: None, workloads: vec![] };
+        if let Some(Subject::Client(name)) = &result.check.subject {
+            // An endpoint for one pod or port has the Service's name first.
+            let endpoint = failure.endpoints.iter().find(|it| it.name == *name);
+            let name = endpoint.map_or_else(|| name.split([' ', ':']).next().unwrap_or(name), |it| &it.service);
+            let is_it =
+                |it: &&Manifest| it.name() == name && endpoint.is_none_or(|own| own.namespace == it.namespace());
+            broken.service = manifests.of_kind("Service").find(is_it);
+        }
+        broken.workloads = manifests.workloads.iter().copied().filter(|it| broken.is_about(it)).collect();
+        broken
+    }
+
+    fn is_about(&self, workload: &Workload<'a>) -> bool {
+        let (deployment, facts) = (self.failure.deployment, self.failure.facts);
+        match &self.result.check.subject {
+            Some(Subject::Workload(name)) => workload.name == name,
+            Some(Subject::Pod(name)) => pods_of(workload, &facts.before).any(|pod| pod.name_any() == *name),
+            Some(Subject::Client(name) | Subject::Store(name)) => {
+                let pipeline = || deployment.pipelines().find(|it| it.name.value == *name).map(|it| &it.workload);
+                match deployment.store(name).map(|store| &store.workload).or_else(pipeline) {
+                    Some(own) => own.value == workload.name,
+                    None => self
+                        .manifests
+                        .services(workload)
+                        .any(|it| self.service.is_some_and(|own| std::ptr::eq(own, it))),
+                }
+            }
+            _ => {
+                self.result.check.is(STEADY_STATE)
+                    && workload.is_serving()
+                    && self.pods(workload).any(|pod| !is_ready(pod))
+            }
+        }
+    }
+
+    /// The workload's pods at the end of the scenario.
+    pub fn pods(&self, workload: &Workload<'a>) -> impl Iterator<Item = &'a Pod> + use<'a> {
+        pods_of(workload, &self.failure.facts.after)
+    }
+
+    /// Whether the check is broken by pods that do not start, stay or get ready.
+    pub fn is_of_pods(&self) -> bool {
+        self.result.check.is(STEADY_STATE) || matches!(self.result.check.subject, Some(Subject::Workload(_)))
+    }
+
+    /// The logs of one container of a pod: that before its last restart, and the present one.
+    pub fn logs_of(&self, pod: &Pod, container: &str) -> Vec<&'a DiagnosticsFile> {
+        let name = format!("/logs/{}.{}.{container}", pod.namespace().unwrap_or_default(), pod.name_any());
+        let last = |ending: &str| {
+            self.failure.facts.files.iter().rfind(|file| file.path.ends_with(&format!("{name}{ending}")))
+        };
+        last(".previous.log").into_iter().chain(last(".log")).collect()
+    }
+
+    /// The paths of the logs of its pods that are gone, and of their containers that have crashed.
+    pub fn logs(&self) -> Vec<String> {
+        let (facts, mut logs) = (self.failure.facts, Vec::new());
+        let named = self.result.finding.read::<NotStarted>().and_then(|it| it.container);
+        for workload in &self.workloads {
+            for pod in self.pods(workload) {
+                let has_failed = |it: &&ContainerStatus| it.restart_count > 0 || named.as_ref() == Some(&it.name);
+                logs.extend(
+                    statuses(pod).filter(has_failed).filter_map(|it| self.logs_of(pod, &it.name).first().copied()),
+                );
+            }
+            for pod in pods_of(workload, &facts.before) {
+                let name = format!("/logs/gone/{}.{}.", workload.namespace, pod.name_any());
+                logs.extend(facts.files.iter().filter(|file| file.path.contains(&name)));
+            }
+        }
+        logs.into_iter()
+            .filter(|file| !file.excerpt.trim().is_empty())
+            .take(LOGS)
+            .map(|file| file.path.clone())
+            .collect()
+    }
+}
+
+pub(super) fn pods_of<'p>(workload: &Workload<'_>, pods: &'p [Arc<Pod>]) -> impl Iterator<Item = &'p Pod> + use<'p> {
+    let labels = workload.labels().into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
+    let is_own = |pod: &&Pod| {
+        // Other workloads may have these labels and more.
+        let is_named = pod.name_any().starts_with(workload.name.get(..40).unwrap_or(workload.name));
+        is_named && pod.namespace().as_deref() == Some(workload.namespace) && selector::carries(pod.labels(), &labels)
+    };
+    pods.iter().map(Arc::as_ref).filter(is_own).collect::<Vec<&Pod>>().into_iter()
+}
+
+/// The statuses of a pod's init and regular containers.
+pub(super) fn statuses(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
+    pod.status.iter().flat_map(|it| [&it.init_container_statuses, &it.container_statuses]).flatten().flatten()
+}

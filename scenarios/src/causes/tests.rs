@@ -1,0 +1,216 @@
+//! Each rule names a cause if it was observed, and nothing otherwise.
+
+use super::explain;
+use crate::registry;
+use crate::workload::checks::{FEW_REQUESTS_FAIL, SERVICE_ANSWERS};
+use gauntlet_core::check::Moment;
+use gauntlet_core::checks::findings::FailedRequests;
+use gauntlet_core::checks::kinds::{ALWAYS_A_POD, WORKLOAD_STARTS};
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::timeline::{DiagnosticsFile, KubernetesEvent, Loss};
+use gauntlet_core::verdict::FaultId;
+use gauntlet_core::{Check, CheckKind, CheckResult, Control, FaultRecord, Finding, Observations, Situation, Subject};
+use gauntlet_engine::failure::{Facts, Failure};
+use k8s_openapi::api::core::v1::Pod;
+use serde_json::{Value, json};
+use std::sync::Arc;
+
+const CONTRACT: &str = "
+name: shop
+title: shop
+document: README
+overlays: {base: {path: base, default: true}}
+promises: [{id: kept, says: Nothing is lost, reference: README}]
+prerequisites: {namespaces: [shop]}
+workloads:
+  - {name: db, kind: StatefulSet, namespace: shop, labels: {app: db}, container: db, ports: [{name: redis, port: 6379}]}
+stores:
+  - {name: db, kind: {redis: {appendOnly: true}}, workload: db, port: 6379, endpoints: ['db.shop.svc:6379'], promise: kept}
+";
+
+/// The fault begins 100 s after 1970, and the new container 3 s later.
+const FAULT_MS: u64 = 100_000;
+
+/// A workload `db` with one container, and its Service.
+fn objects(kind: &str, spec: Value, mut container: Value) -> Vec<Value> {
+    let (metadata, mut spec) = (json!({"name": "db", "namespace": "shop"}), spec);
+    container["name"] = "db".into();
+    spec["template"]["metadata"] = json!({"labels": {"app": "db"}});
+    spec["template"]["spec"]["containers"] = json!([container]);
+    let service = json!({"selector": {"app": "db"}, "ports": [{"port": 80, "targetPort": "http"}]});
+    vec![
+        json!({"kind": kind, "metadata": metadata, "spec": spec}),
+        json!({"kind": "Service", "metadata": metadata, "spec": service}),
+    ]
+}
+
+fn pod(uid: &str, restarts: i32) -> Arc<Pod> {
+    let status = json!({"name": "db", "containerID": uid, "ready": false, "restartCount": restarts, "image": "", "imageID": "",
+        "state": {"running": {"startedAt": "1970-01-01T00:01:43Z"}}});
+    let metadata = json!({"name": "db-0", "namespace": "shop", "uid": uid, "labels": {"app": "db"}});
+    let spec = json!({"containers": [], "nodeName": "node-1"});
+    Arc::new(
+        serde_json::from_value(json!({"metadata": metadata, "spec": spec, "status": {"containerStatuses": [status]}}))
+            .unwrap(),
+    )
+}
+
+fn file(path: &str, text: &str) -> DiagnosticsFile {
+    DiagnosticsFile { path: format!("diagnostics/a/{path}"), bytes: 1, excerpt: text.to_owned(), cut: false }
+}
+
+fn check(kind: impl Into<CheckKind>, subject: Subject) -> Check {
+    Check::new("a", kind, "kept").about(subject)
+}
+
+/// What is lost, each cause with its field, and the logs.
+fn explained(objects: &[Value], result: CheckResult, facts: &Facts) -> Vec<String> {
+    let (contract, manifests) = (registry::parse("system.yaml", CONTRACT).unwrap(), &Manifest::rendered(objects));
+    let fault =
+        FaultRecord { at_ms: FAULT_MS, ..FaultRecord::new(FaultId::new("stop", 1), "stop node-1", Control::NotRun) };
+    let observations = &Observations { faults: vec![fault], checks: vec![result], ..Observations::default() };
+    let deployment = contract.deployment(None).unwrap();
+    let mut lines = Vec::new();
+    for it in explain(Failure { deployment, manifests, endpoints: &[], observations, facts }) {
+        lines.extend(it.lost.map(|lost| lost.message));
+        lines.extend(it.causes.into_iter().map(|cause| {
+            format!(
+                "{} @ {}",
+                cause.finding.map(|it| it.message).unwrap_or_default(),
+                cause.field.map(|it| it.path).unwrap_or_default()
+            )
+        }));
+        lines.extend(it.logs);
+    }
+    lines
+}
+
+fn lost(mount_path: &str, others_before: usize) -> Vec<String> {
+    let claims = json!({"volumeClaimTemplates": [{"metadata": {"name": "data"}}]});
+    let objects = objects("StatefulSet", claims, json!({"volumeMounts": [{"name": "data", "mountPath": mount_path}]}));
+    let loss = Loss {
+        from_ms: 98_000,
+        to_ms: 99_900,
+        per_second: vec![20, 20],
+        others_before,
+        others_among: 0,
+        next_ms: Some(105_000),
+    };
+    let result = check("writes", Subject::client("db")).broken(Finding::quote("lost"));
+    let files = vec![
+        file("stores/shop.db-0.txt", "# CONFIG GET dir\ndir\n/data\n"),
+        file("logs/gone/shop.db-0.db.old.log", "bye"),
+    ];
+    let facts = Facts { before: vec![pod("old", 0)], after: vec![pod("new", 0)], files, ..Facts::default() };
+    explained(&objects, result.at_moment(Moment { loss: Some(loss), ..Moment::default() }), &facts)
+}
+
+#[test]
+fn writes_that_went_with_a_pod_lead_to_the_mount_beside_its_folder() {
+    let cause = "db keeps its data in /data, which is on no volume; its volume is mounted at /database @ containers[db].volumeMounts[data].mountPath";
+    let log = "diagnostics/a/logs/gone/shop.db-0.db.old.log";
+    assert_eq!(lost("/database", 0), ["everything written before the pod db-0 was replaced", cause, log]);
+}
+
+#[test]
+fn a_folder_is_not_blamed_if_it_is_on_a_claim_or_earlier_writes_are_left() {
+    assert_eq!(lost("/data", 0).len(), 2);
+    let partly = lost("/database", 500);
+    assert_eq!(partly[0], "40 of the 40 writes from 2 s to 0.1 s before the start of the fault `stop node-1`");
+    assert_eq!(partly.len(), 2);
+}
+
+#[test]
+fn a_probe_is_blamed_only_if_its_container_does_not_crash_by_itself() {
+    let objects = objects("Deployment", json!({}), json!({"readinessProbe": {"httpGet": {}}}));
+    let [namespace, about, reason, message] =
+        ["shop", "Pod/db-0", "Unhealthy", "Readiness probe failed: status 404"].map(str::to_owned);
+    let events = vec![KubernetesEvent { namespace, about, reason, message, warning: true, count: 3 }];
+    let result = check(WORKLOAD_STARTS, Subject::workload("db")).broken(Finding::quote("not ready"));
+    let of = |restarts| {
+        explained(
+            &objects,
+            result.clone(),
+            &Facts { after: vec![pod("a", restarts)], events: events.clone(), ..Facts::default() },
+        )
+    };
+    assert_eq!(
+        of(0),
+        [
+            "the readiness probe of the container db keeps it from being ready: status 404 @ containers[db].readinessProbe"
+        ]
+    );
+    assert_eq!(of(2), [""; 0]);
+}
+
+#[test]
+fn a_read_only_root_is_blamed_only_if_the_log_complains_of_it() {
+    let objects = objects("Deployment", json!({}), json!({"securityContext": {"readOnlyRootFilesystem": true}}));
+    let result = check(WORKLOAD_STARTS, Subject::workload("db")).broken(Finding::quote("crashes"));
+    for (log, causes) in [("t cannot write /x: Read-only file system", 1), ("t bad option", 0)] {
+        let facts = Facts {
+            after: vec![pod("a", 2)],
+            files: vec![file("logs/shop.db-0.db.previous.log", log)],
+            ..Facts::default()
+        };
+        let lines = explained(&objects, result.clone(), &facts);
+        assert_eq!(
+            lines.iter().filter(|line| line.ends_with("securityContext.readOnlyRootFilesystem")).count(),
+            causes,
+            "{lines:?}"
+        );
+    }
+}
+
+#[test]
+fn failed_requests_lead_to_the_strategy_the_node_or_the_missing_hook() {
+    let bursts = Finding::from(FailedRequests { failed: 3, of: 90, limit_percent: 0.0, in_short_bursts: true });
+    let (recreate, hook) =
+        (json!({"replicas": 2, "strategy": {"type": "Recreate"}}), json!({"lifecycle": {"preStop": {"sleep": {}}}}));
+    let two = json!({"replicas": 2});
+    for (spec, container, kind, situation, field) in [
+        (&recreate, &hook, ALWAYS_A_POD, Situation::Restarted, Some("spec.strategy")),
+        (&two, &json!({}), FEW_REQUESTS_FAIL, Situation::Restarted, Some("containers[db].lifecycle.preStop")),
+        (&two, &hook, FEW_REQUESTS_FAIL, Situation::Restarted, None),
+        (&two, &json!({}), FEW_REQUESTS_FAIL, Situation::NodeLost, Some("template.spec.topologySpreadConstraints")),
+    ] {
+        let result = check(kind, Subject::client("db")).when(situation).broken(bursts.clone());
+        let facts = Facts { before: vec![pod("a", 0)], ..Facts::default() };
+        let lines = explained(&objects("Deployment", spec.clone(), container.clone()), result, &facts);
+        assert_eq!(
+            lines.iter().filter_map(|line| line.rsplit(" @ ").next()).collect::<Vec<_>>(),
+            Vec::from_iter(field)
+        );
+    }
+}
+
+#[test]
+fn a_silent_service_leads_to_its_target_port_only_if_no_container_has_it() {
+    let result = check(SERVICE_ANSWERS, Subject::client("db")).broken(Finding::quote("refused"));
+    let of = |port| {
+        let objects = objects("Deployment", json!({}), json!({"ports": [{"name": port, "containerPort": 8080}]}));
+        explained(&objects, result.clone(), &Facts::default())
+    };
+    assert_eq!(of("web"), ["Service db: no container of its pods has a port named http @ spec.ports[0].targetPort"]);
+    assert_eq!(of("http"), [""; 0]);
+}
+
+#[test]
+fn a_denied_request_points_to_the_role_of_its_account() {
+    let mut denied = Finding::quote("denied");
+    denied.values.extend([("request", "get leases"), ("account", "db")].map(|(key, it)| (key.into(), it.into())));
+    let mistakes = [("Deployment db".to_owned(), vec![denied])].into();
+    let result = Check::new("a", "calls", "kept").broken(crate::deployment::InManifests { mistakes });
+    let mut objects = objects("Deployment", json!({}), json!({}));
+    let unbound = explained(&objects, result.clone(), &Facts::default()).join("\n");
+    assert!(
+        unbound.contains("no role of the manifests is bound") && unbound.contains("serviceAccountName"),
+        "{unbound}"
+    );
+    let metadata = json!({"name": "reader", "namespace": "shop"});
+    objects.push(json!({"kind": "Role", "metadata": metadata}));
+    objects.push(json!({"kind": "RoleBinding", "metadata": metadata, "subjects": [{"name": "db"}],
+        "roleRef": {"kind": "Role", "name": "reader"}}));
+    let bound = explained(&objects, result, &Facts::default()).join("\n");
+    assert!(bound.contains("lack this permission") && bound.contains("Role reader, rules"), "{bound}");
+}
