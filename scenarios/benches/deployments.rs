@@ -85,10 +85,12 @@ async fn bench(name: &str) -> Result<()> {
         emitter: &emitter,
         diagnostics: std::path::Path::new("diagnostics"),
         interrupted: &CancellationToken::new(),
+        abandoned: &CancellationToken::new(),
+        pauses: false,
     };
     let images = system.contract.images.clone();
     let wanted = ClusterSpec { images, ..ClusterSpec::bare(CLUSTER, WORKERS) };
-    let deployed = deployer.deploy(wanted).await.map_err(|failed| failed.cause.to_string())?;
+    let deployed = deployer.deploy(wanted, None).await.map_err(|failed| failed.cause.to_string())?;
     drop((emitter, collector));
     bus.close();
     println!("{:<44} {:>12} {:>12} {:>7}", "metric", "measured", "against", "ratio");
@@ -109,7 +111,8 @@ async fn drains(contract: &Contract, workloads: &[Workload], deployed: &Deployed
                 kubectl_drain(kubeconfig, &node)?;
             } else {
                 nodes::cordon(deployed.cluster.access(), &node).await?;
-                nodes::empty(deployed.cluster.access(), &deployed.view, &node, DRAINED_WITHIN, &Quiet).await?;
+                nodes::empty(deployed.cluster.access(), &deployed.view, &node, DRAINED_WITHIN, |_| false, &Quiet)
+                    .await?;
             }
             if by_kubectl { &mut kubectl_times } else { &mut gauntlet_times }.push(start.elapsed());
             nodes::uncordon(deployed.cluster.access(), &node).await?;

@@ -180,7 +180,8 @@ pub async fn run(ctx: &ScenarioContext, mut experiment: impl Experiment) -> Resu
         }
         is_steady = false;
         experiment.situation(step).iter().for_each(|situation| on.enter(situation));
-        let Some(observed) = ctx.with_faults(faults, &on.control, experiment.observe(&on, step)).await? else { break };
+        let observe = Box::pin(observe(&mut experiment, &on, step, &mut steps));
+        let Some(observed) = ctx.with_faults(faults, &on.control, observe).await? else { break };
         is_steady = experiment.recover(&mut on, step, &observed).await?;
         recovered_us = now_us();
         steps.push(observed);
@@ -201,6 +202,34 @@ pub async fn run(ctx: &ScenarioContext, mut experiment: impl Experiment) -> Resu
     let until_recovered = TimeWindow { to_us: recovered_us, ..during };
     experiment.judge(ctx, &Record { histories, of_writers, steps, during, until_recovered });
     Ok(())
+}
+
+/// Observes a step. A run that pauses at a failure also judges the histories so far, since most failures would otherwise show
+/// only when the fault is gone. `steps` are those before, and stay as they are.
+async fn observe<E: Experiment>(
+    experiment: &mut E,
+    on: &Stage<'_>,
+    step: usize,
+    steps: &mut Vec<Observed<E::Seen>>,
+) -> Result<E::Seen, Error> {
+    let from_us = now_us();
+    let seen = experiment.observe(on, step).await?;
+    let Some(preview) = on.ctx.preview() else { return Ok(seen) };
+    let (to_us, histories) = (now_us(), on.fleet.so_far("preview").await?);
+    let (during, mut all) = (TimeWindow { from_us, to_us }, std::mem::take(steps));
+    all.push(Observed {
+        seen,
+        injected_us: from_us,
+        effective_us: from_us,
+        observed_us: to_us,
+        first_healed_us: to_us,
+        healed_us: to_us,
+    });
+    let mut record = Record { histories, of_writers: None, steps: all, during, until_recovered: during };
+    experiment.judge(&preview, &record);
+    let own = record.steps.pop().ok_or_else(|| Error::harness("the record of the step is gone"))?;
+    *steps = record.steps;
+    Ok(own.seen)
 }
 
 /// Runs the control and starts the clients. `None` if no Service answers without a fault.

@@ -4,6 +4,7 @@
 //! - [`running`]: which containers run, and which were restarted
 //! - [`workload`]: in-cluster clients, and checks of their histories
 //! - [`experiment`]: the runner of experiments
+//! - [`causes`]: what led to a failure
 //! - [`driver`]: what scenarios know of a kind of store; [`stores`]: the kinds, each with its scenarios
 //! - [`steps`]: runs the steps documented in the contract, in order
 //! - [`deployment`]: the deployment itself, without any fault
@@ -33,6 +34,7 @@
 pub mod api;
 pub mod autoscaler;
 pub mod backup;
+pub mod causes;
 pub mod certificate;
 mod certificate_names;
 pub mod control_plane;

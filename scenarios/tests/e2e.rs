@@ -20,6 +20,7 @@ use gauntlet_engine::folder::Folder;
 use gauntlet_engine::plan::Planned;
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::system::System;
+use gauntlet_engine::{OnFailure, Schedule};
 use gauntlet_engine::{Options, RerunCommand, Scenario, run};
 use gauntlet_provider_embedded::{Embedded, clusters_at_once};
 use gauntlet_report::text;
@@ -401,7 +402,10 @@ fn results_of(
         expected_placement: None,
         scenarios: planned,
         seed: Seed(1),
-        parallel: 1,
+        schedule: Schedule { parallel: 1, ..Schedule::default() },
+        part_of: None,
+        explain: scenarios::causes::explain,
+        on_failure: OnFailure::Continue,
         workers: None,
         keep: Keep::Never,
         until_fail: false,

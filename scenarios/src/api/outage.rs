@@ -11,6 +11,7 @@ use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::time::Duration;
@@ -42,6 +43,7 @@ impl Scenario for ApiServerOutage {
             needs: &[ApiOutage::NEEDS],
             needs_contract: false,
             takes_long: true,
+            expected: HumanDuration::from_secs(180),
             ..Info::USUAL
         }
     }

@@ -11,6 +11,7 @@ use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::{Existing, Problem, problems};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::duration::micros;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::AsExpected;
@@ -67,6 +68,7 @@ impl Scenario for AutoscalerLoad {
             summary: "pods are under CPU load: autoscalers scale up to their maximum, and all pods become ready",
             needs: &[LoadPods::NEEDS],
             needs_contract: false,
+            expected: HumanDuration::from_secs(90),
             ..Info::USUAL
         }
     }

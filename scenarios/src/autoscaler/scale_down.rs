@@ -69,6 +69,7 @@ impl Scenario for AutoscalerScaleDown {
             deadline: HumanDuration::from_secs(2400),
             needs_contract: false,
             takes_long: true,
+            expected: HumanDuration::from_secs(300),
             ..Info::USUAL
         }
     }

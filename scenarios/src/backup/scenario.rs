@@ -49,6 +49,7 @@ impl Scenario for BackupScenario {
             // A failed restore leaves the store broken.
             cluster: ClusterNeed::Own,
             deadline: HumanDuration::from_secs(1800),
+            expected: HumanDuration::from_secs(100),
             ..Info::USUAL
         }
     }

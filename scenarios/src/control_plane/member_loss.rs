@@ -54,6 +54,7 @@ impl Scenario for ControlPlaneMemberLoss {
             summary: "the cluster's etcd loses its leader, then its quorum: the API accepts writes, then none, and Services answer",
             needs: &[ControlPlaneOutage::NEEDS],
             deadline: HumanDuration::from_secs(1500),
+            expected: HumanDuration::from_secs(180),
             ..Info::USUAL
         }
     }

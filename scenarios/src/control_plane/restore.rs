@@ -56,6 +56,7 @@ impl Scenario for ControlPlaneRestore {
             // A restore that fails leaves no cluster.
             cluster: ClusterNeed::Own,
             deadline: HumanDuration::from_secs(1500),
+            expected: HumanDuration::from_secs(240),
             ..Info::USUAL
         }
     }

@@ -12,6 +12,7 @@ use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::expectation::{HAS_ONE_PRIMARY, OUTLASTS_DNS};
 use gauntlet_core::{Capability, Error, Finding, Info, Situation, findings};
@@ -48,6 +49,7 @@ impl Scenario for DnsOutage {
             needs_contract: false,
             takes_long: true,
             is_optional: true,
+            expected: HumanDuration::from_secs(80),
             ..Info::USUAL
         }
     }

@@ -59,6 +59,7 @@ impl Scenario for DependencyOutage {
             deadline: HumanDuration::from_secs(3600),
             needs_contract: false,
             is_optional: true,
+            expected: HumanDuration::from_secs(45),
             ..Info::USUAL
         }
     }

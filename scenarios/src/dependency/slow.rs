@@ -58,6 +58,7 @@ impl Scenario for DependencySlow {
             needs_contract: false,
             takes_long: true,
             is_optional: true,
+            expected: HumanDuration::from_secs(120),
             ..Info::USUAL
         }
     }

@@ -22,6 +22,7 @@ impl Scenario for Conformance {
             summary: "the manifests are what the contract says: replicas, resources, security, budgets, quotas, monitoring",
             deadline: HumanDuration::from_secs(60),
             is_smoke_test: true,
+            expected: HumanDuration::from_secs(1),
             ..Info::USUAL
         }
     }

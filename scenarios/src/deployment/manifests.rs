@@ -17,6 +17,7 @@ check_kinds! {
 }
 
 findings! {
+    #[derive(serde::Deserialize)]
     pub InManifests { mistakes: BTreeMap<String, Vec<Finding>> } = "in-manifests"
         => by_name(mistakes)
         => "{finding}";
@@ -32,6 +33,7 @@ impl Scenario for Manifests {
             deadline: HumanDuration::from_secs(60),
             needs_contract: false,
             is_smoke_test: true,
+            expected: HumanDuration::from_secs(8),
             ..Info::USUAL
         }
     }

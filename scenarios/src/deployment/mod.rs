@@ -9,5 +9,6 @@ mod ready;
 mod store_settings;
 
 pub use conformance::Conformance;
+pub(crate) use manifests::InManifests;
 pub use manifests::Manifests;
 pub use ready::Ready;

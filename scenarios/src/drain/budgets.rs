@@ -1,7 +1,10 @@
 //! Which disruption budgets select and block which pods.
 
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::expectation::DRAINS;
+use gauntlet_core::lint;
 use gauntlet_core::manifests::selector::matches;
+use gauntlet_core::manifests::{Manifest, Manifests};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kube::ResourceExt;
@@ -19,6 +22,20 @@ pub fn blocking(snapshot: &Snapshot, pods: &[Arc<Pod>]) -> Option<String> {
         pods.iter().any(|pod| pod.metadata.deletion_timestamp.is_none() && selects(budget, pod))
     };
     snapshot.budgets.iter().filter(holds_one).find(|budget| allows_none(budget)).map(|budget| budget.name_any())
+}
+
+/// The names of the budgets with which the manifests forbid drains.
+pub fn forbidding(manifests: &[Manifest]) -> Vec<&str> {
+    let mistakes = lint::mistakes(&Manifests::of(manifests)).into_iter();
+    mistakes.filter(|mistake| mistake.breaks == DRAINS).map(|mistake| mistake.manifest.name()).collect()
+}
+
+/// Whether one of the [`forbidding`] budgets holds one of these pods as the manifests say, so that no wait helps.
+pub fn is_forbidden(snapshot: &Snapshot, pods: &[Arc<Pod>], forbidding: &[&str]) -> bool {
+    pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none()).any(|pod| {
+        let budgets: Vec<_> = snapshot.budgets.iter().filter(|budget| selects(budget, pod)).collect();
+        budgets.iter().any(|it| forbidding.contains(&it.name_any().as_str()) && (budgets.len() > 1 || allows_none(it)))
+    })
 }
 
 /// Whether a budget allows no eviction even with all of its pods ready. Missing pods may just be late.

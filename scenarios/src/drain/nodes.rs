@@ -28,6 +28,8 @@ impl Scenario for DrainNodes {
             needs: &[Capability::DrainNodes],
             deadline: HumanDuration::from_secs(1800),
             needs_contract: false,
+            expected: HumanDuration::from_secs(55),
+            fails_often: true,
             ..Info::USUAL
         }
     }

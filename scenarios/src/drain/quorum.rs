@@ -17,6 +17,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Drain;
 use gauntlet_core::contract::policy::{Budget, Quorum};
 use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::{
     Capability, CheckKind, Control, Error, Finding, Info, Situation, Subject, check_kinds, findings, names,
@@ -41,6 +42,7 @@ impl Scenario for DrainQuorum {
             name: "drain.quorum",
             summary: "every budget is used up and every node drained: no eviction breaks a quorum, and clients lose nothing",
             needs: &[Capability::DrainNodes],
+            expected: HumanDuration::from_secs(150),
             ..Info::USUAL
         }
     }

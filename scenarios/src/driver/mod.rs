@@ -55,6 +55,17 @@ pub trait Driver: Any + Send + Sync {
     /// Its image, and what diagnostics ask its members.
     fn kind(&self) -> StoreKind;
 
+    /// The folder in which a server keeps its data, from its answers to the queries of diagnostics. By default it is the first line
+    /// that is a path.
+    fn data_folder<'a>(&self, status: &'a str) -> Option<&'a str> {
+        status.lines().map(str::trim).find(|line| line.starts_with('/') && !line.contains(' '))
+    }
+
+    /// What these answers show of a server that does not write its data to disk as it acknowledges it.
+    fn unsaved(&self, _status: &str) -> Option<&'static str> {
+        None
+    }
+
     /// The configuration of a client.
     fn client(&self, connection: &Connection<'_>) -> ClientSpec;
 

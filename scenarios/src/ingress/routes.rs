@@ -45,6 +45,7 @@ impl Scenario for IngressRoutes {
             deadline: HumanDuration::from_secs(600),
             needs_contract: false,
             disturbs_nothing: true,
+            expected: HumanDuration::from_secs(20),
             ..Info::USUAL
         }
     }

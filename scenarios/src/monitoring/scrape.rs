@@ -54,6 +54,7 @@ impl Scenario for MonitoringScrape {
             summary: "a Prometheus scrapes the monitors' targets: metrics exist, and alerts fire only when they should",
             deadline: HumanDuration::from_secs(600),
             disturbs_nothing: true,
+            expected: HumanDuration::from_secs(90),
             ..Info::USUAL
         }
     }

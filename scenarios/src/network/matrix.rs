@@ -63,6 +63,7 @@ impl Scenario for NetworkMatrix {
             needs: &[Capability::EnterPods],
             deadline: HumanDuration::from_secs(600),
             disturbs_nothing: true,
+            expected: HumanDuration::from_secs(25),
             ..Info::USUAL
         }
     }

@@ -60,6 +60,7 @@ impl Scenario for NodeLoss {
             needs_contract: false,
             // `node.loss` alone covers most of what the three find.
             takes_long: self.outage != Outage::Stop,
+            expected: HumanDuration::from_secs(75),
             ..Info::USUAL
         }
     }

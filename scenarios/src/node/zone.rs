@@ -52,6 +52,7 @@ impl Scenario for ZoneLoss {
             deadline: HumanDuration::from_secs(1500),
             needs_contract: false,
             takes_long: true,
+            expected: HumanDuration::from_secs(150),
             ..Info::USUAL
         }
     }

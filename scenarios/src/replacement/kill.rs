@@ -7,6 +7,7 @@ use gauntlet_chaos::replace::{KillPods, PodId};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Error, Finding, Info, Situation, expectation};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 
@@ -18,6 +19,8 @@ impl Scenario for PodKill {
             name: "pod.kill",
             summary: "a pod of each workload is lost: it is replaced, Services with several replicas answer",
             needs_contract: false,
+            expected: HumanDuration::from_secs(30),
+            fails_often: true,
             ..Info::USUAL
         }
     }

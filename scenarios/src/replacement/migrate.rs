@@ -58,6 +58,7 @@ impl Scenario for ReleaseMigrate {
             cluster: ClusterNeed::PreviousRelease,
             deadline: HumanDuration::from_secs(2400),
             migrates: true,
+            expected: HumanDuration::from_secs(240),
             ..Info::USUAL
         }
     }

@@ -28,9 +28,12 @@ pub use database_migration::ReleaseMigration;
 pub use helm::ReleaseHelm;
 pub use kill::PodKill;
 pub use migrate::{ReleaseMigrate, overlay_before};
+pub(crate) use new_client::DATA_KEPT;
 pub use reapply::ReleaseReapply;
 pub use restart::ReleaseRestart;
 pub use rollback::ReleaseRollback;
+pub(crate) use stale::StaleSettings;
+pub(crate) use termination::FailedWhileTerminating;
 pub use upgrade::ReleaseUpgrade;
 
 use crate::drain::quorum::check_quorum;

@@ -13,6 +13,7 @@ use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::Snapshot;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::REAPPLIES;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::words::list;
@@ -47,6 +48,8 @@ impl Scenario for ReleaseReapply {
             name: "release.reapply",
             summary: "the same release is applied again and restarted: clients keep their access and their data",
             needs_contract: false,
+            expected: HumanDuration::from_secs(40),
+            fails_often: true,
             ..Info::USUAL
         }
     }

@@ -8,6 +8,7 @@ use gauntlet_chaos::replace::RollingRestart;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Error, Finding, Info, Situation, expectation};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use kube::ResourceExt;
@@ -20,6 +21,8 @@ impl Scenario for ReleaseRestart {
             name: "release.restart",
             summary: "all workloads are restarted: the restart completes, Services with several replicas answer",
             needs_contract: false,
+            expected: HumanDuration::from_secs(40),
+            fails_often: true,
             ..Info::USUAL
         }
     }

@@ -41,6 +41,7 @@ impl Scenario for ReleaseRollback {
             deadline: HumanDuration::from_secs(1800),
             needs_contract: false,
             takes_long: true,
+            expected: HumanDuration::from_secs(90),
             ..Info::USUAL
         }
     }

@@ -12,7 +12,7 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 findings! {
-    StaleSettings { object: String, keys: Vec<String>, workload: String, through: Through } = "stale-settings" => format!(
+    pub StaleSettings { object: String, keys: Vec<String>, workload: String, through: Through } = "stale-settings" => format!(
         "{object} changed ({}), but the pods of {workload} were not restarted: {}", keys.join(", "), through.consequence()
     ) => "{finding}";
     LeftToController { annotation: String } = "left-to-controller"
@@ -27,7 +27,7 @@ const RELOADERS: [&str; 3] = ["reloader.stakater.com/", "wave.pusher.com/", "con
 /// How a pod reads a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-enum Through {
+pub enum Through {
     Variable,
     SubPath,
     InitContainer,

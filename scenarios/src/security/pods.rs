@@ -85,6 +85,7 @@ impl Scenario for SecurityPods {
             needs: &[Capability::EnterPods],
             deadline: HumanDuration::from_secs(540),
             disturbs_nothing: true,
+            expected: HumanDuration::from_secs(15),
             ..Info::USUAL
         }
     }

@@ -85,6 +85,7 @@ impl Scenario for SecurityTls {
             summary: "stores with mutual TLS refuse clients without TLS, without a certificate and with a wrong one",
             deadline: HumanDuration::from_secs(240),
             disturbs_nothing: true,
+            expected: HumanDuration::from_secs(10),
             ..Info::USUAL
         }
     }

@@ -57,6 +57,7 @@ impl Scenario for SecurityTokens {
             summary: "requests without a token, or with one that is not valid, are refused, and those with a valid one served",
             deadline: HumanDuration::from_secs(420),
             disturbs_nothing: true,
+            expected: HumanDuration::from_secs(5),
             ..Info::USUAL
         }
     }

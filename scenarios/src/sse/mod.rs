@@ -53,6 +53,7 @@ impl Scenario for SseStreams {
             summary: "every pod streams server-sent events: streams stay open, and announce the jobs of that pod or of all",
             deadline: HumanDuration::from_secs(420),
             disturbs_nothing: true,
+            expected: HumanDuration::from_secs(40),
             ..Info::USUAL
         }
     }

@@ -14,6 +14,7 @@ use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::{Allowance, Model, Writes};
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::duration::micros;
 use gauntlet_core::expectation::HAS_ONE_PRIMARY;
 use gauntlet_core::scenario::ClusterNeed;
@@ -53,6 +54,7 @@ impl Scenario for StorePartition {
             needs_contract: false,
             takes_long: true,
             is_optional: true,
+            expected: HumanDuration::from_secs(90),
             ..Info::USUAL
         }
     }

@@ -60,6 +60,7 @@ impl Scenario for TroubleshootingSymptoms {
             name: "troubleshooting.symptoms",
             summary: "documented causes produce their symptoms, which clear once the cause is corrected",
             deadline: HumanDuration::from_secs(2400),
+            expected: HumanDuration::from_secs(600),
             ..Info::USUAL
         }
     }

@@ -20,6 +20,7 @@ pub(crate) use bound::is_scheduled;
 use crate::volumes::section::VolumePromise;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::property::{Compared, PropertyDifference};
@@ -57,6 +58,7 @@ impl Scenario for VolumesPromises {
             name: "volumes.promises",
             summary: "volumes are shared by nodes or bound to one, outlive their claims and are closed to unauthorized pods, if promised",
             needs: &[Capability::MakeVolumes],
+            expected: HumanDuration::from_secs(30),
             ..Info::USUAL
         }
     }

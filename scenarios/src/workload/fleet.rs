@@ -6,10 +6,12 @@ use futures::future::try_join_all;
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
+use gauntlet_cluster::forward::{self, Port};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::tokens::{Flaw, Signer};
+use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::{CheckInput, Checked};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
@@ -18,7 +20,7 @@ use gauntlet_core::{Error, Situation};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::bus::now_us;
 use gauntlet_engine::histories::{self, ClientHistories};
-use k8s_openapi::api::core::v1::{Namespace, Secret, Service};
+use k8s_openapi::api::core::v1::{Namespace, Pod, Secret, Service};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, ListParams};
@@ -41,6 +43,7 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(200);
 /// three minutes on a busy machine.
 const VERIFIED_WITHIN: Duration = Duration::from_secs(400);
 
+const STATUS_WITHIN: Duration = Duration::from_secs(10);
 /// Control commands without side effects.
 const READ_ONLY_COMMANDS: [&str; 3] = ["status", "history", "peers"];
 
@@ -131,6 +134,7 @@ impl<'a> Fleet<'a> {
         let tokens = valid_tokens(ctx).await?;
         let placement = Placement { run, fleet, node, image, load, seed: ctx.seed, settled_within, addresses, tokens };
         let fleet = Self { ctx, clients, placement, part: part.to_owned(), situations: vec![], recovered: None };
+        fleet.await_free_name().await?;
         let mut objects = pods::policies(ctx.deployment(), &fleet.clients);
         if !asked.is_empty() {
             objects.extend(pods::policies_of_services(&asked, &policies(ctx).await?));
@@ -149,7 +153,7 @@ impl<'a> Fleet<'a> {
     async fn running(&self) -> Result<(), Error> {
         let names: Vec<String> = self.clients.iter().map(|client| self.placement.pod_name(client)).collect();
         let namespace = self.placement.namespace();
-        let condition = |snapshot: &gauntlet_cluster::view::Snapshot| {
+        let condition = |snapshot: &Snapshot| {
             let own_pods = || snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&namespace));
             let is_up = |name: &String| {
                 let pod = own_pods().find(|pod| pod.name_any() == *name);
@@ -257,9 +261,7 @@ impl<'a> Fleet<'a> {
     /// A client does not answer.
     pub async fn successes(&self) -> Result<Successes, Error> {
         let counts = try_join_all(self.clients.iter().map(async |client| {
-            let output = self.send_command(client, "status").await?;
-            let status: Value = serde_json::from_str(&output.stdout)
-                .with_context(|| format!("the client of {} gave no status", client.name()))?;
+            let status = self.status(client.name()).await.map_err(Error::harness)?;
             Ok::<_, Error>(counts(client.name(), &status))
         }))
         .await?;
@@ -350,8 +352,16 @@ impl<'a> Fleet<'a> {
         let _ = self.ctx.poll_until(&format!("publishes of the client of {name} to complete"), deadline, look).await;
     }
 
+    /// A status is polled, and a forwarded port takes a fraction of the CPU time of a command. The command serves where ports
+    /// cannot be forwarded, and has the better error.
     pub(super) async fn status(&self, name: &str) -> Result<Value, String> {
-        let output = self.ask(name, "status").await?;
+        let (_, pod, namespace) =
+            self.pods().into_iter().find(|(of, ..)| *of == name).ok_or_else(|| format!("{name} has no client"))?;
+        let port = Port { namespace: &namespace, pod: &pod, number: pods::CONTROL_PORT };
+        let output = match forward::get(self.ctx.access(), port, "/status", STATUS_WITHIN).await {
+            Ok(response) if response.status == 200 => response.body,
+            _ => self.ask(name, "status").await?,
+        };
         serde_json::from_str(&output).map_err(|error| format!("the client of {name} gave no status: {error}"))
     }
 
@@ -416,13 +426,30 @@ impl<'a> Fleet<'a> {
         Err(Error::harness("no history was fetched"))
     }
 
-    /// Removes the clients with their namespace, and waits until it is gone: another fleet may bear the same name.
+    /// Removes the clients and waits until they are gone. Their namespace follows some seconds later.
     async fn remove(&self) -> Result<(), Error> {
+        let (client, name) = (&self.ctx.access().client, self.placement.namespace());
+        let doing = || format!("cannot remove the clients in namespace {name}");
+        let pods: Api<Pod> = Api::namespaced(client.clone(), &name);
+        for (_, pod, _) in self.pods() {
+            pods.delete(&pod, &DeleteParams::default()).await.with_context(doing)?;
+        }
+        Api::<Namespace>::all(client.clone()).delete(&name, &DeleteParams::default()).await.with_context(doing)?;
+        let are_gone =
+            |snapshot: &Snapshot| match snapshot.pods.iter().find(|pod| pod.namespace().as_ref() == Some(&name)) {
+                Some(pod) => Err(format!("{} is still there", pod.name_any())),
+                None => Ok(()),
+            };
+        self.ctx.view().until("the clients to be gone", GONE_WITHIN, self.ctx.progress(), are_gone).await
+    }
+
+    /// Waits until the namespace of an earlier fleet of the same name is gone.
+    async fn await_free_name(&self) -> Result<(), Error> {
         let api: Api<Namespace> = Api::all(self.ctx.access().client.clone());
         let name = self.placement.namespace();
-        let doing = || format!("cannot remove namespace {name}");
-        let found = api.get(&name).await.with_context(doing)?;
-        api.delete(&name, &DeleteParams::default()).await.with_context(doing)?;
+        let doing = || format!("cannot wait for the removal of namespace {name}");
+        let found = api.get_opt(&name).await.with_context(doing)?;
+        let Some(found) = found.filter(|it| it.metadata.deletion_timestamp.is_some()) else { return Ok(()) };
         let uid = found.uid().unwrap_or_default();
         let gone = await_condition(api, &name, is_deleted(&uid));
         match tokio::time::timeout(GONE_WITHIN, gone).await {

@@ -57,7 +57,7 @@ const ANSWERED: u64 = 50;
 /// Enough for programs that listen 15 s after their pods are ready, even at five requests a second.
 const ANSWERED_WITHIN: Duration = Duration::from_secs(30);
 
-/// Runs the load without a fault as the control, then starts new clients with the same load for the fault.
+/// Runs the load without a fault as the control, unless an earlier scenario has done that. Then starts new clients with the same load for the fault.
 ///
 /// # Errors
 /// Clients could not be started or stopped, or made no progress.
@@ -79,7 +79,11 @@ async fn start_parts<'a>(
     load: Load,
     [control, fault]: [&str; 2],
 ) -> Result<(Control, Fleet<'a>), Error> {
-    let control = run_control(ctx, control, load).await?;
+    ctx.phase(Phase::Control);
+    let clients: Vec<&str> = Client::of_load(ctx.deployment(), &ctx.endpoints, load).iter().map(Client::name).collect();
+    // Lookups happen only while a client is not served, which a clean control does not see.
+    let described = format!("{:?} of {clients:?}", Load { looks_up: false, ..load });
+    let control = ctx.control(described, Box::pin(run_control(ctx, control, load))).await?;
     let fleet = Fleet::start(ctx, fault, load).await?;
     // A control that is not clean already explains the problem, which an error would hide.
     match fleet.await_progress(|_| true, AT_WORK, time_to_work(ctx)).await? {
@@ -99,7 +103,6 @@ fn time_to_work(ctx: &ScenarioContext) -> Duration {
 }
 
 async fn run_control(ctx: &ScenarioContext, part: &str, load: Load) -> Result<Control, Error> {
-    ctx.phase(Phase::Control);
     let fleet = Fleet::start(ctx, part, load).await?;
     let worked = fleet.progress(AT_WORK, time_to_work(ctx)).await?;
     let histories = fleet.finish().await?;

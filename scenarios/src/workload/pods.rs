@@ -9,7 +9,7 @@ use gauntlet_core::manifests::selector::selects;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-const CONTROL_PORT: u16 = 7070;
+pub(super) const CONTROL_PORT: u16 = 7070;
 
 /// The fleet's own namespace. In the system's namespace its pods would be subject to quotas and defaults.
 pub fn namespace(placement: &Placement) -> Value {

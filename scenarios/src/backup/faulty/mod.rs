@@ -40,6 +40,7 @@ impl Scenario for BackupFaulty {
             // Stores are emptied, and a restore that goes wrong leaves them so.
             cluster: ClusterNeed::Own,
             deadline: HumanDuration::from_secs(1500),
+            expected: HumanDuration::from_secs(120),
             ..Info::USUAL
         }
     }

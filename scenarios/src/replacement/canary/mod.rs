@@ -63,6 +63,7 @@ impl Scenario for ReleaseCanary {
             name: "release.canary",
             summary: "a new version of an Argo Rollout is released: at each pause it gets the promised share of requests",
             deadline: HumanDuration::from_secs(7200),
+            expected: HumanDuration::from_secs(180),
             ..Info::USUAL
         }
     }

@@ -7,6 +7,8 @@
 mod pods;
 mod requests;
 
+pub use requests::FailedWhileTerminating;
+
 use crate::workload::allowance::{self, Server};
 use crate::workload::clients::SERVICES;
 use crate::workload::{Fleet, Load, checks, now_us};

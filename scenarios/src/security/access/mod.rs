@@ -46,6 +46,7 @@ impl Scenario for SecurityAccess {
             needs: &[Capability::ReviewAccess],
             deadline: HumanDuration::from_secs(300),
             disturbs_nothing: true,
+            expected: HumanDuration::from_secs(3),
             ..Info::USUAL
         }
     }

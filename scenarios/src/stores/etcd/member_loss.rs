@@ -14,6 +14,7 @@ use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::checks::load::{READS_NEED_QUORUM, WRITES_NEED_QUORUM};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::history::OperationGroup;
 use gauntlet_core::words::plural;
@@ -100,6 +101,7 @@ impl Scenario for MemberLoss {
             summary: "the leader of an etcd is lost, then its quorum: writes go on, or none is acknowledged, and nothing is lost",
             needs: &[HoldContainer::NEEDS],
             needs_contract: false,
+            expected: HumanDuration::from_secs(90),
             ..Info::USUAL
         }
     }

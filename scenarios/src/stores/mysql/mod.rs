@@ -12,6 +12,7 @@ use crate::driver::{self, Driver};
 use gauntlet_core::checks::input::{Allowance, Model};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::check::Validation;
+use gauntlet_core::contract::store::StatusQuery;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::manifests::container::{Container, Given};
 use gauntlet_engine::Scenario;
@@ -56,7 +57,9 @@ impl Driver for Mysql {
     }
 
     fn kind(&self) -> StoreKind {
-        StoreKind { image: "mariadb", ..StoreKind::default() }
+        const DATA_FOLDER: &str = r#"export MYSQL_PWD="${MARIADB_ROOT_PASSWORD:-$MYSQL_ROOT_PASSWORD}"
+"$(command -v mariadb || command -v mysql)" --user=root --skip-column-names --execute='SELECT @@datadir'"#;
+        StoreKind { image: "mariadb", status: &[StatusQuery::Script("datadir", DATA_FOLDER)], ..StoreKind::default() }
     }
 
     fn client(&self, connection: &Connection<'_>) -> ClientSpec {

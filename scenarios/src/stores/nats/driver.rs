@@ -40,6 +40,10 @@ impl Driver for JetStream {
         StoreKind { image: "nats", status: STATUS, ..StoreKind::default() }
     }
 
+    fn data_folder<'a>(&self, status: &'a str) -> Option<&'a str> {
+        status.split_once("\"store_dir\"")?.1.split('"').nth(1)
+    }
+
     fn client(&self, connection: &Connection<'_>) -> ClientSpec {
         let scheme = if connection.store.client_tls.is_some() { "tls" } else { "nats" };
         let mut endpoints = connection.endpoints.clone();

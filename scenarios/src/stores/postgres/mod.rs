@@ -23,6 +23,7 @@ use crate::driver::{self, Driver, Members};
 use async_trait::async_trait;
 use gauntlet_core::checks::input::{Allowance, Model};
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::StatusQuery;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::manifests::container::{Container, Given};
@@ -72,7 +73,13 @@ impl Driver for Postgres {
 
     /// The servers' logs are sufficient, and are collected with those of all pods.
     fn kind(&self) -> StoreKind {
-        StoreKind { image: "postgres", ..StoreKind::default() }
+        const DATA_FOLDER: &str =
+            r#"psql -w -U "${POSTGRES_USER:-postgres}" -XAtqc 'SHOW data_directory' || printenv PGDATA"#;
+        StoreKind {
+            image: "postgres",
+            status: &[StatusQuery::Script("data_directory", DATA_FOLDER)],
+            ..StoreKind::default()
+        }
     }
 
     fn client(&self, connection: &Connection<'_>) -> ClientSpec {

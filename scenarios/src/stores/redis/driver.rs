@@ -26,8 +26,21 @@ const BUS_OFFSET: u16 = 10_000;
 /// That of `appendfsync everysec`, the default.
 const SYNC_INTERVAL: Duration = Duration::from_secs(1);
 
-const STATUS: &[StatusQuery] =
-    &[StatusQuery::Cli(&["CLUSTER", "NODES"]), StatusQuery::Cli(&["CLUSTER", "INFO"]), StatusQuery::Cli(&["INFO"])];
+/// The first ones are for every server, and the others for the nodes of a cluster.
+const STATUS: &[StatusQuery] = &[
+    StatusQuery::Cli(&["CONFIG", "GET", "dir"]),
+    StatusQuery::Cli(&["INFO"]),
+    StatusQuery::Cli(&["CLUSTER", "NODES"]),
+    StatusQuery::Cli(&["CLUSTER", "INFO"]),
+];
+
+fn kind() -> StoreKind {
+    StoreKind { image: "redis", status: &STATUS[..2], password_variable: Some("REDISCLI_AUTH"), ..StoreKind::default() }
+}
+
+fn unsaved(status: &str) -> Option<&'static str> {
+    status.contains("aof_enabled:0").then_some("it writes no append-only file (INFO has aof_enabled:0)")
+}
 
 impl Driver for Cluster {
     fn protocol(&self) -> &'static str {
@@ -43,7 +56,11 @@ impl Driver for Cluster {
     }
 
     fn kind(&self) -> StoreKind {
-        StoreKind { image: "redis", exporter: Some("oliver006/redis_exporter"), status: STATUS, ..StoreKind::default() }
+        StoreKind { exporter: Some("oliver006/redis_exporter"), status: STATUS, ..kind() }
+    }
+
+    fn unsaved(&self, status: &str) -> Option<&'static str> {
+        unsaved(status)
     }
 
     fn client(&self, connection: &Connection<'_>) -> ClientSpec {
@@ -152,7 +169,11 @@ impl Driver for Single {
     }
 
     fn kind(&self) -> StoreKind {
-        StoreKind { image: "redis", status: STATUS, ..StoreKind::default() }
+        kind()
+    }
+
+    fn unsaved(&self, status: &str) -> Option<&'static str> {
+        unsaved(status)
     }
 
     fn client(&self, connection: &Connection<'_>) -> ClientSpec {
@@ -222,7 +243,11 @@ impl Driver for Sentinel {
     }
 
     fn kind(&self) -> StoreKind {
-        StoreKind { image: "redis", status: &[StatusQuery::Cli(&["INFO"])], is_indirect: true, ..StoreKind::default() }
+        StoreKind { is_indirect: true, ..kind() }
+    }
+
+    fn unsaved(&self, status: &str) -> Option<&'static str> {
+        unsaved(status)
     }
 
     /// Any replica may be promoted, so a write counts as confirmed only once all have it.

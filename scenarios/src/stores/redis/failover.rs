@@ -40,6 +40,7 @@ impl Scenario for RedisFailover {
             summary: "a primary is killed and kept down: a replica takes over in time and nothing replicated is lost",
             needs: &[HoldContainer::NEEDS],
             needs_contract: false,
+            expected: HumanDuration::from_secs(50),
             ..Info::USUAL
         }
     }

@@ -40,6 +40,7 @@ impl Scenario for PostgresConnections {
             summary: "as many connections as all pods may ever need are open at once: the database refuses none",
             deadline: HumanDuration::from_secs(300),
             disturbs_nothing: true,
+            expected: HumanDuration::from_secs(10),
             ..Info::USUAL
         }
     }
