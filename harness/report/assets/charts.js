@@ -107,15 +107,19 @@ function sum(a, b) {
 }
 
 // All panes of one client, for the group that is chosen. Returns the charts.
-function clientPanes(host, data, group, shared, last) {
+function clientPanes(host, data, client, group, shared, last) {
   const c = shared.colours;
   const errors = sum(group.failed, group.unknown);
   const hasErrors = largest([errors]) > 0;
   const specs = [{ height: 78, series: [{ values: group.ok, colour: c.ok, fill: c.okFill }] }];
+  // Lost writes had succeeded, so they cover their part of the successes.
+  if (client.lost.length && group === client.groups[0]) specs[0].series.push({ values: client.lost, colour: c.failed, fill: c.failed, bars: true, width: 0 });
+  // Errors that no broken check is about are the expected effect of the fault.
+  const [unknown, failed] = client.is_blamed ? [c.unknown, c.failed] : [c.line, c.dim];
   if (hasErrors) {
     specs.push({
       height: 50,
-      series: [{ values: errors, colour: c.unknown, fill: c.unknown, bars: true, width: 0 }, { values: group.failed, colour: c.failed, fill: c.failed, bars: true, width: 0 }],
+      series: [{ values: errors, colour: unknown, fill: unknown, bars: true, width: 0 }, { values: group.failed, colour: failed, fill: failed, bars: true, width: 0 }],
     });
   }
   specs.push({

@@ -1,4 +1,4 @@
-// The rest of the page: copying commands, searching diagnostics, and initialising the timelines.
+// The rest of the page: copying commands, filtering, searching diagnostics, and initialising the timelines.
 
 function copyable(button) {
   const text = button.previousElementSibling.textContent;
@@ -72,6 +72,42 @@ function reveal(file, n) {
   file.box.scrollIntoView({ block: "start" });
 }
 
+// Shows only the failures and scenarios that have the chosen verdict and contain the text. Diagnostics have a search of their own.
+function filterable(filter) {
+  const [field, output] = ["input", "output"].map((what) => filter.querySelector(what));
+  const buttons = [...filter.querySelectorAll("button")];
+  const text = (parts) => [...parts].map((part) => part.textContent).join(" ").toLowerCase();
+  const failures = [...document.querySelectorAll(".failures ol > li")].map((box) => ({ box, text: text([box]) }));
+  const scenarios = [...document.querySelectorAll("section.scenario")].map((box) => ({ box, text: text(box.querySelectorAll("header, .reasons, .checks")) }));
+  const apply = () => {
+    const word = buttons.find((button) => button.ariaPressed === "true").dataset.word;
+    const wanted = field.value.trim().toLowerCase();
+    const shown = (all) => all.filter((one) => !(one.box.hidden = Boolean(word && !one.box.classList.contains(word)) || !one.text.includes(wanted))).length;
+    const counts = `${shown(failures)} of ${failures.length} failures and warnings, ${shown(scenarios)} of ${scenarios.length} scenarios`;
+    output.textContent = word || wanted ? counts : "";
+  };
+  const choose = (chosen) => {
+    buttons.forEach((button) => (button.ariaPressed = String(button === chosen)));
+    apply();
+  };
+  buttons.forEach((button) => button.addEventListener("click", () => choose(button)));
+  field.addEventListener("input", apply);
+  filter.hidden = scenarios.length < 2 && failures.length < 2;
+  // A link leads to its scenario, whatever hides it.
+  const unfold = () => {
+    const target = document.getElementById(location.hash.slice(1));
+    if (target?.hidden) {
+      field.value = "";
+      choose(buttons[0]);
+      target.scrollIntoView();
+    }
+    target?.querySelector(":scope > .fold")?.setAttribute("open", "");
+  };
+  addEventListener("hashchange", unfold);
+  unfold();
+}
+
+filterable(document.querySelector(".filter"));
 document.querySelectorAll("button.copy").forEach(copyable);
 document.querySelectorAll(".diagnostics").forEach(searchable);
 const Gauntlet = {

@@ -89,7 +89,7 @@ class Timeline {
       this.panes.append(this.clientHead(client, group));
       const box = element("div", { class: "client" });
       this.panes.append(box);
-      this.charts.push(...clientPanes(box, this.data, group, shared, n === this.data.clients.length - 1));
+      this.charts.push(...clientPanes(box, this.data, client, group, shared, n === this.data.clients.length - 1));
     });
     this.redraw();
   }
@@ -112,7 +112,9 @@ class Timeline {
       head.append(choose);
     }
     head.append(key("ok", "succeeded/s"));
-    head.append(...(errors ? [key("failed", "refused/s"), key("unknown", "unknown/s")] : [element("span", { class: "key" }, "no errors")]));
+    if (client.lost.length) head.append(key("failed", "acknowledged and lost/s"));
+    const keys = client.is_blamed ? [key("failed", "refused/s"), key("unknown", "unknown/s")] : [key("expected", "refused or unknown/s, which broke no promise")];
+    head.append(...(errors ? keys : [element("span", { class: "key" }, "no errors")]));
     head.append(key("p50", "p50"), key("p95", "p95"), key("p99", "p99"));
     return head;
   }

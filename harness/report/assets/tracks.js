@@ -67,6 +67,7 @@ function drawTracks(root, data, view, area, allPods) {
 
   spans("phase", data.phases, "phase", TRACK.height);
   spans("fault", data.faults, "fault", TRACK.height);
+  spans("lost", data.losses, "lost", TRACK.height);
   ticks("actions", data.actions);
   ticks("events", data.events);
   for (const pod of data.pods.filter((pod) => allPods || pod.changed)) {

@@ -1,18 +1,22 @@
-//! Audit results: which check killed each mutant, and whether the healthy deployment passed. Rendered as a text matrix
-//! and as JUnit.
+//! Audit results: which check killed each mutant, and whether the healthy deployment passed. Rendered as a text matrix,
+//! as JUnit and as a page.
 
 use crate::table::fitting;
+use askama::Template;
 use gauntlet_core::ExitCode;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::shard::{Inputs, Shard};
 use gauntlet_core::words::plural;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::time::Duration;
 
 /// The result of a scenario on a mutant or on the healthy deployment.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Grade {
     /// The expected check detected the mutant.
     Killed,
@@ -53,7 +57,7 @@ impl Grade {
 }
 
 /// One scenario on one deployment.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Audited {
     pub scenario: String,
     /// The mutant's name among those of the scenario; `None` for the healthy deployment.
@@ -163,6 +167,43 @@ pub fn junit(system: &str, all: &[Audited]) -> Result<String, String> {
     let mut report = Report::new("gauntlet");
     report.add_test_suite(suite);
     report.to_string().map_err(|error| format!("cannot write JUnit: {error}"))
+}
+
+/// What a shard of an audit leaves for `gauntlet merge`.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct AuditShard {
+    pub system: String,
+    pub shard: Shard,
+    pub inputs: Inputs,
+    /// One for each that it has planned: those that it did not get to are unclear.
+    pub results: Vec<Audited>,
+}
+
+#[derive(Template)]
+#[template(path = "audit.html")]
+struct Page<'a> {
+    system: &'a str,
+    word: &'static str,
+    summary: String,
+    /// Each with the word for its colour.
+    results: Vec<(&'static str, &'a Audited)>,
+    style: &'static str,
+}
+
+/// A page with every result, those that were not expected first.
+///
+/// # Errors
+/// The template failed to render.
+pub fn page(system: &str, all: &[Audited]) -> Result<String, String> {
+    let word = |exit| match exit {
+        ExitCode::Passed => "passed",
+        ExitCode::Failed => "failed",
+        _ => "inconclusive",
+    };
+    let mut results: Vec<_> = all.iter().map(|one| (word(one.grade.exit()), one)).collect();
+    results.sort_by_key(|(word, one)| (*word, one.name()));
+    let page = Page { system, word: word(exit_code(all)), summary: summary(all), results, style: crate::page::STYLE };
+    page.render().map_err(|error| format!("cannot write the page: {error}"))
 }
 
 #[cfg(test)]

@@ -1,6 +1,8 @@
 //! Text for the comparison of a run with its baseline.
 
 use crate::text::metric;
+use crate::text::metric::quantity;
+use gauntlet_core::Unit;
 use gauntlet_core::baseline::{Change, Comparison, MetricComparison, Sample};
 use gauntlet_core::words::number;
 
@@ -30,13 +32,16 @@ pub fn word(change: Change) -> &'static str {
 }
 
 /// `19.1 s (18.2 to 20.4, 5 values)`.
-pub fn sample(sample: &Sample, unit: &str) -> String {
+pub fn sample(sample: &Sample, unit: Unit) -> String {
     match sample.count {
         0 => "–".to_owned(),
-        1 => format!("{} {unit} (1 value)", number(sample.median)),
+        1 => format!("{} (1 value)", quantity(sample.median, unit)),
         n => {
-            let (least, most) = (number(sample.least), number(sample.most));
-            format!("{} {unit} ({least} to {most}, {n} values)", number(sample.median))
+            let [median, least, most] = [sample.median, sample.least, sample.most].map(|value| quantity(value, unit));
+            // The range repeats the unit only where it differs.
+            let symbol = median.split_once(' ').map_or("", |(_, symbol)| symbol);
+            let [least, most] = [&least, &most].map(|it| it.strip_suffix(&format!(" {symbol}")).unwrap_or(it));
+            format!("{median} ({least} to {most}, {n} values)")
         }
     }
 }
@@ -65,7 +70,7 @@ pub fn name(compared: &MetricComparison) -> String {
 
 /// One metric in a sentence.
 pub fn sentence(compared: &MetricComparison) -> String {
-    let unit = compared.unit.symbol();
+    let unit = compared.unit;
     format!(
         "{} of {} {}: {}, was {}; {}",
         name(compared),

@@ -3,8 +3,9 @@
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text;
 use crate::text::check::summary;
+use gauntlet_core::cause::{Cause, Explanation};
 use gauntlet_core::startup::NotStarted;
-use gauntlet_core::{CheckResult, Outcome, Verdict};
+use gauntlet_core::{CheckResult, Finding, Outcome, Verdict};
 
 /// A promise that was broken in a scenario.
 pub struct Broken<'a> {
@@ -14,6 +15,8 @@ pub struct Broken<'a> {
     pub lead: &'a CheckResult,
     /// The other broken results of the same promise.
     pub others: Vec<&'a CheckResult>,
+    /// Those of all of these results.
+    pub explanations: Vec<&'a Explanation>,
 }
 
 /// One entry per broken promise of a scenario. A result with a summary sentence leads; ties go to one with a known
@@ -31,27 +34,80 @@ pub fn of<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<Broken<'a>
     let of = |id: &str| {
         let mut of = results.iter().copied().filter(|result| result.check.promise == id);
         let says = run.promise(id).map(|promised| promised.says.as_str()).filter(|says| !says.is_empty());
-        Some(Broken { says, reference: run.reference(id), lead: of.next()?, others: of.collect() })
+        let explained =
+            |result: &CheckResult| outcome.observations.explanations.iter().find(|it| it.check == result.check);
+        let explanations = of.clone().filter_map(explained).collect();
+        Some(Broken { says, reference: run.reference(id), lead: of.next()?, others: of.collect(), explanations })
     };
     promises.into_iter().filter_map(of).collect()
 }
 
-impl Broken<'_> {
+impl<'a> Broken<'a> {
+    /// Which writes were lost, in relation to the fault.
+    pub fn lost(&self) -> Option<&'a Finding> {
+        self.explanations.iter().find_map(|explanation| explanation.lost.as_ref())
+    }
+
+    /// The distinct causes of its results.
+    pub fn causes(&self) -> Vec<&'a Cause> {
+        distinct(self.explanations.iter().flat_map(|explanation| &explanation.causes))
+    }
+
+    /// The paths of the logs of pods that are gone or have crashed.
+    pub fn logs(&self) -> Vec<&'a String> {
+        distinct(self.explanations.iter().flat_map(|explanation| &explanation.logs))
+    }
+
+    /// At most three lines: what was lost, the cause, and where to look.
+    fn explained(&self) -> Vec<String> {
+        let (causes, logs) = (self.causes(), self.logs());
+        let findings: Vec<String> =
+            causes.iter().filter_map(|cause| cause.finding.as_ref()).map(|it| it.message.replace('\n', "; ")).collect();
+        let mut places: Vec<String> = causes.iter().filter_map(|cause| place(cause)).collect();
+        if places.is_empty() {
+            places.extend(logs.first().map(|log| format!("log: {log}")));
+        }
+        let lost = self.lost().map(ToString::to_string).unwrap_or_default();
+        let lines = [("lost", lost), ("cause", findings.join("; ")), ("see", places.join("; "))];
+        lines
+            .into_iter()
+            .filter(|(_, text)| !text.is_empty())
+            .map(|(label, text)| format!("  {label}: {text}"))
+            .collect()
+    }
+
     /// The headline: the lead result's summary, or else the broken promise.
     pub fn sentence(&self) -> String {
         let what = || self.says.map_or_else(|| self.lead.check.title(), str::to_owned);
         summary(self.lead).unwrap_or_else(|| format!("Broken: {}", what()))
     }
 
-    /// Plain-text form: the headline with the promise's id and reference, then one line per result.
+    /// Plain-text form: the headline with the promise's id and reference, its explanation, then one line per result.
     pub fn lines(&self) -> Vec<String> {
         let place = [self.lead.check.promise.as_str(), self.reference];
         let place = place.into_iter().filter(|part| !part.is_empty()).collect::<Vec<&str>>().join(", ");
         let results = std::iter::once(self.lead).chain(self.others.iter().copied());
         std::iter::once(format!("{} ({place})", self.sentence()))
+            .chain(self.explained())
             .chain(results.map(|result| format!("  {}", seen(result))))
             .collect()
     }
+}
+
+fn distinct<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
+    let mut all = Vec::new();
+    for item in items {
+        if !all.contains(&item) {
+            all.push(item);
+        }
+    }
+    all
+}
+
+/// `deploy/db.yaml:20 (StatefulSet db, containers[db].livenessProbe)`, or as much of it as is known.
+fn place(cause: &Cause) -> Option<String> {
+    let field = cause.field.as_ref()?;
+    Some(cause.line.as_ref().map_or_else(|| field.to_string(), |line| format!("{line} ({field})")))
 }
 
 /// What was expected, and what was seen.

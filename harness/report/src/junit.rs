@@ -15,7 +15,7 @@ use crate::{baseline, promises};
 use chrono::DateTime;
 use gauntlet_core::baseline::Comparison;
 use gauntlet_core::verdict::FaultRecord;
-use gauntlet_core::words::number;
+
 use gauntlet_core::{Metric, Observations, Verdict};
 use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, TestSuite};
 use std::collections::BTreeSet;
@@ -40,13 +40,13 @@ impl Reporter for Writer {
     }
 }
 
-/// Renders the XML. `folder` is the run's folder. Attachment paths are absolute, since readers have other working
-/// directories.
+/// Renders the XML. `folder` is the run's folder.
 ///
 /// # Errors
 /// XML serialization failed.
 pub fn render(run: &RunModel, folder: &Path) -> Result<String, String> {
-    let folder = &folder.canonicalize().or_else(|_| std::path::absolute(folder)).unwrap_or_else(|_| folder.to_owned());
+    let project = std::env::var_os("CI_PROJECT_DIR").map_or_else(|| PathBuf::from("."), PathBuf::from);
+    let folder = &attached_from(folder, &project);
     let system = system(run);
     let mut suite = TestSuite::new(format!("gauntlet.{system}"));
     if let Some(at) = i64::try_from(run.started_ms).ok().and_then(DateTime::from_timestamp_millis) {
@@ -66,7 +66,9 @@ pub fn render(run: &RunModel, folder: &Path) -> Result<String, String> {
         suite.add_test_case(test_case(system, &name, &Verdict::error(text), Duration::ZERO));
     }
     suite.add_test_cases(run.compared.iter().map(|comparison| compared(system, comparison)));
-    if suite.test_cases.is_empty() {
+    // There may be more shards than scenarios.
+    let is_idle_shard = run.finished.is_some() && run.header.as_ref().is_some_and(|header| header.part_of.is_some());
+    if suite.test_cases.is_empty() && !is_idle_shard {
         let verdict = Verdict::error("the run ended before anything was judged");
         suite.add_test_case(test_case(system, "run", &verdict, Duration::ZERO));
     }
@@ -75,6 +77,15 @@ pub fn render(run: &RunModel, folder: &Path) -> Result<String, String> {
     report.add_test_suites(promises(run));
     let text = report.to_string().map_err(|error| format!("cannot write JUnit: {error}"))?;
     Ok(as_jenkins_allows(&text))
+}
+
+/// The folder as attachments name it: relative to the project if it is inside, as GitLab requires and Jenkins accepts, and
+/// otherwise absolute.
+fn attached_from(folder: &Path, project: &Path) -> PathBuf {
+    let absolute =
+        |path: &Path| path.canonicalize().or_else(|_| std::path::absolute(path)).unwrap_or_else(|_| path.to_owned());
+    let folder = absolute(folder);
+    folder.strip_prefix(absolute(project)).unwrap_or(&folder).to_owned()
 }
 
 fn system(run: &RunModel) -> &str {
@@ -162,7 +173,8 @@ fn properties(run: &RunModel, outcome: &ScenarioOutcome) -> Vec<Property> {
         Property::new(name("promise"), format!("{promise} ({}){}", run.reference(promise), link(run, promise)))
     });
     let metrics = outcome.metrics.iter().map(|metric: &Metric| {
-        let limit = metric.limit.map_or(String::new(), |limit| format!(" (limit {})", number(limit)));
+        let limit =
+            metric.limit.map_or(String::new(), |limit| format!(" (limit {})", metric::quantity(limit, metric.unit)));
         Property::new(name(&metric::title(metric)), format!("{}{limit}", metric::value(metric)))
     });
     promised.chain(metrics).chain([Property::new(name("rerun"), outcome.rerun.as_str())]).collect()
@@ -270,7 +282,7 @@ mod tests {
             r#"<testcase name="a.passed" classname="gauntlet.shop" time="61.500">"#,
             r#"type="promise broken""#,
             r#"<property name="a.passed: promise" value="redis.failover (guide, chapter 5)"/>"#,
-            r#"<property name="a.passed: failover time" value="9.1 s (limit 12)"/>"#,
+            r#"<property name="a.passed: failover time" value="9.1 s (limit 12 s)"/>"#,
             r#"<property name="seed" value="42"/>"#,
             r#"<property name="version.redis-server" value="7.0.15"/>"#,
             r#"message="nothing to test""#,
@@ -300,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn attachments_have_absolute_paths_on_separate_lines() {
+    fn attachments_outside_the_project_have_absolute_paths_on_separate_lines() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::create_dir(folder.path().join("r")).unwrap();
         let roundabout = folder.path().join("r/../r");
@@ -308,9 +320,6 @@ mod tests {
         let page = folder.path().canonicalize().unwrap().join("r/index.html");
         let line = format!("[[ATTACHMENT|{}]]", page.display());
         assert!(xml.lines().any(|text| text.trim_end_matches("</system-out>") == line), "{line} is not in\n{xml}");
-        let xml = render(&every_verdict(), Path::new("nowhere")).unwrap();
-        let attached: Vec<&str> = xml.split("[[ATTACHMENT|").skip(1).collect();
-        assert!(!attached.is_empty() && attached.iter().all(|path| path.starts_with('/')), "{attached:?}");
     }
 
     #[test]
@@ -325,5 +334,14 @@ mod tests {
         for events in [vec![], vec![header(&[])], vec![header(&["a"])]] {
             assert!(of(events).contains("<testcase"));
         }
+    }
+
+    #[test]
+    fn attachments_inside_the_project_are_relative_to_it() {
+        let from = |folder| attached_from(Path::new(folder), Path::new("/builds/shop"));
+        assert_eq!(
+            [from("/builds/shop/reports/a"), from("/reports/a")],
+            ["reports/a", "/reports/a"].map(PathBuf::from)
+        );
     }
 }

@@ -11,6 +11,8 @@
 //! - [`recheck`]: results of a recheck
 //! - [`baseline`]: comparison with a baseline
 //! - [`diff`]: two runs side by side
+//! - [`merge`]: the shards of a run as one; [`history`]: many runs side by side
+//! - [`scope`]: what a run has tested, and what limits its verdict most
 //! - [`junit`]: JUnit XML for CI systems; [`markdown`]: CI job summaries
 //! - [`lint`]: mistakes in manifests
 //! - [`audit`]: which checks killed a system's mutants
@@ -23,10 +25,12 @@ pub mod audit;
 pub mod baseline;
 pub mod broken;
 pub mod diff;
+pub mod history;
 pub mod junit;
 pub mod lint;
 pub mod markdown;
 pub mod matrix;
+pub mod merge;
 pub mod model;
 pub mod page;
 pub mod promise_result;
@@ -34,6 +38,7 @@ pub mod promises;
 pub mod recheck;
 pub mod repeats;
 pub mod reporter;
+pub mod scope;
 pub mod stream;
 pub mod table;
 pub mod terminal;

@@ -5,6 +5,7 @@ use crate::model::{RunModel, ScenarioOutcome};
 use crate::promises::by_section;
 use crate::repeats;
 use crate::reporter::Reporter;
+use crate::scope;
 use crate::text;
 use crate::{baseline, promises};
 use gauntlet_core::baseline::{Change, Comparison};
@@ -30,13 +31,17 @@ impl Writer {
         let file = file.map_err(|error| format!("cannot write {}: {error}", path.display()))?;
         Ok(Self { path, file })
     }
+
+    /// # Errors
+    /// The file cannot be written.
+    pub fn append(&mut self, text: &str) -> Result<(), String> {
+        self.file.write_all(text.as_bytes()).map_err(|error| format!("cannot write {}: {error}", self.path.display()))
+    }
 }
 
 impl Reporter for Writer {
     fn finish(&mut self, run: &RunModel) -> Result<(), String> {
-        self.file
-            .write_all(render(run).as_bytes())
-            .map_err(|error| format!("cannot write {}: {error}", self.path.display()))
+        self.append(&render(run))
     }
 }
 
@@ -48,6 +53,11 @@ pub fn render(run: &RunModel) -> String {
         format!(": {} {} on {}", escaped(&h.system), escaped(&h.overlay), escaped(&h.provider))
     });
     let _ = writeln!(text, "## Gauntlet{of}\n\n**{}**\n", counts(run));
+    let tested: Vec<String> =
+        scope::tested(run).into_iter().skip(2).map(|(name, value)| format!("{name}: {}", escaped(&value))).collect();
+    if !tested.is_empty() {
+        let _ = writeln!(text, "{}\n", tested.join(" · "));
+    }
     for outcome in &run.outcomes {
         let without_effect = outcome.accepted(run).into_iter().chain(outcome.unconfirmed());
         let without_effect = without_effect.map(|line| escaped(&line));
@@ -100,7 +110,7 @@ fn compared(comparison: &Comparison) -> String {
         .map(|metric| {
             let word = baseline::word(metric.change);
             let word = if metric.change == Change::Regressed { format!("**{word}**") } else { word.to_owned() };
-            let unit = metric.unit.symbol();
+            let unit = metric.unit;
             let (now, before) = (baseline::sample(&metric.now, unit), baseline::sample(&metric.before, unit));
             let (scenario, name) = (escaped(&metric.scenario), escaped(&baseline::name(metric)));
             format!("| {scenario}: {name} | {word} | {now} | {before} | {} |\n", baseline::ratio(metric))
@@ -182,7 +192,7 @@ fn metrics(outcome: &ScenarioOutcome) -> String {
 }
 
 /// Escapes Markdown and HTML syntax and joins the text into one line.
-fn escaped(text: &str) -> String {
+pub(crate) fn escaped(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for letter in text.chars() {
         match letter {

@@ -6,6 +6,7 @@ use crate::times::Times;
 use gauntlet_core::accepted::Accepted;
 use gauntlet_core::baseline::{Comparison, Measurement};
 use gauntlet_core::connections::Graph;
+use gauntlet_core::contents::Contents;
 use gauntlet_core::digest::Digest;
 use gauntlet_core::event::{Event, Promised, Record, RunHeader, Stage};
 use gauntlet_core::supply::{Supplies, Supply};
@@ -21,6 +22,7 @@ pub struct RunModel {
     pub last_ms: u64,
     /// The deployment's digest, and its differences from the expected digest.
     pub deployed: Option<(Digest, Vec<String>)>,
+    pub contents: Option<Contents>,
     /// What was supplied for the images without a stand-in.
     pub supplies: Supplies,
     pub kubernetes: Option<String>,
@@ -94,6 +96,8 @@ impl RunModel {
             }
             Event::DeploymentDigest { digest, differs } => self.deployed = Some((digest.clone(), differs.clone())),
             Event::Connections { graph } => self.connections.add(graph.edges().iter().cloned()),
+            Event::Contents(contents) => self.contents = Some(contents.clone()),
+            Event::ScenarioPostponed { scenario } => self.timelines.retain(|timeline| timeline.name != *scenario),
             Event::Placement { .. } => {}
             Event::Images { images } => self.supplies.extend(images.clone()),
             // Several scenarios may emit the same remark.
@@ -326,6 +330,15 @@ impl RunModel {
     pub fn passed_what(&self) -> &'static str {
         let is_of_manifests_only = self.header.as_ref().is_some_and(RunHeader::is_of_manifests_only);
         if is_of_manifests_only { " (manifests only)" } else { "" }
+    }
+
+    /// The file of diagnostics at a path, which is relative to the run's folder.
+    pub fn file(&self, path: &str) -> Option<&DiagnosticsFile> {
+        self.timelines
+            .iter()
+            .flat_map(|timeline| &timeline.diagnostics)
+            .chain(&self.diagnostics)
+            .find(|file| file.path == path)
     }
 
     /// The number of outcomes with this verdict.

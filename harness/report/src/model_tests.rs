@@ -16,6 +16,10 @@ pub(crate) fn header(scenarios: &[&str]) -> Event {
         versions: [("redis-server".to_owned(), "7.0.15".to_owned())].into(),
         scenarios: scenarios.iter().map(|s| (*s).to_owned()).collect(),
         rerun: "gauntlet run --seed 42".into(),
+        options: String::new(),
+        expected_ms: scenarios.iter().map(|name| ((*name).to_owned(), 60_000)).collect(),
+        part_of: None,
+        commit: None,
         document: None,
         promises: vec![Promised {
             id: "redis.failover".into(),

@@ -4,7 +4,7 @@ use crate::model::{RunModel, ScenarioOutcome};
 use crate::promises::by_section;
 use crate::repeats::{self, Repeated};
 use crate::text;
-use crate::text::metric::{reads_as_zero, with_limit};
+use crate::text::metric::{is_negligible, with_limit};
 use crate::{baseline, promises};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::terminal::printable;
@@ -124,7 +124,7 @@ fn spent(what: &str, ms: u64) -> String {
 /// At most [`REASONS`] lines. If they quote a log, its end stays, since that has the cause.
 fn first_reasons(mut lines: Vec<String>) -> Vec<String> {
     let Some(more) = lines.len().checked_sub(REASONS).filter(|more| *more > 0) else { return lines };
-    let log = lines.iter().take(2).position(|line| line.ends_with("its last log lines:"));
+    let log = lines.iter().take(REASONS / 2).position(|line| line.ends_with("its last log lines:"));
     let (from, word) = log.map_or((REASONS, "and"), |at| (at + 1, "after"));
     lines.splice(from..from + more, [format!("{word} {} on the page", plural(more, "more line"))]);
     lines
@@ -251,8 +251,8 @@ fn repetitions(repeated: &Repeated) -> String {
 /// The most relevant metrics that fit in `room` characters, ordered by how close each is to its limit.
 fn metrics(outcome: &ScenarioOutcome, room: usize) -> String {
     let share = |metric: &Metric| metric.limit.map_or(-1.0, |limit| metric.value / limit.max(f64::MIN_POSITIVE));
-    // Zero values are shown only if they have a limit.
-    let says_something = |metric: &&Metric| metric.limit.is_some() || !reads_as_zero(metric);
+    // Tiny values are shown only if they have a limit.
+    let says_something = |metric: &&Metric| metric.limit.is_some() || !is_negligible(metric);
     let mut metrics: Vec<&Metric> = outcome.metrics.iter().filter(says_something).collect();
     // Among metrics without a limit, the longest unavailability comes first.
     let gap = |metric: &Metric| if metric.id.as_str() == names::LONGEST_UNAVAILABILITY { metric.value } else { -1.0 };

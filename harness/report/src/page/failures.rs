@@ -2,15 +2,19 @@
 
 use super::anchors::anchor;
 use super::document::Citation;
+use super::scenario::FileView;
 use crate::broken::{self, Broken};
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text::check::summary;
 use crate::text::verdict::reasons;
 use crate::timeline::offset;
+use gauntlet_core::cause::Cause;
+use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::words::{sentence, shortened};
 use gauntlet_core::{CheckResult, Verdict};
 
 /// One entry in the list of failures.
+#[derive(Default)]
 pub struct Failure {
     pub word: &'static str,
     pub sentence: String,
@@ -22,7 +26,27 @@ pub struct Failure {
     pub tried: Option<String>,
     pub anchor: Option<String>,
     pub when: Option<String>,
+    pub scenario: Option<String>,
+    pub explained: Explained,
 }
+
+/// What is known of the cause of a broken promise.
+#[derive(Default)]
+pub struct Explained {
+    pub lost: Option<String>,
+    pub causes: Vec<Cause>,
+    pub logs: Vec<LogEnd>,
+}
+
+/// The last lines of a log.
+pub struct LogEnd {
+    pub title: String,
+    pub link: String,
+    pub text: String,
+}
+
+/// The lines of a log that are shown with a failure.
+const LOG_LINES: usize = 15;
 
 pub fn failures(run: &RunModel) -> Vec<Failure> {
     let broken = run.outcomes.iter().filter(|o| matches!(o.verdict, Verdict::Failed));
@@ -31,12 +55,8 @@ pub fn failures(run: &RunModel) -> Vec<Failure> {
         word: "inconclusive",
         sentence: format!("Gauntlet could not {}", error.stage.title()),
         detail: error.message.clone(),
-        also: vec![],
-        says: None,
-        cited: None,
         tried: (!error.hints.is_empty()).then(|| error.hints.join("; ")),
-        anchor: None,
-        when: None,
+        ..Failure::default()
     });
     let open = run.outcomes.iter().filter(|o| matches!(o.verdict, Verdict::Inconclusive { .. }));
     let open = open.map(|outcome| Failure {
@@ -44,27 +64,42 @@ pub fn failures(run: &RunModel) -> Vec<Failure> {
         sentence: format!("{} was inconclusive", outcome.scenario),
         detail: reasons(&outcome.verdict, &outcome.observations).join("\n"),
         also: outcome.unconfirmed().iter().map(|line| first_screen(line)).collect(),
-        says: None,
-        cited: None,
         tried: run
             .timeline(&outcome.scenario)
             .map(|timeline| sentence(&timeline.summary))
             .filter(|says| !says.is_empty()),
         anchor: Some(anchor(&outcome.scenario)),
-        when: None,
+        ..Failure::default()
     });
     let unjudged = run.unjudged().into_iter().map(|name| Failure {
         word: "inconclusive",
         sentence: format!("{name} has no verdict"),
         detail: "the run ended before it was judged".to_owned(),
-        also: vec![],
-        says: None,
-        cited: None,
-        tried: None,
         anchor: run.timeline(name).map(|timeline| anchor(&timeline.name)),
-        when: None,
+        ..Failure::default()
     });
-    broken.chain(errors).chain(open).chain(unjudged).collect()
+    let warning = |text: String| Failure {
+        word: "warning",
+        sentence: sentence(text.strip_prefix("warning: ").unwrap_or(&text)),
+        ..Failure::default()
+    };
+    broken.chain(errors).chain(open).chain(unjudged).chain(run.warnings().into_iter().map(warning)).collect()
+}
+
+fn explained(run: &RunModel, broken: &Broken<'_>) -> Explained {
+    let end = |file: &DiagnosticsFile| {
+        let (lines, name): (Vec<&str>, _) =
+            (file.excerpt.lines().collect(), file.path.rsplit('/').next().unwrap_or_default());
+        let whose = if file.path.contains("/gone/") { "a pod that is gone" } else { "a container that has failed" };
+        let text = lines[lines.len().saturating_sub(LOG_LINES)..].join("\n");
+        LogEnd { title: format!("Log of {whose}: {name}"), link: FileView::of(file).link, text }
+    };
+    let logs = broken.logs().into_iter().filter_map(|path| run.file(path)).map(end).collect();
+    Explained {
+        lost: broken.lost().map(|lost| sentence(&lost.message)),
+        causes: broken.causes().into_iter().cloned().collect(),
+        logs,
+    }
 }
 
 fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<Failure> {
@@ -79,12 +114,16 @@ fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
         cited: Some(Citation::of(run, &broken.lead.check.promise)),
         tried: timeline.map(|timeline| sentence(&timeline.summary)).filter(|says| !says.is_empty()),
         anchor: Some(anchor(&outcome.scenario)),
+        // No history shows when a write was lost.
         when: broken
             .lead
             .moment
             .as_ref()
+            .filter(|it| it.loss.is_none())
             .zip(timeline)
             .map(|(moment, timeline)| offset(moment.at_ms, timeline.zero_ms())),
+        scenario: Some(outcome.scenario.clone()),
+        explained: explained(run, broken),
     };
     broken::of(run, outcome).iter().map(failure).collect()
 }

@@ -20,6 +20,8 @@ mod skipped;
 mod timeline;
 mod view;
 
+pub(crate) use assets::STYLE;
+
 use crate::model::RunModel;
 use crate::reporter::Reporter;
 use askama::Template as _;

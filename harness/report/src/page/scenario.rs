@@ -11,15 +11,20 @@ use crate::text::verdict::{claimed, control, reasons};
 use crate::timeline::{ScenarioTimeline, moments, offset};
 use chrono::DateTime;
 use gauntlet_core::check::Moment;
+use gauntlet_core::checks::findings::HistoryChecked;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::history::OperationGroup;
 use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::verdict::{Claim, FaultRecord};
-use gauntlet_core::words::{number, sentence};
+use gauntlet_core::words::sentence;
 use gauntlet_core::{CheckResult, Metric, Observations, Outcome, Verdict};
 use std::time::Duration;
 
+/// With more scenarios than this, only those that need attention show their details at first.
+const UNFOLDED: usize = 3;
+
 pub struct Scenario {
+    pub is_folded: bool,
     pub name: String,
     pub anchor: String,
     pub word: &'static str,
@@ -81,6 +86,10 @@ pub struct MomentView {
     pub group: String,
     pub rows: Vec<OperationRow>,
     pub left_out: u64,
+    /// Whether it is about lost writes, which have no exact time.
+    pub is_loss: bool,
+    /// Whether data was lost or wrong, which the outcomes of the operations do not show.
+    pub is_of_data: bool,
 }
 
 pub struct OperationRow {
@@ -111,12 +120,17 @@ pub struct Searched {
     pub parts: Vec<(String, String, String)>,
 }
 
-/// The scenarios that ran, in order of completion, followed by those without a verdict.
+/// The scenarios that ran: those that failed, those without a verdict, then the others, each in order of completion.
 pub fn all(run: &RunModel) -> Vec<Scenario> {
     let ran = run.outcomes.iter().filter(|outcome| has_section(outcome));
     let judged = ran.map(|outcome| scenario(run, &outcome.scenario, Some(outcome)));
     let unjudged = run.unjudged().into_iter().map(|name| scenario(run, name, None));
-    judged.chain(unjudged).collect()
+    let mut all: Vec<Scenario> = judged.chain(unjudged).collect();
+    all.sort_by_key(|it| (it.word != "failed", it.word != "inconclusive"));
+    if all.len() > UNFOLDED {
+        all.iter_mut().for_each(|it| it.is_folded = !["failed", "inconclusive"].contains(&it.word));
+    }
+    all
 }
 
 fn scenario(run: &RunModel, name: &str, outcome: Option<&ScenarioOutcome>) -> Scenario {
@@ -133,6 +147,7 @@ fn scenario(run: &RunModel, name: &str, outcome: Option<&ScenarioOutcome>) -> Sc
     let files: Vec<FileView> = timeline.diagnostics.iter().map(FileView::of).collect();
     Scenario {
         name: name.to_owned(),
+        is_folded: false,
         anchor: anchor(name),
         word: verdict.map_or("inconclusive", Verdict::word),
         summary: sentence(&timeline.summary),
@@ -145,7 +160,10 @@ fn scenario(run: &RunModel, name: &str, outcome: Option<&ScenarioOutcome>) -> Sc
         faults: observations.faults.iter().map(fault).collect(),
         timeline: charts(run, timeline, &observations.checks),
         totals: timeline::totals(&timeline.series),
-        moments: moments(&observations.checks).map(|(result, at)| moment(timeline, result, at)).collect(),
+        moments: distinct_moments(&observations.checks)
+            .into_iter()
+            .map(|(result, at)| moment(timeline, result, at))
+            .collect(),
         matrices: timeline.matrices.iter().map(MatrixView::of).collect(),
         searched: Searched::of(&files),
         files,
@@ -158,6 +176,13 @@ fn scenario(run: &RunModel, name: &str, outcome: Option<&ScenarioOutcome>) -> Sc
             })
             .collect(),
     }
+}
+
+/// Checks of the same lost writes have the same moment.
+fn distinct_moments(results: &[CheckResult]) -> Vec<(&CheckResult, &Moment)> {
+    let mut all: Vec<_> = moments(results).collect();
+    all.dedup_by(|(_, next), (_, first)| next.loss.is_some() && next == first);
+    all
 }
 
 fn charts(run: &RunModel, timeline: &ScenarioTimeline, results: &[CheckResult]) -> String {
@@ -177,11 +202,12 @@ fn clock(at_ms: u64) -> String {
 }
 
 fn metric(metric: &Metric) -> MetricView {
+    let (value, unit) = text::metric::beside_limit(metric);
     MetricView {
         name: text::metric::title(metric),
-        value: number(metric.value),
-        unit: metric.unit.symbol().to_owned(),
-        limit: metric.limit.map(number),
+        value,
+        unit: unit.to_owned(),
+        limit: metric.limit.map(|limit| text::metric::quantity(limit, metric.unit)),
         over: metric.is_over_limit(),
         bar: metric.limit.map(|limit| bar(metric.value, limit)),
     }
@@ -252,6 +278,7 @@ fn moment(timeline: &ScenarioTimeline, result: &CheckResult, moment: &Moment) ->
             took: operation.took_ms.map_or("no answer".to_owned(), |ms| format!("{ms:.1} ms")),
             what: operation.what.clone(),
             word: match operation.outcome {
+                _ if operation.is_lost => "lost",
                 gauntlet_core::history::Outcome::Ok => "ok",
                 gauntlet_core::history::Outcome::Refused => "refused",
                 gauntlet_core::history::Outcome::Failed => "failed",
@@ -270,6 +297,8 @@ fn moment(timeline: &ScenarioTimeline, result: &CheckResult, moment: &Moment) ->
         group: moment.group.as_ref().map_or(String::new(), OperationGroup::title),
         rows: rows.collect(),
         left_out: moment.operations.left_out,
+        is_loss: moment.loss.is_some(),
+        is_of_data: moment.loss.is_some() || result.finding.is::<HistoryChecked>(),
     }
 }
 

@@ -137,7 +137,7 @@ fn a_run_without_confirmed_promises_says_so_and_what_was_not_run() {
         assert!(page.contains(expected), "{expected} is not on the page");
     }
     let (head, _) = page.split_once("</section>").unwrap();
-    assert!(head.contains("Note: The real programs of these images were not run: shop/web"), "{head}");
+    assert!(head.contains("The real programs of these images were not run: shop/web"), "{head}");
 }
 
 #[test]

@@ -2,9 +2,10 @@
 
 use crate::text;
 use crate::timeline::{At, FaultWindow, ScenarioTimeline, moments};
-use gauntlet_core::CheckResult;
+use gauntlet_core::checks::findings::HistoryChecked;
 use gauntlet_core::history::OperationGroup;
 use gauntlet_core::timeline::{PodState, Series};
+use gauntlet_core::{CheckResult, Subject, check};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -16,6 +17,8 @@ pub struct Timeline {
     to: i64,
     phases: Vec<Span>,
     faults: Vec<Span>,
+    /// The times in which writes were acknowledged that are lost.
+    losses: Vec<Span>,
     pods: Vec<Pod>,
     events: Vec<Tick>,
     actions: Vec<Tick>,
@@ -70,6 +73,10 @@ struct Moment {
 pub struct Client {
     pub name: String,
     groups: Vec<Group>,
+    /// For each second, the acknowledged writes that are lost. Empty if there are none.
+    lost: Vec<Option<u32>>,
+    /// Whether a broken check is about its failed operations.
+    is_blamed: bool,
 }
 
 /// The series of one client or operation group. `None` means that no client ran in that second.
@@ -93,18 +100,21 @@ impl Timeline {
         let axis = Axis { zero_ms: timeline.zero_ms(), end_ms };
         let (first, count) = axis.seconds(timeline);
         let seconds = (0..count).map(|n| axis.at(first + n as u64 * SECOND) as f64 / 1000.0).collect();
+        let mut clients = clients(&timeline.series, first, count);
+        clients.iter_mut().for_each(|client| client.judge(results, &timeline.series, (first, count)));
         Self {
             zero_ms: axis.zero_ms,
             from: axis.at(timeline.from_ms),
             to: axis.at(end_ms),
             phases: axis.phases(timeline),
             faults: axis.faults(timeline),
+            losses: axis.losses(results),
             pods: timeline.pods.iter().map(|((namespace, name), seen)| axis.pod(namespace, name, seen)).collect(),
             events: axis.events(timeline),
             actions: axis.actions(timeline),
             moments: axis.moments(timeline, results),
             seconds,
-            clients: clients(&timeline.series, first, count),
+            clients,
         }
     }
 
@@ -151,6 +161,20 @@ impl Axis {
         timeline.faults.iter().map(span).collect()
     }
 
+    fn losses(&self, results: &[CheckResult]) -> Vec<Span> {
+        let span = |(_, moment): (&CheckResult, &check::Moment)| {
+            let (loss, client) = moment.loss.as_ref().zip(moment.client.as_ref())?;
+            Some(Span {
+                from: self.at(loss.from_ms),
+                to: self.at(loss.to_ms),
+                text: format!("{} writes to {client}", loss.count()),
+            })
+        };
+        let mut spans: Vec<Span> = moments(results).filter_map(span).collect();
+        spans.dedup_by(|next, first| next.text == first.text);
+        spans
+    }
+
     fn pod(&self, namespace: &str, name: &str, seen: &[At<gauntlet_core::timeline::PodSeen>]) -> Pod {
         let ends = seen.iter().skip(1).map(|(at, _)| *at).chain([self.end_ms]);
         let span = |((at, seen), end): (&At<gauntlet_core::timeline::PodSeen>, u64)| PodSpan {
@@ -180,7 +204,7 @@ impl Axis {
 
     /// The moments of broken checks, falling back to the time of detection.
     fn moments(&self, timeline: &ScenarioTimeline, results: &[CheckResult]) -> Vec<Moment> {
-        let exact = moments(results).map(|(result, moment)| Moment {
+        let exact = moments(results).filter(|(_, moment)| moment.loss.is_none()).map(|(result, moment)| Moment {
             at: self.at(moment.at_ms),
             text: format!("{} ({})", text::check::moment(result), result.check.title()),
             exact: true,
@@ -209,7 +233,7 @@ fn clients(series: &[Series], first_ms: u64, count: usize) -> Vec<Client> {
     let mut by_client: BTreeMap<(&str, Option<&OperationGroup>), Group> = BTreeMap::new();
     for one in series {
         if !clients.iter().any(|client| client.name == one.client) {
-            clients.push(Client { name: one.client.clone(), groups: vec![] });
+            clients.push(Client { name: one.client.clone(), groups: vec![], lost: vec![], is_blamed: false });
         }
         let group = by_client.entry((&one.client, one.group.as_ref())).or_insert_with(|| Group::new(one, count));
         group.lay(one, first_ms);
@@ -220,6 +244,29 @@ fn clients(series: &[Series], first_ms: u64, count: usize) -> Vec<Client> {
         }
     }
     clients
+}
+
+impl Client {
+    /// Adds what the broken checks say of this client, on an axis of so many seconds from `first_ms`.
+    fn judge(&mut self, results: &[CheckResult], series: &[Series], (first_ms, count): (u64, usize)) {
+        let is_named = |name: &str| series.iter().any(|it| it.client == name);
+        for result in results.iter().filter(|result| result.is_broken()) {
+            let moment = result.moment.as_ref();
+            let client = moment.and_then(|it| it.client.as_deref());
+            if let Some(loss) = moment.and_then(|it| it.loss.as_ref()) {
+                if client == Some(&self.name) {
+                    let start = usize::try_from(loss.from_ms.saturating_sub(first_ms) / SECOND).unwrap_or(count);
+                    self.lost = (0..count).map(|at| loss.per_second.get(at.checked_sub(start)?).copied()).collect();
+                }
+            } else if result.finding.is::<HistoryChecked>() {
+                // Wrong data is no fault of the requests that were refused.
+            } else if let Some(name) = client.or_else(|| result.check.subject.as_ref()?.name()) {
+                // One client asks all Services, so that a check of one names no client.
+                let is_of_service = matches!(result.check.subject, Some(Subject::Client(_))) && !is_named(name);
+                self.is_blamed |= name == self.name || (is_of_service && self.name == "services");
+            }
+        }
+    }
 }
 
 impl Group {

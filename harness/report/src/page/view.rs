@@ -11,6 +11,7 @@ use super::scenario::{self, FileView, Scenario, Searched, duration};
 use super::skipped::{SkippedGroup, skipped};
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::repeats::{self, Repeated, Repetition};
+use crate::scope;
 use crate::text;
 use crate::times::PHASES;
 use crate::{baseline, promises};
@@ -32,7 +33,12 @@ pub struct Page {
     headline: String,
     /// How many promises were judged.
     judged: Option<String>,
-    /// Caveats for all verdicts: an unexpected deployment, unconfirmed promises, stand-ins.
+    tested: Vec<(&'static str, String)>,
+    /// What limits the verdict most.
+    limit: Option<String>,
+    /// How many entries the filter has for each verdict.
+    filters: Vec<(&'static str, usize)>,
+    /// Caveats for all verdicts: unconfirmed promises, stand-ins.
     caveats: Vec<String>,
     failures: Vec<Failure>,
     /// The baseline comparison: a headline and one row per metric.
@@ -109,6 +115,9 @@ impl Page {
             word,
             headline,
             judged: text::promise::headline(&promises::of(run)),
+            tested: scope::tested(run),
+            limit: run.unexpected().next().map(str::to_owned).or_else(|| scope::main_limit(run)),
+            filters: filters(run),
             caveats: caveats(run),
             failures: failures(run),
             compared: run.compared.as_ref().map(compared),
@@ -148,8 +157,8 @@ fn compared(comparison: &Comparison) -> (String, Vec<ComparedRow>) {
         anchor: anchor(&metric.scenario),
         scenario: metric.scenario.clone(),
         metric: baseline::name(metric),
-        now: baseline::sample(&metric.now, metric.unit.symbol()),
-        before: baseline::sample(&metric.before, metric.unit.symbol()),
+        now: baseline::sample(&metric.now, metric.unit),
+        before: baseline::sample(&metric.before, metric.unit),
         change: baseline::ratio(metric),
     };
     (sentence(&baseline::headline(comparison)), comparison.metrics.iter().map(row).collect())
@@ -183,8 +192,20 @@ fn times(run: &RunModel, outcome: &ScenarioOutcome) -> TimesRow {
 
 fn caveats(run: &RunModel) -> Vec<String> {
     let (known, warnings) = (run.caveats(), run.warnings());
-    let line = |text: &str| format!("{}{}", if warnings.contains(text) { "" } else { "Note: " }, sentence(text));
-    run.unexpected().chain(known.iter().map(String::as_str)).map(line).collect()
+    let notes = known.iter().filter(|text| !warnings.contains(*text)).map(String::as_str);
+    // The first unexpected input is shown as the main limit.
+    run.unexpected().skip(1).chain(notes).map(sentence).collect()
+}
+
+fn filters(run: &RunModel) -> Vec<(&'static str, usize)> {
+    let open = run.count("inconclusive") + run.unjudged().len() + run.errors.len();
+    let counts = [
+        ("failed", run.count("failed")),
+        ("inconclusive", open),
+        ("warning", run.warnings().len()),
+        ("passed", run.count("passed")),
+    ];
+    counts.into_iter().filter(|(_, count)| *count > 0).collect()
 }
 
 /// The headline of a run in which every scenario was skipped.
@@ -200,8 +221,9 @@ fn headline(run: &RunModel) -> (&'static str, String) {
         .map(|result| result.check.promise.as_str())
         .collect();
     let judged = run.outcomes.len();
+    let applying = scope::applying(run);
     if !broken.is_empty() {
-        let of = format!("in {} of {}", count("failed"), plural(judged, "scenario"));
+        let of = format!("in {} of {}", count("failed"), plural(applying, "scenario"));
         let was = if broken.len() == 1 { "was" } else { "were" };
         return ("failed", format!("{} {was} broken, {of}.", plural(broken.len(), "promise")));
     }
@@ -226,7 +248,7 @@ fn headline(run: &RunModel) -> (&'static str, String) {
         return (word, NOTHING_JUDGED.to_owned());
     }
     let held: Vec<&CheckResult> = run.outcomes.iter().flat_map(|outcome| checks(outcome, Outcome::Held)).collect();
-    let skipped = match count("skipped") {
+    let skipped = match count("skipped") - (judged - applying) {
         0 => String::new(),
         n => format!(" {n} skipped."),
     };

@@ -63,7 +63,11 @@ pub fn progress(event: &Event) -> Option<String> {
     match event {
         Event::RunStarted(header) => {
             let mutant = header.mutant.as_ref().map_or(String::new(), |mutant| format!(" with mutant {mutant}"));
-            let scenarios = plural(header.scenarios.len(), "scenario");
+            let scenarios = plural(header.expected_ms.len(), "scenario");
+            let scenarios = header
+                .part_of
+                .as_ref()
+                .map_or(scenarios.clone(), |whole| format!("{scenarios} in shard {}", whole.shard));
             let (system, overlay, provider) = (&header.system, &header.overlay, &header.provider);
             Some(format!(
                 "run {}: {system} {overlay}{mutant} on {provider}, seed {}, {scenarios}",
@@ -120,7 +124,7 @@ pub fn waiting(event: &Event) -> Option<String> {
     Some(format!("{}waiting for {what} ({waited} of {limit}): {last_seen}", tag(scenario.as_ref())))
 }
 
-/// The scenario whose live line changes (`None` for the run's line), and its new text.
+/// The scenario whose live line changes (`None` for that of a stage), and its new text.
 pub fn live(event: &Event) -> Option<(Option<&str>, String)> {
     match event {
         Event::StageStarted { stage, detail } => Some((None, format!("{}: {detail}", stage.title()))),
@@ -131,6 +135,22 @@ pub fn live(event: &Event) -> Option<(Option<&str>, String)> {
         Event::ScenarioStarted { scenario, summary, .. } => Some((Some(scenario), summary.clone())),
         Event::PhaseStarted { scenario, phase } => Some((Some(scenario), phase.title().to_owned())),
         Event::FaultInjecting { scenario, description, .. } => Some((Some(scenario), format!("fault: {description}"))),
+        // The wait for it is over.
+        Event::Checked { scenario, result } => {
+            Some((Some(scenario), format!("{}: {}", word(result), result.check.title())))
+        }
+        Event::FaultProven { scenario, proof, .. } | Event::FaultHealed { scenario, proof, .. } => {
+            Some((Some(scenario), proof.to_string()))
+        }
+        _ => None,
+    }
+}
+
+/// The scenario whose live line goes (`None` for that of a stage).
+pub fn ended(event: &Event) -> Option<Option<&str>> {
+    match event {
+        Event::ScenarioFinished { scenario, .. } | Event::ScenarioPostponed { scenario } => Some(Some(scenario)),
+        Event::StageFinished { .. } | Event::Error { .. } => Some(None),
         _ => None,
     }
 }

@@ -2,18 +2,22 @@
 //! `--verbose` prints events as they happen.
 
 mod lines;
+mod progress;
 
 use crate::model::RunModel;
 use crate::reporter::Reporter;
 use crate::table;
+use gauntlet_core::duration::micros;
 use gauntlet_core::event::{Event, Record, RunHeader};
 use gauntlet_core::terminal::printable;
 use gauntlet_core::words::shortened;
-use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressStyle};
+use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
+use progress::Progress;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Write as _};
 use std::path::PathBuf;
-use std::time::Duration;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, SystemTime};
 
 /// How progress is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -46,16 +50,19 @@ pub struct Terminal {
     remarks: BTreeSet<String>,
     /// The run's header, once received.
     header: Option<RunHeader>,
+    progress: Arc<Mutex<Progress>>,
 }
 
 impl Terminal {
     /// `folder` is where the run's report will be. `table_on_error` leaves standard output alone.
     pub fn new(style: Style, folder: PathBuf, table_on_error: bool) -> Self {
+        let progress: Arc<Mutex<Progress>> = Arc::default();
         Self {
             style,
             folder,
             table_on_error,
-            live: Live::new(style.live),
+            live: Live::new(style.live, progress.clone()),
+            progress,
             last_line_ms: 0,
             silence_ms: FIRST_SILENCE_MS,
             remarks: BTreeSet::new(),
@@ -89,7 +96,15 @@ impl Terminal {
         if let Event::RunStarted(header) = &record.event {
             self.header = Some(header.clone());
         }
+        let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
+        progress.add(record);
+        let so_far = progress
+            .text(record.at_ms)
+            .filter(|_| !self.style.live && matches!(record.event, Event::ScenarioFinished { .. }));
+        drop(progress);
         let line = self.line(record)?;
+        let fitting = so_far.map(|it| format!("{line} ({it})")).filter(|it| it.chars().count() < table::WIDTH);
+        let line = fitting.unwrap_or(line);
         self.last_line_ms = record.at_ms;
         if matches!(record.event, Event::Waiting { .. }) {
             self.silence_ms = (2 * self.silence_ms).min(LONGEST_SILENCE_MS);
@@ -103,7 +118,7 @@ impl Reporter for Terminal {
         if let Some((scenario, text)) = lines::live(&record.event) {
             self.live.say(scenario, &printable(&text).replace('\n', " "));
         }
-        if let Event::ScenarioFinished { scenario, .. } = &record.event {
+        if let Some(scenario) = lines::ended(&record.event) {
             self.live.end(scenario);
         }
         if let Some(line) = self.output(record) {
@@ -127,50 +142,57 @@ impl Reporter for Terminal {
     }
 }
 
-/// A live line for each running scenario, and one for what belongs to none of them.
+/// A live line for the run's progress, one for each running scenario, and one for a stage while it lasts.
 struct Live {
     lines: MultiProgress,
     is_shown: bool,
     run: ProgressBar,
-    scenarios: BTreeMap<String, ProgressBar>,
+    /// By scenario; `None` is the stage.
+    others: BTreeMap<Option<String>, ProgressBar>,
 }
 
 impl Live {
-    fn new(is_shown: bool) -> Self {
+    fn new(is_shown: bool, progress: Arc<Mutex<Progress>>) -> Self {
         let target = if is_shown { ProgressDrawTarget::stderr() } else { ProgressDrawTarget::hidden() };
         let lines = MultiProgress::with_draw_target(target);
-        let run = Self::add(&lines, is_shown, "");
-        Self { lines, is_shown, run, scenarios: BTreeMap::new() }
+        // It is computed whenever it is drawn, since minutes may pass without an event.
+        let write = move |_: &ProgressState, out: &mut dyn std::fmt::Write| {
+            let now_ms = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| micros(since) / 1000);
+            let text = progress.lock().unwrap_or_else(PoisonError::into_inner).text(now_ms);
+            let _ = out.write_str(text.as_deref().unwrap_or("preparing"));
+        };
+        let style = ProgressStyle::with_template("{progress:.bold} ({elapsed} so far)")
+            .map(|it| it.with_key("progress", write));
+        let run = Self::add(&lines, is_shown, style.ok());
+        Self { lines, is_shown, run, others: BTreeMap::new() }
     }
 
-    fn add(lines: &MultiProgress, is_shown: bool, name: &str) -> ProgressBar {
+    fn add(lines: &MultiProgress, is_shown: bool, style: Option<ProgressStyle>) -> ProgressBar {
         let line = lines.add(ProgressBar::new_spinner());
-        if let Ok(template) = ProgressStyle::with_template("{spinner} {prefix:.bold}{wide_msg} {elapsed}") {
-            line.set_style(template);
-        }
-        if !name.is_empty() {
-            line.set_prefix(format!("{name}  "));
-        }
+        style.into_iter().for_each(|style| line.set_style(style));
         if is_shown {
-            line.enable_steady_tick(Duration::from_millis(120));
+            line.enable_steady_tick(Duration::from_millis(250));
         }
         line
     }
 
     fn say(&mut self, scenario: Option<&str>, text: &str) {
-        let line = match scenario {
-            None => &self.run,
-            Some(name) => {
-                let (lines, is_shown) = (&self.lines, self.is_shown);
-                self.scenarios.entry(name.to_owned()).or_insert_with(|| Self::add(lines, is_shown, name))
-            }
-        };
+        let (lines, is_shown) = (&self.lines, self.is_shown);
+        let line = self.others.entry(scenario.map(str::to_owned)).or_insert_with(|| {
+            Self::add(
+                lines,
+                is_shown,
+                ProgressStyle::with_template("{spinner} {prefix:.bold}{wide_msg} {elapsed}").ok(),
+            )
+        });
+        line.set_prefix(scenario.map_or(String::new(), |name| format!("{name}  ")));
         line.set_message(text.to_owned());
     }
 
-    fn end(&mut self, scenario: &str) {
-        if let Some(line) = self.scenarios.remove(scenario) {
+    fn end(&mut self, scenario: Option<&str>) {
+        if let Some(line) = self.others.remove(&scenario.map(str::to_owned)) {
             line.finish_and_clear();
+            self.lines.remove(&line);
         }
     }
 
@@ -182,7 +204,7 @@ impl Live {
     }
 
     fn clear(&mut self) {
-        self.scenarios.values().chain([&self.run]).for_each(ProgressBar::finish_and_clear);
+        self.others.values().chain([&self.run]).for_each(ProgressBar::finish_and_clear);
     }
 }
 

@@ -4,6 +4,9 @@ use gauntlet_core::check::MetricId;
 use gauntlet_core::words::number;
 use gauntlet_core::{Metric, Subject, Unit, names};
 
+/// The significant digits of a measurement.
+const DIGITS: i32 = 3;
+
 /// `failover time`, `acknowledged writes lost (redis)`
 pub fn name(id: &MetricId, subject: Option<&Subject>) -> String {
     let quantity = match id.as_str() {
@@ -36,7 +39,29 @@ pub fn title(metric: &Metric) -> String {
 
 /// `9.1 s`
 pub fn value(metric: &Metric) -> String {
-    format!("{} {}", number(metric.value), metric.unit.symbol())
+    quantity(metric.value, metric.unit)
+}
+
+/// A value with its unit: `9.14 s`, `0.937 ms`, `412 writes`.
+pub fn quantity(value: f64, unit: Unit) -> String {
+    let (number, symbol) = scaled(value, unit, DIGITS);
+    format!("{number} {symbol}")
+}
+
+/// A value to so many significant digits, and its unit. Times below a second are in milliseconds.
+pub fn scaled(value: f64, unit: Unit, digits: i32) -> (String, &'static str) {
+    let is_short = unit == Unit::Seconds && value != 0.0 && value.abs() < 1.0;
+    let (value, symbol) = if is_short { (value * 1000.0, "ms") } else { (value, unit.symbol()) };
+    let whole_digits = if value == 0.0 { 1 } else { value.abs().log10().floor() as i32 + 1 };
+    let scale = 10_f64.powi((digits - whole_digits).max(0));
+    (number((value * scale).round() / scale), symbol)
+}
+
+/// The value and its unit, with as many digits as it takes to tell it from its limit.
+pub fn beside_limit(metric: &Metric) -> (String, &'static str) {
+    let shown = |value| scaled(value, metric.unit, DIGITS);
+    let looks_equal = metric.limit.is_some_and(|limit| limit != metric.value && shown(limit) == shown(metric.value));
+    scaled(metric.value, metric.unit, if looks_equal { 2 * DIGITS } else { DIGITS })
 }
 
 /// The title, the value and the limit, rounded for reading. A limit of 0 is omitted.
@@ -46,30 +71,25 @@ pub fn value(metric: &Metric) -> String {
 /// use gauntlet_report::text::metric::with_limit;
 ///
 /// let failover = Metric::seconds(names::FAILOVER_TIME, 9.137).limit(12.0);
-/// assert_eq!(with_limit(&failover), "failover time 9.1 of 12 s");
+/// assert_eq!(with_limit(&failover), "failover time 9.14 of 12 s");
 /// ```
 pub fn with_limit(metric: &Metric) -> String {
-    let limit = metric.limit.filter(|limit| *limit > 0.0);
-    let of = limit.map_or(String::new(), |limit| format!(" of {}", number(limit)));
-    // A tenth is too coarse beside a limit below one, and must not hide that the limit was exceeded.
-    let is_fine = |limit: f64| limit < 1.0 || (metric.value != limit && rounded(metric.value) == number(limit));
-    let value = if limit.is_some_and(is_fine) { number(metric.value) } else { rounded(metric.value) };
+    let (value, symbol) = beside_limit(metric);
     // The name of a count already says what is counted.
-    match metric.unit {
-        Unit::Seconds | Unit::Percent => format!("{} {value}{of} {}", title(metric), metric.unit.symbol()),
-        _ => format!("{} {value}{of}", title(metric)),
-    }
+    let unit = |symbol: &str| {
+        if matches!(metric.unit, Unit::Seconds | Unit::Percent) { format!(" {symbol}") } else { String::new() }
+    };
+    let rest = match metric.limit.filter(|limit| *limit > 0.0).map(|limit| scaled(limit, metric.unit, 2 * DIGITS)) {
+        Some((limit, of_limit)) if of_limit == symbol => format!(" of {limit}{}", unit(symbol)),
+        Some((limit, of_limit)) => format!(" {symbol} of {limit} {of_limit}"),
+        None => unit(symbol),
+    };
+    format!("{} {value}{rest}", title(metric))
 }
 
-/// Whether the value is displayed as `0`.
-pub fn reads_as_zero(metric: &Metric) -> bool {
-    rounded(metric.value) == "0"
-}
-
-/// Rounds to one decimal, or to an integer from 100 up.
-fn rounded(value: f64) -> String {
-    let scale = if value.abs() < 100.0 { 10.0 } else { 1.0 };
-    number((value * scale).round() / scale)
+/// Whether the value is too small to deserve a place in a short list.
+pub fn is_negligible(metric: &Metric) -> bool {
+    metric.value.abs() < 0.05
 }
 
 #[cfg(test)]
@@ -80,8 +100,13 @@ mod tests {
     fn a_metric_is_shown_with_its_subject_and_limit() {
         let failover = Metric::seconds(names::FAILOVER_TIME, 9.1).limit(12.0);
         assert_eq!(with_limit(&failover), "failover time 9.1 of 12 s");
-        assert_eq!(with_limit(&Metric::seconds(names::FAILOVER_TIME, 8.181).limit(0.0)), "failover time 8.2 s");
-        for (value, limit, expected) in [(0.038, 0.001, "0.038 of 0.001 s"), (5.02, 5.0, "5.02 of 5 s")] {
+        assert_eq!(with_limit(&Metric::seconds(names::FAILOVER_TIME, 8.181).limit(0.0)), "failover time 8.18 s");
+        for (value, limit, expected) in [
+            (0.038, 0.001, "38 of 1 ms"),
+            (5.002, 5.0, "5.002 of 5 s"),
+            (0.000_937, 5.0, "0.937 ms of 5 s"),
+            (0.000_937, 0.0, "0.937 ms"),
+        ] {
             let text = with_limit(&Metric::seconds(names::FAILOVER_TIME, value).limit(limit));
             assert_eq!(text, format!("failover time {expected}"));
         }

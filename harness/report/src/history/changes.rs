@@ -1,0 +1,93 @@
+//! What differs between the inputs of two runs.
+
+use crate::model::RunModel;
+use gauntlet_core::digest::abbreviated;
+use gauntlet_core::supply::Supply;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The most objects that one change names.
+const NAMED: usize = 6;
+
+/// What a run was given. A value is absent if the run has not recorded it, such as the images without a cluster.
+pub(super) struct Inputs<'a> {
+    pub commit: Option<String>,
+    objects: Option<&'a BTreeMap<String, String>>,
+    /// The digest of all objects, with the values of Secrets.
+    overlay: Option<&'a str>,
+    /// Each with its value, without the dashes.
+    options: BTreeSet<&'a str>,
+    /// Whether Gauntlet has supplied what its containers run.
+    knows_images: bool,
+    /// The contract, images and versions, by name.
+    others: BTreeMap<String, String>,
+}
+
+impl<'a> Inputs<'a> {
+    pub fn of(run: &'a RunModel) -> Self {
+        let (header, digest) = (run.header.as_ref(), run.deployed.as_ref().map(|(digest, _)| digest));
+        let images = run.supplies.iter().filter_map(|(name, supply)| match supply {
+            Supply::Real { digest, .. } => {
+                Some((format!("image {name}"), abbreviated(digest.trim_start_matches("sha256:")).to_owned()))
+            }
+            Supply::Packaged { .. } => Some((format!("image {name}"), "a packaged program".to_owned())),
+            _ => None,
+        });
+        let mut others: BTreeMap<String, String> =
+            header.iter().flat_map(|it| it.versions.clone()).filter(|(name, _)| name != "kubernetes").collect();
+        others.extend(images.chain(run.kubernetes.clone().map(|version| ("Kubernetes".to_owned(), version))));
+        others.extend(digest.map(|it| ("the system's folder".to_owned(), abbreviated(&it.system).to_owned())));
+        Self {
+            commit: header.and_then(|it| it.commit.as_ref()).map(ToString::to_string),
+            objects: run.contents.as_ref().map(|contents| &contents.objects),
+            overlay: digest.map(|it| it.overlay.as_str()),
+            options: header.iter().flat_map(|it| it.options.split(" --").skip(1)).collect(),
+            knows_images: !run.supplies.is_empty(),
+            others,
+        }
+    }
+
+    /// One entry for each input that both have, and that differs.
+    pub fn changes(&self, next: &Self) -> Vec<String> {
+        let commit = self.commit.as_ref().zip(next.commit.as_ref()).filter(|(old, new)| old != new);
+        let mut changes = Vec::from_iter(commit.map(|(old, new)| format!("commit {old} → {new}")));
+        changes.extend(self.deployed_changes(next));
+        if self.objects == next.objects && self.overlay.zip(next.overlay).is_some_and(|(old, new)| old != new) {
+            changes
+                .push(if self.objects.is_some() { "values of Secrets, or checksums" } else { "manifests" }.to_owned());
+        }
+        changes
+    }
+
+    /// Whether both have deployed the same. A commit alone may change what no run records, such as the image behind a tag on a
+    /// cluster that pulls it, unless the digests of all images are known.
+    pub fn is_same(&self, other: &Self) -> bool {
+        let any_commit = self.knows_images && other.knows_images;
+        let is_known = self.objects.is_some() || self.overlay == other.overlay;
+        is_known && (any_commit || self.commit == other.commit) && self.deployed_changes(other).is_empty()
+    }
+
+    fn deployed_changes(&self, next: &Self) -> Vec<String> {
+        let added = next.options.difference(&self.options).map(|option| format!("now with --{option}"));
+        let removed = self.options.difference(&next.options).map(|option| format!("no longer with --{option}"));
+        let objects = self.objects.zip(next.objects).and_then(|(old, new)| changed_objects(old, new));
+        let others = self.others.iter().filter_map(|(name, old)| {
+            next.others.get(name).filter(|new| *new != old).map(|new| format!("{name} {old} → {new}"))
+        });
+        added.chain(removed).chain(objects).chain(others).collect()
+    }
+}
+
+fn changed_objects(old: &BTreeMap<String, String>, new: &BTreeMap<String, String>) -> Option<String> {
+    let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
+    let changed = names.into_iter().filter_map(|name| match (old.get(name), new.get(name)) {
+        (None, _) => Some(format!("{name} (new)")),
+        (_, None) => Some(format!("{name} (removed)")),
+        (old, new) => (old != new).then(|| name.clone()),
+    });
+    let mut changed: Vec<String> = changed.collect();
+    if changed.len() > NAMED {
+        let more = changed.split_off(NAMED).len();
+        changed.push(format!("and {more} more"));
+    }
+    (!changed.is_empty()).then(|| format!("manifests: {}", changed.join(", ")))
+}

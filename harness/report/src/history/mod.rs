@@ -1,0 +1,231 @@
+//! Many runs side by side: a row for each scenario, a column for each run. The model is also the JSON form. Pure.
+//!
+//! - `changes`: what differs between two runs
+//! - [`markdown`], [`page`]: the forms for people
+
+mod changes;
+pub mod markdown;
+pub mod page;
+#[cfg(test)]
+mod tests;
+
+use crate::model::{RunModel, ScenarioOutcome};
+use crate::{scope, text};
+use changes::Inputs;
+use gauntlet_core::verdict::SkipReason;
+use gauntlet_core::{Metric, Unit, Verdict};
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The runs of one overlay on one kind of cluster.
+#[derive(Debug, Serialize)]
+pub struct History {
+    pub system: String,
+    pub overlay: String,
+    pub provider: String,
+    /// The oldest first. All lists of a row have an entry for each.
+    pub runs: Vec<Run>,
+    /// Those that fail now come first, then those that have failed.
+    pub scenarios: Vec<Row>,
+}
+
+#[derive(Debug, Serialize)]
+pub struct Run {
+    pub id: String,
+    pub date: String,
+    /// Its page, relative to that of the history, if it has been kept.
+    pub page: Option<String>,
+    pub commit: Option<String>,
+    /// What differs from the run before.
+    pub changes: Vec<String>,
+}
+
+#[derive(Debug, Serialize)]
+pub struct Row {
+    pub scenario: String,
+    /// `None` if the run did not have it. Of several repetitions, the worst.
+    pub verdicts: Vec<Option<&'static str>>,
+    pub regressions: Vec<Regression>,
+    /// It has both passed and failed with the same manifests, contract, options, images and versions.
+    pub is_flaky: bool,
+    /// Its duration first.
+    pub metrics: Vec<Trend>,
+}
+
+/// Failures in a row, without a pass in between. Runs are named by their ids.
+#[derive(Debug, Serialize)]
+pub struct Regression {
+    pub first_bad: String,
+    /// `None` if it has not passed before.
+    pub last_good: Option<String>,
+    /// What differs between these two.
+    pub changes: Vec<String>,
+    pub failure: String,
+    pub next_good: Option<String>,
+}
+
+#[derive(Debug, Serialize)]
+pub struct Trend {
+    pub name: String,
+    pub unit: Unit,
+    /// `None` where it was not measured. Of several repetitions, the largest.
+    pub values: Vec<Option<f64>>,
+}
+
+/// A run, and the link to its page.
+pub type Recorded = (RunModel, Option<String>);
+
+/// One history for each system, overlay and provider. It shows the `last` runs; a first bad run may be an earlier one.
+pub fn of(mut runs: Vec<Recorded>, last: usize) -> Vec<History> {
+    runs.sort_by_key(|(run, _)| run.started_ms);
+    let (mut groups, mut ids): (BTreeMap<[String; 3], Vec<Recorded>>, _) = (BTreeMap::new(), BTreeSet::new());
+    for recorded in runs {
+        // A run may have been copied.
+        let Some(header) = recorded.0.header.as_ref().filter(|header| ids.insert(header.run.clone())) else { continue };
+        groups
+            .entry([header.system.clone(), header.overlay.clone(), header.provider.clone()])
+            .or_default()
+            .push(recorded);
+    }
+    groups.into_iter().map(|(key, runs)| history(key, &runs, runs.len().saturating_sub(last))).collect()
+}
+
+fn history([system, overlay, provider]: [String; 3], runs: &[Recorded], from: usize) -> History {
+    let inputs: Vec<Inputs<'_>> = runs.iter().map(|(run, _)| Inputs::of(run)).collect();
+    let column = |(at, (run, page)): (usize, &Recorded)| Run {
+        id: id(run),
+        date: scope::date(run.started_ms),
+        page: page.clone(),
+        commit: inputs[at].commit.clone(),
+        changes: at.checked_sub(1).map(|before| inputs[before].changes(&inputs[at])).unwrap_or_default(),
+    };
+    let applies =
+        |it: &&ScenarioOutcome| !matches!(it.verdict, Verdict::Skipped { reason: SkipReason::NotApplicable { .. } });
+    let names: BTreeSet<&str> =
+        runs[from..].iter().flat_map(|(run, _)| &run.outcomes).filter(applies).map(name).collect();
+    let mut scenarios: Vec<Row> = names.into_iter().map(|scenario| row(scenario, runs, &inputs, from)).collect();
+    scenarios.sort_by_key(|row| (row.regressions.iter().all(|it| it.next_good.is_some()), row.regressions.is_empty()));
+    History { system, overlay, provider, runs: runs.iter().enumerate().skip(from).map(column).collect(), scenarios }
+}
+
+fn id(run: &RunModel) -> String {
+    run.header.as_ref().map(|header| header.run.to_string()).unwrap_or_default()
+}
+
+/// The name of a scenario without its repetition.
+fn name(outcome: &ScenarioOutcome) -> &str {
+    outcome.scenario.split('#').next().unwrap_or_default()
+}
+
+fn row(scenario: &str, runs: &[Recorded], inputs: &[Inputs<'_>], from: usize) -> Row {
+    let cells: Vec<Vec<&ScenarioOutcome>> =
+        runs.iter().map(|(run, _)| run.outcomes.iter().filter(|it| name(it) == scenario).collect()).collect();
+    let has = |at: usize, word: &str| cells[at].iter().any(|it| it.verdict.word() == word);
+    let worst = |at| ["failed", "inconclusive", "passed", "skipped"].into_iter().find(|word| has(at, word));
+    let with = |word| (from..runs.len()).filter(move |at| has(*at, word));
+    let is_flaky = with("failed").any(|bad| with("passed").any(|good| inputs[good].is_same(&inputs[bad])));
+    let (mut regressions, mut last_good): (Vec<Regression>, Option<usize>) = (Vec::new(), None);
+    for (at, (run, _)) in runs.iter().enumerate() {
+        let open = regressions.last_mut().filter(|it| it.next_good.is_none());
+        match (worst(at), open) {
+            (Some("passed"), open) => {
+                open.into_iter().for_each(|it| it.next_good = Some(id(run)));
+                last_good = Some(at);
+            }
+            (Some("failed"), None) => regressions.push(Regression {
+                first_bad: id(run),
+                last_good: last_good.map(|good| id(&runs[good].0)),
+                changes: last_good.map(|good| inputs[good].changes(&inputs[at])).unwrap_or_default(),
+                failure: cells[at]
+                    .iter()
+                    .find(|it| it.verdict == Verdict::Failed)
+                    .and_then(|it| it.reasons(run).into_iter().next())
+                    .unwrap_or_default(),
+                next_good: None,
+            }),
+            _ => {}
+        }
+    }
+    let is_shown = |good: &String| runs[from..].iter().any(|(run, _)| id(run) == *good);
+    regressions.retain(|it| it.next_good.as_ref().is_none_or(is_shown));
+    Row {
+        scenario: scenario.to_owned(),
+        verdicts: (from..runs.len()).map(worst).collect(),
+        regressions,
+        is_flaky,
+        metrics: trends(&cells[from..]),
+    }
+}
+
+/// The metrics of the outcomes that were judged.
+fn trends(cells: &[Vec<&ScenarioOutcome>]) -> Vec<Trend> {
+    let mut trends: Vec<Trend> = Vec::new();
+    for (at, outcomes) in cells.iter().enumerate() {
+        for outcome in outcomes.iter().filter(|it| matches!(it.verdict, Verdict::Passed(_) | Verdict::Failed)) {
+            let duration = Metric::seconds("duration", outcome.took_ms as f64 / 1000.0);
+            // A failure may end a scenario early.
+            let is_whole = outcome.took_ms > 0 && outcome.verdict != Verdict::Failed;
+            for metric in std::iter::once(&duration).filter(|_| is_whole).chain(&outcome.metrics) {
+                let name = text::metric::title(metric);
+                let known = trends.iter().position(|trend| trend.name == name).unwrap_or_else(|| {
+                    trends.push(Trend { name, unit: metric.unit, values: vec![None; cells.len()] });
+                    trends.len() - 1
+                });
+                let value = &mut trends[known].values[at];
+                *value = Some(value.map_or(metric.value, |other| other.max(metric.value)));
+            }
+        }
+    }
+    trends
+}
+
+impl History {
+    pub fn title(&self) -> String {
+        let overlay = if self.overlay == self.system { String::new() } else { format!(" {}", self.overlay) };
+        format!("{}{overlay} on {}", self.system, self.provider)
+    }
+
+    /// `run 3 (20260301-021700-ab12)`
+    pub fn named(&self, id: &str) -> String {
+        let at = self.runs.iter().position(|run| run.id == id);
+        at.map_or_else(|| format!("the earlier run {id}"), |at| format!("run {} ({id})", at + 1))
+    }
+
+    /// One sentence about a regression of a scenario.
+    pub fn sentence(&self, row: &Row, regression: &Regression) -> String {
+        let (scenario, bad) = (&row.scenario, self.named(&regression.first_bad));
+        let end = regression
+            .next_good
+            .as_ref()
+            .map_or(" and has not passed since".to_owned(), |id| format!(" and passed again in {}", self.named(id)));
+        format!("{scenario} first failed in {bad}{end}")
+    }
+
+    /// What has changed for a regression, in one line.
+    pub fn changed(&self, regression: &Regression) -> String {
+        match (&regression.last_good, regression.changes.is_empty()) {
+            (None, _) => "it has passed in no earlier run".to_owned(),
+            (Some(good), true) => format!("no recorded input has changed since {}", self.named(good)),
+            (Some(good), false) => format!("changed since {}: {}", self.named(good), regression.changes.join("; ")),
+        }
+    }
+
+    /// The names of the flaky scenarios.
+    pub fn flaky(&self) -> Vec<&str> {
+        self.scenarios.iter().filter(|row| row.is_flaky).map(|row| row.scenario.as_str()).collect()
+    }
+}
+
+impl Trend {
+    /// The median of the earlier values, the last value, and the change in percent. `None` without two values, if the last run
+    /// has none, or if all are zero.
+    pub fn summary(&self) -> Option<[String; 3]> {
+        let mut earlier: Vec<f64> = self.values.iter().flatten().copied().collect();
+        self.values.last()?.as_ref()?;
+        let last = earlier.pop().filter(|last| *last != 0.0 || earlier.iter().any(|value| *value != 0.0))?;
+        earlier.sort_by(f64::total_cmp);
+        let median = (earlier.get(earlier.len() / 2)? + earlier[(earlier.len() - 1) / 2]) / 2.0;
+        let change = if median > 0.0 { format!("{:+.0} %", (last / median - 1.0) * 100.0) } else { String::new() };
+        Some([text::metric::quantity(median, self.unit), text::metric::quantity(last, self.unit), change])
+    }
+}

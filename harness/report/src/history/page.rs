@@ -1,0 +1,37 @@
+//! Histories as a self-contained page without scripts.
+
+use super::{History, Trend};
+use askama::Template;
+
+#[derive(Template)]
+#[template(path = "history.html")]
+struct Page<'a> {
+    histories: &'a [History],
+    style: &'static str,
+}
+
+/// # Errors
+/// The template failed to render.
+pub fn render(histories: &[History]) -> Result<String, String> {
+    Page { histories, style: crate::page::STYLE }.render().map_err(|error| format!("cannot write the page: {error}"))
+}
+
+/// The points of a line in a box of 120 by 20, whose bottom is zero.
+fn sparkline(trend: &Trend) -> String {
+    let most = trend.values.iter().flatten().fold(f64::MIN_POSITIVE, |most, value| most.max(*value));
+    let step = 120.0 / trend.values.len().saturating_sub(1).max(1) as f64;
+    let point = |(at, value): (usize, &Option<f64>)| {
+        Some(format!("{:.1},{:.1}", at as f64 * step, 20.0 - (*value)? / most * 20.0))
+    };
+    trend.values.iter().enumerate().filter_map(point).collect::<Vec<String>>().join(" ")
+}
+
+/// A sign for a verdict, so that colour is not the only cue.
+fn sign(verdict: &str) -> &'static str {
+    match verdict {
+        "passed" => "✓",
+        "failed" => "✕",
+        "inconclusive" => "?",
+        _ => "–",
+    }
+}

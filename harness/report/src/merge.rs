@@ -1,0 +1,223 @@
+//! The events of a run's shards as those of one run, from which all reports follow as usual. Pure.
+
+use crate::model::RunModel;
+use gauntlet_core::digest::abbreviated;
+use gauntlet_core::event::{Event, Record, RunHeader};
+use gauntlet_core::run::judged_nothing;
+use gauntlet_core::shard::{self, Inputs, Whole};
+use gauntlet_core::supply::Supply;
+use gauntlet_core::{ExitCode, Finding, RunId, Verdict, digest, findings};
+use std::collections::BTreeSet;
+
+findings! {
+    SeveralSeeds { seeds: Vec<String> } = "several-seeds" => format!(
+        "the shards drew the seeds {}: the command of each scenario has its own, and --seed gives all shards the same", seeds.join(", ")
+    );
+}
+
+/// The events of one shard, with its folder for messages.
+pub struct Part {
+    pub folder: String,
+    pub records: Vec<Record>,
+}
+
+/// The events of the whole run, which gets the id `run`.
+///
+/// # Errors
+/// One is no shard, a shard is missing or there twice, or they differ in their inputs.
+pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
+    let models: Vec<RunModel> = parts.iter().map(|part| RunModel::of(&part.records)).collect();
+    let mut shards = Vec::new();
+    for (part, model) in parts.iter().zip(&models) {
+        let (header, whole) = header_of(model).ok_or_else(|| format!("{} is no shard", part.folder))?;
+        shards.push((part.folder.clone(), whole.shard, inputs(model, header, whole)));
+    }
+    shard::check_complete(&shards)?;
+    let (header, allow_empty) = header(&models, run).ok_or("there is no shard")?;
+    separate_start_failures(&mut parts, &models);
+    let mut records: Vec<Record> = parts.into_iter().flat_map(|part| part.records).collect();
+    records.sort_by_key(|record| record.at_ms);
+    let (from_ms, to_ms) = (records.first().map_or(0, |it| it.at_ms), records.last().map_or(0, |it| it.at_ms));
+    let (mut files, has_images) =
+        (BTreeSet::new(), models.iter().any(|it| it.deployed.iter().any(|(digest, _)| digest.images.is_some())));
+    records.retain(|record| match &record.event {
+        Event::RunStarted(_) | Event::RunFinished { .. } => false,
+        Event::DiagnosticsCollected { file, .. } => files.insert(file.path.clone()),
+        // A shard without a cluster has fetched no images.
+        Event::DeploymentDigest { digest, .. } => digest.images.is_some() == has_images,
+        Event::Contents(contents) => {
+            models.iter().flat_map(|it| &it.contents).all(|it| it.real_containers <= contents.real_containers)
+        }
+        _ => true,
+    });
+    let took_ms = models.iter().map(|it| it.last_ms - it.started_ms).max().unwrap_or(0);
+    records.insert(0, Record::new(from_ms, Event::RunStarted(header)));
+    records.push(Record::new(to_ms, Event::RunFinished { exit: exit(&models, allow_empty), took_ms }));
+    Ok(records)
+}
+
+fn header_of(run: &RunModel) -> Option<(&RunHeader, &Whole)> {
+    let header = run.header.as_ref()?;
+    Some((header, header.part_of.as_ref()?))
+}
+
+/// What must be the same in all shards that have it.
+fn inputs(run: &RunModel, header: &RunHeader, whole: &Whole) -> Inputs {
+    let short = |text: &str| abbreviated(&digest::of_bytes(text.as_bytes())).to_owned();
+    let digest = run.deployed.as_ref().map(|(digest, _)| digest);
+    let objects = run.contents.as_ref().map(|contents| &contents.objects);
+    let named = [
+        ("their command", Some(format!("`{}`", whole.command))),
+        ("their commit", header.commit.as_ref().map(|it| abbreviated(&it.id).to_owned())),
+        ("their scenarios", Some(short(&whole.scenarios.join(" ")))),
+        ("the version of Gauntlet", header.versions.get("gauntlet").cloned()),
+        (
+            "the version of Kubernetes",
+            run.kubernetes.clone().filter(|_| whole.scenarios.iter().all(|name| !name.contains('@'))),
+        ),
+        ("the system's folder", digest.map(|it| abbreviated(&it.system).to_owned())),
+        ("the rendered overlay", digest.filter(|_| !whole.has_chart).map(|it| abbreviated(&it.overlay).to_owned())),
+        ("their objects", objects.map(|all| short(&format!("{all:?}")))),
+    ];
+    let of_images = run.supplies.iter().filter_map(|(name, supply)| match supply {
+        Supply::Real { digest, .. } => Some((format!("the image {name}"), digest.clone())),
+        Supply::Packaged { .. } => Some((format!("the image {name}"), "a packaged program".to_owned())),
+        _ => None,
+    });
+    named.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).chain(of_images).collect()
+}
+
+/// The header of the whole, and whether that may be empty.
+fn header(shards: &[RunModel], run: RunId) -> Option<(RunHeader, bool)> {
+    let mut all: Vec<(&RunHeader, &Whole)> = shards.iter().filter_map(header_of).collect();
+    all.sort_by_key(|(_, whole)| whole.shard.number);
+    let (first, whole) = *all.first()?;
+    let mut header = RunHeader {
+        run,
+        scenarios: whole.scenarios.clone(),
+        part_of: None,
+        rerun: whole.command.clone(),
+        ..first.clone()
+    };
+    for (other, _) in &all[1..] {
+        header.expected_ms.extend(other.expected_ms.clone());
+        header.versions.extend(other.versions.clone());
+    }
+    if all.iter().any(|(other, _)| other.seed != first.seed) {
+        let seeds = all.iter().map(|(other, _)| other.seed.to_string()).collect();
+        header.remarks.push(Finding::from(SeveralSeeds { seeds }));
+    }
+    Some((header, whole.allow_empty))
+}
+
+/// A shard on which the deployment does not come up reports that under a scenario that it has not planned. One such failure is
+/// enough: the others are dropped. It gets a new name if another shard has run that scenario.
+fn separate_start_failures(parts: &mut [Part], models: &[RunModel]) {
+    let is_planned = |run: &RunModel, name: &String| run.header.iter().any(|header| header.scenarios.contains(name));
+    let outcomes = || models.iter().flat_map(|run| run.outcomes.iter().map(move |outcome| (run, outcome)));
+    let planned = || outcomes().filter(|(run, it)| is_planned(run, &it.scenario)).map(|(_, outcome)| outcome);
+    let mut failed: BTreeSet<String> =
+        planned().filter(|it| it.verdict == Verdict::Failed).map(|it| it.scenario.clone()).collect();
+    let mut taken: BTreeSet<String> = planned().map(|it| it.scenario.clone()).collect();
+    for (part, run) in parts.iter_mut().zip(models) {
+        for outcome in run.outcomes.iter().filter(|it| !is_planned(run, &it.scenario)) {
+            let (old, is_failed) = (&outcome.scenario, outcome.verdict == Verdict::Failed);
+            let is_known = is_failed && !failed.insert(old.clone());
+            let numbered = (2..u32::MAX).map(|number| format!("{}#{number}", old.split('#').next().unwrap_or(old)));
+            let new =
+                std::iter::once(old.clone()).chain(numbered).find(|name| !taken.contains(name)).unwrap_or_default();
+            taken.insert(new.clone());
+            part.records.retain_mut(|record| match &mut record.event {
+                Event::Checked { scenario, .. } | Event::ScenarioFinished { scenario, .. } if scenario == old => {
+                    scenario.clone_from(&new);
+                    !is_known
+                }
+                _ => true,
+            });
+        }
+    }
+}
+
+/// The exit code that the whole run would have had. A shard that has not ended by itself makes it inconclusive.
+fn exit(shards: &[RunModel], allow_empty: bool) -> ExitCode {
+    let verdicts = || shards.iter().flat_map(|run| &run.outcomes).map(|outcome| &outcome.verdict);
+    let has_ended = |run: &RunModel, exit| run.finished.is_some_and(|it| it.exit == exit);
+    let is_open =
+        !shards.iter().all(|run| has_ended(run, ExitCode::Passed)) || (judged_nothing(verdicts()) && !allow_empty);
+    match ExitCode::of(verdicts(), is_open, false) {
+        ExitCode::Inconclusive if shards.iter().any(|run| has_ended(run, ExitCode::BadInput)) => ExitCode::BadInput,
+        exit => exit,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::tests::{finished, header, observations, skipped};
+    use gauntlet_core::{Observations, Outcome};
+
+    /// A shard of the scenarios `a` and `b` that has planned the first of its results. `None` is a skip.
+    fn part(shard: &str, results: &[(&str, Option<Outcome>)], exit: Option<ExitCode>) -> Part {
+        let Event::RunStarted(mut header) = header(&[results[0].0]) else { unreachable!("a header") };
+        let (scenarios, command) = (vec!["a".to_owned(), "b".to_owned()], "gauntlet run shop".to_owned());
+        header.part_of =
+            Some(Whole { shard: shard.parse().unwrap(), scenarios, command, allow_empty: false, has_chart: false });
+        let results = results.iter().map(|(name, outcome)| match outcome.map(observations) {
+            Some(seen) => finished(name, seen.judge(), seen),
+            None => finished(name, skipped(), Observations::default()),
+        });
+        let events = [Event::RunStarted(header)]
+            .into_iter()
+            .chain(results)
+            .chain(exit.map(|exit| Event::RunFinished { exit, took_ms: 1 }));
+        Part { folder: shard.to_owned(), records: events.map(|event| Record::new(1, event)).collect() }
+    }
+
+    fn merged(parts: Vec<Part>) -> (Vec<String>, ExitCode) {
+        let run = RunModel::of(&merge(parts, RunId::new(0, 1)).unwrap());
+        (
+            run.outcomes.iter().map(|it| format!("{} {}", it.scenario, it.verdict.word())).collect(),
+            run.finished.unwrap().exit,
+        )
+    }
+
+    const PASSED: Option<ExitCode> = Some(ExitCode::Passed);
+    const FAILED: Option<ExitCode> = Some(ExitCode::Failed);
+    const HELD: Option<Outcome> = Some(Outcome::Held);
+    const BROKEN: Option<Outcome> = Some(Outcome::Broken);
+
+    #[test]
+    fn the_exit_code_is_that_of_the_whole_run() {
+        for (first, (second, exit), expected) in [
+            (HELD, (None, PASSED), ExitCode::Passed),
+            (None, (None, PASSED), ExitCode::Inconclusive),
+            (HELD, (BROKEN, FAILED), ExitCode::Failed),
+            (HELD, (HELD, None), ExitCode::Inconclusive),
+            (HELD, (HELD, Some(ExitCode::Interrupted)), ExitCode::Inconclusive),
+        ] {
+            let (verdicts, code) =
+                merged(vec![part("1/2", &[("a", first)], PASSED), part("2/2", &[("b", second)], exit)]);
+            assert_eq!((verdicts.len(), code), (2, expected), "{verdicts:?}");
+        }
+    }
+
+    #[test]
+    fn a_deployment_that_does_not_start_fails_once_and_is_never_hidden() {
+        let of = |own, exit| {
+            merged(vec![part("1/2", &[("a", own)], exit), part("2/2", &[("b", None), ("a", BROKEN)], FAILED)]).0
+        };
+        assert_eq!(of(BROKEN, FAILED), ["a failed", "b skipped"]);
+        assert_eq!(of(HELD, PASSED), ["a passed", "b skipped", "a#2 failed"]);
+    }
+
+    #[test]
+    fn shards_of_another_command_are_refused() {
+        let mut other = part("2/2", &[("b", HELD)], PASSED);
+        let Event::RunStarted(RunHeader { part_of: Some(whole), .. }) = &mut other.records[0].event else {
+            unreachable!("a shard")
+        };
+        whole.command.push_str(" --strict");
+        let error = merge(vec![part("1/2", &[("a", HELD)], PASSED), other], RunId::new(0, 1)).unwrap_err();
+        assert!(error.starts_with("the shards differ in their command"), "{error}");
+    }
+}

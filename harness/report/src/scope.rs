@@ -1,0 +1,124 @@
+//! What a run has tested, and the one thing that limits its verdict most. Reports begin with both.
+
+use crate::model::RunModel;
+use crate::promises;
+use chrono::DateTime;
+use gauntlet_core::verdict::SkipReason;
+use gauntlet_core::words::plural;
+use gauntlet_core::{Outcome, Verdict};
+use std::collections::BTreeSet;
+
+/// Named values, beginning with the system and its overlay. What is not known is left out.
+pub fn tested(run: &RunModel) -> Vec<(&'static str, String)> {
+    let Some(header) = &run.header else { return vec![] };
+    let on_cluster = |text: String| run.has_cluster().then_some(text);
+    let real = run
+        .contents
+        .as_ref()
+        .and_then(|it| on_cluster(format!("{} of {} containers", it.real_containers, it.containers)));
+    let all = [
+        ("system", Some(header.system.clone())),
+        ("overlay", Some(header.overlay.clone())),
+        ("mutant", header.mutant.clone()),
+        ("commit", header.commit.as_ref().map(ToString::to_string)),
+        ("Kubernetes", run.kubernetes.as_ref().map(|version| format!("{version}, {}", header.provider))),
+        ("date", Some(date(run.started_ms))),
+        ("real images", real),
+        ("shard", header.part_of.as_ref().map(|whole| whole.shard.to_string())),
+    ];
+    all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+}
+
+/// `2026-03-01 02:17 UTC`
+pub fn date(at_ms: u64) -> String {
+    let at = i64::try_from(at_ms).ok().and_then(DateTime::from_timestamp_millis);
+    at.map_or(String::new(), |at| at.format("%Y-%m-%d %H:%M UTC").to_string())
+}
+
+/// The number of scenarios that apply to the deployment and have a verdict.
+pub fn applying(run: &RunModel) -> usize {
+    run.outcomes.len() - skipped(run, |reason| matches!(reason, SkipReason::NotApplicable { .. }))
+}
+
+fn skipped(run: &RunModel, is_meant: impl Fn(&SkipReason) -> bool) -> usize {
+    run.outcomes.iter().filter(|it| matches!(&it.verdict, Verdict::Skipped { reason } if is_meant(reason))).count()
+}
+
+/// The limit that takes most from the verdict: first what was not run, then what ran in place of the deployment's programs, then
+/// what was not judged.
+pub fn main_limit(run: &RunModel) -> Option<String> {
+    not_run(run).or_else(|| substituted(run)).or_else(|| not_judged(run))
+}
+
+fn not_run(run: &RunModel) -> Option<String> {
+    let of_all =
+        |count: usize, why: &str| (count > 0).then(|| format!("{} did not run: {why}", plural(count, "scenario")));
+    let shard = run.header.as_ref()?.part_of.as_ref().map(|whole| whole.shard);
+    let lacks_capability =
+        |it: &SkipReason| matches!(it, SkipReason::MissingCapabilities { .. } | SkipReason::Unsuited { .. });
+    run.interrupted
+        .then(|| "the run was interrupted".to_owned())
+        .or_else(|| of_all(run.unjudged().len(), "the run ended early"))
+        .or_else(|| of_all(skipped(run, |it| *it == SkipReason::NotStarted), "the deployment does not come up"))
+        .or_else(|| {
+            of_all(skipped(run, |it| *it == SkipReason::Stopped), "the run stopped at the first that did not pass")
+        })
+        .or_else(|| {
+            shard
+                .filter(|it| it.of > 1)
+                .map(|it| format!("this is only shard {it}; `gauntlet merge` gives the verdict of all"))
+        })
+        .or_else(|| {
+            (!run.has_cluster()).then(|| "no cluster was started, so none of the deployment's programs ran".to_owned())
+        })
+        .or_else(|| of_all(skipped(run, lacks_capability), "this cluster does not support what they need"))
+}
+
+fn substituted(run: &RunModel) -> Option<String> {
+    let (header, contents) = (run.header.as_ref()?, run.contents.as_ref()?);
+    if header.is_of_manifests_only() {
+        return Some(
+            "only the manifests were tested: stand-ins ran in place of the deployment's own programs".to_owned(),
+        );
+    }
+    let others = contents.containers - contents.real_containers;
+    let what = if header.stand_ins.is_empty() { "packaged programs" } else { "stand-ins or packaged programs" };
+    (others > 0).then(|| {
+        format!("{what} ran in {others} of {}, in place of their images", plural(contents.containers, "container"))
+    })
+}
+
+fn not_judged(run: &RunModel) -> Option<String> {
+    let checks = run.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
+    let accepted: BTreeSet<&str> =
+        checks.filter(|it| it.outcome == Outcome::Accepted).map(|it| it.check.promise.as_str()).collect();
+    let promises = promises::of(run);
+    let open = promises.iter().filter(|promise| promise.is_of_overlay() && !promise.is_judged()).count();
+    let some = |count: usize, noun: &str, what: &str| (count > 0).then(|| format!("{} {what}", plural(count, noun)));
+    some(run.count("inconclusive"), "scenario", "could not be judged")
+        .or_else(|| {
+            (!accepted.is_empty()).then(|| format!("failures are accepted for {}", Vec::from_iter(accepted).join(", ")))
+        })
+        .or_else(|| some(open, "promise", "of the contract remained unjudged"))
+        .or_else(|| run.header.iter().flat_map(|header| &header.remarks).next().map(ToString::to_string))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::tests::every_verdict;
+    use gauntlet_core::contents::Contents;
+
+    #[test]
+    fn what_did_not_run_limits_a_verdict_more_than_substitutes_and_those_more_than_open_results() {
+        let mut run = every_verdict();
+        assert!(main_limit(&run).unwrap().starts_with("no cluster was started"));
+        run.kubernetes = Some("v1.34.3".to_owned());
+        run.contents = Some(Contents { containers: 3, real_containers: 1, ..Contents::default() });
+        assert_eq!(main_limit(&run).unwrap(), "packaged programs ran in 2 of 3 containers, in place of their images");
+        assert!(tested(&run).contains(&("real images", "1 of 3 containers".to_owned())));
+        run.contents = Some(Contents { containers: 3, real_containers: 3, ..Contents::default() });
+        assert_eq!(main_limit(&run).unwrap(), "1 scenario could not be judged");
+        assert_eq!(applying(&run), 3);
+    }
+}

@@ -1,0 +1,86 @@
+//! How many scenarios are done, and how long the others may take. Pure.
+
+use gauntlet_core::Verdict;
+use gauntlet_core::event::{Event, Record};
+use std::collections::BTreeMap;
+
+/// The progress of the scenarios that apply. Times are in milliseconds.
+#[derive(Debug, Default)]
+pub struct Progress {
+    started_ms: u64,
+    /// The expected time of each scenario without a verdict, and when it began.
+    open: BTreeMap<String, (u64, Option<u64>)>,
+    done: usize,
+    /// The expected time of those that are done.
+    done_ms: u64,
+}
+
+impl Progress {
+    pub fn add(&mut self, record: &Record) {
+        match &record.event {
+            Event::RunStarted(header) => {
+                self.started_ms = record.at_ms;
+                self.open = header.expected_ms.iter().map(|(name, ms)| (name.clone(), (*ms, None))).collect();
+            }
+            Event::ScenarioStarted { scenario, .. } => self.begin(scenario, Some(record.at_ms)),
+            Event::ScenarioPostponed { scenario } => self.begin(scenario, None),
+            Event::ScenarioFinished { scenario, verdict, .. } => {
+                let expected = self.open.remove(scenario).filter(|_| !matches!(verdict, Verdict::Skipped { .. }));
+                self.done += usize::from(expected.is_some());
+                self.done_ms += expected.map_or(0, |(ms, _)| ms);
+            }
+            _ => {}
+        }
+    }
+
+    fn begin(&mut self, scenario: &str, at_ms: Option<u64>) {
+        if let Some((_, began)) = self.open.get_mut(scenario) {
+            *began = at_ms;
+        }
+    }
+
+    /// `3 of 12 done, about 9m left`; `None` if no scenario applies.
+    pub fn text(&self, now_ms: u64) -> Option<String> {
+        let all = self.done + self.open.len();
+        let left = match self.left_ms(now_ms) {
+            _ if self.open.is_empty() => String::new(),
+            ..50_000 => ", less than a minute left".to_owned(),
+            ms => format!(", about {}m left", (ms + 30_000) / 60_000),
+        };
+        (all > 0).then(|| format!("{} of {all} done{left}", self.done))
+    }
+
+    /// The expected time of the rest, at the pace of the run so far, and at least that of its longest scenario. The pace counts
+    /// only as it becomes known: the start of the first cluster says little.
+    fn left_ms(&self, now_ms: u64) -> u64 {
+        const ASSUMED_MS: f64 = 120_000.0;
+        // One that is overdue is taken to be nearly done.
+        let spent = |(expected, began): &(u64, Option<u64>)| {
+            began.map_or(0, |at| now_ms.saturating_sub(at).min(expected * 9 / 10))
+        };
+        let rests = || self.open.values().map(|it| it.0 - spent(it));
+        let achieved = self.done_ms + self.open.values().map(spent).sum::<u64>();
+        let pace = (now_ms.saturating_sub(self.started_ms) as f64 + ASSUMED_MS) / (achieved as f64 + ASSUMED_MS);
+        ((rests().sum::<u64>() as f64 * pace) as u64).max(rests().max().unwrap_or(0))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::tests::{finished, header, observations, skipped};
+    use gauntlet_core::{Observations, Outcome};
+
+    #[test]
+    fn only_scenarios_that_run_are_counted_and_the_time_left_follows_the_pace() {
+        let Event::RunStarted(mut header) = header(&["a", "b", "c", "never"]) else { unreachable!("a header") };
+        header.expected_ms = ["a", "b", "c"].map(|name| (name.to_owned(), 600_000)).into();
+        let (mut progress, held) = (Progress::default(), observations(Outcome::Held));
+        progress.add(&Record::new(0, Event::RunStarted(header)));
+        assert_eq!(progress.text(0).unwrap(), "0 of 3 done, about 30m left");
+        progress.add(&Record::new(0, finished("c", skipped(), Observations::default())));
+        progress.add(&Record::new(0, finished("a", held.judge(), held)));
+        assert_eq!(progress.text(1_320_000).unwrap(), "1 of 2 done, about 20m left");
+        assert_eq!(progress.text(60_000).unwrap(), "1 of 2 done, about 10m left");
+    }
+}
