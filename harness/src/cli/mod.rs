@@ -16,7 +16,7 @@ pub use charts::ChartArgs;
 pub use clusters::{ClusterArgs, ClusterCommand, KindArgs};
 pub use images::ImageArgs;
 pub use run::{DiagnosticsFor, KeepClusters, RunArgs};
-pub use runs::{BaselineCommand, CheckArgs, DiffArgs, Level, ReportArgs};
+pub use runs::{BaselineCommand, CheckArgs, DiffArgs, HistoryArgs, Level, MergeArgs, ReportArgs};
 
 use clap::error::{ContextKind, ErrorKind};
 use clap::{Args, Parser, Subcommand};
@@ -118,6 +118,12 @@ pub enum Command {
     Doctor(SystemArgs),
     /// Show the results of a run and regenerate its reports
     Report(ReportArgs),
+    /// Make one report and one exit code of the shards of a run or an audit
+    ///
+    /// Exits as the whole would have, and with 2 if a shard is missing or the shards had different inputs.
+    Merge(MergeArgs),
+    /// Show many runs side by side: first bad runs, what changed then, flaky scenarios and trends
+    History(HistoryArgs),
     /// Compare the verdicts, checks, metrics and timings of two runs
     ///
     /// Exits with 1 if a scenario passed in the first run and did not in the second.
@@ -290,6 +296,9 @@ pub struct AuditArgs {
     /// Leave out mutants of scenarios that inject faults or replace pods
     #[arg(long)]
     pub without_faults: bool,
+    /// Run only shard I of N, for one of several jobs; `gauntlet merge` joins them
+    #[arg(long, value_name = "I/N")]
+    pub shard: Option<gauntlet_core::shard::Shard>,
 
     /// Number of runs on the healthy deployment, to find false alarms
     #[arg(long, default_value_t = 1, value_parser = |text: &str| whole::<u16>(text, 0, 1000), value_name = "N")]

@@ -7,6 +7,7 @@ use super::{ChartArgs, ClusterArgs, ImageArgs, KindArgs, Level, RenderArgs};
 use clap::{Args, ValueEnum};
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::digest::Expected;
+use gauntlet_core::shard::Shard;
 use gauntlet_engine::diagnostics::DEFAULT_MIB;
 use std::path::PathBuf;
 
@@ -96,6 +97,19 @@ pub struct RunArgs {
     #[arg(long, hide_short_help = true)]
     pub until_fail: bool,
 
+    /// End the run at the first scenario that fails
+    #[arg(long, hide_short_help = true)]
+    pub fail_fast: bool,
+    /// At a failure, print the kubeconfig and wait for Enter, if possible with the fault still in place
+    ///
+    /// Scenarios then run one at a time.
+    #[arg(long, conflicts_with_all = ["parallel", "fail_fast"], hide_short_help = true)]
+    pub pause_on_failure: bool,
+    /// Run only shard I of N, for one of several jobs; `gauntlet merge` joins them
+    ///
+    /// The scenarios are split by their usual time. All shards need the same other options.
+    #[arg(long, conflicts_with_all = ["until_fail", "baseline"], value_name = "I/N", hide_short_help = true)]
+    pub shard: Option<Shard>,
     /// Seed for random choices; use that of an earlier run to repeat it
     #[arg(long, value_parser = |text: &str| super::whole::<u64>(text, 0, u64::MAX), value_name = "N", hide_short_help = true)]
     pub seed: Option<u64>,
@@ -152,8 +166,7 @@ pub struct RunArgs {
     #[arg(long, value_parser = |text: &str| super::whole::<u8>(text, 1, 50), value_name = "N", hide_short_help = true, help_heading = CLUSTER)]
     pub nodes: Option<u8>,
 
-    /// Number of clusters to run at the same time (default: one per processor, or per two processors if clients use stores; at
-    /// most 8, and 1 with --cluster kubeconfig)
+    /// Number of clusters to run at the same time (default: as many embedded clusters as this machine is seen to have room for, at most 8; otherwise 1)
     #[arg(long, value_parser = |text: &str| super::whole::<u16>(text, 1, 16), value_name = "N", hide_short_help = true, help_heading = CLUSTER)]
     pub parallel: Option<u16>,
 

@@ -15,6 +15,35 @@ pub struct ReportArgs {
 }
 
 #[derive(Debug, Args)]
+pub struct MergeArgs {
+    /// Folders of shards, or directories that have them at any depth
+    #[arg(value_name = "PATH", required = true)]
+    pub paths: Vec<PathBuf>,
+    /// Directory in which the folder of the whole is created
+    #[arg(long, default_value = "reports", value_name = "DIR")]
+    pub report: PathBuf,
+    /// Append the verdicts to FILE as Markdown, e.g. $GITHUB_STEP_SUMMARY
+    #[arg(long, value_name = "FILE")]
+    pub summary: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+pub struct HistoryArgs {
+    /// Directory that has the folders of runs at any depth; only their events.jsonl is needed
+    #[arg(default_value = "reports", value_name = "DIR")]
+    pub reports: PathBuf,
+    /// Directory for history.html, history.md and history.json (default: that of the runs)
+    #[arg(long, value_name = "DIR")]
+    pub into: Option<PathBuf>,
+    /// Number of the latest runs of each overlay that are shown
+    #[arg(long, default_value_t = 30, value_parser = |text: &str| super::whole::<usize>(text, 1, 1000), value_name = "N")]
+    pub last: usize,
+    /// Also append the Markdown to FILE, e.g. $GITHUB_STEP_SUMMARY
+    #[arg(long, value_name = "FILE")]
+    pub summary: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
 pub struct CheckArgs {
     /// ID or folder of the run
     #[arg(value_name = "RUN")]

@@ -11,8 +11,10 @@ mod attempt;
 mod grade;
 mod tries;
 
+use super::write;
 use crate::cli::AuditArgs;
 use crate::console::say;
+use crate::deployment::revision;
 use crate::interrupt;
 use attempt::events_of;
 use gauntlet_cluster::render::is_kustomization;
@@ -20,15 +22,18 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Record;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Error, ExitCode};
-use gauntlet_engine::{Scenario, plan};
+use gauntlet_core::shard::Inputs;
+use gauntlet_core::{Capability, Error, ExitCode, digest};
+use gauntlet_engine::folder::Folder;
+use gauntlet_engine::{Scenario, listing, plan};
 use gauntlet_provider_embedded::clusters_at_once;
 use gauntlet_report::RunModel;
-use gauntlet_report::audit::{Audited, exit_code, junit, matrix};
+use gauntlet_report::audit::{AuditShard, Audited, exit_code, junit, matrix};
 use gauntlet_systems::{self as systems, Found};
 use scenarios::registry;
 use scenarios::replacement::overlay_before;
-use std::time::Instant;
+use std::path::Path;
+use std::time::{Duration, Instant};
 use tokio::process::Command;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -56,6 +61,11 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     let mut scenarios = deployment.map(applicable).unwrap_or_default();
     scenarios.retain(|name| is_chosen(name, &arguments.only) && is_allowed(name) && !needs_kind(name));
     let tries = tries::tries(&found.contract, &mutants, &scenarios, arguments.healthy, effort);
+    let inputs = arguments.shard.map(|_| inputs(arguments, &found, &tries)).transpose()?;
+    let tries = match arguments.shard {
+        Some(shard) => shard.select(tries, expected),
+        None => tries,
+    };
     let interrupted = interrupt::token()?;
     let mut all = Vec::new();
     // Quick runs get one cluster per processor. Runs with faults get fewer, since promises set time limits.
@@ -76,7 +86,56 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
         std::fs::write(path, text)
             .map_err(|error| Error::input(format!("cannot write {}: {error}", path.display())))?;
     }
-    Ok(if interrupted.is_cancelled() { ExitCode::Interrupted } else { exit_code(&all) })
+    // There may be more shards than runs.
+    let exit = if tries.is_empty() { ExitCode::Passed } else { exit_code(&all) };
+    if let Some((shard, inputs)) = arguments.shard.zip(inputs) {
+        let lacking: Vec<Audited> = tries.iter().flat_map(|one| missing(one, &all)).collect();
+        all.extend(lacking);
+        save(&AuditShard { system: found.contract.name.value.clone(), shard, inputs, results: all }, arguments)?;
+    }
+    Ok(if interrupted.is_cancelled() { ExitCode::Interrupted } else { exit })
+}
+
+/// How long a run usually takes.
+fn expected(one: &Try) -> Duration {
+    let scenarios: Duration =
+        one.scenarios.iter().filter_map(|name| scenario(name)).map(|it| it.info().expected.0).sum();
+    if one.effort == Effort::Manifests { scenarios } else { scenarios + plan::USUAL_START }
+}
+
+/// What must be the same in all shards.
+fn inputs(arguments: &AuditArgs, found: &Found, tries: &[Try]) -> Result<Inputs, Error> {
+    let short = |text: String| digest::abbreviated(&digest::of_bytes(text.as_bytes())).to_owned();
+    let runs = tries.iter().map(|one| format!("{} {:?} {:?}\n", one.overlay, one.scenarios, one.target.mutant_name()));
+    let inputs = [
+        ("their system", found.contract.name.value.clone()),
+        ("the system's folder", short(listing::of(&found.folder)?)),
+        ("their mutants", short(listing::of(&found.folder.join("mutants"))?)),
+        ("their runs", short(runs.collect())),
+        ("their clusters", arguments.kind_config.clone().unwrap_or_else(|| "embedded".to_owned())),
+        ("the version of Gauntlet", env!("CARGO_PKG_VERSION").to_owned()),
+    ];
+    let commit = revision::head(Path::new(&arguments.system)).map(|commit| ("their commit", commit.id));
+    Ok(inputs.into_iter().chain(commit).map(|(name, value)| (name.to_owned(), value)).collect())
+}
+
+/// Unclear results for a run that an interruption has prevented.
+fn missing(one: &Try, all: &[Audited]) -> Vec<Audited> {
+    let mut results = grade::graded(one, &RunModel::default(), false, Duration::ZERO);
+    results.retain(|result| all.iter().all(|known| known.name() != result.name()));
+    results
+}
+
+/// Writes the folder of a shard.
+fn save(shard: &AuditShard, arguments: &AuditArgs) -> Result<(), Error> {
+    let folder = Folder::create(&arguments.report, &super::new_run_id())?;
+    write(&folder.junit(), junit(&shard.system, &shard.results))?;
+    write(
+        &folder.path().join(super::merge::AUDIT),
+        serde_json::to_string_pretty(shard).map_err(|error| error.to_string()),
+    )?;
+    say(format!("shard {}: {}", shard.shard, folder.path().display()));
+    Ok(())
 }
 
 fn is_chosen(id: &str, only: &[String]) -> bool {

@@ -94,7 +94,7 @@ fn show(file: &Path) -> Result<ExitCode, Error> {
         let needed = baseline::repeats_needed(values.len(), Level::default().0 / tests)
             .map_or("more values are needed".to_owned(), |n| format!("{n} repeats can show a regression"));
         let name = metric::name(&key.metric, key.subject.as_ref());
-        say(format!("  {name}: {}; {needed}", words::sample(&Sample::of(values), key.unit.symbol())));
+        say(format!("  {name}: {}; {needed}", words::sample(&Sample::of(values), key.unit)));
     }
     Ok(ExitCode::Passed)
 }

@@ -9,17 +9,21 @@ mod cluster;
 mod consent;
 mod diff;
 mod doctor;
+mod history;
 mod init;
 mod lint;
 mod list;
 mod manual;
+mod merge;
 mod providers;
 mod report;
 mod rerun;
 mod run;
+mod schedule;
 
 use crate::cli::{Cli, Command};
-use gauntlet_core::{Error, ExitCode};
+use gauntlet_core::{Error, ExitCode, RunId};
+use gauntlet_engine::bus;
 use std::path::{Path, PathBuf};
 
 /// Runs the requested subcommand.
@@ -38,6 +42,8 @@ pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
         Command::Doctor(arguments) => doctor::doctor(&arguments).await,
         Command::Audit(arguments) => audit::audit(&arguments).await,
         Command::Report(arguments) => report::report(&arguments, cli.verbose),
+        Command::Merge(arguments) => merge::merge(&arguments),
+        Command::History(arguments) => history::history(&arguments),
         Command::Diff(arguments) => diff::diff(&arguments),
         Command::Check(arguments) => check::check(&arguments),
         Command::Baseline(command) => baseline::baseline(&command),
@@ -53,4 +59,32 @@ fn run_folder(reports: &Path, run: &Path) -> Result<PathBuf, Error> {
         let message = format!("no run `{}` with an events.jsonl is in {}", run.display(), reports.display());
         Error::input(message).hint("give the id of a run, or its folder")
     })
+}
+
+/// The folders at or below `root` that have a file of this name, sorted. Those below them, and links, are not searched.
+fn folders_with(root: &Path, file: &str) -> Result<Vec<PathBuf>, Error> {
+    if root.join(file).is_file() {
+        return Ok(vec![root.to_owned()]);
+    }
+    let unreadable = |error| Error::input(format!("cannot read {}: {error}", root.display()));
+    let mut found = Vec::new();
+    for entry in std::fs::read_dir(root).map_err(unreadable)? {
+        let entry = entry.map_err(unreadable)?;
+        if entry.file_type().map_err(unreadable)?.is_dir() {
+            found.extend(folders_with(&entry.path(), file)?);
+        }
+    }
+    found.sort();
+    Ok(found)
+}
+
+/// The id of a run that starts now. Sixteen random bits distinguish runs that start in the same second.
+fn new_run_id() -> RunId {
+    RunId::new(i64::try_from(bus::now_ms() / 1000).unwrap_or(0), uuid::Uuid::new_v4().as_u64_pair().0 as u16)
+}
+
+/// Writes a report that has been rendered.
+fn write(path: &Path, rendered: Result<String, String>) -> Result<(), Error> {
+    std::fs::write(path, rendered.map_err(Error::harness)?)
+        .map_err(|error| Error::harness(format!("cannot write {}: {error}", path.display())))
 }

@@ -1,5 +1,6 @@
 //! `gauntlet report RUN`: regenerates a run's reports from its events.
 
+use super::write;
 use crate::cli::ReportArgs;
 use crate::console::{self, say};
 use gauntlet_core::{Error, ExitCode};
@@ -30,9 +31,4 @@ pub fn write_all(folder: &Path) -> Result<RunModel, Error> {
     write(&folder.join("junit.xml"), junit::render(&run, folder))?;
     write(&folder.join("index.html"), page::render(&run))?;
     Ok(run)
-}
-
-fn write(path: &Path, rendered: Result<String, String>) -> Result<(), Error> {
-    std::fs::write(path, rendered.map_err(Error::harness)?)
-        .map_err(|error| Error::harness(format!("cannot write {}: {error}", path.display())))
 }

@@ -15,6 +15,14 @@ pub fn rerun_command(arguments: &RunArgs, overlay: Option<&str>) -> RerunCommand
     RerunCommand { command: command(arguments, overlay), previous, selection: selection(arguments) }
 }
 
+/// The command of the run that this one is a shard of. It has nothing in which shards may differ.
+pub fn of_whole(arguments: &RunArgs, rerun: &RerunCommand) -> String {
+    let mut words = Words(vec![format!("{}{}", rerun.command, rerun.previous)]);
+    words.options("--seed", arguments.seed);
+    words.0.extend(Some(scenarios(arguments)).filter(|options| !options.is_empty()));
+    words.joined()
+}
+
 /// Redacts those values of `--set` that look secret, or that the rendered `objects` have as secrets.
 pub fn redact<'a>(set: &mut [String], objects: impl IntoIterator<Item = &'a Value>) {
     let redactor = Redactor::default();
@@ -70,13 +78,22 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.joined()
 }
 
-/// The options for scenario selection, repetitions, retained clusters and the baseline.
+/// The options for the share of this machine, and those of [`scenarios`].
 fn selection(arguments: &RunArgs) -> String {
     let mut words = Words(vec![]);
-    words.options("--kubernetes", has_several_versions(arguments).then(|| arguments.kind.kubernetes.join(",")));
+    words.options("--shard", arguments.shard);
     words.options("--parallel", arguments.parallel);
+    words.0.push(scenarios(arguments));
+    words.joined()
+}
+
+/// The options for scenario selection, repetitions, retained clusters and the baseline.
+fn scenarios(arguments: &RunArgs) -> String {
+    let mut words = Words(vec![]);
+    words.options("--kubernetes", has_several_versions(arguments).then(|| arguments.kind.kubernetes.join(",")));
     words.options("--repeat", arguments.repeat);
     words.flag("--until-fail", arguments.until_fail);
+    words.flag("--fail-fast", arguments.fail_fast);
     words.flag("--allow-empty", arguments.allow_empty);
     words.flag("--keep", arguments.keep == Some(KeepClusters::All));
     words.flag("--keep=failed", arguments.keep == Some(KeepClusters::Failed));

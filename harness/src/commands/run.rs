@@ -1,21 +1,23 @@
 //! `gauntlet run`: validates the input before anything is started, then hands over to the engine.
 
-use super::baseline;
 use super::providers::{self, CommandLineProvider, Details, PreparedRun};
-use super::rerun::{redact, rerun_command};
+use super::rerun::{of_whole, redact, rerun_command};
+use super::{baseline, schedule};
 use crate::cli::{DiagnosticsFor, KeepClusters, RunArgs};
 use crate::console::say;
 use crate::{console, deployment, interrupt};
 use gauntlet_cluster::Kubernetes;
 use gauntlet_cluster::diagnostics::Bounds;
 use gauntlet_core::accepted::day;
-use gauntlet_core::{Error, ExitCode, Finding, Info, RunId, Seed, Selection, findings};
+use gauntlet_core::shard::Whole;
+use gauntlet_core::{Error, ExitCode, Finding, Info, Seed, Selection, findings};
+use gauntlet_engine::bus::now_ms;
 use gauntlet_engine::diagnostics;
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::plan::{self, Planned};
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::system::System;
-use gauntlet_engine::{Options, run as engine_run};
+use gauntlet_engine::{OnFailure, Options, run as engine_run};
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::stream::Stream;
 use gauntlet_report::terminal::{Style, Terminal};
@@ -23,7 +25,6 @@ use gauntlet_report::{Reporter, Reporters, junit, markdown, page};
 use scenarios::registry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 findings! {
     LongScenarios { scenarios: Vec<String> } = "long-scenarios"
@@ -50,15 +51,7 @@ pub async fn run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Error> {
 async fn checked_run(mut arguments: RunArgs, verbose: bool) -> Result<ExitCode, Error> {
     let planned = planned(&arguments)?;
     if arguments.list {
-        let system = match arguments.deployments.first() {
-            Some(_) => Some(deployment::chosen(&arguments, false).await?),
-            None => None,
-        };
-        let deployment = system.as_ref().and_then(System::deployment);
-        let applies =
-            |it: &&Planned| deployment.is_none_or(|deployment| plan::applies(it.scenario, deployment).is_ok());
-        planned.iter().filter(applies).for_each(|planned| say(format!("{}: test", planned.name())));
-        return Ok(ExitCode::Passed);
+        return list(&arguments, planned).await;
     }
     check_selection(&arguments, &planned)?;
     let details = Details {
@@ -79,13 +72,11 @@ async fn checked_run(mut arguments: RunArgs, verbose: bool) -> Result<ExitCode, 
         baseline.map(|file| baseline::read(file, arguments.level, arguments.fail_on_regression)).transpose()?;
     let summary = arguments.summary.clone().map(markdown::Writer::open).transpose().map_err(Error::input)?;
     let system = deployment::chosen(&arguments, provider.pulls_images()).await?;
-    let (mut system, planned) = without_unasked(system, planned, &arguments);
-    // On a shared cluster, only the requested overlay is deployed.
-    if planned.iter().any(|it| it.scenario.info().migrates) && !arguments.smoke && provider.name() != "kubeconfig" {
-        system = deployment::with_migration(system, arguments.no_install).await?;
-    }
+    let (mut system, planned) = completed(system, planned, &arguments).await?;
     system = deployment::images::replaced(system, &arguments.image).await?;
-    let parallel = provider.parallelism(&system.contract, arguments.parallel.map(usize::from))?;
+    let of_all_shards: Vec<String> = planned.iter().map(Planned::name).collect();
+    let planned = schedule::of_shard(arguments.shard, planned, &system);
+    let schedule = schedule::schedule(&arguments, provider.as_ref(), &planned, &system)?;
     let accepted = deployment::accepted(&system.contract, &arguments.accept)?;
     deployment::check_disabled(&system.contract, &arguments.disable)?;
     let interrupted = interrupt::token()?;
@@ -101,12 +92,9 @@ async fn checked_run(mut arguments: RunArgs, verbose: bool) -> Result<ExitCode, 
     if arguments.stand_ins {
         system = deployment::images::with_stand_ins(system, &provider.supplies().await).await;
     }
-    let entropy = uuid::Uuid::new_v4().as_u64_pair();
-    let seconds = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-    // Sixteen random bits distinguish runs that start in the same second.
-    let id = RunId::new(i64::try_from(seconds).unwrap_or(0), entropy.0 as u16);
-    let seed = arguments.seed.map_or(Seed::short(entropy.1), Seed);
-    let system = system.accepting(&day(i64::try_from(seconds).unwrap_or(0)), accepted);
+    let id = super::new_run_id();
+    let seed = arguments.seed.map_or_else(|| Seed::short(uuid::Uuid::new_v4().as_u64_pair().1), Seed);
+    let system = system.accepting(&day(i64::try_from(now_ms() / 1000).unwrap_or(0)), accepted);
     let system = system.without(&arguments.disable);
     let has_contract = !system.contract.promises.is_empty();
     let folder = Folder::create(&arguments.report, &id)?;
@@ -114,6 +102,13 @@ async fn checked_run(mut arguments: RunArgs, verbose: bool) -> Result<ExitCode, 
     let rendered = system.charts().into_iter().flat_map(|chart| chart.objects.iter().chain(&chart.later_hooks));
     redact(&mut arguments.chart.set, rendered);
     let rerun = rerun_command(&arguments, has_contract.then_some(&*system.overlay));
+    let part_of = arguments.shard.map(|shard| Whole {
+        shard,
+        scenarios: of_all_shards,
+        command: of_whole(&arguments, &rerun),
+        allow_empty: arguments.allow_empty,
+        has_chart: !system.charts().is_empty(),
+    });
     let redactor = gauntlet_engine::redactor(&system.contract, &rerun, &planned);
     console::redact_with(redactor.clone());
     // An existing cluster says its version, with a suffix of its vendor.
@@ -129,7 +124,10 @@ async fn checked_run(mut arguments: RunArgs, verbose: bool) -> Result<ExitCode, 
         expected: arguments.expect_digest.clone().unwrap_or_default(),
         versions,
         system,
-        parallel,
+        schedule,
+        part_of,
+        explain: scenarios::causes::explain,
+        on_failure: on_failure(&arguments),
         provider,
         validator,
         expected_placement: arguments.expect_placement.clone(),
@@ -139,7 +137,8 @@ async fn checked_run(mut arguments: RunArgs, verbose: bool) -> Result<ExitCode, 
         keep: keep(&arguments),
         until_fail: arguments.until_fail,
         is_smoke_test: arguments.smoke,
-        allow_empty: arguments.allow_empty,
+        // `gauntlet merge` sees whether all shards together are empty.
+        allow_empty: arguments.allow_empty || arguments.shard.is_some(),
         diagnostics: diagnostics::DiagnosticsOptions {
             all: arguments.diagnostics == DiagnosticsFor::All,
             bounds: Bounds::of_bytes(arguments.diagnostics_limit << 20),
@@ -149,6 +148,38 @@ async fn checked_run(mut arguments: RunArgs, verbose: bool) -> Result<ExitCode, 
         state_dir: gauntlet_provider_embedded::default_state_dir(),
     };
     engine_run(options, vec![Box::new(reporters)], interrupted).await
+}
+
+/// Prints the scenarios that apply to the deployment, or all that are selected if none is named.
+async fn list(arguments: &RunArgs, mut planned: Vec<Planned>) -> Result<ExitCode, Error> {
+    if !arguments.deployments.is_empty() || arguments.shard.is_some() {
+        let mut system = deployment::chosen(arguments, false).await?;
+        if arguments.shard.is_some() {
+            (system, planned) = completed(system, planned, arguments).await?;
+            planned = schedule::of_shard(arguments.shard, planned, &system);
+        }
+        planned
+            .retain(|it| system.deployment().is_none_or(|deployment| plan::applies(it.scenario, deployment).is_ok()));
+    }
+    planned.iter().for_each(|planned| say(format!("{}: test", planned.name())));
+    Ok(ExitCode::Passed)
+}
+
+/// The scenarios of the whole run, and the system with the release from which one of them migrates.
+async fn completed(
+    system: System,
+    planned: Vec<Planned>,
+    arguments: &RunArgs,
+) -> Result<(System, Vec<Planned>), Error> {
+    let (mut system, planned) = without_unasked(system, planned, arguments);
+    // On a shared cluster, only the requested overlay is deployed.
+    if planned.iter().any(|it| it.scenario.info().migrates)
+        && !arguments.smoke
+        && arguments.cluster.cluster != "kubeconfig"
+    {
+        system = deployment::with_migration(system, arguments.no_install).await?;
+    }
+    Ok((system, planned))
 }
 
 /// Refuses options that would have no effect on the selected scenarios.
@@ -194,7 +225,9 @@ fn reporters(
     verbose: bool,
 ) -> Vec<Box<dyn Reporter>> {
     let streams = arguments.events.is_some();
-    let style = Style { live: console::is_watched(), colour: console::wants_colour(), verbose };
+    // Keys that are echoed during a pause would displace live lines.
+    let live = console::is_watched() && !arguments.pause_on_failure;
+    let style = Style { live, colour: console::wants_colour(), verbose };
     let terminal = Terminal::new(style, folder.path().to_owned(), streams);
     let mut reporters: Vec<Box<dyn Reporter>> = vec![
         Box::new(junit::Writer::new(folder.junit())),
@@ -210,6 +243,14 @@ fn reporters(
 
 /// Default limit of repetitions with `--until-fail`.
 const MAX_REPETITIONS: u32 = 1000;
+
+fn on_failure(arguments: &RunArgs) -> OnFailure {
+    match (arguments.fail_fast, arguments.pause_on_failure) {
+        (true, _) => OnFailure::Stop,
+        (_, true) => OnFailure::Pause,
+        _ => OnFailure::Continue,
+    }
+}
 
 fn keep(arguments: &RunArgs) -> Keep {
     match arguments.keep {

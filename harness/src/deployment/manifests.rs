@@ -169,7 +169,7 @@ fn manifests_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
 }
 
 /// Lists files recursively, without hidden ones. Symlinks to folders are not followed, since they may form cycles.
-fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
+pub(super) fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
     let doing = || format!("cannot read {}", folder.display());
     let mut files = Vec::new();
     for entry in std::fs::read_dir(folder).with_context(doing)? {

@@ -5,14 +5,17 @@
 //! - [`namespace`]: advice on `--namespace` for objects that set none
 //! - `previous`: manifests from before an upgrade, deployed by the contract of the new ones
 //! - `requests`: the URLs of `--get`
-//! - `revision`: the files of a git revision
+//! - [`revision`]: the files of a git revision
+//! - `sources`: the files that manifests are rendered from; [`kustomization`]: those of a kustomization
 
 pub mod images;
+pub mod kustomization;
 pub mod manifests;
 pub mod namespace;
 mod previous;
 mod requests;
-mod revision;
+pub mod revision;
+mod sources;
 
 use crate::cli::RunArgs;
 use gauntlet_cluster::chart::{Settings, is_chart, is_remote};
@@ -23,7 +26,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::apart;
-use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::manifests::{Manifest, Manifests, lines};
 use gauntlet_core::proposal::{DefaultContract, Source, default_contract};
 use gauntlet_core::{Contract, Error, Finding, expectation, findings, lint, suggest};
 use gauntlet_engine::phases::Inputs;
@@ -263,9 +266,28 @@ async fn with_contract(name: &str, arguments: &RunArgs) -> Result<System, Error>
     let overlay = deployment.overlay_name.to_owned();
     let mut system = System::new(found.contract, found.folder, overlay, mutant.map(|mutant| mutant.folder));
     system.restrictor = arguments.render.restrictor();
+    system.commit = revision::head(Path::new(name));
+    system.sources = sources_of_overlay(&system).await?.into();
     let unlisted = workloads_of_manifests(&system).await?;
     Arc::make_mut(&mut system.contract).workloads.extend(unlisted);
     Ok(system)
+}
+
+async fn sources_of_overlay(system: &System) -> Result<Vec<lines::Source>, Error> {
+    let overlay = overlay(&system.contract, Some(&system.overlay))?.overlay;
+    let path = system.mutant.clone().unwrap_or_else(|| system.folder.join(&overlay.path.value));
+    let mut known = vec![];
+    // Only Helm knows which template an object comes from. If the chart does not render, the run says so.
+    if let (true, Ok(values), Ok(here)) =
+        (is_chart(&path), gauntlet_cluster::overlay::values(&system.folder, overlay), std::env::current_dir())
+    {
+        let (settings, namespace) =
+            (Settings { values, ..Settings::default() }, overlay.namespace.as_ref().map(|it| it.as_str()));
+        known = manifests::read(&path, &here, &settings, namespace, system.restrictor)
+            .await
+            .map_or(vec![], |read| read.manifests);
+    }
+    Ok(sources::of(&[path], &known))
 }
 
 /// The unlisted workloads of an overlay for which the contract lists none with long-running pods. Without them, the scenarios
@@ -367,6 +389,8 @@ async fn without_contract(
     system.earlier_charts = charts;
     let has_chart = !system.charts().is_empty();
     Arc::make_mut(&mut system.contract).overlays.values_mut().for_each(|overlay| overlay.has_chart = has_chart);
+    system.commit = revision::head(Path::new(path));
+    system.sources = sources::of(&paths.iter().map(Into::into).collect::<Vec<_>>(), &manifests).into();
     system.given = Some(manifests.into_iter().map(|manifest| manifest.object).collect());
     Ok(system)
 }

@@ -2,6 +2,7 @@
 //! they are, and none of its hooks runs.
 
 use gauntlet_core::Error;
+use gauntlet_core::contents::Commit;
 use gauntlet_core::error::WithContext;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -67,6 +68,14 @@ impl Checkout {
     pub fn version_or_current(&self, path: &Path) -> PathBuf {
         self.find(path).unwrap_or_else(|| path.to_owned())
     }
+}
+
+/// The commit that is checked out where this file or folder is. `None` outside of a repository, and for a name that is no path.
+pub fn head(inside: &Path) -> Option<Commit> {
+    let (repository, id) = resolve("HEAD", inside).ok()?;
+    let status =
+        output(git(&repository).args(["--no-optional-locks", "status", "--porcelain", "--untracked-files=no"]));
+    Some(Commit { id, is_modified: !status.ok()?.is_empty() })
 }
 
 /// The root of the repository, and the commit's id.

@@ -48,10 +48,7 @@ pub fn graded(one: &Try, run: &RunModel, is_ended_early: bool, took: Duration) -
             (Some(outcome), Target::Healthy) => of_healthy(run, outcome),
             (Some(outcome), target) => of_mutant(target, run, outcome, is_ended_early),
         };
-        let mutant = match &one.target {
-            Target::Healthy => None,
-            Target::Mutant { mutant, .. } => Some(mutant.name.clone()),
-        };
+        let mutant = one.target.mutant_name().map(str::to_owned);
         let run = run.header.as_ref().map(|header| header.run.to_string());
         Audited { scenario: scenario.clone(), mutant, grade, why, took, run }
     };

@@ -38,6 +38,12 @@ pub enum Target {
 }
 
 impl Target {
+    /// `None` for the healthy deployment.
+    pub fn mutant_name(&self) -> Option<&str> {
+        let Self::Mutant { mutant, .. } = self else { return None };
+        Some(&mutant.name)
+    }
+
     /// Whether `check` is expected to detect this mutant. Always false for the healthy deployment.
     pub fn expects(&self, check: &Check) -> bool {
         let Self::Mutant { mutant, promises } = self else { return false };

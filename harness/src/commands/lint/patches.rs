@@ -1,14 +1,16 @@
 //! Attributes mistakes that a kustomization introduces to its patches instead of the files of the patched objects.
 
-use crate::deployment::manifests::{self, plain, relative};
-use gauntlet_cluster::render::{is_kustomization, kustomization_of};
+use crate::deployment::kustomization::Kustomization;
+use crate::deployment::manifests::{self, relative};
+use gauntlet_cluster::render::is_kustomization;
 use gauntlet_core::Error;
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::manifests::Manifest;
-use gauntlet_core::yaml;
+use gauntlet_core::manifests::lines::line_of;
+
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::Located;
-use serde_json::Value;
+
 use std::path::{Path, PathBuf};
 
 /// The mistakes of one kustomization, as indexes into the list of all mistakes.
@@ -80,32 +82,7 @@ fn is_same(old: &Located, new: &Located, renames: bool) -> bool {
     old_kind == new_kind && is_named && old.breaks == new.breaks && old_problem.is_alike(new_problem) && is_about
 }
 
-struct Kustomization {
-    file: PathBuf,
-    resources: Vec<PathBuf>,
-    components: Vec<PathBuf>,
-    /// Files with patches.
-    patches: Vec<PathBuf>,
-    renames: bool,
-}
-
 impl Kustomization {
-    fn read(folder: &Path) -> Option<Self> {
-        let file = kustomization_of(folder)?;
-        let text: Value = yaml::parse("kustomization", &std::fs::read_to_string(&file).ok()?).ok()?;
-        let list = |keys: &'static [&str]| keys.iter().flat_map(|key| text[*key].as_array().into_iter().flatten());
-        let paths = |keys| list(keys).filter_map(Value::as_str).map(|path| plain(&folder.join(path))).collect();
-        let patches = list(&["patches", "patchesStrategicMerge", "patchesJson6902"]);
-        let patches = patches.filter_map(|patch| patch["path"].as_str().or_else(|| patch.as_str()));
-        Some(Self {
-            resources: paths(&["resources", "bases"]),
-            components: paths(&["components"]),
-            patches: patches.map(|path| folder.join(path)).filter(|path| path.is_file()).collect(),
-            renames: ["namePrefix", "nameSuffix"].iter().any(|key| text[*key].is_string()),
-            file,
-        })
-    }
-
     /// The mistakes of its resources with only the first `components` components applied.
     async fn without_patches(
         &self,
@@ -121,7 +98,7 @@ impl Kustomization {
         let (kind, name) = kind_and_name(&mistake.object);
         let in_file = |path: &PathBuf| {
             let text = std::fs::read_to_string(path).ok()?;
-            super::line_of(&text, [kind, name, ""]).map(|line| (path.clone(), line))
+            line_of(&text, [kind, name, ""]).map(|line| (path.clone(), line))
         };
         let text = std::fs::read_to_string(&self.file).unwrap_or_default();
         let inline = || inline_patch(&text, kind, |word| is_name(word, name, renames));

@@ -1,0 +1,63 @@
+//! `gauntlet history DIR`: many runs side by side, from their events alone.
+
+use super::{folders_with, write};
+use crate::cli::HistoryArgs;
+use crate::console::say;
+use crate::deployment::manifests::relative;
+use gauntlet_cluster::notice::notice;
+use gauntlet_core::words::plural;
+use gauntlet_core::{Error, ExitCode};
+use gauntlet_engine::bus;
+use gauntlet_report::history::{self, Recorded};
+use gauntlet_report::{RunModel, markdown};
+use std::path::Path;
+
+/// # Errors
+/// There is no run, or a file cannot be written.
+pub fn history(arguments: &HistoryArgs) -> Result<ExitCode, Error> {
+    let into = arguments.into.as_ref().unwrap_or(&arguments.reports);
+    let histories = history::of(recorded(&arguments.reports, into)?, arguments.last);
+    if histories.is_empty() {
+        let error = Error::input(format!("{} has no run", arguments.reports.display()));
+        return Err(error.hint("name the directory of --report; shards count once `gauntlet merge` has joined them"));
+    }
+    let summary = arguments.summary.clone().map(markdown::Writer::open).transpose().map_err(Error::input)?;
+    std::fs::create_dir_all(into)
+        .map_err(|error| Error::input(format!("cannot create {}: {error}", into.display())))?;
+    let text = history::markdown::render(&histories);
+    summary.map(|mut summary| summary.append(&text)).transpose().map_err(Error::harness)?;
+    write(&into.join("history.md"), Ok(text))?;
+    write(&into.join("history.json"), serde_json::to_string_pretty(&histories).map_err(|error| error.to_string()))?;
+    write(&into.join("history.html"), history::page::render(&histories))?;
+    histories.iter().map(history::markdown::plain).for_each(say);
+    say(format!("page: {}; history.md and history.json are beside it", into.join("history.html").display()));
+    Ok(ExitCode::Passed)
+}
+
+/// The whole runs below `reports`, with links from the folder `into`. One that cannot be read is named and left out, so that an
+/// old night does not end the history.
+fn recorded(reports: &Path, into: &Path) -> Result<Vec<Recorded>, Error> {
+    let (mut runs, mut shards) = (Vec::new(), 0);
+    for folder in folders_with(reports, "events.jsonl")? {
+        let records =
+            bus::read_outline(&folder.join("events.jsonl")).inspect_err(|error| notice(format!("left out: {error}")));
+        let Ok(run) = records.map(|records| RunModel::of(&records)) else { continue };
+        if run.header.as_ref().is_some_and(|header| header.part_of.is_some()) {
+            shards += 1;
+            continue;
+        }
+        let page = folder
+            .join("index.html")
+            .canonicalize()
+            .ok()
+            .zip(into.canonicalize().or_else(|_| std::path::absolute(into)).ok());
+        runs.push((run, page.map(|(page, into)| format!("./{}", relative(&page, &into)))));
+    }
+    if shards > 0 {
+        notice(format!(
+            "left out: {}, which count as the runs that `gauntlet merge` makes of them",
+            plural(shards, "shard")
+        ));
+    }
+    Ok(runs)
+}

@@ -1,0 +1,129 @@
+//! `gauntlet merge PATH...`: one folder of reports and one exit code for the shards of a run or an audit.
+
+use super::{folders_with, new_run_id, report, write};
+use crate::cli::MergeArgs;
+use crate::console::{self, say};
+use gauntlet_core::error::WithContext;
+use gauntlet_core::event::{Event, Record, RunHeader};
+use gauntlet_core::{Error, ExitCode, shard};
+use gauntlet_engine::bus;
+use gauntlet_engine::folder::Folder;
+use gauntlet_report::audit::{self, AuditShard, Audited};
+use gauntlet_report::merge::{self, Part};
+use gauntlet_report::{markdown, table};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// The file in the folder of an audit's shard.
+pub const AUDIT: &str = "audit.json";
+
+const HINT: &str =
+    "name the folders of all shards of one run, and no others; each needs the same options, files and images";
+
+/// # Errors
+/// A shard is missing, there twice or unreadable, or the shards had different inputs. Nothing is written then.
+pub fn merge(arguments: &MergeArgs) -> Result<ExitCode, Error> {
+    let found = |file| -> Result<Vec<PathBuf>, Error> {
+        let all = arguments.paths.iter().map(|path| folders_with(path, file)).collect::<Result<Vec<_>, Error>>()?;
+        let mut known = BTreeSet::new();
+        Ok(all
+            .concat()
+            .into_iter()
+            .filter(|folder| known.insert(folder.canonicalize().unwrap_or_else(|_| folder.clone())))
+            .collect())
+    };
+    let (audits, mut runs) = (found(AUDIT)?, Vec::new());
+    for folder in found("events.jsonl")? {
+        if is_shard(&bus::read_outline(&folder.join("events.jsonl"))?) {
+            runs.push(folder);
+        }
+    }
+    let (exit, folder) = match (audits.first(), runs.first()) {
+        (None, None) => {
+            return Err(Error::input("no shard was found").hint("`run --shard I/N` and `audit --shard I/N` write them"));
+        }
+        (Some(audit), Some(run)) => {
+            return Err(Error::input(format!(
+                "{} is a shard of an audit, and {} one of a run",
+                audit.display(),
+                run.display()
+            ))
+            .hint(HINT));
+        }
+        (Some(_), None) => of_audit(&audits, arguments)?,
+        (None, Some(_)) => of_run(&runs, arguments)?,
+    };
+    say(format!("merged: {}", folder.page().display()));
+    Ok(exit)
+}
+
+fn is_shard(records: &[Record]) -> bool {
+    matches!(records.first().map(|record| &record.event), Some(Event::RunStarted(RunHeader { part_of: Some(_), .. })))
+}
+
+fn refused(why: String) -> Error {
+    Error::input(format!("cannot merge: {why}")).hint(HINT)
+}
+
+fn open_summary(arguments: &MergeArgs) -> Result<Option<markdown::Writer>, Error> {
+    arguments.summary.clone().map(markdown::Writer::open).transpose().map_err(Error::input)
+}
+
+fn of_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Folder), Error> {
+    let part = |folder: &PathBuf| {
+        Ok(Part { folder: folder.display().to_string(), records: bus::read(&folder.join("events.jsonl"))? })
+    };
+    let id = new_run_id();
+    let records = merge::merge(shards.iter().map(part).collect::<Result<_, Error>>()?, id.clone()).map_err(refused)?;
+    let (summary, folder) = (open_summary(arguments)?, Folder::create(&arguments.report, &id)?);
+    let lines = records.iter().map(|record| record.to_line().map(|line| line + "\n"));
+    write(&folder.events(), lines.collect::<Result<String, _>>().map_err(|error| error.to_string()))?;
+    for (shard, part) in
+        shards.iter().flat_map(|shard| ["scenarios", "diagnostics", "system"].map(|part| (shard.join(part), part)))
+    {
+        if shard.is_dir() {
+            copy(&shard, &folder.path().join(part)).with_context(|| format!("cannot copy {}", shard.display()))?;
+        }
+    }
+    let run = report::write_all(folder.path())?;
+    summary.map(|mut summary| summary.append(&markdown::render(&run))).transpose().map_err(Error::harness)?;
+    console::say_in_colour(table::render(&run, folder.path(), console::wants_colour()).trim_end());
+    Ok((run.finished.map_or(ExitCode::Inconclusive, |finished| finished.exit), folder))
+}
+
+/// Copies files and folders. Links are left out: a run writes none, and they might lead anywhere.
+fn copy(from: &Path, to: &Path) -> std::io::Result<()> {
+    std::fs::create_dir_all(to)?;
+    for entry in std::fs::read_dir(from)? {
+        let entry = entry?;
+        match entry.file_type()? {
+            kind if kind.is_dir() => copy(&entry.path(), &to.join(entry.file_name()))?,
+            kind if kind.is_file() => std::fs::copy(entry.path(), to.join(entry.file_name())).map(drop)?,
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+fn of_audit(folders: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Folder), Error> {
+    let read = |folder: &PathBuf| {
+        let (file, unreadable) = (folder.join(AUDIT), |why: String| {
+            Error::input(format!("cannot read {}: {why}", folder.join(AUDIT).display()))
+        });
+        let text = std::fs::read_to_string(file).map_err(|error| unreadable(error.to_string()))?;
+        serde_json::from_str::<AuditShard>(&text).map_err(|error| unreadable(error.to_string()))
+    };
+    let shards: Vec<AuditShard> = folders.iter().map(read).collect::<Result<_, Error>>()?;
+    let described =
+        folders.iter().zip(&shards).map(|(folder, it)| (folder.display().to_string(), it.shard, it.inputs.clone()));
+    shard::check_complete(&described.collect::<Vec<_>>()).map_err(refused)?;
+    let system = shards.first().map(|shard| shard.system.clone()).unwrap_or_default();
+    let all: Vec<Audited> = shards.into_iter().flat_map(|shard| shard.results).collect();
+    let (summary, folder) = (open_summary(arguments)?, Folder::create(&arguments.report, &new_run_id())?);
+    write(&folder.junit(), audit::junit(&system, &all))?;
+    write(&folder.page(), audit::page(&system, &all))?;
+    let text = format!("## Gauntlet: audit of {system}\n\n```\n{}\n```\n", audit::matrix(&all));
+    summary.map(|mut summary| summary.append(&text)).transpose().map_err(Error::harness)?;
+    say(audit::matrix(&all));
+    Ok((audit::exit_code(&all), folder))
+}

@@ -1,0 +1,63 @@
+//! Which of the planned scenarios a shard runs, how many at once, and which first.
+
+use crate::cli::{KeepClusters, RunArgs};
+use gauntlet_cluster::Provider;
+use gauntlet_core::shard::Shard;
+use gauntlet_core::{Error, Verdict};
+use gauntlet_engine::plan::Planned;
+use gauntlet_engine::system::System;
+use gauntlet_engine::{Schedule, bus};
+use gauntlet_report::RunModel;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// How many of the latest runs are searched for one of the same overlay.
+const SEARCHED: usize = 5;
+
+/// The scenarios of this shard, or all.
+pub fn of_shard(shard: Option<Shard>, planned: Vec<Planned>, system: &System) -> Vec<Planned> {
+    match shard {
+        Some(shard) => shard.select(planned, |it| it.expected(system).unwrap_or_default()),
+        None => planned,
+    }
+}
+
+/// First come the scenarios that have failed last time, then the smoke tests, then those that fail often.
+///
+/// # Errors
+/// The provider cannot supply as many clusters as are asked for.
+pub fn schedule(
+    arguments: &RunArgs,
+    provider: &dyn Provider,
+    planned: &[Planned],
+    system: &System,
+) -> Result<Schedule, Error> {
+    // Clusters that are kept would never make room for others.
+    let is_serial = arguments.pause_on_failure || arguments.keep == Some(KeepClusters::All);
+    let parallel = provider.parallelism(arguments.parallel.map(usize::from).or(is_serial.then_some(1)))?;
+    let named = |is_meant: fn(gauntlet_core::Info) -> bool| {
+        planned
+            .iter()
+            .map(|it| it.scenario.info())
+            .filter(|info| is_meant(*info))
+            .map(|info| info.name.to_owned())
+            .collect()
+    };
+    let failed = if planned.len() > 1 { failed_last_time(&arguments.report, system) } else { BTreeSet::new() };
+    let first = vec![failed, named(|info| info.is_smoke_test), named(|info| info.fails_often)];
+    Ok(Schedule { parallel, adapts: arguments.parallel.is_none() && parallel > 1, first })
+}
+
+/// The failures of the latest run of this overlay in `reports`. Only the order depends on them, so a run that cannot be read has none.
+fn failed_last_time(reports: &Path, system: &System) -> BTreeSet<String> {
+    let entries = std::fs::read_dir(reports).into_iter().flatten().flatten();
+    let files: BTreeSet<PathBuf> =
+        entries.map(|entry| entry.path().join("events.jsonl")).filter(|file| file.is_file()).collect();
+    let mut runs =
+        files.iter().rev().take(SEARCHED).filter_map(|file| Some(RunModel::of(&bus::read_outline(file).ok()?)));
+    let latest = runs.find(|run| {
+        run.header.iter().any(|it| it.system == system.contract.name.value && it.overlay == system.overlay)
+    });
+    let failed = latest.into_iter().flat_map(|run| run.outcomes).filter(|outcome| outcome.verdict == Verdict::Failed);
+    failed.filter_map(|outcome| outcome.scenario.split(['@', '#']).next().map(str::to_owned)).collect()
+}

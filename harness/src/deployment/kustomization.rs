@@ -1,0 +1,35 @@
+//! The files and folders that a kustomization names.
+
+use super::manifests::plain;
+use gauntlet_cluster::render::kustomization_of;
+use gauntlet_core::yaml;
+use serde_json::Value;
+use std::path::{Path, PathBuf};
+
+pub struct Kustomization {
+    pub file: PathBuf,
+    pub resources: Vec<PathBuf>,
+    pub components: Vec<PathBuf>,
+    /// Files with patches.
+    pub patches: Vec<PathBuf>,
+    pub renames: bool,
+}
+
+impl Kustomization {
+    /// `None` if the folder has none that can be read.
+    pub fn read(folder: &Path) -> Option<Self> {
+        let file = kustomization_of(folder)?;
+        let text: Value = yaml::parse("kustomization", &std::fs::read_to_string(&file).ok()?).ok()?;
+        let list = |keys: &'static [&str]| keys.iter().flat_map(|key| text[*key].as_array().into_iter().flatten());
+        let paths = |keys| list(keys).filter_map(Value::as_str).map(|path| plain(&folder.join(path))).collect();
+        let patches = list(&["patches", "patchesStrategicMerge", "patchesJson6902"]);
+        let patches = patches.filter_map(|patch| patch["path"].as_str().or_else(|| patch.as_str()));
+        Some(Self {
+            resources: paths(&["resources", "bases"]),
+            components: paths(&["components"]),
+            patches: patches.map(|path| folder.join(path)).filter(|path| path.is_file()).collect(),
+            renames: ["namePrefix", "nameSuffix"].iter().any(|key| text[*key].is_string()),
+            file,
+        })
+    }
+}

@@ -1,0 +1,45 @@
+//! The files that a deployment is rendered from, in which reports look for the line of a cause. No verdict depends on them, so
+//! one that cannot be read is left out.
+
+use super::kustomization::Kustomization;
+use super::manifests::{files_in, relative};
+use gauntlet_cluster::render;
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::lines::Source;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// The sources of these kustomizations, charts, folders and files, with patches before what they patch. `known` are manifests
+/// whose files, relative to the working directory, are known.
+pub fn of(inputs: &[PathBuf], known: &[Manifest]) -> Vec<Source> {
+    let Ok(here) = std::env::current_dir() else { return vec![] };
+    let (mut files, mut seen) = (Vec::new(), BTreeSet::new());
+    inputs.iter().for_each(|input| collect(input, &mut files, &mut seen));
+    let source = |(path, has_patches): (PathBuf, bool)| {
+        let file = relative(&path, &here);
+        let objects =
+            known.iter().filter(|it| it.file == file).map(|it| [it.kind(), it.name()].map(str::to_owned)).collect();
+        // A path that climbs far is longer than the absolute one.
+        let file = if file.len() <= path.as_os_str().len() { file } else { path.display().to_string() };
+        Some(Source { file, text: render::text_of(&path).ok()?, objects, has_patches })
+    };
+    files.into_iter().filter_map(source).collect()
+}
+
+/// Adds the files of one input, each with whether it has patches.
+fn collect(input: &Path, files: &mut Vec<(PathBuf, bool)>, seen: &mut BTreeSet<PathBuf>) {
+    let Some(path) = input.canonicalize().ok().filter(|path| seen.insert(path.clone())) else { return };
+    if path.is_file() {
+        files.push((path, false));
+    } else if let Some(own) = Kustomization::read(&path) {
+        files.extend(
+            own.patches.into_iter().rev().chain([own.file]).filter_map(|file| Some((file.canonicalize().ok()?, true))),
+        );
+        own.components.iter().rev().chain(&own.resources).for_each(|part| collect(part, files, seen));
+    } else {
+        let is_manifest = |file: &PathBuf| {
+            file.extension().is_some_and(|it| ["yaml", "yml", "json", "tpl"].iter().any(|known| it == *known))
+        };
+        files.extend(files_in(&path).into_iter().flatten().filter(is_manifest).map(|file| (file, false)));
+    }
+}
