@@ -24,6 +24,8 @@ jobs:
           restore-keys: ${{ runner.os }}-
       - uses: taiki-e/install-action@v2
         with: {tool: cargo-deny}
+      - name: Allow user namespaces, which AppArmor denies to the ordinary users of tests
+        run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
       # Embedded clusters need root; the tests install the other prerequisites. No test may be skipped for a missing
       # prerequisite, or a job could pass without testing anything.
       - run: >-

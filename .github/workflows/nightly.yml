@@ -1,33 +1,40 @@
 # Every night: all scenarios on real clusters of each supported version of Kubernetes, and of one with three control
-# planes. The summary of a job names the seed; the artefact is the run's folder.
+# planes. Long runs and the audits are split into shards. The summary of a whole or merged run names the seed and compares it
+# with earlier nights; its artefact has the run's folder and that history.
 name: nightly
 on:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
     inputs:
-      seed:
-        description: Random seed, to reproduce an earlier run
-        default: ""
-      scenarios:
-        description: Scenarios to run, separated by spaces; by default all
+      args:
+        description: Further options of `gauntlet run`, such as --seed 7 --only redis; such runs stay out of the history
         default: ""
 permissions:
   contents: read
 jobs:
+  # Builds once, and the jobs that use the action find the program in the cache.
+  build:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/run
+        with: {command: install}
   # All parts, on embedded clusters; .ci/run has only the short parts.
   scenarios:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
+      - name: Allow user namespaces, which AppArmor denies to the ordinary users of tests
+        run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
       - run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
           cargo test -p scenarios --test e2e -- --include-ignored 'parts::'
   # Every overlay as a whole, on embedded clusters. harness/tests/workflows.rs lists those that are meant to fail.
   overlays:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    needs: build
     strategy:
       fail-fast: false
       matrix:
@@ -37,61 +44,52 @@ jobs:
           - {system: cordum, overlay: base}
           - {system: cordum, overlay: helm}
           - {system: cordum, overlay: local}
-          - {system: cordum, overlay: production}
+          - {system: cordum, overlay: production, shards: 4}
           - {system: gorax, overlay: development}
-          - {system: gorax, overlay: production}
+          - {system: gorax, overlay: production, shards: 2}
           - {system: gorax, overlay: staging}
           - {system: guestbook, overlay: production}
           - {system: kosmos, overlay: canary}
           - {system: kosmos, overlay: canary-standin}
-          - {system: kosmos, overlay: production}
+          - {system: kosmos, overlay: production, shards: 2}
           - {system: kosmos, overlay: staging}
           - {system: kosmos-control-plane, overlay: cluster}
           - {system: kosmos-control-plane, overlay: etcd}
           - {system: ledger, overlay: production}
           - {system: ledger, overlay: single}
-          - {system: nexus, overlay: base}
+          - {system: nexus, overlay: base, shards: 2}
           - {system: pinboard, overlay: notes}
           - {system: pinboard, overlay: reloading}
           - {system: pinboard, overlay: restarting}
           - {system: pinboard, overlay: sentinel}
           - {system: volundr, overlay: alternatives}
           - {system: volundr, overlay: development}
-          - {system: volundr, overlay: production}
+          - {system: volundr, overlay: production, shards: 2}
           - {system: volundr, overlay: required}
           - {system: voting, overlay: production}
-    steps:
-      - uses: actions/checkout@v5
-      - run: cargo build --locked --package gauntlet
-      - run: sudo target/debug/gauntlet run ${{ matrix.system }} --overlay ${{ matrix.overlay }} --report gauntlet-reports
-      - if: always()
-        run: sudo chown --recursive "$USER" gauntlet-reports
-      - if: always()
-        uses: actions/upload-artifact@v4
-        with:
-          name: gauntlet-embedded-${{ matrix.system }}-${{ matrix.overlay }}
-          path: gauntlet-reports
-          if-no-files-found: warn
+    uses: ./.github/workflows/qualify.yml
+    with:
+      gauntlet: ${{ github.repository }}
+      gauntlet-ref: ${{ github.sha }}
+      args: ${{ matrix.system }} --overlay ${{ matrix.overlay }} ${{ inputs.args }}
+      shards: ${{ matrix.shards || 1 }}
+      artifact: gauntlet-embedded-${{ matrix.system }}-${{ matrix.overlay }}
+      history: ${{ !inputs.args }}
   # The bundled systems with the official images of their stores and tools, in place of packaged programs.
   official-images:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    needs: build
     strategy:
       fail-fast: false
       matrix:
         system: [catalog, cordum, gorax, kosmos, nexus, pinboard, volundr]
-    steps:
-      - uses: actions/checkout@v5
-      - run: cargo build --locked --package gauntlet
-      - run: sudo target/debug/gauntlet run ${{ matrix.system }} --pull missing --report gauntlet-reports
-      - if: always()
-        run: sudo chown --recursive "$USER" gauntlet-reports
-      - if: always()
-        uses: actions/upload-artifact@v4
-        with:
-          name: gauntlet-official-images-${{ matrix.system }}
-          path: gauntlet-reports
-          if-no-files-found: warn
+    uses: ./.github/workflows/qualify.yml
+    with:
+      gauntlet: ${{ github.repository }}
+      gauntlet-ref: ${{ github.sha }}
+      args: ${{ matrix.system }} --pull missing ${{ inputs.args }}
+      shards: 2
+      artifact: gauntlet-official-images-${{ matrix.system }}
+      history: ${{ !inputs.args }}
   # What else .ci/run leaves out: every mutant, faults that have no effect, the agent's image, another scanner for secrets,
   # scenarios with faults as an ordinary user, and the slow tests of the other crates.
   slow-tests:
@@ -103,6 +101,8 @@ jobs:
         run: |
           conda create --yes --prefix "$RUNNER_TEMP/kyverno" --override-channels --channel conda-forge kyverno-cli
           sudo install "$RUNNER_TEMP/kyverno/bin/kyverno" /usr/local/bin/
+      - name: Allow user namespaces, which AppArmor denies to the ordinary users of tests
+        run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
       - run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
           cargo test --no-fail-fast -p gauntlet -p scenarios --test agent_image --test e2e -- --include-ignored --skip 'parts::'
@@ -117,35 +117,58 @@ jobs:
           cargo test --no-fail-fast --workspace --exclude gauntlet --exclude scenarios --all-features --tests -- --include-ignored
   # Checks that each mutant breaks the intended promise, which its test does not verify.
   audit:
+    needs: build
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     strategy:
       fail-fast: false
       matrix:
         system: [catalog, cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, pinboard, volundr, voting]
+        shard: [1/4, 2/4, 3/4, 4/4]
     steps:
       - uses: actions/checkout@v5
       - name: Install the Kyverno CLI, which mutants of policies need
         run: |
           conda create --yes --prefix "$RUNNER_TEMP/kyverno" --override-channels --channel conda-forge kyverno-cli
           sudo install "$RUNNER_TEMP/kyverno/bin/kyverno" /usr/local/bin/
-      - run: cargo build --locked --package gauntlet
-      - run: sudo target/debug/gauntlet audit ${{ matrix.system }}
+      - uses: ./.github/actions/run
+        with:
+          command: audit
+          args: ${{ matrix.system }}
+          shard: ${{ matrix.shard }}
+          artifact: gauntlet-audit-${{ matrix.system }}
+  merge-audit:
+    needs: [build, audit]
+    if: ${{ !cancelled() && needs.build.result == 'success' }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [catalog, cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, pinboard, volundr, voting]
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/run
+        with:
+          command: merge
+          artifact: gauntlet-audit-${{ matrix.system }}
   # The scenarios that stop a control plane, with their mutants. No embedded cluster has one of several nodes.
   control-plane:
+    needs: build
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
-      # Also installs kind for the next steps.
       - uses: ./.github/actions/run
         with:
-          system: kosmos-control-plane
-          overlay: cluster
-          kind-config: three-control-planes
+          args: kosmos-control-plane --overlay cluster --cluster kind --kind-config three-control-planes
           artifact: gauntlet-control-plane
-      - run: cargo build --locked --package gauntlet
-      - run: target/debug/gauntlet audit kosmos-control-plane --only control-plane. --healthy 0 --kind-config three-control-planes
+      - uses: ./.github/actions/run
+        with:
+          command: audit
+          args: kosmos-control-plane --only control-plane. --healthy 0 --kind-config three-control-planes
+          report: gauntlet-audit
+          artifact: gauntlet-control-plane-audit
   # The newer of the Debian releases that the README lists. The other jobs run on Ubuntu.
   debian:
     runs-on: ubuntu-24.04
@@ -163,11 +186,7 @@ jobs:
           if-no-files-found: warn
   run:
     name: ${{ matrix.system }} ${{ matrix.kubernetes }} ${{ matrix.kind-config }}
-    runs-on: ubuntu-24.04
-    timeout-minutes: 150
-    permissions:
-      contents: read
-      checks: write
+    needs: build
     strategy:
       fail-fast: false
       matrix:
@@ -181,21 +200,12 @@ jobs:
           - {system: kosmos-control-plane, kubernetes: "1.36", kind-config: three-control-planes}
           - {system: nexus, kubernetes: "1.36", kind-config: cluster}
           # Volundr needs ReadWriteMany volumes, which kind lacks. The jobs `overlays` and `audit` run it.
-    steps:
-      - uses: actions/checkout@v5
-      - uses: ./.github/actions/run
-        with:
-          system: ${{ matrix.system }}
-          kubernetes: ${{ matrix.kubernetes }}
-          kind-config: ${{ matrix.kind-config }}
-          scenarios: ${{ inputs.scenarios }}
-          seed: ${{ inputs.seed }}
-          artifact: gauntlet-${{ matrix.system }}-${{ matrix.kubernetes }}-${{ matrix.kind-config }}
-      - name: Publish the JUnit report
-        if: always()
-        uses: mikepenz/action-junit-report@v5
-        with:
-          report_paths: gauntlet-reports/*/junit.xml
-          check_name: ${{ matrix.system }} ${{ matrix.kubernetes }} ${{ matrix.kind-config }}
-          # The run step has already failed the job if a promise was broken.
-          fail_on_failure: false
+    uses: ./.github/workflows/qualify.yml
+    with:
+      gauntlet: ${{ github.repository }}
+      gauntlet-ref: ${{ github.sha }}
+      args: ${{ matrix.system }} --cluster kind --kind-config ${{ matrix.kind-config }} ${{ inputs.args }}
+      kubernetes: '["${{ matrix.kubernetes }}"]'
+      shards: 2
+      artifact: gauntlet-${{ matrix.system }}-${{ matrix.kind-config }}
+      history: ${{ !inputs.args }}

@@ -1,8 +1,8 @@
-# For other repositories: qualifies a deployment on several versions of Kubernetes.
+# Qualifies a deployment of the calling repository on several versions of Kubernetes, each in one or more shards.
 #   jobs:
 #     gauntlet:
 #       uses: OWNER/gauntlet/.github/workflows/qualify.yml@main
-#       with: {gauntlet: OWNER/gauntlet, system: ./my-system, overlay: production}
+#       with: {gauntlet: OWNER/gauntlet, args: deploy/overlays/production, shards: 4}
 name: qualify
 on:
   workflow_call:
@@ -19,66 +19,66 @@ on:
         description: The release of Gauntlet to use, for example v0.1.0; by default it is built from source
         type: string
         default: ""
-      system:
-        description: The folder with the system.yaml, in the calling repository, or the name of a bundled system
+      args:
+        description: The deployment and any options of `gauntlet run`, with quotes as in a shell
         type: string
         required: true
-      overlay:
-        description: The overlay; by default the contract's default overlay
-        type: string
-        default: ""
-      scenarios:
-        description: Scenarios to run, separated by spaces; by default all
-        type: string
-        default: ""
       kubernetes:
-        description: Versions of Kubernetes, as a JSON list
+        description: Versions of Kubernetes, as a JSON list; an empty one stands for the cluster's default
         type: string
-        default: '["1.36"]'
-      kind-config:
-        description: A kind configuration, bundled or a file in the calling repository
+        default: '[""]'
+      shards:
+        description: The number of jobs for each version
+        type: number
+        default: 1
+      artifact:
+        description: The name of the artefact and of the history, before the version; must differ between calls in one workflow
         type: string
-        default: ""
-      kind-version:
-        description: The release of kind to install
-        type: string
-        default: v0.33.0
-      node-image:
-        description: The kind node image, overriding the default for each version
-        type: string
-        default: ""
-      image-archives:
-        description: Archives of images to load, in the calling repository, separated by spaces
-        type: string
-        default: ""
-      agent-base:
-        description: The base image for the agent image; by default that of the runner's distribution
-        type: string
-        default: ""
-      agent-image:
-        description: A prebuilt agent image
-        type: string
-        default: ""
-      parallel:
-        description: Number of concurrent clusters in each job; by default one
-        type: string
-        default: ""
-      seed:
-        description: Random seed, to reproduce an earlier run
-        type: string
-        default: ""
+        default: gauntlet
+      history:
+        description: Whether to compare each run with the earlier ones of that name
+        type: boolean
+        default: false
+      cache:
+        description: Whether to cache the programs and images of embedded clusters
+        type: boolean
+        default: true
 permissions:
   contents: read
 jobs:
-  run:
-    name: Kubernetes ${{ matrix.kubernetes }}
+  # Builds once, and the other jobs find the program in the cache.
+  prepare:
     runs-on: ubuntu-24.04
-    timeout-minutes: 150
+    timeout-minutes: 60
+    outputs:
+      shards: ${{ steps.shards.outputs.list }}
+    steps:
+      - id: shards
+        env:
+          SHARDS: ${{ inputs.shards }}
+        run: |
+          [[ $SHARDS =~ ^[1-9][0-9]*$ ]] || { echo "error: 'shards' is no whole number above 0" >&2; exit 2; }
+          echo "list=[$(seq --separator , "$SHARDS")]" >> "$GITHUB_OUTPUT"
+      - uses: actions/checkout@v5
+        with:
+          repository: ${{ inputs.gauntlet }}
+          ref: ${{ inputs.gauntlet-ref }}
+          path: .gauntlet
+      - uses: ./.gauntlet/.github/actions/run
+        with:
+          command: install
+          repository: ${{ inputs.gauntlet }}
+          version: ${{ inputs.version }}
+  run:
+    needs: prepare
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
     strategy:
-      # A failure on one version must not cancel the others.
+      # A failure in one job must not cancel the others.
       fail-fast: false
       matrix:
         kubernetes: ${{ fromJSON(inputs.kubernetes) }}
+        shard: ${{ fromJSON(needs.prepare.outputs.shards) }}
     steps:
       - uses: actions/checkout@v5
       - uses: actions/checkout@v5
@@ -90,25 +90,46 @@ jobs:
         with:
           repository: ${{ inputs.gauntlet }}
           version: ${{ inputs.version }}
-          system: ${{ inputs.system }}
-          overlay: ${{ inputs.overlay }}
-          scenarios: ${{ inputs.scenarios }}
-          kubernetes: ${{ matrix.kubernetes }}
-          kind-config: ${{ inputs.kind-config }}
-          kind-version: ${{ inputs.kind-version }}
-          node-image: ${{ inputs.node-image }}
-          image-archives: ${{ inputs.image-archives }}
-          agent-base: ${{ inputs.agent-base }}
-          agent-image: ${{ inputs.agent-image }}
-          parallel: ${{ inputs.parallel }}
-          seed: ${{ inputs.seed }}
-          artifact: gauntlet-${{ matrix.kubernetes }}
+          args: ${{ inputs.args }} ${{ matrix.kubernetes && '--kubernetes' }} ${{ matrix.kubernetes }}
+          shard: ${{ inputs.shards > 1 && format('{0}/{1}', matrix.shard, inputs.shards) || '' }}
+          artifact: ${{ inputs.artifact }}${{ matrix.kubernetes && '-' }}${{ matrix.kubernetes }}
+          history: ${{ inputs.history }}
+          cache: ${{ inputs.cache }}
       - name: Publish the JUnit report
-        if: always()
+        if: always() && inputs.shards == 1
         uses: mikepenz/action-junit-report@v5
         with:
           report_paths: gauntlet-reports/*/junit.xml
           # A separate check run would need a permission that callers may not have.
           annotate_only: true
-          # The run step has already failed the job if a promise was broken.
+          # The step before has already failed the job if a promise was broken.
+          fail_on_failure: false
+  merge:
+    needs: [prepare, run]
+    if: ${{ !cancelled() && needs.prepare.result == 'success' && inputs.shards > 1 }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        kubernetes: ${{ fromJSON(inputs.kubernetes) }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          repository: ${{ inputs.gauntlet }}
+          ref: ${{ inputs.gauntlet-ref }}
+          path: .gauntlet
+      - uses: ./.gauntlet/.github/actions/run
+        with:
+          command: merge
+          repository: ${{ inputs.gauntlet }}
+          version: ${{ inputs.version }}
+          artifact: ${{ inputs.artifact }}${{ matrix.kubernetes && '-' }}${{ matrix.kubernetes }}
+          history: ${{ inputs.history }}
+      - name: Publish the JUnit report
+        if: always()
+        uses: mikepenz/action-junit-report@v5
+        with:
+          report_paths: gauntlet-reports/*/junit.xml
+          annotate_only: true
           fail_on_failure: false

@@ -1,5 +1,5 @@
 //! The CI workflows are consistent with the README, with each other and with the known Kubernetes versions, and the CLI
-//! accepts the arguments that they pass.
+//! accepts the arguments that they pass. The shell steps of the action run here with a fake program.
 
 #[allow(dead_code)] // not every test uses all of it
 mod support;
@@ -8,7 +8,8 @@ use gauntlet_core::yaml;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use support::Place;
+use std::process::Command;
+use support::{Ended, Place, ended};
 
 const ACTION: &str = ".github/actions/run/action.yml";
 const QUALIFY: &str = ".github/workflows/qualify.yml";
@@ -37,18 +38,16 @@ fn without(mut names: BTreeSet<String>, left_out: &[&str]) -> BTreeSet<String> {
     names
 }
 
-/// All steps of all jobs.
+/// All steps of all jobs. A job that calls a workflow has none.
 fn steps(workflow: &Value) -> Vec<Value> {
     let jobs = workflow["jobs"].as_object().expect("a workflow has jobs");
-    jobs.values().flat_map(|job| job["steps"].as_array().expect("a job has steps")).cloned().collect()
+    jobs.values().filter_map(|job| job["steps"].as_array()).flatten().cloned().collect()
 }
 
-/// The inputs that a workflow passes to the action that runs a system.
-fn given(workflow: &Value) -> Value {
-    let runs = |step: &&Value| step["uses"].as_str().is_some_and(|uses| uses.ends_with(".github/actions/run"));
-    let all = steps(workflow);
-    let step = all.iter().find(runs).expect("a step runs the system");
-    step["with"].clone()
+/// The inputs that each step of a workflow passes to the action.
+fn given(workflow: &Value) -> Vec<Value> {
+    let uses_it = |step: &&Value| step["uses"].as_str().is_some_and(|uses| uses.ends_with(".github/actions/run"));
+    steps(workflow).iter().filter(uses_it).map(|step| step["with"].clone()).collect()
 }
 
 fn workflows() -> Vec<String> {
@@ -120,17 +119,97 @@ fn the_cli_accepts_the_arguments_in_workflows() {
     }
 }
 
+/// A folder in which the action finds a `gauntlet` that prints its arguments, and a `sudo` that refuses.
+fn runner() -> Place {
+    let place = Place::new();
+    // A child writes them: a file that this process has had open for writing may be busy when it is executed.
+    let script = r#"mkdir -p gauntlet/bin && cd gauntlet/bin && ln -s /bin/false sudo
+        printf '%s\n' '#!/bin/sh' 'printf "%s|" "$@"' > gauntlet && chmod +x gauntlet"#;
+    assert!(Command::new("sh").args(["-ec", script]).current_dir(place.folder.path()).status().unwrap().success());
+    place
+}
+
+/// Runs a shell step of the action, with the defaults for the other inputs.
+fn action_step(place: &Place, step: &str, inputs: &[(&str, &str)]) -> Ended {
+    let mut command = Command::new("bash");
+    command.arg(root().join(".github/actions/run/steps.sh")).arg(step).current_dir(place.folder.path());
+    for (name, input) in parsed(ACTION)["inputs"].as_object().expect("the action has inputs") {
+        let value = inputs.iter().find(|it| it.0 == name.as_str()).map(|it| it.1);
+        command.env(format!("INPUT_{}", name.to_uppercase()), value.or(input["default"].as_str()).unwrap_or_default());
+    }
+    command.env("PATH", format!("{}:/usr/bin:/bin", place.path("gauntlet/bin").display()));
+    command.envs([("RUNNER_TEMP", "."), ("CLUSTER", "embedded"), ("GITHUB_PATH", "path")]);
+    command.envs([("GITHUB_OUTPUT", "outputs"), ("GITHUB_STEP_SUMMARY", "summary")]);
+    ended(command.output().expect("bash starts"))
+}
+
+/// Asserts that the CLI has the command and the options that the fake program has printed.
+fn assert_known(printed: &str) {
+    let help = Place::new().gauntlet(&[printed.split('|').next().unwrap_or_default(), "--help"]).stdout;
+    for option in printed.split('|').filter(|word| word.starts_with("--")) {
+        assert!(help.split_whitespace().any(|word| word == option), "{printed}: there is no {option}");
+    }
+}
+
 #[test]
-fn the_program_has_the_options_that_the_action_uses() {
-    let help = Place::new().gauntlet(&["run", "--help"]).stdout;
-    let known: BTreeSet<&str> = help.split_whitespace().collect();
-    let action = text(ACTION);
-    let lines = action.lines().filter(|line| line.contains("arguments=(") || line.contains("arguments+=("));
-    let options: Vec<&str> =
-        lines.flat_map(|line| line.split([' ', '('])).filter(|word| word.starts_with("--")).collect();
-    assert!(options.len() > 10, "{options:?}");
-    for option in options {
-        assert!(known.contains(option), "`gauntlet run` has no {option}");
+fn the_action_passes_its_arguments_unexpanded() {
+    for (command, args, shard, expected, output) in [
+        (
+            "run",
+            "'my app'\n--accept \"a=$(id); *\"",
+            "",
+            "run|my app|--accept|a=$(id); *|--report|out|--summary|summary|",
+            "cluster=embedded",
+        ),
+        ("run", "app --cluster kind", "2/4", "run|app|--cluster|kind|--report|out|--shard|2/4|", "cluster=kind"),
+        ("audit", "shop", "2/4", "audit|shop|--report|out|--shard|2/4|", "artifact=gauntlet.shard-2"),
+        ("merge", "", "", "merge|./gauntlet/shards|--report|out|--summary|summary|", "artifact=gauntlet"),
+    ] {
+        let place = runner();
+        let inputs = [("command", command), ("args", args), ("shard", shard), ("report", "out")];
+        let planned = action_step(&place, "plan", &inputs);
+        assert_eq!(planned.code, 0, "{}", planned.stderr);
+        let outputs = std::fs::read_to_string(place.path("outputs")).unwrap();
+        assert!(outputs.lines().any(|line| line == output), "{outputs}");
+        assert_eq!(action_step(&place, "run", &inputs).stdout, expected);
+        assert_known(expected);
+    }
+}
+
+#[test]
+fn the_action_refuses_invalid_inputs() {
+    for wrong in [("args", ""), ("args", "app 'open"), ("shard", "2"), ("command", "walk")] {
+        assert_eq!(action_step(&runner(), "plan", &[wrong, ("args", "app")]).code, 2, "{wrong:?}");
+    }
+}
+
+#[test]
+fn the_history_of_the_action_drops_its_oldest_run() {
+    let place = runner();
+    let earlier = (0..30).map(|night| format!("gauntlet/history/{night}"));
+    for (folder, second) in earlier.chain(["gauntlet-reports/new".to_owned()]).zip(1..) {
+        std::fs::create_dir_all(place.path(&folder)).unwrap();
+        let events = std::fs::File::create(place.path(&folder).join("events.jsonl")).unwrap();
+        events.set_modified(std::time::UNIX_EPOCH + std::time::Duration::from_secs(second)).unwrap();
+    }
+    let added = action_step(&place, "add_to_history", &[]);
+    assert!(added.stdout.starts_with("history|./gauntlet/history|"), "{}", added.stderr);
+    assert_known(&added.stdout);
+    let has = |run: &str| place.path("gauntlet/history").join(run).join("events.jsonl").is_file();
+    assert_eq!(["0", "1", "new"].map(has), [false, true, true]);
+}
+
+#[test]
+fn tests_of_ordinary_users_get_user_namespaces() {
+    for file in [".github/workflows/ci.yml", NIGHTLY] {
+        for (name, job) in parsed(file)["jobs"].as_object().expect("a workflow has jobs") {
+            let steps = job["steps"].as_array().cloned().unwrap_or_default();
+            let first = |words: &str| steps.iter().position(|step| step["run"].to_string().contains(words));
+            if let Some(tests) = first("GAUNTLET_REQUIRE_ALL") {
+                let allowed = first("kernel.apparmor_restrict_unprivileged_userns=0");
+                assert!(allowed.is_some_and(|allowed| allowed < tests), "{file}: {name}");
+            }
+        }
     }
 }
 
@@ -143,17 +222,21 @@ fn every_input_of_the_action_is_used() {
 }
 
 #[test]
-fn qualify_passes_its_inputs_to_the_action() {
-    let workflow = parsed(QUALIFY);
-    let given = given(&workflow);
-    let inputs = keys(&workflow["on"]["workflow_call"]["inputs"]);
-    for input in without(inputs, &["gauntlet", "gauntlet-ref", "kubernetes"]) {
-        assert_eq!(given[&input], format!("${{{{ inputs.{input} }}}}"), "`{input}` is not passed on");
+fn workflows_pass_only_inputs_that_the_action_has() {
+    let passed = |file: &str| -> BTreeSet<String> { given(&parsed(file)).iter().flat_map(keys).collect() };
+    assert_eq!(passed(QUALIFY), without(inputs_of_the_action(), &["report"]));
+    assert!(passed(NIGHTLY).is_subset(&inputs_of_the_action()));
+}
+
+#[test]
+fn nightly_runs_have_shards_and_a_history() {
+    let (nightly, known) = (parsed(NIGHTLY), keys(&parsed(QUALIFY)["on"]["workflow_call"]["inputs"]));
+    for name in ["overlays", "official-images", "run"] {
+        let job = &nightly["jobs"][name];
+        assert_eq!(job["uses"], format!("./{QUALIFY}"));
+        let passed = keys(&job["with"]);
+        assert!(passed.is_subset(&known) && passed.contains("shards") && passed.contains("history"), "{name}");
     }
-    assert_eq!(given["kubernetes"], "${{ matrix.kubernetes }}");
-    assert_eq!(given["repository"], "${{ inputs.gauntlet }}");
-    // Every input of the action can be set, except `cluster` and `report`.
-    assert_eq!(keys(&given), without(inputs_of_the_action(), &["cluster", "report"]));
 }
 
 #[test]
@@ -170,8 +253,6 @@ fn nightly_runs_all_known_versions() {
         assert!(root().join("kind").join(format!("{config}.yaml")).is_file(), "no configuration is called `{config}`");
     }
     assert!(more.iter().all(|it| listed.contains(it["kubernetes"].as_str().unwrap_or_default())), "{more:?}");
-    let unknown: Vec<String> = keys(&given(&workflow)).difference(&inputs_of_the_action()).cloned().collect();
-    assert_eq!(unknown, Vec::<String>::new());
 }
 
 /// Whether a file has tests that run only on request.
@@ -199,14 +280,14 @@ fn nightly_runs_the_slow_tests() {
 
 #[test]
 fn verdicts_are_published_where_systems_are_run() {
-    for file in [QUALIFY, NIGHTLY] {
-        let publishes = |step: &Value| {
-            let uses = step["uses"].as_str().unwrap_or_default();
-            uses.starts_with("mikepenz/action-junit-report@")
-                && step["if"] == "always()"
-                && step["with"]["report_paths"] == "gauntlet-reports/*/junit.xml"
-        };
-        assert!(steps(&parsed(file)).iter().any(publishes), "{file}");
+    let publishes = |step: &Value| {
+        let uses = step["uses"].as_str().unwrap_or_default();
+        uses.starts_with("mikepenz/action-junit-report@")
+            && step["if"].as_str().is_some_and(|condition| condition.starts_with("always()"))
+            && step["with"]["report_paths"] == "gauntlet-reports/*/junit.xml"
+    };
+    for job in ["run", "merge"] {
+        assert!(parsed(QUALIFY)["jobs"][job]["steps"].as_array().expect("a list").iter().any(publishes), "{job}");
     }
     assert_eq!(parsed(ACTION)["inputs"]["report"]["default"], "gauntlet-reports");
 }
@@ -236,9 +317,11 @@ fn a_release_is_tried_as_users_get_it() {
 #[test]
 fn every_night_all_bundled_systems_are_audited() {
     let workflow = parsed(NIGHTLY);
-    let audited = workflow["jobs"]["audit"]["strategy"]["matrix"]["system"].as_array().expect("a list");
-    let audited: BTreeSet<String> = audited.iter().map(|it| it.as_str().unwrap().to_owned()).collect();
-    assert_eq!(audited, gauntlet_systems::names().unwrap().into_iter().collect());
+    for job in ["audit", "merge-audit"] {
+        let audited = workflow["jobs"][job]["strategy"]["matrix"]["system"].as_array().expect("a list");
+        let audited: BTreeSet<String> = audited.iter().map(|it| it.as_str().unwrap().to_owned()).collect();
+        assert_eq!(audited, gauntlet_systems::names().unwrap().into_iter().collect(), "{job}");
+    }
 }
 
 /// Overlays that follow their document to the letter and are meant to fail, with the reason.

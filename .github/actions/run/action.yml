@@ -1,155 +1,178 @@
-# Runs Gauntlet on a system: a contract and overlays in the repository that uses this, or a bundled system.
+# Runs Gauntlet on a deployment of the repository that uses this. docs/guide/ci.md has examples.
 #   - uses: actions/checkout@v5
 #   - uses: OWNER/gauntlet/.github/actions/run@main
-#     with: {system: ./my-system, overlay: production}
+#     with: {args: deploy/overlays/production --fail-fast}
+# Inputs reach steps.sh only through the environment, so none is read as a script.
 name: gauntlet
-description: Deploys a system on kind clusters, breaks it on purpose, and fails when a promise was broken
+description: Deploys manifests on a cluster, breaks them on purpose, and fails when a promise was broken
 inputs:
-  system:
-    description: The folder with the system.yaml, or the name of a bundled system
-    required: true
-  overlay:
-    description: The overlay; by default the contract's default overlay
+  command:
+    description: One of run, audit, merge (the shards of earlier jobs) and install (only puts gauntlet on the PATH)
+    default: run
+  args:
+    description: The deployment and any options of the command, with quotes as in a shell; nothing is expanded
     default: ""
-  scenarios:
-    description: Scenarios to run, separated by spaces; by default all
+  shard:
+    description: The part that this job runs, for example 2/4
     default: ""
-  cluster:
-    description: The cluster provider, kind or embedded (which needs root)
-    default: kind
-  kubernetes:
-    description: The version of Kubernetes, for example 1.34
-    default: ""
-  kind-config:
-    description: A kind configuration, bundled or a file
-    default: ""
-  kind-version:
-    description: The release of kind to install
-    default: v0.33.0
-  node-image:
-    description: The kind node image, overriding the default for that version
-    default: ""
-  image-archives:
-    description: Archives of images to load, separated by spaces
-    default: ""
-  agent-base:
-    description: The base image for the agent image; by default that of the runner's distribution
-    default: ""
-  agent-image:
-    description: A prebuilt agent image
-    default: ""
-  parallel:
-    description: Number of concurrent clusters; by default one with kind
-    default: ""
+  artifact:
+    description: The name of the artefact and of the history; the same for shards and their merge, and otherwise unique
+    default: gauntlet
+  history:
+    description: Whether to compare a whole or merged run with the earlier ones of that name
+    default: "false"
+  cache:
+    description: Whether to cache the programs and images of embedded clusters, on hosted runners
+    default: "true"
+  report:
+    description: Where the run's folder is created
+    default: gauntlet-reports
   version:
     description: The release of Gauntlet to use, for example v0.1.0; by default it is built from source
     default: ""
   repository:
     description: The repository of that release, as OWNER/NAME; by default the one that this action is from
     default: ""
-  seed:
-    description: Random seed, to reproduce an earlier run
-    default: ""
-  report:
-    description: Where the run's folder is created
-    default: gauntlet-reports
-  artifact:
-    description: The name of the artefact with the run's folder; must differ between jobs of one workflow
-    default: gauntlet
-outputs:
-  report:
-    description: Where the run's folder was created
-    value: ${{ inputs.report }}
 runs:
   using: composite
   steps:
+    - name: Read the inputs
+      id: plan
+      shell: bash
+      env:
+        INPUT_COMMAND: ${{ inputs.command }}
+        INPUT_ARGS: ${{ inputs.args }}
+        INPUT_SHARD: ${{ inputs.shard }}
+        INPUT_ARTIFACT: ${{ inputs.artifact }}
+        INPUT_HISTORY: ${{ inputs.history }}
+        INPUT_CACHE: ${{ inputs.cache }}
+        INPUT_REPORT: ${{ inputs.report }}
+      run: bash "$GITHUB_ACTION_PATH/steps.sh" plan
+
     - name: Fetch Gauntlet
-      id: fetched
       if: inputs.version != ''
       shell: bash
       env:
         GH_TOKEN: ${{ github.token }}
         VERSION: ${{ inputs.version }}
         REPOSITORY: ${{ inputs.repository || github.action_repository || github.repository }}
-      run: |
-        set -euo pipefail
-        case "$(uname -m)" in x86_64) arch=amd64 ;; aarch64) arch=arm64 ;; *) echo "no release for $(uname -m)"; exit 2 ;; esac
-        mkdir -p "$RUNNER_TEMP/gauntlet-release" && cd "$RUNNER_TEMP/gauntlet-release"
-        archive="gauntlet-linux-$arch.tar.gz"
-        gh release download "$VERSION" --repo "$REPOSITORY" --pattern "$archive" --pattern "$archive.sha256" --clobber
-        sha256sum --check "$archive.sha256"
-        tar --extract --file "$archive"
-        ./gauntlet --version
-        echo "program=$PWD/gauntlet" >> "$GITHUB_OUTPUT"
-    - name: Build Gauntlet
-      id: built
+      run: bash "$GITHUB_ACTION_PATH/steps.sh" fetch
+    - name: Restore the build
+      id: build
       if: inputs.version == ''
+      uses: actions/cache/restore@v4
+      with:
+        path: ${{ runner.temp }}/gauntlet/bin/gauntlet
+        key: ${{ steps.plan.outputs.build-key }}
+    - name: Build Gauntlet
+      if: inputs.version == '' && steps.build.outputs.cache-hit != 'true'
       shell: bash
-      working-directory: ${{ github.action_path }}/../../..
-      run: |
-        set -euo pipefail
-        cargo build --release --locked --package gauntlet
-        echo "program=$PWD/target/release/gauntlet" >> "$GITHUB_OUTPUT"
+      run: bash "$GITHUB_ACTION_PATH/steps.sh" build
+    # At once: actions/cache itself saves only at the end of a job that has passed.
+    - name: Save the build
+      if: inputs.version == '' && steps.build.outputs.cache-hit != 'true'
+      uses: actions/cache/save@v4
+      with:
+        path: ${{ runner.temp }}/gauntlet/bin/gauntlet
+        key: ${{ steps.plan.outputs.build-key }}
+
     - name: Install kind
-      if: inputs.cluster == 'kind'
+      if: steps.plan.outputs.cluster == 'kind'
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/steps.sh" install_kind
+    # Ubuntu 24.04 restricts them with AppArmor. A self-hosted runner keeps its settings.
+    - name: Allow user namespaces
+      if: steps.plan.outputs.cluster == 'embedded' && runner.environment == 'github-hosted'
+      shell: bash
+      run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
+    - name: Restore the programs
+      id: programs
+      if: steps.plan.outputs.cache == 'true'
+      uses: actions/cache/restore@v4
+      with:
+        path: ${{ runner.temp }}/gauntlet/programs.tar
+        key: ${{ steps.plan.outputs.programs-prefix }}
+        restore-keys: ${{ steps.plan.outputs.programs-prefix }}
+    - name: Restore the images
+      id: images
+      if: steps.plan.outputs.cache == 'true'
+      uses: actions/cache/restore@v4
+      with:
+        path: ${{ runner.temp }}/gauntlet/images.tar
+        key: ${{ steps.plan.outputs.images-key }}
+    - name: Unpack the programs and images
+      if: steps.plan.outputs.cache == 'true'
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/steps.sh" unpack
+    - name: Download the shards
+      if: inputs.command == 'merge'
+      uses: actions/download-artifact@v5
+      with:
+        pattern: ${{ inputs.artifact }}.shard-*
+        path: ${{ runner.temp }}/gauntlet/shards
+
+    - name: Run Gauntlet
+      id: run
+      if: inputs.command != 'install'
       shell: bash
       env:
-        VERSION: ${{ inputs.kind-version }}
-      run: |
-        set -euo pipefail
-        case "$(uname -m)" in x86_64) arch=amd64 ;; aarch64) arch=arm64 ;; *) echo "no kind for $(uname -m)"; exit 2 ;; esac
-        mkdir -p "$RUNNER_TEMP/kind" && cd "$RUNNER_TEMP/kind"
-        from="https://github.com/kubernetes-sigs/kind/releases/download/$VERSION/kind-linux-$arch"
-        curl --fail --silent --show-error --location --retry 3 --remote-name "$from"
-        curl --fail --silent --show-error --location --retry 3 --remote-name "$from.sha256sum"
-        sha256sum --check "kind-linux-$arch.sha256sum"
-        install -m 0755 "kind-linux-$arch" kind
-        echo "$PWD" >> "$GITHUB_PATH"
-    - name: Run the scenarios
+        CLUSTER: ${{ steps.plan.outputs.cluster }}
+      run: exec bash "$GITHUB_ACTION_PATH/steps.sh" run
+    - name: Clean up
+      if: always() && steps.run.outputs.started && steps.plan.outputs.cluster
       shell: bash
       env:
-        SYSTEM: ${{ inputs.system }}
-        OVERLAY: ${{ inputs.overlay }}
-        SCENARIOS: ${{ inputs.scenarios }}
-        CLUSTER: ${{ inputs.cluster }}
-        KUBERNETES: ${{ inputs.kubernetes }}
-        KIND_CONFIG: ${{ inputs.kind-config }}
-        NODE_IMAGE: ${{ inputs.node-image }}
-        ARCHIVES: ${{ inputs.image-archives }}
-        AGENT_BASE: ${{ inputs.agent-base }}
-        AGENT_IMAGE: ${{ inputs.agent-image }}
-        PARALLEL: ${{ inputs.parallel }}
-        SEED: ${{ inputs.seed }}
-        REPORT: ${{ inputs.report }}
-        PROGRAM: ${{ steps.fetched.outputs.program || steps.built.outputs.program }}
-      run: |
-        set -euo pipefail
-        export GAUNTLET_STATE_DIR="$RUNNER_TEMP/gauntlet"
-        arguments=(run "$SYSTEM" --cluster "$CLUSTER" --report "$REPORT" --summary "$GITHUB_STEP_SUMMARY")
-        if [ -n "$OVERLAY" ]; then arguments+=(--overlay "$OVERLAY"); fi
-        if [ -n "$KUBERNETES" ]; then arguments+=(--kubernetes "$KUBERNETES"); fi
-        if [ -n "$KIND_CONFIG" ]; then arguments+=(--kind-config "$KIND_CONFIG"); fi
-        if [ -n "$NODE_IMAGE" ]; then arguments+=(--node-image "$NODE_IMAGE"); fi
-        if [ -n "$AGENT_BASE" ]; then arguments+=(--agent-base "$AGENT_BASE"); fi
-        if [ -n "$AGENT_IMAGE" ]; then arguments+=(--agent-image "$AGENT_IMAGE"); fi
-        if [ -n "$PARALLEL" ]; then arguments+=(--parallel "$PARALLEL"); fi
-        if [ -n "$SEED" ]; then arguments+=(--seed "$SEED"); fi
-        read -ra archives <<< "$ARCHIVES"
-        for archive in "${archives[@]}"; do arguments+=(--image-archive "$archive"); done
-        read -ra scenarios <<< "$SCENARIOS"
-        for scenario in "${scenarios[@]}"; do arguments+=(--only "$scenario"); done
-        "$PROGRAM" "${arguments[@]}"
-    - name: Clean up after an aborted run
-      if: always()
+        CLUSTER: ${{ steps.plan.outputs.cluster }}
+        INPUT_REPORT: ${{ inputs.report }}
+      run: bash "$GITHUB_ACTION_PATH/steps.sh" clean
+
+    - name: Restore the history
+      if: ${{ !cancelled() && steps.run.outputs.started && steps.plan.outputs.history == 'true' }}
+      uses: actions/cache/restore@v4
+      with:
+        path: ${{ runner.temp }}/gauntlet/history
+        key: gauntlet-history/${{ inputs.artifact }}/${{ github.run_id }}-${{ github.run_attempt }}
+        restore-keys: gauntlet-history/${{ inputs.artifact }}/
+    - name: Add the run to the history
+      id: history
+      if: ${{ !cancelled() && steps.run.outputs.started && steps.plan.outputs.history == 'true' }}
       shell: bash
       env:
-        PROGRAM: ${{ steps.fetched.outputs.program || steps.built.outputs.program }}
-      run: |
-        if [ -x "$PROGRAM" ]; then GAUNTLET_STATE_DIR="$RUNNER_TEMP/gauntlet" "$PROGRAM" clean; fi
-    - name: Upload the run's folder
-      if: always()
+        INPUT_REPORT: ${{ inputs.report }}
+      run: bash "$GITHUB_ACTION_PATH/steps.sh" add_to_history
+    - name: Save the history
+      if: ${{ !cancelled() && steps.history.outputs.added }}
+      uses: actions/cache/save@v4
+      with:
+        path: ${{ runner.temp }}/gauntlet/history
+        key: gauntlet-history/${{ inputs.artifact }}/${{ github.run_id }}-${{ github.run_attempt }}
+    - name: Upload the reports
+      if: always() && steps.run.outputs.started
       uses: actions/upload-artifact@v4
       with:
-        name: ${{ inputs.artifact }}
+        name: ${{ steps.plan.outputs.artifact }}
         path: ${{ inputs.report }}
-        if-no-files-found: warn
+        # A job that is run again replaces its shard.
+        overwrite: true
+
+    - name: Pack the programs and images
+      id: packed
+      if: ${{ !cancelled() && steps.run.outputs.started && steps.plan.outputs.cache == 'true' }}
+      shell: bash
+      env:
+        PROGRAMS_PREFIX: ${{ steps.plan.outputs.programs-prefix }}
+        PROGRAMS_RESTORED: ${{ steps.programs.outputs.cache-matched-key }}
+        IMAGES_RESTORED: ${{ steps.images.outputs.cache-matched-key }}
+      run: bash "$GITHUB_ACTION_PATH/steps.sh" pack
+    - name: Save the programs
+      if: ${{ !cancelled() && steps.packed.outputs.programs-key }}
+      uses: actions/cache/save@v4
+      with:
+        path: ${{ runner.temp }}/gauntlet/programs.tar
+        key: ${{ steps.packed.outputs.programs-key }}
+    - name: Save the images
+      if: ${{ !cancelled() && steps.packed.outputs.images }}
+      uses: actions/cache/save@v4
+      with:
+        path: ${{ runner.temp }}/gauntlet/images.tar
+        key: ${{ steps.plan.outputs.images-key }}
