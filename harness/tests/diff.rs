@@ -1,4 +1,4 @@
-//! Comparing runs from their events.
+//! Comparing and merging runs from their events.
 
 #[allow(dead_code)] // not every test uses all of it
 mod support;
@@ -43,4 +43,35 @@ fn a_recorded_scenario_can_be_run_again_by_the_command_in_its_report() {
     let words = command.expect("the report has a command").split_whitespace().chain(["--list"]);
     let ended = place.gauntlet(&words.collect::<Vec<&str>>());
     assert_eq!((ended.code, ended.stdout.as_str()), (0, "redis.failover: test\n"), "{}", ended.stderr);
+}
+
+/// Runs the one scenario of the guestbook that needs no cluster, and returns the exit code.
+fn conformance(place: &Place, more: &[&str]) -> i32 {
+    place.gauntlet(&[&["run", "guestbook", "--only", "deployment.conformance"], more].concat()).code
+}
+
+const MUTANT: [&str; 2] = ["--mutant", "deployment.conformance/address-of-the-wrong-service"];
+
+#[test]
+fn merged_shards_end_as_the_whole_run_and_a_missing_one_is_invalid_input() {
+    let place = Place::new();
+    let shard = |number| conformance(&place, &[&MUTANT[..], &["--report", "shards", "--shard", number]].concat());
+    assert_eq!(shard("2/2"), 0);
+    let ended = place.gauntlet(&["merge", "shards"]);
+    assert!(ended.code == 2 && ended.stderr.contains("1/2"), "{}", ended.stderr);
+    assert_eq!(shard("1/2"), 1);
+    let ended = place.gauntlet(&["merge", "shards"]);
+    assert!(ended.code == 1 && ended.stdout.contains("1 failed"), "{}{}", ended.stdout, ended.stderr);
+}
+
+#[test]
+fn a_history_shows_the_run_in_which_a_mutant_was_introduced() {
+    let place = Place::new();
+    let nights: [&[&str]; 5] = [&[], &[], &[], &MUTANT, &MUTANT];
+    assert_eq!(nights.map(|more| conformance(&place, more)), [0, 0, 0, 1, 1]);
+    let ended = place.gauntlet(&["history"]);
+    for expected in ["deployment.conformance first failed in run 4", "now with --mutant"] {
+        assert!(ended.stdout.contains(expected), "{}{}", ended.stdout, ended.stderr);
+    }
+    assert!(["html", "md", "json"].iter().all(|form| place.path(&format!("reports/history.{form}")).is_file()));
 }
