@@ -50,7 +50,7 @@ fn jenkins_accepts_the_file_and_parsers_find_the_whole_failure() {
         }
     }
     assert!(text.contains("run again: gauntlet run "), "{text}");
-    let attached = |line: &str| line.starts_with("[[ATTACHMENT|/") && line.ends_with("/reports/r/index.html]]");
+    let attached = |line: &str| line == "[[ATTACHMENT|reports/r/index.html]]";
     assert!(case["out"].as_str().unwrap().lines().any(attached), "{case}");
 }
 

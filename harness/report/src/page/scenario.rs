@@ -50,6 +50,8 @@ pub struct Scenario {
 
 pub struct MetricView {
     pub name: String,
+    /// As it was measured, for programs.
+    pub exact: f64,
     pub value: String,
     pub unit: String,
     pub limit: Option<String>,
@@ -205,6 +207,7 @@ fn metric(metric: &Metric) -> MetricView {
     let (value, unit) = text::metric::beside_limit(metric);
     MetricView {
         name: text::metric::title(metric),
+        exact: metric.value,
         value,
         unit: unit.to_owned(),
         limit: metric.limit.map(|limit| text::metric::quantity(limit, metric.unit)),
