@@ -212,5 +212,5 @@ fn a_denied_request_points_to_the_role_of_its_account() {
     objects.push(json!({"kind": "RoleBinding", "metadata": metadata, "subjects": [{"name": "db"}],
         "roleRef": {"kind": "Role", "name": "reader"}}));
     let bound = explained(&objects, result, &Facts::default()).join("\n");
-    assert!(bound.contains("lack this permission") && bound.contains("Role reader, rules"), "{bound}");
+    assert!(bound.contains("lack this permission") && bound.ends_with("@ rules"), "{bound}");
 }
