@@ -2,7 +2,7 @@
 //!
 //! Scenarios mostly wait, but what a cluster needs meanwhile depends on the deployment: from a tenth of a processor to two. So a
 //! run begins with one worker, admits another whenever there is room for one more like those that work, and lets one go when the
-//! processors are saturated.
+//! processors are saturated. Once they have cost a scenario its verdict, there is one worker less for the rest of the run.
 
 use crate::options::Schedule;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -16,6 +16,12 @@ const EVERY: Duration = Duration::from_secs(1);
 /// The shares of the processors that workers may be expected to use, and from which they are saturated.
 const TARGET: f64 = 0.85;
 const SATURATED: f64 = 0.95;
+
+/// The share that workers would use if all had their highest load at once, which they seldom do.
+const AT_PEAKS: f64 = 1.2;
+
+/// The number of samples of a peak.
+const PEAK: usize = 20;
 
 /// The number of samples that show the present load, a lasting one, and the usual one.
 const PRESENT: usize = 3;
@@ -43,6 +49,7 @@ pub(crate) struct Capacity {
     processors: usize,
     free_bytes_before: Option<u64>,
     workers: AtomicUsize,
+    most_workers: AtomicUsize,
     launches: Semaphore,
     most_launches: usize,
     samples: Mutex<Vec<Sample>>,
@@ -67,6 +74,7 @@ impl Capacity {
             processors,
             free_bytes_before: free_bytes(),
             workers: AtomicUsize::new(0),
+            most_workers: AtomicUsize::new(usize::MAX),
             launches: Semaphore::new(most_launches),
             most_launches,
             samples: Mutex::default(),
@@ -89,11 +97,12 @@ impl Capacity {
         }
     }
 
-    /// Waits until there is room for another worker; the first needs none. `None` once it is no longer `needed`.
+    /// Waits until there is room for another worker; the first needs only to be allowed. `None` once it is no longer `needed`.
     pub async fn admit(&self, is_first: bool, needed: impl Fn() -> bool) -> Option<Admission<'_>> {
         while needed() {
             let workers = self.workers.load(Ordering::Relaxed);
-            if is_first || !self.adapts || (has_room(&self.samples(), workers) && self.has_memory(workers)) {
+            let fits = || has_room(&self.samples(), workers) && self.has_memory(workers);
+            if workers < self.most_workers.load(Ordering::Relaxed) && (is_first || !self.adapts || fits()) {
                 self.workers.fetch_add(1, Ordering::Relaxed);
                 return Some(Admission(self));
             }
@@ -113,9 +122,16 @@ impl Capacity {
         self.launches.acquire().await.ok()
     }
 
-    /// Whether a worker should leave.
-    pub fn is_saturated(&self) -> bool {
-        self.adapts && mean(&self.samples(), LASTING, |it| it.busy) >= SATURATED
+    /// Whether a worker should leave. The first leaves only if there are more than are allowed.
+    pub fn is_too_many(&self, is_first: bool) -> bool {
+        let is_saturated = self.adapts && mean(&self.samples(), LASTING, |it| it.busy) >= SATURATED;
+        self.workers.load(Ordering::Relaxed) > self.most_workers.load(Ordering::Relaxed) || (is_saturated && !is_first)
+    }
+
+    /// Allows one worker less than there are, but at least one.
+    pub fn shrink(&self) {
+        let fewer = self.workers.load(Ordering::Relaxed).saturating_sub(1).max(1);
+        self.most_workers.fetch_min(fewer, Ordering::Relaxed);
     }
 
     /// The present, for [`Self::was_crowded_since`].
@@ -141,7 +157,15 @@ fn has_room(samples: &[Sample], workers: usize) -> bool {
         .last_chunk::<PRESENT>()
         .is_some_and(|last| last.iter().all(|it| it.workers == workers && !it.has_launch));
     let of_one = |count| mean(samples, count, |it| it.busy / it.workers.max(1) as f64);
-    is_seen && of_one(PRESENT).max(of_one(USUAL)) * (workers + 1) as f64 <= TARGET
+    let then = (workers + 1) as f64;
+    is_seen && of_one(PRESENT).max(of_one(USUAL)) * then <= TARGET && peak_of_one(samples) * then <= AT_PEAKS
+}
+
+/// The highest lasting load of one worker in the whole run. A deployment that has needed it once will need it again.
+fn peak_of_one(samples: &[Sample]) -> f64 {
+    let of_one: Vec<f64> =
+        samples.iter().filter(|it| !it.has_launch).map(|it| it.busy / it.workers.max(1) as f64).collect();
+    of_one.windows(PEAK).map(|window| window.iter().sum::<f64>() / PEAK as f64).fold(0.0, f64::max)
 }
 
 fn is_crowded(samples: &[Sample]) -> bool {
@@ -205,6 +229,8 @@ mod tests {
             ("the last one has just come", &[(9, 0.1, 1)], 2, false),
             ("one needs more than half", &[(30, 0.6, 1)], 1, false),
             ("a short lull", &[(27, 0.7, 1), (3, 0.1, 1)], 1, false),
+            ("a long lull after a heavy start", &[(25, 0.9, 1), (60, 0.1, 1)], 1, false),
+            ("a long lull after a short start", &[(5, 0.9, 1), (60, 0.1, 1)], 1, true),
             ("the load has just begun", &[(27, 0.1, 1), (3, 0.7, 1)], 1, false),
             ("five wait", &[(30, 0.6, 5)], 5, true),
         ] {
@@ -216,5 +242,18 @@ mod tests {
     fn only_several_workers_crowd_the_machine() {
         assert!(is_crowded(&samples(&[(9, 0.5, 2), (3, 0.99, 2), (9, 0.5, 1)])));
         assert!(!is_crowded(&samples(&[(30, 0.99, 1), (30, 0.8, 2)])));
+    }
+
+    #[tokio::test]
+    async fn after_a_shrink_even_the_first_worker_leaves_until_there_is_room() {
+        let capacity = Capacity::new(&Schedule { parallel: 2, adapts: false, first: vec![] });
+        let (first, second) = (capacity.admit(true, || true).await, capacity.admit(false, || true).await);
+        capacity.shrink();
+        assert!(capacity.is_too_many(true));
+        drop(first);
+        assert!(!capacity.is_too_many(false));
+        assert!(futures::poll!(std::pin::pin!(capacity.admit(true, || true))).is_pending());
+        drop(second);
+        assert!(capacity.admit(true, || true).await.is_some());
     }
 }

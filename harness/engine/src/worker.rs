@@ -43,14 +43,14 @@ findings! {
     );
 }
 
-/// Works through the queue until it is empty. Every scenario taken gets a verdict, or is postponed. All workers but the first
-/// pause while the machine has no room for them.
+/// Works through the queue until it is empty. Every scenario taken gets a verdict, or is postponed. A worker
+/// pauses while the machine has no room for it.
 pub(crate) async fn work(shared: &Shared, is_first: bool) {
     let mut worker = Worker { shared, number: shared.new_worker(), clusters: 0, current: None };
     while let Some(_admission) = shared.capacity.admit(is_first, || shared.has_work(is_first)).await {
         while let Some(queued) = shared.next(is_first, worker.current.as_ref().and_then(|it| it.disturbed_by)) {
             worker.take(queued).await;
-            if !is_first && shared.capacity.is_saturated() {
+            if shared.capacity.is_too_many(is_first) {
                 break;
             }
         }
@@ -163,6 +163,7 @@ fn postpone(shared: &Shared, queued: Queued, verdict: String) {
     let _ = std::fs::remove_dir_all(shared.options.folder.scenario(&scenario));
     shared.emitter.emit(Event::ScenarioPostponed { scenario: scenario.clone() });
     shared.emitter.emit(Event::Remark { remark: Postponed { scenario, verdict }.into() });
+    shared.capacity.shrink();
     shared.postpone(queued);
 }
 
