@@ -100,11 +100,12 @@ fn candidates<'a>(sources: &'a [Source], field: &Field) -> Vec<(&'a Source, Docu
 fn documents<'a>(text: &'a str, [kind, name, namespace]: [&str; 3]) -> Vec<Document<'a>> {
     let lines: Vec<Numbered<'a>> =
         (1..).zip(text.lines()).filter(|(_, line)| !line.trim_start().starts_with('#')).collect();
-    // A more deeply indented `kind` belongs to a reference to another object.
+    // A `kind` that is nested more deeply, by indentation or in braces, belongs to a reference to another object.
+    let depth = |line: &str| (indent(line), line.split("kind").next().unwrap_or_default().matches('{').count());
     let of_kind = lines.split(|(_, line)| line.starts_with("---")).filter(|document| {
-        let kinds = || document.iter().filter_map(|(_, line)| Some((indent(line), values(line, "kind").next()?)));
-        let least = kinds().map(|(indent, _)| indent).min();
-        kinds().any(|(indent, value)| Some(indent) == least && value == kind)
+        let kinds = || document.iter().filter_map(|(_, line)| Some((depth(line), values(line, "kind").next()?)));
+        let least = kinds().map(|(depth, _)| depth).min();
+        kinds().any(|(depth, value)| Some(depth) == least && value == kind)
     });
     let fit = |declared: &str| match declared {
         "" => None,
@@ -300,5 +301,12 @@ spec:
         assert_eq!(located(&sources, "shop", "spec.replicas", None), "");
         sources[1].objects.push(["Deployment", "shop"].map(str::to_owned));
         assert_eq!(located(&sources, "shop", "spec.replicas", None), "b:5");
+    }
+
+    #[test]
+    fn a_kind_in_braces_is_that_of_a_reference() {
+        let binding = "kind: RoleBinding\nmetadata: {name: a}\nroleRef: {kind: Role, name: a}\nsubjects: [{kind: ServiceAccount}]";
+        let line = |kind| line_of(binding, [kind, "a", ""]);
+        assert_eq!(["RoleBinding", "Role", "ServiceAccount"].map(line), [Some(2), None, None]);
     }
 }
