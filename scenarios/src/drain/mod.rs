@@ -28,7 +28,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 check_kinds! {
-    pub DRAIN_COMPLETES =  "drain-completes", "draining {subject} completes", "{subject} cannot be drained: {finding}";
+    pub DRAIN_COMPLETES = "drain-completes", "draining {subject} completes", "{subject} cannot be drained: {finding}";
 }
 
 /// Evicts the pods of a cordoned node. Records and returns whether it was empty in time. A drain that the manifests

@@ -44,7 +44,7 @@ check_kinds! {
     pub MESSAGES_INTACT = "messages-intact", "messages acknowledged by {subject} are stored exactly once and in order";
     REVISIONS_KEPT = "revisions-kept", "every member of {subject} has each write in its revision";
     pub SERVED_AFTER_FAULT = "served-again", "{clients} served again in time{after}";
-    pub SERVICE_ANSWERS =  "service-answers", "the Service {subject} answers{during}",
+    pub SERVICE_ANSWERS = "service-answers", "the Service {subject} answers{during}",
         "the Service {subject} does not answer: {finding}";
     pub UNAVAILABILITY = "unavailability", "{subject} is not unavailable for too long{during}";
 }
