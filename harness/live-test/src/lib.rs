@@ -15,6 +15,7 @@
 //!
 //! An asynchronous test has the attribute `#[tokio::main(flavor = "current_thread")]`, which makes it an ordinary function.
 
+pub mod clusters;
 pub mod ordinary_user;
 
 use std::panic::{AssertUnwindSafe, catch_unwind, panic_any, resume_unwind};
