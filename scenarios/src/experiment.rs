@@ -5,13 +5,13 @@
 use crate::workload::{Fleet, Histories, Load, Writers, checks, now_us, start_asking, start_asking_with, start_load};
 use futures::future::try_join_all;
 use gauntlet_chaos::Fault;
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::event::Phase;
-use gauntlet_core::history::History;
 use gauntlet_core::{Control, Error, Situation};
 use gauntlet_engine::ScenarioContext;
 pub use gauntlet_engine::experiment::Observed;
+use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::history::History;
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 use std::time::Duration;

@@ -44,7 +44,7 @@ use crate::settings::{env, millis};
 use crate::stores::postgres::link::{self as postgres_link, with_cause};
 
 /// The format in which a system reports a job's runs. Also used by system-specific stand-ins.
-pub use gauntlet_core::history::JobRun;
+pub use gauntlet_histories::history::JobRun;
 
 /// The names of a queue's tables. They are interpolated into SQL.
 #[derive(Clone, Copy)]

@@ -6,7 +6,7 @@ use crate::ownership;
 use crate::warnings::Warnings;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::lint::WITHOUT_NAME;
+use gauntlet_core::manifests::admission::WITHOUT_NAME;
 use gauntlet_core::manifests::pod_template::Place;
 use gauntlet_core::manifests::{is_of_kubernetes, list};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;

@@ -9,12 +9,13 @@
 use crate::agent_pod;
 use crate::render::chart::hooks::is_hook;
 use gauntlet_core::contract::workload::{Image, ImageSource, JobPart};
+use gauntlet_core::manifests::hook;
 use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::pod_template;
+use gauntlet_core::manifests::served_ports::{ContainerId, answering_ports};
 use gauntlet_core::manifests::workload::{PROBES, container_ports};
-use gauntlet_core::proposal::{ContainerId, answering_ports};
-use gauntlet_core::{lint, pattern};
+use gauntlet_core::pattern;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -247,7 +248,7 @@ fn is_own(host: &str) -> bool {
 /// The initial sleep of a `preStop` hook in seconds, which a stand-in keeps. It is capped, because the API rejects a
 /// sleep action longer than the grace period, whereas a command is just killed.
 fn wait(hook: &Value, killed_after_seconds: u64) -> Option<u64> {
-    let by_command = || Some(lint::sleep(hook)?.seconds.min(killed_after_seconds)).filter(|seconds| *seconds > 0);
+    let by_command = || Some(hook::sleep(hook)?.seconds.min(killed_after_seconds)).filter(|seconds| *seconds > 0);
     hook["sleep"]["seconds"].as_u64().or_else(by_command)
 }
 

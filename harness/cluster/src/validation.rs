@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use futures::{StreamExt, TryStreamExt};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::lint::Answers;
+use gauntlet_core::manifests::admission::Answers;
 use gauntlet_core::manifests::is_of_kubernetes;
 use kube::discovery::{Discovery, Scope};
 use serde_json::{Map, Value, json};

@@ -1,8 +1,10 @@
 //! The result model: checks, outcomes and findings, all as data with stable ids.
 
+pub use gauntlet_findings::Outcome;
+
 use crate::finding::{Excused, Finding};
-use crate::history::OperationGroup;
 use crate::timeline::{Loss, Operations};
+use gauntlet_histories::history::OperationGroup;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::fmt;
@@ -395,25 +397,6 @@ impl Check {
             sentence.replace("{during}", &when(Situation::during)).replace("{after}", &when(Situation::after));
         sentence.replace("{clients}", &clients).replace("{subject}", self.subject_name())
     }
-}
-
-/// The outcome of a check.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(rename_all = "kebab-case")]
-pub enum Outcome {
-    Held,
-    Broken,
-    /// Probably broken. It is reported and decides nothing; a run with `--strict` records it as broken.
-    Warning,
-    /// The outcome could not be determined.
-    Unknown,
-    /// No person has confirmed the promise, so what was seen is reported and decides nothing.
-    Unconfirmed,
-    /// Broken, which is known and [accepted](crate::accepted), so that it decides nothing.
-    Accepted,
-    /// A stand-in ran, and only the real program could decide: it is reported and decides nothing.
-    NotJudged,
 }
 
 /// A check with its outcome, finding and metrics.

@@ -5,9 +5,7 @@
 //! - [`scenario`]: scenario metadata, and selection of scenarios on the command line
 //! - [`capability`]: capabilities that a provider may have and a scenario may need
 //! - [`manifests`]: objects with their files, workloads, Services and their relations
-//! - [`conformance`]: whether manifests conform to a contract
 //! - [`confinement`]: whether the processes of containers are confined as a contract says
-//! - [`proposal`]: a contract proposed from manifests, for a person to confirm
 //! - [`check`], [`finding`]: one result of one check, as data; [`names`]: ids of metrics
 //! - [`property`], [`startup`]: findings about compared properties, and about workloads that do not start
 //! - [`words`]: numbers, times and lists in sentences
@@ -17,7 +15,6 @@
 //! - [`accepted`]: known failures that do not affect the verdict
 //! - [`expectation`]: expectations that apply to every deployment, regardless of its contract
 //! - [`scaling`]: when an autoscaler adds and removes pods, and whether it did
-//! - [`lint`]: mistakes in manifests that can be found without a cluster
 //! - [`address`], [`connections`]: addresses in settings, and the graph of who calls whom
 //! - [`matrix`]: expected and observed network connectivity
 //! - [`event`]: the events of a run, the only input of reports
@@ -25,9 +22,7 @@
 //! - [`database_migration`]: requests and responses of the stand-in that migrates a database schema
 //! - [`seed`]: random choices that a run can repeat
 //! - [`run`]: names of runs, and exit codes
-//! - [`history`], [`checkers`]: client operations, and what they show about the store
 //! - [`quantile`]: percentiles of measured times
-//! - [`item`]: the keys, messages and jobs that results refer to
 //! - [`timeline`]: what happened when, for reports
 //! - [`baseline`]: metrics of earlier runs, and whether those of a new one are worse than noise explains
 //! - [`dataset`]: test data compared before a loss and after the restore
@@ -48,10 +43,8 @@ pub mod bytes;
 pub mod capability;
 pub mod cause;
 pub mod check;
-pub mod checkers;
 pub mod checks;
 pub mod confinement;
-pub mod conformance;
 pub mod connections;
 pub mod contents;
 pub mod contract;
@@ -59,14 +52,9 @@ pub mod database_migration;
 pub mod dataset;
 pub mod digest;
 pub mod dns;
-pub mod duration;
 pub mod error;
 pub mod event;
 pub mod expectation;
-pub mod finding;
-pub mod history;
-pub mod item;
-pub mod lint;
 pub mod manifests;
 pub mod matrix;
 pub mod names;
@@ -76,7 +64,6 @@ pub mod placement;
 pub mod problem;
 pub mod proof;
 pub mod property;
-pub mod proposal;
 pub mod quantile;
 pub mod redact;
 pub mod run;
@@ -90,7 +77,6 @@ pub mod supply;
 pub mod terminal;
 pub mod timeline;
 pub mod verdict;
-pub mod words;
 pub mod yaml;
 
 pub use capability::Capability;
@@ -98,7 +84,7 @@ pub use check::{Check, CheckKind, CheckResult, Metric, Outcome, Situation, Subje
 pub use contract::Contract;
 pub use error::Error;
 pub use event::{Event, Record};
-pub use finding::Finding;
+pub use gauntlet_findings::{Finding, duration, finding, findings, words};
 pub use proof::Proof;
 pub use redact::Redactor;
 pub use run::{ExitCode, RunId};

@@ -15,7 +15,7 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::event::{Promised, RunHeader};
 use gauntlet_core::expectation;
 use gauntlet_core::manifests::image::without_tag;
-use gauntlet_core::proposal::is_official;
+use gauntlet_core::manifests::known_images::is_official;
 use gauntlet_core::supply::Supply;
 use gauntlet_core::{Contract, Redactor, pattern};
 use serde_json::Value;

@@ -24,7 +24,7 @@ use gauntlet_core::manifests::placement::place_anywhere;
 use gauntlet_core::property::PropertyDifference;
 use gauntlet_core::supply::{self, Supplies};
 use gauntlet_core::words::by_kind;
-use gauntlet_core::{Error, ExitCode, Finding, conformance, findings};
+use gauntlet_core::{Error, ExitCode, Finding, findings};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -144,7 +144,7 @@ fn own_keys(objects: &[Value]) -> Option<Finding> {
 
 /// A remark that lists the contract's workloads that are missing from the overlay or differ in it. `None` if all match.
 fn misfits(deployment: Deployment<'_>, rendered: &[Value]) -> Option<Finding> {
-    let differences = conformance::misfits(deployment, rendered);
+    let differences = gauntlet_conformance::misfits(deployment, rendered);
     (!differences.is_empty()).then_some(Finding::from(Misfits { differences }))
 }
 

@@ -5,7 +5,7 @@ use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
-use gauntlet_core::lint::Answers;
+use gauntlet_core::manifests::admission::Answers;
 use gauntlet_core::{Capability, CheckResult, Contract, Error, Finding, Info, Subject};
 use serde_json::Value;
 use std::collections::BTreeSet;

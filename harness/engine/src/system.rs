@@ -11,7 +11,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::contract::store::RestoreStep;
-use gauntlet_core::lint::WITHOUT_NAME;
+use gauntlet_core::manifests::admission::WITHOUT_NAME;
 use gauntlet_core::manifests::lines::Source;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::supply::Supplies;

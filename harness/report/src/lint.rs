@@ -1,7 +1,7 @@
 //! Mistakes in manifests as text, JUnit and SARIF.
 
 use gauntlet_core::expectation::{ALL, Expectation};
-use gauntlet_core::lint::Problem;
+use gauntlet_lint::Problem;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

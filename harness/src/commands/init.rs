@@ -5,8 +5,8 @@ use crate::console::say;
 use crate::deployment::{ensure_renderer, manifests};
 use gauntlet_cluster::chart::is_remote;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::proposal::{self, LeftOut, SCHEMA_FILE, Source, propose};
 use gauntlet_core::{Contract, Error, ExitCode};
+use gauntlet_proposal::{LeftOut, SCHEMA_FILE, Source, propose};
 use gauntlet_systems::{CONTRACT, SCHEMA};
 use scenarios::registry;
 use serde_json::Value;
@@ -28,7 +28,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
         manifests::read(path, &into, &arguments.chart.settings(), None, arguments.render.restrictor()).await?;
     arguments.chart.check(&[path])?;
     arguments.render.check([path])?;
-    if proposal::workloads(&read.manifests) == 0 {
+    if gauntlet_proposal::workloads(&read.manifests) == 0 {
         let (count, from) = (read.manifests.len(), path.display());
         let error = Error::input(format!("{from} has {count} objects and no workload among them"))
             .hint("a contract describes Deployments, StatefulSets, DaemonSets, Jobs and CronJobs");
@@ -69,7 +69,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
     files.extend(fetched.map(|chart| (into.join(&read.path), chart.archive.clone())));
     write(&files, arguments.force)?;
     print_summary(arguments, &contract, &files, read.manifests.len());
-    let others = proposal::judged_anyway(&read.manifests);
+    let others = gauntlet_proposal::judged_anyway(&read.manifests);
     if !others.is_empty() {
         let others: Vec<String> = others.into_iter().map(|(kind, count)| format!("{count} {kind}")).collect();
         say(format!("not in the contract, since every run judges them without a contract: {}", others.join(", ")));
@@ -136,7 +136,7 @@ fn confirmed(text: &str) -> (String, usize) {
         if line.trim() == MARK {
             count += 1;
         } else if line.trim_start().starts_with('#') {
-            kept.push_str(if proposal::is_advice(line) { "" } else { line });
+            kept.push_str(if gauntlet_proposal::is_advice(line) { "" } else { line });
         } else {
             count += line.matches(MARK).count();
             kept.push_str(&line.replace(&format!(", {MARK}"), "").replace(&format!("{MARK}, "), ""));

@@ -12,11 +12,11 @@ use gauntlet_cluster::render::{self, NotRendered};
 use gauntlet_cluster::validation::Validator;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::expectation::{ACCEPTED, Expectation};
-use gauntlet_core::lint::{self, Findings, Mistake, Problem, Refusals};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::lines::line_of;
 use gauntlet_core::words::plural;
 use gauntlet_core::{Error, ExitCode, findings, yaml};
+use gauntlet_lint::{Findings, Mistake, Problem, Refusals};
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::{Located, junit, sarif};
 use serde_json::{Value, json};
@@ -63,7 +63,7 @@ pub async fn lint(arguments: &LintArgs) -> Result<ExitCode, Error> {
     let refusals = ask(server, &manifests).await;
     let (mut found, mut unchecked) = findings(&manifests, text, refusals.as_deref().unwrap_or_default());
     if let Some(values) = values_of_chart(arguments) {
-        found.extend(Lines::default().locate(lint::unrendered_secrets(&manifests, &overlay, &values)));
+        found.extend(Lines::default().locate(gauntlet_lint::unrendered_secrets(&manifests, &overlay, &values)));
         sort(&mut found);
     }
     for list in [&mut found, &mut unchecked] {
@@ -96,7 +96,7 @@ pub async fn lint(arguments: &LintArgs) -> Result<ExitCode, Error> {
 async fn ask(server: Option<ControlPlane>, manifests: &[Manifest]) -> Refusals {
     let Some(server) = server else { return Ok(vec![]) };
     let objects: Vec<_> = manifests.iter().map(|manifest| manifest.object.clone()).collect();
-    lint::refusals(&server.answers(&objects, None).await)
+    gauntlet_lint::refusals(&server.answers(&objects, None).await)
 }
 
 /// Prints the mistakes, and writes them to the files that the arguments name.
@@ -156,7 +156,7 @@ fn outside_file(root: &Path, file: &Path, here: &Path) -> Located {
 fn findings(manifests: &[Manifest], text: Option<String>, refused: &[(usize, String)]) -> (Vec<Located>, Vec<Located>) {
     let files = text.into_iter().flat_map(|text| manifests.first().map(|manifest| (manifest.file.clone(), text)));
     let mut lines = Lines { files: files.collect() };
-    let Findings { mistakes, unchecked } = lint::check(manifests, refused);
+    let Findings { mistakes, unchecked } = gauntlet_lint::check(manifests, refused);
     (lines.locate(mistakes), lines.locate(unchecked))
 }
 

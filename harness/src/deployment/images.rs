@@ -4,10 +4,10 @@ use gauntlet_cluster::images::names;
 use gauntlet_core::contract::workload::{Image, ImageSource};
 use gauntlet_core::manifests::image::short_name;
 use gauntlet_core::manifests::image::without_tag;
-use gauntlet_core::proposal::add_stand_ins;
 use gauntlet_core::supply::{Supplies, Supply};
 use gauntlet_core::{Error, suggest};
 use gauntlet_engine::system::System;
+use gauntlet_proposal::add_stand_ins;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

@@ -1,6 +1,6 @@
 //! Suggests `--namespace` when objects without a namespace refer to objects in one.
 
-use gauntlet_core::lint::Problem;
+use gauntlet_lint::Problem;
 use std::collections::BTreeMap;
 
 /// Suggests the `--namespace` that resolves the most problems; `None` if no problem is caused by a missing namespace.
@@ -25,7 +25,6 @@ pub fn namespace_advice(namespace: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::lint;
     use gauntlet_core::manifests::namespace::placed;
     use gauntlet_core::manifests::{Manifest, Manifests};
     use serde_json::{Value, json};
@@ -46,7 +45,7 @@ mod tests {
         };
         let advised = |namespace: Option<&str>| {
             let manifests = placed(all(), namespace);
-            let mistakes = lint::mistakes(&Manifests::of(&manifests));
+            let mistakes = gauntlet_lint::mistakes(&Manifests::of(&manifests));
             advice(mistakes.iter().map(|mistake| &mistake.problem))
         };
         let expected = "`--namespace shop` puts objects without a namespace there";

@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use gauntlet_core::history::History;
+use gauntlet_histories::history::History;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

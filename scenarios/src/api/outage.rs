@@ -9,11 +9,11 @@ use gauntlet_chaos::replace::PodId;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_histories::checkers::TimeWindow;
 use std::time::Duration;
 
 /// The API server was unavailable.

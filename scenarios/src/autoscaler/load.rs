@@ -35,7 +35,7 @@ check_kinds! {
 }
 
 findings! {
-    UseIsLimited { limited: gauntlet_core::lint::LimitedUse } = "use-is-limited" => limited.to_string();
+    UseIsLimited { limited: gauntlet_lint::LimitedUse } = "use-is-limited" => limited.to_string();
     SlowScaleUp { after_us: u64, pods: i32, most: i32 } = "slow-scale-up" => {
         let after = seconds(*after_us);
         format!(

@@ -4,16 +4,16 @@ use gauntlet_chaos::load::Scaled;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::conformance::identity;
+use gauntlet_conformance::identity;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::duration::micros;
 use gauntlet_core::expectation::Expectation;
 use gauntlet_core::finding::TimedOut;
-use gauntlet_core::lint::LimitedUse;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
-use gauntlet_core::{Check, CheckKind, Finding, Situation, Subject, expectation, findings, lint};
+use gauntlet_core::{Check, CheckKind, Finding, Situation, Subject, expectation, findings};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_lint::LimitedUse;
 use k8s_openapi::api::autoscaling::v2::{
     HorizontalPodAutoscaler, HorizontalPodAutoscalerCondition, HorizontalPodAutoscalerStatus,
 };
@@ -59,7 +59,7 @@ pub fn targets(objects: &[Value], snapshot: &Snapshot) -> Vec<Target> {
         let scaled = manifests.workloads.iter().find(|workload| workload.is_scaled_by(scaler))?;
         let workload = Workload::new(scaled.kind, scaled.namespace, scaled.name);
         let (_, replicas) = workload.counts(snapshot)?;
-        let unreachable = lint::unreachable(scaled, spec);
+        let unreachable = gauntlet_lint::unreachable(scaled, spec);
         let most = i32::try_from(spec["maxReplicas"].as_i64()?).ok()?;
         let labels = scaled.labels().into_iter().map(|(name, value)| (name.to_owned(), value.to_owned()));
         let scaled = Scaled {

@@ -8,10 +8,10 @@ use crate::drain::DRAIN_COMPLETES;
 use crate::workload::checks::SERVICE_ANSWERS;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::expectation::DRAINS;
-use gauntlet_core::lint::{self, Mistake};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::field::Field;
 use gauntlet_core::{Finding, findings};
+use gauntlet_lint::Mistake;
 use serde_json::Value;
 
 findings! {
@@ -74,7 +74,7 @@ pub(super) fn matching(broken: &Broken<'_>, accepts: impl Fn(&Mistake<'_>) -> bo
         let (object, field) = (format!("{} {}", manifest.kind(), manifest.name()), field_of(manifest, &problem.kind));
         Cause::new(MistakeIn { object, mistake: problem.kind }, field)
     };
-    lint::check(broken.failure.manifests, &[]).mistakes.into_iter().filter(accepts).map(cause).collect()
+    gauntlet_lint::check(broken.failure.manifests, &[]).mistakes.into_iter().filter(accepts).map(cause).collect()
 }
 
 /// The field that the mistake names, or that has one of its values. Without one, the whole object.

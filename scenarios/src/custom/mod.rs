@@ -13,17 +13,17 @@ use crate::workload::checks::{self, FEW_REQUESTS_FAIL, Served, UNAVAILABILITY};
 use crate::workload::clients::SERVICES;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::Failures;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::user_test::When;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::history::OperationGroup;
 use gauntlet_core::verdict::MissingCapability;
 use gauntlet_core::{Check, Error, Finding, Info, Situation, Subject, check_kinds, findings, names, suggest};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::history::OperationGroup;
 use section::{Action, Described, Fault, Limits};
 
 check_kinds! {

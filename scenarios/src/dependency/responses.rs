@@ -1,9 +1,9 @@
 //! What a client's requests show of a slow dependency: those that never end, and latency and errors beside the control's. Pure.
 
-use gauntlet_core::checkers::TimeWindow;
-use gauntlet_core::history::{Attempt, History, OperationGroup};
 use gauntlet_core::quantile::quantile;
 use gauntlet_core::words::milliseconds;
+use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::history::{Attempt, History, OperationGroup};
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -67,7 +67,7 @@ impl fmt::Display for Sample {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::history::{Operation, Outcome, Stamp};
+    use gauntlet_histories::history::{Operation, Outcome, Stamp};
 
     #[test]
     fn a_sample_is_like_the_control_unless_it_is_slower_fails_more_or_is_smaller() {

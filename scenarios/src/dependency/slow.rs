@@ -9,14 +9,14 @@ use crate::workload::clients::PATIENCE;
 use crate::workload::{Load, now_us};
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::traffic::Effect;
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::{HumanDuration, micros};
 use gauntlet_core::expectation::BOUNDS_REQUESTS;
-use gauntlet_core::history::OperationGroup;
 use gauntlet_core::words::seconds;
 use gauntlet_core::{Capability, Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::history::OperationGroup;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 

@@ -4,8 +4,8 @@ use super::store_settings;
 use crate::driver;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::lint::Answers;
-use gauntlet_core::{CheckResult, Error, Finding, Info, conformance, findings};
+use gauntlet_core::manifests::admission::Answers;
+use gauntlet_core::{CheckResult, Error, Finding, Info, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use serde_json::Value;
 
@@ -29,7 +29,7 @@ impl Scenario for Conformance {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         // Without any object, each entry that can be compared is missing.
-        let compared = conformance::check(self.info().name, deployment, &[], &Ok(vec![]));
+        let compared = gauntlet_conformance::check(self.info().name, deployment, &[], &Ok(vec![]));
         let settings = deployment.stores().flat_map(|store| driver::of(store).settings(deployment, store));
         if compared.is_empty() && settings.filter_map(|setting| setting.promise).next().is_none() {
             return Err(NothingToCompare.into());
@@ -45,7 +45,7 @@ impl Scenario for Conformance {
     }
 
     fn asks_api_server(&self, deployment: Deployment<'_>, objects: &[Value]) -> bool {
-        conformance::depends_on_defaults(deployment, objects)
+        gauntlet_conformance::depends_on_defaults(deployment, objects)
     }
 
     fn check_manifests(
@@ -55,7 +55,7 @@ impl Scenario for Conformance {
         answers: &Answers,
     ) -> Option<Vec<CheckResult>> {
         let name = self.info().name;
-        let compared = conformance::check(name, deployment, objects, answers);
+        let compared = gauntlet_conformance::check(name, deployment, objects, answers);
         Some([compared, store_settings::check(name, deployment, objects)].concat())
     }
 }

@@ -3,7 +3,7 @@
 
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL};
-use gauntlet_core::conformance::admitted_resources;
+use gauntlet_conformance::admitted_resources;
 use gauntlet_core::contract::policy::Resources;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject, check_kinds, findings};

@@ -5,10 +5,11 @@ use gauntlet_core::contract::prerequisites::Claim;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::{self, ACCEPTED, Expectation, REFERS};
 use gauntlet_core::finding::{AsExpected, by_name};
-use gauntlet_core::lint::{Answers, Findings, Mistake};
 use gauntlet_core::manifests::Manifest;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, check_kinds, findings, lint};
+use gauntlet_core::manifests::admission::Answers;
+use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, check_kinds, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_lint::{Findings, Mistake};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -52,10 +53,11 @@ impl Scenario for Manifests {
         objects: &[Value],
         answers: &Answers,
     ) -> Option<Vec<CheckResult>> {
-        let refusals = lint::refusals(answers);
+        let refusals = gauntlet_lint::refusals(answers);
         let mut manifests = Manifest::rendered(objects);
         manifests.extend(deployment.claims().map(claim));
-        let Findings { mistakes, unchecked } = lint::check(&manifests, refusals.as_deref().unwrap_or_default());
+        let Findings { mistakes, unchecked } =
+            gauntlet_lint::check(&manifests, refusals.as_deref().unwrap_or_default());
         let (warnings, mistakes): (Vec<_>, Vec<_>) = mistakes.into_iter().partition(|it| it.problem.is_warning);
         let results = |expected: Expectation| {
             let promise = deployment.contract.promise_of(expected.id);

@@ -22,7 +22,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::AsExpected;
-use gauntlet_core::lint::Answers;
+use gauntlet_core::manifests::admission::Answers;
 use gauntlet_core::manifests::endpoint::{self, Endpoint, Members};
 use gauntlet_core::manifests::pod_template::Place;
 use gauntlet_core::manifests::selector;
@@ -30,9 +30,7 @@ use gauntlet_core::manifests::undeclared::{NamedBy, UndeclaredPort, UndeclaredPo
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::startup::StartupCause;
 use gauntlet_core::words::lasting;
-use gauntlet_core::{
-    Check, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, conformance, expectation, findings, lint,
-};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, expectation, findings};
 use gauntlet_engine::invented::unless_invented;
 use gauntlet_engine::startup::{self, last_lines, not_started};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
@@ -109,7 +107,8 @@ impl Scenario for Ready {
 
     /// No cluster brings up more replicas than the manifests ask for.
     fn check_manifests(&self, deployment: Deployment<'_>, objects: &[Value], _: &Answers) -> Option<Vec<CheckResult>> {
-        Some(conformance::too_few_replicas(self.info().name, deployment, objects)).filter(|broken| !broken.is_empty())
+        Some(gauntlet_conformance::too_few_replicas(self.info().name, deployment, objects))
+            .filter(|broken| !broken.is_empty())
     }
 }
 
@@ -233,7 +232,7 @@ fn check_admission(ctx: &ScenarioContext) {
     // Objects that were left out may admit clients too.
     let manifests = Manifest::rendered(&[ctx.deployed_objects(), ctx.left_out()].concat());
     let check = ctx.check(MANIFESTS_CONSISTENT, expectation::ANSWERS.id).when(Situation::NoFault);
-    for (service, mistake) in lint::closed_services(&Manifests::of(&manifests)) {
+    for (service, mistake) in gauntlet_lint::closed_services(&Manifests::of(&manifests)) {
         ctx.record(check.clone().about(Subject::client(service.name())).broken(mistake));
     }
 }

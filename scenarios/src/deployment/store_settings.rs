@@ -7,7 +7,6 @@ use gauntlet_core::manifests::settings::Settings;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::property::{Compared, PropertyDifference};
-use gauntlet_core::proposal;
 use gauntlet_core::{Check, CheckResult, Situation, Subject};
 use serde_json::Value;
 
@@ -55,7 +54,7 @@ fn of_store(
 /// Whether the documented server defaults apply to settings that the manifests lack.
 fn is_known(workload: &Workload<'_>, configured: &Settings) -> bool {
     let mut images = workload.containers().filter_map(|container| container["image"].as_str());
-    configured.are_whole() && images.all(proposal::is_at_hand)
+    configured.are_whole() && images.all(gauntlet_proposal::is_at_hand)
 }
 
 #[cfg(test)]

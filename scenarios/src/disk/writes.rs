@@ -1,6 +1,6 @@
 //! Counts the writes that have failed, with an error or without an answer. Pure.
 
-use gauntlet_core::history::{Attempt, History, Operation};
+use gauntlet_histories::history::{Attempt, History, Operation};
 
 /// A write that fails later than this has met a timeout: those of the clients are longer. In microseconds.
 const ERROR_WITHIN_US: u64 = 1_400_000;
@@ -36,7 +36,7 @@ impl Failures {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::history::{Outcome, Stamp};
+    use gauntlet_histories::history::{Outcome, Stamp};
 
     #[test]
     fn a_failed_write_got_an_error_if_it_ended_before_any_timeout() {

@@ -2,7 +2,6 @@
 
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::expectation::DRAINS;
-use gauntlet_core::lint;
 use gauntlet_core::manifests::selector::matches;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use k8s_openapi::api::core::v1::Pod;
@@ -26,7 +25,7 @@ pub fn blocking(snapshot: &Snapshot, pods: &[Arc<Pod>]) -> Option<String> {
 
 /// The names of the budgets with which the manifests forbid drains.
 pub fn forbidding(manifests: &[Manifest]) -> Vec<&str> {
-    let mistakes = lint::mistakes(&Manifests::of(manifests)).into_iter();
+    let mistakes = gauntlet_lint::mistakes(&Manifests::of(manifests)).into_iter();
     mistakes.filter(|mistake| mistake.breaks == DRAINS).map(|mistake| mistake.manifest.name()).collect()
 }
 

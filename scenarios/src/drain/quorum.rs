@@ -9,7 +9,6 @@ use crate::workload::{Client, Load, now_us, start_load};
 use futures::future::join_all;
 use gauntlet_chaos::cordon::Cordon;
 use gauntlet_cluster::nodes;
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::disruption;
 use gauntlet_core::checks::input::Cuts;
@@ -23,6 +22,7 @@ use gauntlet_core::{
     Capability, CheckKind, Control, Error, Finding, Info, Situation, Subject, check_kinds, findings, names,
 };
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_histories::checkers::TimeWindow;
 
 check_kinds! {
     QUORUM_KEPT = "quorum-kept", "every eviction leaves a quorum of {subject} ready";

@@ -3,9 +3,9 @@
 
 use super::table::{Annotations, Route};
 use gauntlet_cluster::access::error_message;
-use gauntlet_core::lint::DENIED;
 use gauntlet_core::{Finding, findings};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_lint::DENIED;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use std::collections::BTreeSet;

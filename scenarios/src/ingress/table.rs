@@ -1,10 +1,10 @@
 //! The routes of Ingresses: which host and path lead to which port of which Service. Pure.
 
-use gauntlet_core::conformance::identity;
+use gauntlet_conformance::identity;
 use gauntlet_core::contract::policy::Ingress;
+use gauntlet_core::dns;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::{Finding, Subject, findings};
-use gauntlet_core::{dns, lint};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -88,8 +88,8 @@ fn of_ingress(manifests: &Manifests<'_>, ingress: &Manifest) -> Vec<Route> {
     let annotations: Annotations = annotations
         .filter_map(|(name, value)| Some((name.strip_prefix(ANNOTATIONS)?.to_owned(), value.as_str()?.to_owned())))
         .collect();
-    let (credentials, spec) = (lint::credentials(ingress), &ingress.object["spec"]);
-    let leads_to = |path: &Value, service: &Value| match (&credentials, lint::refused_path(ingress, path)) {
+    let (credentials, spec) = (gauntlet_lint::credentials(ingress), &ingress.object["spec"]);
+    let leads_to = |path: &Value, service: &Value| match (&credentials, gauntlet_lint::refused_path(ingress, path)) {
         (Err(why), _) => Err(why.clone()),
         (_, Some(why)) => Err(why),
         _ => address(manifests, ingress.namespace(), service).ok_or(Finding::from(MissingBackend)),

@@ -24,7 +24,7 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::selector::Labels;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
-use gauntlet_core::{Check, CheckResult, Error, Finding, Info, check_kinds, conformance, findings};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Info, check_kinds, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::Api;
@@ -75,7 +75,7 @@ impl MonitoringScrape {
         let deployment = ctx.deployment();
         let monitoring = deployment.monitoring().ok_or_else(|| Error::harness("no monitoring"))?;
         let all = Manifest::rendered(ctx.deployed_objects());
-        let monitoring = &conformance::identity::monitoring(&Manifests::of(&all), monitoring);
+        let monitoring = &gauntlet_conformance::identity::monitoring(&Manifests::of(&all), monitoring);
         let rules = rules(ctx.deployed_objects());
         let settings = settings(ctx, monitoring, &rules).await?;
         let identity = identity(deployment, monitoring);

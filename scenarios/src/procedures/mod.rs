@@ -16,13 +16,13 @@ use crate::workload::now_us;
 use crate::workload::{Load, Writers, checks, start_asking};
 use follow::Commands;
 use gauntlet_cluster::host::programs::Tool;
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Capability, Error, Finding, Info, Situation, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_histories::checkers::TimeWindow;
 use std::sync::OnceLock;
 use std::time::Duration;
 

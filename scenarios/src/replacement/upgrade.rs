@@ -10,7 +10,6 @@ use gauntlet_cluster::apply::{self, Refusal, name_of};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::{Workload, workloads};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::checks::kinds::{MANIFESTS_ACCEPTED, STEADY_STATE};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
@@ -21,6 +20,7 @@ use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, check_kin
 use gauntlet_engine::release::Release;
 use gauntlet_engine::startup::NotAccepted;
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_histories::checkers::TimeWindow;
 use kube::ResourceExt;
 use serde_json::Value;
 use std::collections::BTreeMap;

@@ -6,10 +6,10 @@ use crate::driver::checks::PRIMARY_REJOINS;
 use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
 use crate::workload::{Histories, Load, now_us};
 use gauntlet_chaos::outage::NodeOutage;
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::{Check, Error, Metric, Situation, findings, names};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_histories::checkers::TimeWindow;
 use kube::ResourceExt;
 use std::time::{Duration, Instant};
 

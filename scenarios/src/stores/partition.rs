@@ -10,7 +10,6 @@ use crate::workload::{Load, checks, now_us};
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_chaos::traffic::CutTraffic;
 use gauntlet_cluster::traffic::Party;
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::{Allowance, Model, Writes};
 use gauntlet_core::contract::Deployment;
@@ -20,6 +19,7 @@ use gauntlet_core::expectation::HAS_ONE_PRIMARY;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, Error, Finding, Info, Situation, Subject, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use gauntlet_histories::checkers::TimeWindow;
 use kube::ResourceExt;
 use std::time::Duration;
 

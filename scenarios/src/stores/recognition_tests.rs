@@ -6,7 +6,7 @@ use gauntlet_core::Contract;
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::Manifest;
-use gauntlet_core::proposal::{Source, default_contract, propose};
+use gauntlet_proposal::{Source, default_contract, propose};
 
 const SOURCE: Source<'static> = Source {
     name: "shop",

@@ -4,8 +4,6 @@
 use crate::workload::{Fleet, Load, checks, start_load};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::ready::{is_ready, pods_of};
-use gauntlet_core::checkers::TimeWindow;
-use gauntlet_core::checkers::job_runs::InterruptedJobs;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
@@ -13,6 +11,8 @@ use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Control, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::checkers::job_runs::InterruptedJobs;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 
@@ -25,7 +25,7 @@ check_kinds! {
 }
 
 findings! {
-    JobsInterrupted { jobs: gauntlet_core::checkers::job_runs::InterruptedJobs } = "jobs-interrupted"
+    JobsInterrupted { jobs: gauntlet_histories::checkers::job_runs::InterruptedJobs } = "jobs-interrupted"
         => interrupted_jobs(jobs)
         => "{finding}";
     RunsNotReported = "runs-not-reported"
@@ -141,7 +141,7 @@ fn kill(workload: &Workload, pod: &Pod) -> Option<HoldContainer> {
     Some(HoldContainer::new(workload.namespace.as_str(), pod.name_any(), container))
 }
 
-fn interrupted_jobs(interrupted: &gauntlet_core::checkers::job_runs::InterruptedJobs) -> String {
+fn interrupted_jobs(interrupted: &gauntlet_histories::checkers::job_runs::InterruptedJobs) -> String {
     let groups = [
         (interrupted.repeated, "ran again"),
         (interrupted.failed, "failed without another run"),

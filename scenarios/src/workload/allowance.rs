@@ -5,9 +5,9 @@ use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::proposal::services_of_stores;
 use gauntlet_core::{Situation, expectation};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_proposal::services_of_stores;
 
 /// What answers the requests to an endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

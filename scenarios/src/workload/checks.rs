@@ -7,8 +7,6 @@ use super::{allowance, now_us};
 use crate::driver::client::CONSUMER;
 use crate::driver::{self, NO_LOSS};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checkers::jobs::JobsNotDone;
-use gauntlet_core::checkers::{Shortfall, TimeWindow, availability, jobs::not_done, jobs::refusal, latency};
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::findings::{FailedRequests, WithoutPods};
 use gauntlet_core::checks::input::{
@@ -21,8 +19,6 @@ use gauntlet_core::contract::objective::{Percent, RequestLimits};
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::micros;
 use gauntlet_core::finding::{AsExpected, RequestFailed};
-use gauntlet_core::history::{Attempt, History, Operation, OperationGroup, Reply};
-use gauntlet_core::lint::NoIngressAllowed;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::quantile::quantile;
@@ -30,8 +26,13 @@ use gauntlet_core::words::milliseconds;
 use gauntlet_core::{
     Check, CheckKind, CheckResult, Control, Finding, Metric, Proof, Situation, Subject, Unit, expectation, names,
 };
-use gauntlet_core::{check_kinds, findings, lint};
+use gauntlet_core::{check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_histories::checkers::jobs::JobsNotDone;
+use gauntlet_histories::checkers::jobs::{not_done, refusal};
+use gauntlet_histories::checkers::{Shortfall, TimeWindow, availability, latency};
+use gauntlet_histories::history::{Attempt, History, Operation, OperationGroup, Reply};
+use gauntlet_lint::NoIngressAllowed;
 use std::time::Duration;
 
 pub use gauntlet_core::checks::input::Allowance;
@@ -394,7 +395,7 @@ pub fn services_answer(ctx: &ScenarioContext, histories: &Histories) -> Vec<Endp
     let snapshot = ctx.view().snapshot();
     let stayed = ctx.endpoints.iter().filter(|endpoint| !is_gone(endpoint, &snapshot));
     let manifests = Manifest::rendered(ctx.deployed_objects());
-    let closed = lint::closed_ports(&Manifests::of(&manifests));
+    let closed = gauntlet_lint::closed_ports(&Manifests::of(&manifests));
     let closed_port = |endpoint: &Endpoint| {
         let is_its =
             |service: &Manifest| (service.namespace(), service.name()) == (&endpoint.namespace, &endpoint.service);

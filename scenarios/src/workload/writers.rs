@@ -4,11 +4,11 @@
 use super::checks::{self, Allowance};
 use super::{Client, Fleet, Histories, Load, start_load, start_load_beside};
 use crate::driver::{self, NO_LOSS};
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::micros;
 use gauntlet_core::{Control, Error, expectation};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_histories::checkers::TimeWindow;
 use std::sync::OnceLock;
 use std::time::Duration;
 

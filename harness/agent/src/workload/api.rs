@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use gauntlet_core::contract::request::{Part, Request, Response, Values, fill, placeholders};
-use gauntlet_core::history::Outcome;
 use gauntlet_core::words::shortened;
+use gauntlet_histories::history::Outcome;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, COOKIE, HeaderMap, HeaderName};
 use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder, Method, RequestBuilder, Url};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use futures::future::try_join_all;
-use gauntlet_core::history::Observation;
+use gauntlet_histories::history::Observation;
 use tokio::net::lookup_host;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -41,7 +41,7 @@ async fn look_up(name: &str, recorder: &Recorder) -> Result<()> {
 mod tests {
     use super::super::recorder::Completion;
     use super::*;
-    use gauntlet_core::history::{Operation, OperationGroup};
+    use gauntlet_histories::history::{Operation, OperationGroup};
 
     #[tokio::test]
     async fn names_are_looked_up_while_operations_fail() {

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use futures::{StreamExt, stream};
-use gauntlet_core::history::{Dump, JobRun, Observation, Operation, OperationGroup, Outcome, Reply};
+use gauntlet_histories::history::{Dump, JobRun, Observation, Operation, OperationGroup, Outcome, Reply};
 use serde::Deserialize;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;

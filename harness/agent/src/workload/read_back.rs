@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use gauntlet_core::history::{Dump, Observation, Operation};
+use gauntlet_histories::history::{Dump, Observation, Operation};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::recorder::Recorder;

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result};
-use gauntlet_core::history::{Entry, History, Observation, Operation, OperationGroup, Outcome, Reply, Stamp};
+use gauntlet_histories::history::{Entry, History, Observation, Operation, OperationGroup, Outcome, Reply, Stamp};
 use serde_json::{Value, json};
 
 /// Number of lines buffered for a slow stdout reader. Further lines are dropped from the copy.

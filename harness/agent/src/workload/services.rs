@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Chain, Result};
 use futures::TryFutureExt;
-use gauntlet_core::history::{Operation, OperationGroup, Reply};
+use gauntlet_histories::history::{Operation, OperationGroup, Reply};
 use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder, StatusCode};
 use tokio::net::TcpStream;
@@ -356,8 +356,8 @@ mod tests {
     use axum::Router;
     use axum::http::StatusCode;
     use axum::routing::get;
-    use gauntlet_core::history::Outcome;
     use gauntlet_core::manifests::certificate::ServerCertificate;
+    use gauntlet_histories::history::Outcome;
 
     fn grpc_at(listener: &tokio::net::TcpListener) -> ServiceConfig {
         ServiceConfig { url: format!("grpc://{}", listener.local_addr().unwrap()), ..Default::default() }
@@ -379,7 +379,7 @@ mod tests {
             }
         }
         let attempts = recorder.history().unwrap().attempts;
-        let seen = |attempt: gauntlet_core::history::Attempt| {
+        let seen = |attempt: gauntlet_histories::history::Attempt| {
             (attempt.group.map(String::from).unwrap_or_default(), attempt.outcome, attempt.error)
         };
         attempts.into_iter().map(seen).collect()

@@ -2,10 +2,10 @@
 //! 1970.
 
 use crate::check::{Check, CheckResult, Metric, Situation, Unit};
-use crate::checkers::{Counted, Shortfall};
 use crate::finding::{AsExpected, Finding, TimedOut};
 use crate::words::{is, list, plural, seconds, was};
 use crate::{check_kinds, findings, names};
+use gauntlet_histories::checkers::{Counted, Shortfall};
 use serde::{Deserialize, Serialize};
 
 check_kinds! {

@@ -1,9 +1,9 @@
 //! What checks of clients' histories find. The engine reads some of the values, to tell whether overload may be the cause.
 
-use crate::checkers::{Anomalies, sentences};
 use crate::findings;
-use crate::history::OperationGroup;
 use crate::words::{self, count, list, milliseconds, number, seconds, seconds_beside, was};
+use gauntlet_histories::checkers::{Anomalies, sentences};
+use gauntlet_histories::history::OperationGroup;
 use serde::{Deserialize, Serialize};
 
 findings! {

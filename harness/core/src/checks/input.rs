@@ -2,13 +2,13 @@
 
 use super::disruption::{Drain, Evictions, Quorum, SteadyState};
 use crate::check::{Check, CheckResult, Situation};
-use crate::checkers::TimeWindow;
-use crate::checkers::dns::PodAddress;
 use crate::dataset::comparison::{DatasetCompared, DatasetComparison};
 use crate::dataset::{Compared, Snapshot};
 use crate::finding::Finding;
-use crate::history::OperationGroup;
 use crate::matrix::probes::MatrixProbes;
+use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::checkers::dns::PodAddress;
+use gauntlet_histories::history::OperationGroup;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;

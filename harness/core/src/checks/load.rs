@@ -9,22 +9,22 @@ use super::input::{
     Revisions, Transactions, Unavailability, Writes,
 };
 use crate::check::{CheckResult, Metric, Moment, Outcome, Situation, Unit};
-use crate::checkers::AnomalyKind;
-use crate::checkers::availability::Gap;
-use crate::checkers::sentences::Insufficient;
-use crate::checkers::{Anomalies, Anomaly, Conclusion, Counted, Shortfall};
-use crate::checkers::{
-    availability, job_runs, jobs, latency, nats, nats_consumer, records, registers, revisions, transfers, writes,
-};
-use crate::checkers::{dns, sentences};
 use crate::finding::Finding;
-use crate::history::Reply;
-use crate::history::{Attempt, History, Operation, OperationGroup, Outcome as OperationOutcome};
 use crate::quantile::quantile;
 use crate::timeline::{Loss, around};
 use crate::verdict::Control;
 use crate::words::{plural, seconds};
 use crate::{check_kinds, names};
+use gauntlet_histories::checkers::AnomalyKind;
+use gauntlet_histories::checkers::availability::Gap;
+use gauntlet_histories::checkers::sentences::Insufficient;
+use gauntlet_histories::checkers::{Anomalies, Anomaly, Conclusion, Counted, Shortfall};
+use gauntlet_histories::checkers::{
+    availability, job_runs, jobs, latency, nats, nats_consumer, records, registers, revisions, transfers, writes,
+};
+use gauntlet_histories::checkers::{dns, sentences};
+use gauntlet_histories::history::Reply;
+use gauntlet_histories::history::{Attempt, History, Operation, OperationGroup, Outcome as OperationOutcome};
 
 check_kinds! {
     pub ACKNOWLEDGED_WRITES = "acknowledged-writes", "acknowledged writes to {subject} are not lost";

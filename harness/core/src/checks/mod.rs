@@ -16,8 +16,8 @@ pub use input::{CheckInput, SavedInput};
 pub use load::REFUSALS_NEEDED;
 
 use crate::check::CheckResult;
-use crate::history::History;
 use crate::verdict::Control;
+use gauntlet_histories::history::History;
 
 /// The results of checking one input.
 #[derive(Debug, Clone, Default, PartialEq)]

@@ -3,9 +3,9 @@
 use super::Checked;
 use super::findings::HistoryChecked;
 use crate::check::{CheckResult, Outcome, pairs};
-use crate::checkers::sentences::Insufficient;
 use crate::finding::{Excused, Finding};
 use crate::verdict::{Control, FaultRecord, Observations, Verdict};
+use gauntlet_histories::checkers::sentences::Insufficient;
 
 /// The recorded and the new result of one check.
 #[derive(Debug, Clone, PartialEq)]
@@ -128,9 +128,9 @@ mod tests {
     use super::*;
     use crate::Proof;
     use crate::check::Check;
-    use crate::checkers::{Anomalies, Shortfall};
     use crate::finding::AsExpected;
     use crate::verdict::{FaultId, Reason};
+    use gauntlet_histories::checkers::{Anomalies, Shortfall};
 
     fn result(name: &'static str, outcome: Outcome) -> CheckResult {
         Check::new("s", name, "p").with_outcome(outcome, AsExpected)

@@ -6,19 +6,23 @@ use super::disruption::{
 use super::input::*;
 use super::*;
 use crate::check::{Check, Outcome, Situation, Subject};
-use crate::checkers::TimeWindow;
-use crate::checkers::dns::PodAddress;
-use crate::checkers::testing::{attempt, history, job, message, publish, set, set_wait, stream, submit, value};
 use crate::checks::findings::{FailedRequests, HistoryChecked, Losses, PublishOutcomes, StaleAddress, Unavailable};
 use crate::contract::network::{Expected, Protocol};
 use crate::dataset::Compared;
 use crate::dataset::keys::{Key, KeysDump};
 use crate::dataset::streams::{Consumer as KeptConsumer, Message, Stream, StreamsDump};
 use crate::finding::Finding;
-use crate::history::{Attempt, Dump, Observation, Operation, OperationGroup, Outcome as OperationOutcome, Reply};
 use crate::matrix::Seen;
 use crate::matrix::judge::{ControlProbes, Enforcement, Probed};
 use crate::matrix::probes::{MatrixProbes, ProbedCell};
+use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::checkers::dns::PodAddress;
+use gauntlet_histories::checkers::testing::{
+    attempt, history, job, message, publish, set, set_wait, stream, submit, value,
+};
+use gauntlet_histories::history::{
+    Attempt, Dump, Observation, Operation, OperationGroup, Outcome as OperationOutcome, Reply,
+};
 use std::collections::BTreeMap;
 
 fn check(name: &'static str) -> Check {

@@ -78,8 +78,7 @@ fn or_else(text: &mut String, default: &str) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::check::Outcome;
-    use crate::{conformance, yaml};
+    use crate::yaml;
 
     const SMALLEST: &str =
         "name: shop\noverlays: {production: {path: web.yaml}}\npromises: [{id: two, says: Two run}]\n";
@@ -153,17 +152,6 @@ mod tests {
             let mut contract = parsed("").unwrap();
             contract.add_namespaces_of(&yaml::parse_all("web.yaml", &object).unwrap());
             assert_eq!(namespaces(&contract), expected, "{object}");
-        }
-    }
-
-    #[test]
-    fn a_workload_in_the_default_namespace_is_compared_with_a_manifest_that_names_none() {
-        let contract = parsed(&web("namespace: default, replicas: 2, promise: two")).unwrap();
-        for (replicas, expected) in [(2, Outcome::Held), (1, Outcome::Broken)] {
-            let objects = yaml::parse_all("web.yaml", &deployment("name: web", replicas)).unwrap();
-            let results =
-                conformance::check("deployment.conformance", contract.deployment(None).unwrap(), &objects, &Ok(vec![]));
-            assert_eq!(results.iter().map(|result| result.outcome).collect::<Vec<Outcome>>(), [expected]);
         }
     }
 }

@@ -2,7 +2,6 @@
 
 use super::objective::Percent;
 use super::series::Series;
-use crate::duration::HumanDuration;
 use crate::yaml::Located;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Serialize, Serializer};
@@ -49,7 +48,6 @@ macro_rules! written_as {
     };
 }
 
-written_as!(HumanDuration, "duration", "^([0-9]+(ms|s|m|h))+$");
 written_as!(Percent, "percentage", r"^(100(\.0*)?|[0-9]{1,2}(\.[0-9]*)?|\.[0-9]+) *%$");
 written_as!(
     Series,
@@ -60,6 +58,7 @@ written_as!(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::duration::HumanDuration;
     use crate::yaml;
     use serde_json::json;
 

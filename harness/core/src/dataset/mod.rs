@@ -14,8 +14,8 @@ pub mod revisions;
 pub mod streams;
 pub mod tables;
 
-use crate::item::Item;
 use comparison::{DatasetComparison, DatasetItems};
+use gauntlet_histories::item::Item;
 use keys::KeysDump;
 use revisions::RevisionsDump;
 use serde::{Deserialize, Serialize};

@@ -1,7 +1,7 @@
 //! Messages and consumers of streams.
 
 use super::{Change, Difference, Property};
-use crate::item::Item;
+use gauntlet_histories::item::Item;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -4,6 +4,7 @@
 //! Other modules and crates take Kubernetes objects apart with [`workload`], [`pod_template`], [`image`], [`quantity`] and
 //! [`selector`], and have no parsers of their own.
 
+pub mod admission;
 pub mod apart;
 pub mod autoscaler;
 pub mod budget;
@@ -13,7 +14,9 @@ pub mod custom;
 pub mod endpoint;
 pub mod entrance;
 pub mod field;
+pub mod hook;
 pub mod image;
+pub mod known_images;
 pub mod lines;
 pub mod namespace;
 pub mod placement;
@@ -23,7 +26,9 @@ pub mod rights;
 pub mod rollout;
 pub mod room;
 pub mod selector;
+pub mod served_ports;
 pub mod settings;
+pub mod shell;
 pub mod stores;
 pub mod undeclared;
 pub mod workload;

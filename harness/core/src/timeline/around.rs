@@ -1,7 +1,7 @@
 //! The operations around a point in time, formatted for reports.
 
 use super::loss::acknowledged_us;
-use crate::history::{Attempt, History, Operation, OperationGroup, Outcome, Reply};
+use gauntlet_histories::history::{Attempt, History, Operation, OperationGroup, Outcome, Reply};
 use serde::{Deserialize, Serialize};
 
 /// Operations in order of their invocation.
@@ -142,7 +142,7 @@ fn describe_reply(reply: &Reply) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::Stamp;
+    use gauntlet_histories::history::Stamp;
 
     fn history(outcomes: &[Outcome]) -> History {
         let attempt = |(n, outcome): (usize, &Outcome)| {

@@ -1,6 +1,6 @@
 //! When the lost writes of a history were acknowledged, and which others survive around them.
 
-use crate::history::{Attempt, History, Operation};
+use gauntlet_histories::history::{Attempt, History, Operation};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
 //! Per-second throughput, errors and latency from a history.
 
-use crate::history::{Attempt, History, OperationGroup, Outcome};
 use crate::quantile::quantile;
+use gauntlet_histories::history::{Attempt, History, OperationGroup, Outcome};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -97,7 +97,7 @@ fn quantile_ms(sorted_us: &[u64], percent: usize) -> Option<f64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::{Operation, Stamp};
+    use gauntlet_histories::history::{Operation, Stamp};
 
     fn shard(name: &str) -> OperationGroup {
         OperationGroup::Shard(name.into())

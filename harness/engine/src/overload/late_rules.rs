@@ -2,11 +2,11 @@
 
 use super::EVERY;
 use gauntlet_cluster::Cluster;
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::checks::findings::{FailedRequests, Unavailable};
-use gauntlet_core::history::OperationGroup;
 use gauntlet_core::words::seconds;
 use gauntlet_core::{CheckResult, findings};
+use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::history::OperationGroup;
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;

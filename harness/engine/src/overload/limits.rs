@@ -2,12 +2,12 @@
 //! Pure.
 
 use super::pressure::{Pressure, Readings};
-use gauntlet_core::checkers::jobs::JobsNotDone;
 use gauntlet_core::checks::findings::{Allowed, FailedRequests, Losses, Unavailable, WithoutPods};
 use gauntlet_core::checks::kinds::SLOTS_SERVED;
 use gauntlet_core::finding::TimedOut;
 use gauntlet_core::startup::{NotStarted, StartupCause};
 use gauntlet_core::{CheckResult, findings};
+use gauntlet_histories::checkers::jobs::JobsNotDone;
 
 findings! {
     pub Overloaded { runnable: u32, processors: u32 } = "overloaded"

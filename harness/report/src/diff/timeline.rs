@@ -5,8 +5,8 @@ use super::names::lasting_name;
 use crate::timeline::{FaultWindow, ScenarioTimeline, moments, offset};
 use gauntlet_core::CheckResult;
 use gauntlet_core::check::pairs as pair_results;
-use gauntlet_core::history::OperationGroup;
 use gauntlet_core::timeline::{Action, PodState};
+use gauntlet_histories::history::OperationGroup;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 

@@ -13,11 +13,11 @@ use chrono::DateTime;
 use gauntlet_core::check::Moment;
 use gauntlet_core::checks::findings::HistoryChecked;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::history::OperationGroup;
 use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::verdict::{Claim, FaultRecord};
 use gauntlet_core::words::sentence;
 use gauntlet_core::{CheckResult, Metric, Observations, Outcome, Verdict};
+use gauntlet_histories::history::OperationGroup;
 use std::time::Duration;
 
 /// With more scenarios than this, only those that need attention show their details at first.
@@ -282,10 +282,10 @@ fn moment(timeline: &ScenarioTimeline, result: &CheckResult, moment: &Moment) ->
             what: operation.what.clone(),
             word: match operation.outcome {
                 _ if operation.is_lost => "lost",
-                gauntlet_core::history::Outcome::Ok => "ok",
-                gauntlet_core::history::Outcome::Refused => "refused",
-                gauntlet_core::history::Outcome::Failed => "failed",
-                gauntlet_core::history::Outcome::Unknown => "unknown",
+                gauntlet_histories::history::Outcome::Ok => "ok",
+                gauntlet_histories::history::Outcome::Refused => "refused",
+                gauntlet_histories::history::Outcome::Failed => "failed",
+                gauntlet_histories::history::Outcome::Unknown => "unknown",
             },
             reply: operation.reply.clone().unwrap_or_default(),
             after,

@@ -3,9 +3,9 @@
 use crate::text;
 use crate::timeline::{At, FaultWindow, ScenarioTimeline, moments};
 use gauntlet_core::checks::findings::HistoryChecked;
-use gauntlet_core::history::OperationGroup;
 use gauntlet_core::timeline::{PodState, Series};
 use gauntlet_core::{CheckResult, Subject, check};
+use gauntlet_histories::history::OperationGroup;
 use serde::Serialize;
 use std::collections::BTreeMap;
 

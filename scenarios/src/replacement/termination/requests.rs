@@ -1,8 +1,8 @@
 //! Judges the requests that were sent directly to a pod around the beginning of its termination. Pure.
 
 use gauntlet_core::checks::load::PRE_STOP_PAUSE;
-use gauntlet_core::history::{Attempt, Outcome};
 use gauntlet_core::{Check, CheckResult, Finding, check_kinds, findings};
+use gauntlet_histories::history::{Attempt, Outcome};
 
 check_kinds! {
     pub SERVES_WHILE_TERMINATING = "serves-while-terminating",
@@ -56,7 +56,7 @@ pub fn judge(check: &Check, pod: &str, attempts: &[&Attempt], begun_us: u64) -> 
 mod tests {
     use super::*;
     use gauntlet_core::Outcome::{Broken, Held, NotJudged};
-    use gauntlet_core::history::{Operation, Stamp};
+    use gauntlet_histories::history::{Operation, Stamp};
 
     fn attempt((from_ms, to_ms, outcome): (u64, u64, Outcome)) -> Attempt {
         let at = |ms: u64| Stamp { wall_us: ms * 1000, mono_us: ms * 1000 };

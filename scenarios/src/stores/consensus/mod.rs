@@ -11,11 +11,11 @@ use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Sta
 use crate::workload::{Histories, Load, now_us};
 use gauntlet_chaos::traffic::CutTraffic;
 use gauntlet_cluster::traffic::Party;
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::checks::REFUSALS_NEEDED;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Check, CheckKind, Error, Situation};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_histories::checkers::TimeWindow;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::time::Duration;

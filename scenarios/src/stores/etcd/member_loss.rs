@@ -16,10 +16,10 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::finding::AsExpected;
-use gauntlet_core::history::OperationGroup;
 use gauntlet_core::words::plural;
 use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Metric, Situation, Subject, expectation, findings, names};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use gauntlet_histories::history::OperationGroup;
 use std::time::{Duration, Instant};
 
 findings! {

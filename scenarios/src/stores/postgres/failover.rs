@@ -15,7 +15,6 @@ use crate::workload::checks::{self, Allowance, SERVED_AFTER_FAULT, Served};
 use crate::workload::{Histories, Load};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::outage::NodeOutage;
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::finding::AsExpected;
@@ -24,6 +23,7 @@ use gauntlet_core::{
     Capability, Check, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings, names,
 };
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use gauntlet_histories::checkers::TimeWindow;
 use std::time::Duration;
 
 check_kinds! {

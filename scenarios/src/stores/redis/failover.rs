@@ -12,15 +12,15 @@ use crate::stores::failover::{AT_WORK, Failover, Loss, Roles};
 use crate::workload::checks::{self, Allowance, Served};
 use crate::workload::{Histories, Load};
 use gauntlet_chaos::hold::HoldContainer;
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::checks::kinds::SLOTS_SERVED;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Failover as Objective;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::history::OperationGroup;
 use gauntlet_core::{Check, Error, Finding, Info, Subject, check_kinds, findings, names};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::history::OperationGroup;
 use std::time::Duration;
 
 check_kinds! {

@@ -8,12 +8,12 @@ use crate::experiment::{self, Stage};
 use crate::stores::failover::{AT_WORK, Failover, Loss, Roles};
 use crate::workload::checks::{self, SERVED_AFTER_FAULT, Served};
 use crate::workload::{Histories, Load};
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::objective::Failover as Objective;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::{Check, Error, Situation, Subject, names};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_histories::checkers::TimeWindow;
 use std::time::Duration;
 
 /// Longer than the initial sync of a small dataset, and than Sentinel needs to turn a second primary into a replica.

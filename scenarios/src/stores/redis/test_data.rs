@@ -10,8 +10,8 @@ use async_trait::async_trait;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::Snapshot;
 use gauntlet_core::dataset::keys::OWN;
-use gauntlet_core::history::SLOTS;
 use gauntlet_core::{Error, Finding, Seed, Situation};
+use gauntlet_histories::history::SLOTS;
 use serde_json::Value;
 
 /// A whole shard of a store was down.

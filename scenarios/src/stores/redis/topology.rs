@@ -1,6 +1,6 @@
 //! One node's view of its cluster (`CLUSTER NODES`), and what several views agree on.
 
-use gauntlet_core::history::SLOTS;
+use gauntlet_histories::history::SLOTS;
 use std::collections::BTreeMap;
 
 /// A node as another node sees it.

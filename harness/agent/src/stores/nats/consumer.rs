@@ -14,8 +14,8 @@ use async_nats::jetstream::Message;
 use async_nats::jetstream::consumer::{self, AckPolicy, PullConsumer, pull};
 use futures::StreamExt;
 use futures::future::join_all;
-use gauntlet_core::checkers::nats_consumer::STALE_ANSWERS;
-use gauntlet_core::history::{Observation, Operation, OperationGroup, Reply};
+use gauntlet_histories::checkers::nats_consumer::STALE_ANSWERS;
+use gauntlet_histories::history::{Observation, Operation, OperationGroup, Reply};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 

@@ -19,7 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use gauntlet_core::history::{Operation, OperationGroup, Reply};
+use gauntlet_histories::history::{Operation, OperationGroup, Reply};
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 use tokio_postgres::error::SqlState;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use futures::future::join_all;
-use gauntlet_core::history::slot_of;
+use gauntlet_histories::history::slot_of;
 use redis::Value;
 use serde::Serialize;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use gauntlet_core::history::{SLOTS, slot_of};
+use gauntlet_histories::history::{SLOTS, slot_of};
 use redis::{Cmd, Pipeline, Value};
 
 use super::router::Router;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, ensure};
 use gauntlet_core::dataset::keys::{Key, KeysDump};
-use gauntlet_core::history::SLOTS;
+use gauntlet_histories::history::SLOTS;
 use redis::aio::MultiplexedConnection;
 use redis::{Cmd, FromRedisValue, Value};
 

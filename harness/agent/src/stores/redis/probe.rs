@@ -6,7 +6,7 @@ use super::router::Router;
 use crate::output;
 use crate::settings::env;
 use anyhow::{Context, Result, ensure};
-use gauntlet_core::history::SLOTS;
+use gauntlet_histories::history::SLOTS;
 use serde_json::json;
 use std::time::Duration;
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use gauntlet_core::history::{Dump, Observation, Operation, slot_of};
+use gauntlet_histories::history::{Dump, Observation, Operation, slot_of};
 use redis::aio::ConnectionLike;
 use redis::{FromRedisValue, Value};
 use tokio::time::Instant;

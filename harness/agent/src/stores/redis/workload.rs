@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use gauntlet_core::history::{Operation, OperationGroup, Outcome, Reply, SLOTS, slot_of};
+use gauntlet_histories::history::{Operation, OperationGroup, Outcome, Reply, SLOTS, slot_of};
 use redis::aio::{ConnectionLike, MultiplexedConnection};
 use redis::{ErrorKind, Pipeline, RedisError, RedisResult, ServerErrorKind, Value};
 use tokio_util::sync::CancellationToken;

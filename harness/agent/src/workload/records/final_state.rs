@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use futures::{StreamExt, TryStreamExt, stream};
 use gauntlet_core::contract::request::{Request, Values};
-use gauntlet_core::history::{Attempt, Dump, Observation, Operation, Outcome, Reply};
+use gauntlet_histories::history::{Attempt, Dump, Observation, Operation, Outcome, Reply};
 use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
-use gauntlet_core::history::{Operation, OperationGroup, Reply};
+use gauntlet_histories::history::{Operation, OperationGroup, Reply};
 use tokio::task::JoinSet;
 use tokio::time::MissedTickBehavior;
 use tokio_util::sync::CancellationToken;

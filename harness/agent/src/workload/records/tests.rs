@@ -8,7 +8,7 @@ use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use gauntlet_core::checkers::records::{self, Report};
+use gauntlet_histories::checkers::records::{self, Report};
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
@@ -99,7 +99,10 @@ fn counts(report: &Report) -> [usize; 3] {
 #[tokio::test]
 async fn a_correct_api_is_clean_also_if_its_session_ends() {
     let report = run(json!({}), |notes| notes.logins += 1).await.unwrap();
-    assert_eq!((report.conclude(), report.insufficient_list), (gauntlet_core::checkers::Conclusion::Clean, vec![]));
+    assert_eq!(
+        (report.conclude(), report.insufficient_list),
+        (gauntlet_histories::checkers::Conclusion::Clean, vec![])
+    );
 }
 
 #[tokio::test]

@@ -3,7 +3,7 @@
 use crate::context::ScenarioContext;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checkers::dns::PodAddress;
+use gauntlet_histories::checkers::dns::PodAddress;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::PoisonError;

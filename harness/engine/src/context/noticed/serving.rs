@@ -3,9 +3,9 @@
 
 use crate::context::ScenarioContext;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::selector;
+use gauntlet_histories::checkers::TimeWindow;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::collections::BTreeMap;

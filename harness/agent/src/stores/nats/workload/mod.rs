@@ -14,7 +14,7 @@ use anyhow::{Context, Result};
 use async_nats::jetstream;
 use async_nats::jetstream::context::PublishErrorKind;
 use async_nats::jetstream::message::PublishMessage;
-use gauntlet_core::history::{Operation, OperationGroup, Reply};
+use gauntlet_histories::history::{Operation, OperationGroup, Reply};
 use tokio_util::sync::CancellationToken;
 
 use super::consumer::ConsumerClient;
@@ -166,7 +166,7 @@ impl Publisher {
             };
             let id = self.recorder.invoke(self.process, &OperationGroup::Stream(config.stream.clone()), op)?;
             let completion = self.publish(&msg_id).await;
-            settled = completion.outcome != gauntlet_core::history::Outcome::Unknown;
+            settled = completion.outcome != gauntlet_histories::history::Outcome::Unknown;
             self.recorder.complete(id, completion)?;
             tokio::time::sleep(self.workload.pause).await;
         }

@@ -9,8 +9,8 @@ use async_nats::jetstream::ErrorCode;
 use async_nats::jetstream::context::{GetStreamError, GetStreamErrorKind};
 use async_nats::jetstream::stream::{RawMessageErrorKind, Stream};
 use futures::{StreamExt, stream};
-use gauntlet_core::checkers::nats_consumer::STALE_ANSWERS;
-use gauntlet_core::history::{Dump, Observation};
+use gauntlet_histories::checkers::nats_consumer::STALE_ANSWERS;
+use gauntlet_histories::history::{Dump, Observation};
 use tokio::time::Instant;
 
 use super::NatsWorkload;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::Result;
-use gauntlet_core::history::{Operation, OperationGroup, Reply};
+use gauntlet_histories::history::{Operation, OperationGroup, Reply};
 use tokio::time::timeout;
 use tokio_postgres::{Client, Error, SimpleQueryMessage};
 use tokio_util::sync::CancellationToken;

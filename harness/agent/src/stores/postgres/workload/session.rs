@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use gauntlet_core::history::Reply;
+use gauntlet_histories::history::Reply;
 use tokio::time::error::Elapsed;
 use tokio::time::timeout;
 use tokio_postgres::error::SqlState;

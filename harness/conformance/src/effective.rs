@@ -1,0 +1,202 @@
+//! An object as it takes effect: with what its pods inherit and import, and with port names resolved.
+//!
+//! The API server's own defaults are not known here. [`add_defaults`] takes them from its answer.
+
+use super::Context;
+use gauntlet_core::manifests::pod_template::spec_path;
+use gauntlet_core::manifests::workload::{PROBES, container_ports};
+use gauntlet_core::manifests::{Manifest, list, target_port};
+use gauntlet_lint::default_of;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// Fields that an API server picks anew each time.
+const ALLOCATED: [&str; 4] = ["clusterIP", "clusterIPs", "healthCheckNodePort", "nodePort"];
+
+/// Security settings that containers inherit from their pod.
+const INHERITED: [&str; 4] = ["runAsUser", "runAsGroup", "runAsNonRoot", "seccompProfile"];
+
+/// Adds the fields that an API server has stored and the manifest omits.
+pub fn add_defaults(written: &mut Value, stored: &Value) {
+    match (written, stored) {
+        (written @ Value::Null, _) => *written = stored.clone(),
+        (Value::Object(written), Value::Object(stored)) => {
+            for (key, stored) in stored.iter().filter(|(key, _)| !ALLOCATED.contains(&key.as_str())) {
+                add_defaults(written.entry(key).or_insert(Value::Null), stored);
+            }
+        }
+        (Value::Array(written), Value::Array(stored)) => {
+            written.iter_mut().zip(stored).for_each(|(written, stored)| add_defaults(written, stored));
+        }
+        _ => {}
+    }
+}
+
+pub fn object(context: &Context<'_>, manifest: &Manifest) -> Value {
+    let (mut object, namespace) = (manifest.object.clone(), manifest.namespace());
+    if let Some(pod) = spec_path(&object).and_then(|path| object.pointer_mut(path)) {
+        of_pod(context, namespace, pod);
+    }
+    let spec = &manifest.object["spec"];
+    match manifest.kind() {
+        "Service" => items(&mut object, "/spec/ports").for_each(|port| {
+            add_defaults(port, &json!({"targetPort": target_port(port)}));
+        }),
+        "Ingress" => {
+            let paths = items(&mut object, "/spec/rules").flat_map(|rule| items(rule, "/http/paths"));
+            for backend in paths.filter_map(|path| path.pointer_mut("/backend/service")) {
+                let Some(port) = service_port(context, namespace, backend) else { continue };
+                backend["port"] = json!({"name": port["name"], "number": port["port"]});
+            }
+        }
+        "IngressRoute" => {
+            for backend in items(&mut object, "/spec/routes").flat_map(|route| items(route, "/services")) {
+                let namespace = backend["namespace"].as_str().unwrap_or(namespace);
+                let Some(port) = service_port(context, namespace, backend) else { continue };
+                backend["port"] = port["port"].clone();
+            }
+        }
+        "RoleBinding" => items(&mut object, "/subjects")
+            .filter(|subject| subject["kind"] == "ServiceAccount")
+            .for_each(|subject| add_defaults(subject, &json!({"namespace": namespace}))),
+        "ResourceQuota" => {
+            let hard = json!({"requests.cpu": spec["hard"]["cpu"], "requests.memory": spec["hard"]["memory"]});
+            add_defaults(&mut object, &json!({"spec": {"hard": hard}}));
+        }
+        // The default of the controller, which the API server does not store.
+        "HorizontalPodAutoscaler" if spec["behavior"].is_object() => {
+            add_defaults(&mut object["spec"]["behavior"], &json!({"scaleDown": {"stabilizationWindowSeconds": 300}}));
+        }
+        _ => {}
+    }
+    object
+}
+
+/// The port of a Service that a backend means, by name or number.
+fn service_port<'a>(context: &Context<'a>, namespace: &str, backend: &Value) -> Option<&'a Value> {
+    let service = context.object("Service", namespace, backend["name"].as_str()?)?;
+    let port = &backend["port"];
+    let wanted = [&port["name"], &port["number"], port].into_iter().find(|it| !it.is_null())?;
+    list(&service["spec"], "ports").find(|it| it["name"] == *wanted || it["port"] == *wanted)
+}
+
+fn of_pod(context: &Context<'_>, namespace: &str, pod: &mut Value) {
+    let sidecars = list(pod, "initContainers").filter(|it| it["restartPolicy"] == "Always").cloned().collect();
+    append(pod, "containers", sidecars);
+    let inherited = pod["securityContext"].clone();
+    for pointer in ["/containers", "/initContainers"] {
+        for container in items(pod, pointer) {
+            for key in INHERITED.into_iter().filter(|key| !inherited[key].is_null()) {
+                add_defaults(container, &json!({"securityContext": {key: inherited[key]}}));
+            }
+            resolve_probes(container);
+            add_resources(context, namespace, container);
+            add_variables(context, namespace, container);
+        }
+    }
+    for key in INHERITED {
+        let all = list(pod, "containers").chain(list(pod, "initContainers"));
+        let mut values: Vec<Value> = all.map(|it| it["securityContext"][key].clone()).collect();
+        values.dedup();
+        if values.len() == 1 && !values[0].is_null() {
+            add_defaults(pod, &json!({"securityContext": {key: values[0]}}));
+        }
+    }
+}
+
+/// A probe can name only the ports of its own container.
+fn resolve_probes(container: &mut Value) {
+    let ports: BTreeMap<String, u16> = container_ports(container).collect();
+    for pointer in PROBES.iter().flat_map(|probe| ["httpGet", "tcpSocket"].map(|by| format!("/{probe}/{by}/port"))) {
+        if let Some(port) = container.pointer_mut(&pointer)
+            && let Some(number) = port.as_str().and_then(|name| ports.get(name))
+        {
+            *port = json!(number);
+        }
+    }
+}
+
+/// A pod's requests default to its limits, and then both to those of a LimitRange.
+fn add_resources(context: &Context<'_>, namespace: &str, container: &mut Value) {
+    if let Some(limits) = container.pointer("/resources/limits").cloned() {
+        add_defaults(container, &json!({"resources": {"requests": limits}}));
+    }
+    let ranges = context.manifests.of_kind("LimitRange").filter(|range| range.namespace() == namespace);
+    for item in ranges.flat_map(|range| list(&range.object["spec"], "limits")) {
+        for (of, resource) in [("requests", "cpu"), ("requests", "memory"), ("limits", "cpu"), ("limits", "memory")] {
+            let Some(amount) = default_of(item, of, resource) else { continue };
+            add_defaults(container, &json!({"resources": {of: {resource: amount}}}));
+        }
+    }
+}
+
+/// Lists under `env` what comes from ConfigMaps and from the contract's Secrets.
+fn add_variables(context: &Context<'_>, namespace: &str, container: &mut Value) {
+    let values = context.manifests.environment(namespace, container);
+    let mut imported: BTreeMap<String, Value> =
+        values.iter().map(|(name, value)| (name.clone(), json!({"name": name, "value": value}))).collect();
+    for source in list(container, "envFrom") {
+        let (prefix, from) = (source["prefix"].as_str().unwrap_or_default(), &source["secretRef"]);
+        let secrets = context.deployment.secrets().filter(|it| it.namespace.value == namespace);
+        for key in secrets.filter(|it| from["name"] == it.name.as_str()).flat_map(|it| it.values.keys()) {
+            let name = format!("{prefix}{key}");
+            let from = json!({"secretKeyRef": {"name": from["name"], "key": key, "optional": from["optional"]}});
+            imported.entry(name.clone()).or_insert_with(|| json!({"name": name, "valueFrom": from}));
+        }
+    }
+    for variable in items(container, "/env") {
+        let name = variable["name"].as_str().unwrap_or_default();
+        imported.remove(name);
+        variable["value"] = json!(values.get(name));
+    }
+    append(container, "env", imported.into_values().collect());
+}
+
+/// Adds fields whose effect the object has by other means. They meet a demand, but break no prohibition.
+pub fn add_implied(context: &Context<'_>, manifest: &Manifest, object: &mut Value) {
+    if let Some(pod) = spec_path(object).and_then(|path| object.pointer_mut(path)) {
+        let apart = &pod["affinity"]["podAntiAffinity"];
+        let preferred = list(apart, "preferredDuringSchedulingIgnoredDuringExecution").map(|it| &it["podAffinityTerm"]);
+        let terms = list(apart, "requiredDuringSchedulingIgnoredDuringExecution").chain(preferred).cloned().collect();
+        append(pod, "topologySpreadConstraints", terms);
+    }
+    if manifest.kind() == "NetworkPolicy" && object["spec"].is_object() {
+        add_policies(context, manifest, &mut object["spec"]);
+    }
+}
+
+/// Policies that select the same pods add up.
+fn add_policies(context: &Context<'_>, policy: &Manifest, spec: &mut Value) {
+    let selected = |policy: &Manifest| -> Vec<&str> {
+        let selector = &policy.object["spec"]["podSelector"];
+        context.manifests.selected(policy.namespace(), selector).map(|it| it.name).collect()
+    };
+    let own = selected(policy);
+    let same = context.manifests.of_kind("NetworkPolicy").filter(|it| !own.is_empty() && selected(it) == own);
+    let same: Vec<&Value> = same.map(|it| &it.object["spec"]).collect();
+    if same.len() < 2 {
+        return;
+    }
+    spec["policyTypes"] = json!([]);
+    for (direction, key) in [("Ingress", "ingress"), ("Egress", "egress")] {
+        let restricts = |spec: &&Value| match list(spec, "policyTypes").next() {
+            Some(_) => list(spec, "policyTypes").any(|it| it == direction),
+            None => key == "ingress" || list(spec, key).next().is_some(),
+        };
+        spec[key] = same.iter().copied().filter(restricts).flat_map(|it| list(it, key)).cloned().collect();
+        if same.iter().any(restricts) {
+            append(spec, "policyTypes", vec![json!(direction)]);
+        }
+    }
+}
+
+/// The objects in the list at a JSON pointer.
+pub fn items<'a>(object: &'a mut Value, pointer: &str) -> impl Iterator<Item = &'a mut Value> + use<'a> {
+    object.pointer_mut(pointer).and_then(Value::as_array_mut).into_iter().flatten().filter(|it| it.is_object())
+}
+
+fn append(object: &mut Value, key: &str, more: Vec<Value>) {
+    if !more.is_empty() {
+        object[key] = list(object, key).cloned().chain(more).collect();
+    }
+}

@@ -1,0 +1,145 @@
+//! Which objects an entry of the contract is about: those of its name, or else those that do the same job under another.
+
+use super::matching::Matching;
+use super::promql;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::object::ObjectFields;
+use gauntlet_core::contract::policy::{Alert, Discovery, Ingress, Monitoring, Target};
+use gauntlet_core::dns;
+use gauntlet_core::manifests::selector::selects;
+use gauntlet_core::manifests::{Manifest, Manifests, list, target_port};
+use serde_json::{Value, json};
+
+/// Kinds that no object refers to by name, each with the field of its `spec` that says what it applies to.
+const APPLY_TO: [(&str, &str); 6] = [
+    ("HorizontalPodAutoscaler", "scaleTargetRef"),
+    ("NetworkPolicy", "podSelector"),
+    ("PodDisruptionBudget", "selector"),
+    ("PodMonitor", "selector"),
+    ("SecurityPolicy", "targetRefs"),
+    ("ServiceMonitor", "selector"),
+];
+
+/// The objects of an entry. One of another name counts only if no entry names it, and the contract says what it applies to.
+pub fn objects<'a>(deployment: Deployment<'_>, manifests: &Manifests<'a>, entry: &ObjectFields) -> Vec<&'a Manifest> {
+    let kind = entry.kind.as_str();
+    let named: Vec<_> = manifests.of_kind(kind).filter(|it| entry.means(kind, it.namespace(), it.name())).collect();
+    let Some(name) = entry.name.as_deref().filter(|_| named.is_empty() && !entry.absent) else { return named };
+    let does_its_job = |found: &&Manifest| {
+        let naming =
+            |name| deployment.objects().filter(move |it| it.name.is_some() && it.means(kind, found.namespace(), name));
+        let mut promised = naming(name).flat_map(|it| [&it.has, &it.exactly]);
+        let has = |fields: Value| Matching::of(manifests, found).matches("", &fields, &found.object);
+        let has_same_target = match kind {
+            "LimitRange" | "ResourceQuota" => entry.namespace.is_some(),
+            "RoleBinding" | "ClusterRoleBinding" => {
+                promised.any(|it| it["roleRef"]["name"].is_string() && has(json!({"roleRef": it["roleRef"]})))
+            }
+            "Ingress" => {
+                let entries = deployment.ingresses().filter(|it| it.name.value == name);
+                entries.flat_map(|it| ingresses(manifests, it)).any(|it| std::ptr::eq(it, *found))
+            }
+            _ => APPLY_TO.into_iter().find(|(known, _)| *known == kind).is_some_and(|(_, field)| {
+                promised.any(|it| !it["spec"][field].is_null() && has(json!({"spec": {field: it["spec"][field]}})))
+            }),
+        };
+        has_same_target && entry.means(kind, found.namespace(), name) && naming(found.name()).next().is_none()
+    };
+    manifests.of_kind(kind).filter(does_its_job).collect()
+}
+
+/// The Ingresses of an entry. Its host selects among several of its name. Without one of its name, they are those that
+/// serve its host and lead to one of its workloads.
+pub fn ingresses<'a>(manifests: &Manifests<'a>, entry: &Ingress) -> Vec<&'a Manifest> {
+    let rules = |ingress| rules_for(ingress, entry.host.as_deref());
+    let (named, mut others): (Vec<_>, Vec<_>) =
+        manifests.of_kind("Ingress").partition(|it| it.name() == entry.name.value);
+    if !named.is_empty() {
+        let for_host: Vec<_> = named.iter().copied().filter(|it| !rules(it).is_empty()).collect();
+        return if for_host.is_empty() { named } else { for_host };
+    }
+    let is_routed = |name: &str| entry.routes.iter().any(|route| route.workload.value == name);
+    let routed = manifests.workloads.iter().filter(|it| is_routed(it.name));
+    let services: Vec<_> = routed.flat_map(|it| manifests.services(it)).map(|it| (it.namespace(), it.name())).collect();
+    others.retain(|ingress| {
+        let paths = rules(ingress).into_iter().flat_map(|rule| list(&rule["http"], "paths"));
+        let mut backends = paths.filter_map(|path| path["backend"]["service"]["name"].as_str());
+        backends.any(|name| services.contains(&(ingress.namespace(), name)))
+    });
+    others
+}
+
+/// The rules that get the requests for a host: those that name it, or else those with a wildcard. All without a host.
+pub(super) fn rules_for<'a>(ingress: &'a Manifest, host: Option<&str>) -> Vec<&'a Value> {
+    let with = |fits: fn(&str, &str) -> bool| {
+        let is_it = |rule: &&Value| host.is_none_or(|host| fits(rule["host"].as_str().unwrap_or_default(), host));
+        list(&ingress.object["spec"], "rules").filter(is_it).collect::<Vec<_>>()
+    };
+    let named = with(str::eq_ignore_ascii_case);
+    if named.is_empty() { with(dns::matches_host) } else { named }
+}
+
+/// The ServiceMonitors that scrape a target's port, each with its endpoint. The one with the promised names is first.
+pub(super) fn scrapes<'a>(manifests: &Manifests<'a>, target: &Target) -> Vec<(&'a Manifest, &'a Value)> {
+    let Some(workload) = manifests.workloads.iter().find(|it| it.name == target.workload.value) else { return vec![] };
+    let is_promised = |port: &Value| workload.port(port) == Some(target.port.value);
+    let mut found = Vec::new();
+    for monitor in manifests.of_kind("ServiceMonitor") {
+        let services = manifests.services(workload).filter(|service| is_monitored(service, monitor));
+        let ports = services.flat_map(|service| list(&service.object["spec"], "ports"));
+        for port in ports.filter(|port| is_promised(target_port(port))) {
+            let leads_there = |endpoint: &&Value| match &endpoint["port"] {
+                Value::Null => is_promised(&endpoint["targetPort"]),
+                name => port["name"] == *name,
+            };
+            found.extend(list(&monitor.object["spec"], "endpoints").filter(leads_there).map(|it| (monitor, it)));
+        }
+    }
+    found.sort_by_key(|(monitor, it)| (monitor.name() != target.name, it["port"] != target.port_name.as_str()));
+    found
+}
+
+/// A ServiceMonitor searches its own namespace, unless `namespaceSelector` names others.
+fn is_monitored(service: &Manifest, monitor: &Manifest) -> bool {
+    let spec = &monitor.object["spec"];
+    let mut namespaces: Vec<&str> = list(&spec["namespaceSelector"], "matchNames").filter_map(Value::as_str).collect();
+    if namespaces.is_empty() {
+        namespaces.push(monitor.namespace());
+    }
+    let labels = service.object["metadata"]["labels"].as_object().into_iter().flatten();
+    let labels = labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?))).collect();
+    (spec["namespaceSelector"]["any"] == true || namespaces.contains(&service.namespace()))
+        && spec["selector"].is_object()
+        && selects(&spec["selector"], &labels)
+}
+
+/// The alerting rule of that name, or else one with the promised expression.
+pub(super) fn alert<'a>(manifests: &Manifests<'a>, promised: &Alert) -> Option<&'a Value> {
+    let groups = manifests.of_kind("PrometheusRule").flat_map(|rule| list(&rule.object["spec"], "groups"));
+    let alerts = groups.flat_map(|group| list(group, "rules")).filter(|rule| rule["alert"].is_string());
+    let is_named = |rule: &Value| rule["alert"] == promised.name.as_str();
+    let is_same = |rule: &Value| rule["expr"].as_str().is_some_and(|it| promql::is_same(it, &promised.expression));
+    let candidates = alerts.filter(|rule| is_named(rule) || is_same(rule));
+    candidates.min_by_key(|rule| (!is_named(rule), rule["labels"]["severity"] != promised.severity.as_str()))
+}
+
+/// The promised monitoring, with the names that its ServiceMonitors and alerts have in the manifests.
+pub fn monitoring(manifests: &Manifests<'_>, promised: &Monitoring) -> Monitoring {
+    let mut found = promised.clone();
+    for target in found.targets.iter_mut().filter(|it| it.found_by == Discovery::Monitor) {
+        if let Some((monitor, _)) = scrapes(manifests, target).first() {
+            monitor.name().clone_into(&mut target.name);
+        }
+    }
+    for own in &mut found.alerts {
+        if let Some(name) = alert(manifests, own).and_then(|rule| rule["alert"].as_str()) {
+            name.clone_into(&mut own.name);
+        }
+        if let Some(target) = &mut own.target
+            && let Some(at) = promised.targets.iter().position(|it| it.name == target.value)
+        {
+            target.value.clone_from(&found.targets[at].name);
+        }
+    }
+    found
+}

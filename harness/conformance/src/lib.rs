@@ -1,0 +1,161 @@
+//! Checks that manifests conform to a contract: replicas, ports, resources, security and the policies around the
+//! workloads. Uses only the rendered objects, so it needs no cluster. Other scenarios check runtime behaviour.
+//!
+//! - [`workload`]: workloads, their pods' security, and the Services and claims that belong to them
+//! - [`rules`]: disruption budgets, autoscalers, room in quotas, and default limits
+//! - [`nodes`]: whether everything fits on the documented nodes
+//! - [`access`]: ingresses and monitoring
+//! - [`objects`]: fields of single objects, in their [`effective`] form and by [`matching`] their meaning
+//! - [`identity`]: which objects an entry is about
+//! - [`secrets`]: whether pods use the Secrets that the document lists
+//! - [`plain_text`]: whether secret values appear outside of Secrets
+//! - [`rights`]: what service accounts may do
+
+mod access;
+mod effective;
+pub mod identity;
+mod matching;
+mod nodes;
+mod objects;
+mod plain_text;
+mod promql;
+mod rights;
+mod rules;
+mod secrets;
+mod workload;
+
+pub use rules::admitted_resources;
+
+use gauntlet_core::check::{Check, CheckKind, CheckResult, Situation, Subject};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::objective::Serving;
+use gauntlet_core::contract::reference::Ref;
+use gauntlet_core::finding::Finding;
+use gauntlet_core::manifests::admission::Answers;
+use gauntlet_core::manifests::{Manifest, Manifests, quantity};
+use gauntlet_core::property::{ABSENT, Compared, PropertyDifference, or_absent};
+use serde_json::Value;
+use std::fmt::Display;
+
+/// One result for each entry of the contract that names a promise. `scenario` is the one that they belong to.
+/// `answers` may be empty unless the comparison [`depends_on_defaults`].
+pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value], answers: &Answers) -> Vec<CheckResult> {
+    let all = Manifest::rendered(objects);
+    let manifests = Manifests::of(&all);
+    let context = Context { scenario, deployment, manifests: &manifests };
+    let mut results = workload::check(&context);
+    results.extend(rules::check(&context));
+    results.extend(nodes::check(&context));
+    results.extend(access::check(&context));
+    results.extend(secrets::check(&context));
+    results.extend(plain_text::check(&context));
+    results.extend(objects::check(&context, &all, answers));
+    results
+}
+
+/// Whether an entry differs only in fields that the manifests omit, and that an API server may fill in.
+pub fn depends_on_defaults(deployment: Deployment<'_>, objects: &[Value]) -> bool {
+    let all = Manifest::rendered(objects);
+    objects::depend_on_defaults(&Context { scenario: "", deployment, manifests: &Manifests::of(&all) })
+}
+
+/// Mismatches that would break scenarios, by object name: Services of the contract's endpoints that the manifests lack,
+/// and workloads that are missing, of another kind, or have fewer replicas.
+pub fn misfits(deployment: Deployment<'_>, objects: &[Value]) -> Vec<(String, PropertyDifference)> {
+    let all = Manifest::rendered(objects);
+    let manifests = Manifests::of(&all);
+    let mut misfits = workload::misfits(&Context { scenario: "", deployment, manifests: &manifests });
+    let is_there = |name: &str| manifests.of_kind("Service").any(|service| service.name() == name);
+    let services = deployment.endpoints().filter_map(Serving::service);
+    misfits.extend(services.filter(|name| !is_there(name)).flat_map(|name| {
+        Comparison::missing("Service").differences.into_iter().map(|difference| (name.to_owned(), difference))
+    }));
+    misfits
+}
+
+/// Workloads that have fewer replicas than promised, as broken results of that scenario.
+pub fn too_few_replicas(scenario: &str, deployment: Deployment<'_>, objects: &[Value]) -> Vec<CheckResult> {
+    let all = Manifest::rendered(objects);
+    workload::too_few_replicas(&Context { scenario, deployment, manifests: &Manifests::of(&all) })
+}
+
+/// The contract and the manifests to compare.
+struct Context<'a> {
+    scenario: &'a str,
+    deployment: Deployment<'a>,
+    manifests: &'a Manifests<'a>,
+}
+
+impl<'a> Context<'a> {
+    fn object(&self, kind: &str, namespace: &str, name: &str) -> Option<&'a Value> {
+        let mut objects = self.manifests.of_kind(kind);
+        let found = objects.find(|manifest| (manifest.namespace(), manifest.name()) == (namespace, name));
+        found.map(|manifest| &manifest.object)
+    }
+
+    /// A check of the manifests. `None` if the contract names no promise of this overlay.
+    fn check(&self, name: CheckKind, subject: Subject, promise: Option<&Ref>) -> Option<Check> {
+        let promise = promise.filter(|promise| self.deployment.is_promised(promise))?;
+        Some(Check::new(self.scenario, name, promise.as_str()).about(subject).when(Situation::NoFault))
+    }
+
+    /// Converts an object's comparison to the result of [`Self::check`].
+    fn result(
+        &self,
+        name: CheckKind,
+        subject: Subject,
+        promise: Option<&Ref>,
+        compared: Comparison,
+    ) -> Option<CheckResult> {
+        Some(compared.result(&self.check(name, subject, promise)?))
+    }
+}
+
+/// The compared properties of one object, and those that differ.
+#[derive(Default)]
+struct Comparison {
+    properties: Vec<String>,
+    differences: Vec<PropertyDifference>,
+}
+
+impl Comparison {
+    fn result(self, check: &Check) -> CheckResult {
+        let Self { properties, differences } = self;
+        let is_same = differences.is_empty();
+        let finding = Finding::from(Compared { properties, differences });
+        if is_same { check.held(finding) } else { check.broken(finding) }
+    }
+
+    /// A comparison that reports a missing object.
+    fn missing(what: impl Display) -> Self {
+        let mut comparison = Self::default();
+        comparison.expect(what, false, "to exist", ABSENT);
+        comparison
+    }
+
+    fn equal(&mut self, property: impl Display, expected: &str, found: Option<&str>) {
+        self.expect(property, found == Some(expected), expected, or_absent(found));
+    }
+
+    fn number(&mut self, property: impl Display, expected: u64, found: Option<u64>) {
+        self.equal(property, &expected.to_string(), found.map(|found| found.to_string()).as_deref());
+    }
+
+    /// Compares resource quantities: `1000m` equals `1`.
+    fn quantity(&mut self, property: impl Display, expected: &str, found: &Value) {
+        let found = found.as_str().map(str::to_owned).or_else(|| found.as_f64().map(|number| number.to_string()));
+        let is_same = found.as_deref().is_some_and(|found| quantity::is_same(expected, found));
+        self.expect(property, is_same, expected, or_absent(found));
+    }
+
+    fn expect(&mut self, property: impl Display, holds: bool, expected: impl Into<String>, found: impl Into<String>) {
+        let property = property.to_string();
+        if !holds {
+            self.differences.push(PropertyDifference::new(property.clone(), expected, found));
+        }
+        self.properties.push(property);
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,248 @@
+//! Whether a value means what a partial object of the contract says.
+
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::manifests::selector::service_selects;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests, image, list, quantity};
+use gauntlet_core::{dns, pattern};
+use serde_json::{Value, json};
+
+/// Fields that mean false or 0 when omitted. The API server does not fill them in.
+const ZERO_IF_OMITTED: [&str; 10] = [
+    "hostIPC",
+    "hostNetwork",
+    "hostPID",
+    "initialDelaySeconds",
+    "minReadySeconds",
+    "optional",
+    "paused",
+    "privileged",
+    "publishNotReadyAddresses",
+    "readOnly",
+];
+
+/// How the values of one object are compared.
+#[derive(Clone, Copy)]
+pub struct Matching<'a> {
+    pub manifests: &'a Manifests<'a>,
+    pub manifest: &'a Manifest,
+    /// Lists must have no other elements than the expected ones.
+    pub complete: bool,
+    /// The expected elements of lists must appear in the same order.
+    pub ordered: bool,
+    pub assumed: Assumed,
+}
+
+/// What the manifests do not show, and is taken to be as expected. Each includes those before it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Assumed {
+    Nothing,
+    /// The tag of an image that has only a digest.
+    Tags,
+    /// The values of omitted fields.
+    Defaults,
+}
+
+impl<'a> Matching<'a> {
+    pub fn of(manifests: &'a Manifests<'a>, manifest: &'a Manifest) -> Self {
+        Self { manifests, manifest, complete: false, ordered: false, assumed: Assumed::Nothing }
+    }
+
+    /// Whether the value at a path, such as `spec.ports.port`, is as expected.
+    pub fn matches(self, path: &str, expected: &Value, found: &Value) -> bool {
+        match (expected, found) {
+            (_, Value::Null) if self.assumed == Assumed::Defaults && !is_never_defaulted(path) => true,
+            (Value::Object(fields), _) => {
+                self.selects_the_same(path, expected, found)
+                    || fields.iter().all(|(key, expected)| self.matches(&below(path, key), expected, &found[key]))
+            }
+            (Value::Array(expected), Value::Array(found)) => {
+                let keys = self.combined(path);
+                let single = || Some(self.lists(path, &single_rules(expected, keys)?, &single_rules(found, keys)?));
+                self.lists(path, expected, found) || (!keys.is_empty() && single() == Some(true))
+            }
+            (Value::Array(_), _) | (_, Value::Array(_) | Value::Object(_)) => false,
+            _ => expected == found || self.scalars(path, expected, found),
+        }
+    }
+
+    fn lists(self, path: &str, expected: &[Value], found: &[Value]) -> bool {
+        let fits = |wanted: usize, item: usize| self.matches(path, &expected[wanted], &found[item]);
+        if self.complete && !(expected.len() == found.len() && can_be_paired(found.len(), &fits)) {
+            return false;
+        }
+        let mut rest = found.iter();
+        expected.iter().all(|expected| {
+            let is_it = |found| self.matches(path, expected, found);
+            if self.ordered { rest.any(is_it) } else { found.iter().any(is_it) }
+        })
+    }
+
+    /// The lists within a rule at this path whose every combination it applies to.
+    fn combined(self, path: &str) -> &'static [&'static str] {
+        match (self.manifest.kind(), path) {
+            ("NetworkPolicy", "spec.ingress" | "spec.egress") => &["from", "to", "ports"],
+            ("Role" | "ClusterRole", "rules") => &["apiGroups", "resources", "verbs"],
+            ("Ingress", "spec.tls") => &["hosts"],
+            _ => &[],
+        }
+    }
+
+    fn scalars(self, path: &str, expected: &Value, found: &Value) -> bool {
+        let key = path.rsplit('.').next().unwrap_or_default();
+        if expected.is_null() || found.is_null() {
+            return ZERO_IF_OMITTED.contains(&key) && (*expected == false || *expected == 0);
+        }
+        let [wanted, text] = [expected, found].map(|it| it.as_str().map_or_else(|| it.to_string(), str::to_owned));
+        let means_the_same = match (self.manifest.kind(), key) {
+            (_, "image") => self.is_image(&wanted, &text),
+            ("Ingress", "host" | "hosts") => dns::matches_host(&text, &wanted),
+            ("Service", "targetPort") => self.is_port("selector", expected, found),
+            ("NetworkPolicy", _) if path == "spec.ingress.ports.port" => self.is_port("podSelector", expected, found),
+            (_, "port") => self.workload().and_then(|it| it.port(expected)).is_some_and(|port| *found == port),
+            (_, "maxSurge" | "maxUnavailable" | "minAvailable") => self.is_share(key, &wanted, &text),
+            // Argo Rollouts and Traefik read a number as seconds.
+            ("Rollout", "duration") | ("Middleware", "period") => both(&wanted, &text, |it| {
+                HumanDuration::parse(it).or_else(|| it.parse().ok().map(HumanDuration::from_secs))
+            }),
+            _ => both(wanted.as_str(), &text, HumanDuration::parse),
+        };
+        let is_pattern = wanted.len() > 1 && wanted.contains('*') && found.is_string();
+        means_the_same || quantity::is_same(&wanted, &text) || (is_pattern && pattern::matches(&wanted, &text))
+    }
+
+    fn is_image(self, wanted: &str, found: &str) -> bool {
+        let [wanted, found] = [wanted, found].map(|name| {
+            let name = name.strip_prefix("docker.io/").unwrap_or(name);
+            name.strip_prefix("library/").unwrap_or(name)
+        });
+        let (name, tagged) = (image::without_tag(found), found.split('@').next().unwrap_or(found));
+        if tagged != name {
+            pattern::matches(wanted, tagged) || pattern::matches(wanted, found)
+        } else if found == name {
+            pattern::matches(wanted, &format!("{name}:latest"))
+        } else {
+            let is_tag_open = wanted.ends_with(":*") || (self.assumed >= Assumed::Tags && !wanted.contains('@'));
+            is_tag_open && pattern::matches(image::without_tag(wanted), name)
+        }
+    }
+
+    /// Whether a name and a number are the same port in all pods that a field of the `spec` selects.
+    fn is_port(self, selector: &str, one: &Value, other: &Value) -> bool {
+        let selected = self.selected(&self.manifest.object["spec"][selector]);
+        !selected.is_empty() && selected.iter().all(|it| both(one, other, |port| it.port(port)))
+    }
+
+    /// Whether a number and a percentage are as many pods, at each size of a Deployment. 0 is 0% of anything.
+    fn is_share(self, key: &str, one: &str, other: &str) -> bool {
+        let is_same_at = |replicas: u64| {
+            both(one, other, |amount| {
+                let Some(percent) = amount.strip_suffix('%') else { return amount.parse().ok() };
+                let hundredths = replicas.saturating_mul(percent.parse().ok()?);
+                Some(if key == "maxSurge" { hundredths.div_ceil(100) } else { hundredths / 100 })
+            })
+        };
+        match self.workload().filter(|it| it.kind == "Deployment") {
+            Some(workload) => self.manifests.sizes(workload).into_iter().all(is_same_at),
+            None => [one, other].iter().all(|amount| ["0", "0%"].contains(amount)),
+        }
+    }
+
+    /// Whether these are selectors with the same meaning: in any cluster, or for the workloads of the object's namespace.
+    pub fn selects_the_same(self, path: &str, expected: &Value, found: &Value) -> bool {
+        if !path.ends_with("elector") || !found.is_object() {
+            return false;
+        }
+        let is_of_own_pods = match self.manifest.kind() {
+            "Service" | "PodDisruptionBudget" => path == "spec.selector",
+            "NetworkPolicy" => path == "spec.podSelector",
+            _ => path.ends_with(".labelSelector") && self.workload().is_some(),
+        };
+        let names = |selector: &Value| {
+            let names: Vec<&str> = self.selected(selector).iter().map(|it| it.name).collect();
+            (!names.is_empty()).then_some(names)
+        };
+        both(expected, found, required_labels) || (is_of_own_pods && both(expected, found, names))
+    }
+
+    fn selected(self, selector: &Value) -> Vec<&'a Workload<'a>> {
+        let is_selected = |it: &&Workload<'_>| match self.manifest.kind() {
+            "Service" => service_selects(selector, &it.labels()),
+            _ => it.is_selected(selector),
+        };
+        let here = self.manifests.workloads.iter().filter(|it| it.namespace == self.manifest.namespace());
+        here.filter(is_selected).collect()
+    }
+
+    fn workload(self) -> Option<&'a Workload<'a>> {
+        self.manifests.workloads.iter().find(|it| std::ptr::eq(it.manifest, self.manifest))
+    }
+}
+
+/// The path of a field.
+pub fn below(path: &str, key: &str) -> String {
+    if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") }
+}
+
+/// Whether only the author of a manifest fills this field, so that no API server has to be started for it.
+fn is_never_defaulted(path: &str) -> bool {
+    path.split('.').any(|key| ["data", "stringData", "annotations"].contains(&key))
+        || [".env", ".env.value", ".valueFrom", "Probe", ".configMap", ".secret"].iter().any(|end| path.ends_with(end))
+}
+
+/// Whether both can be read, with the same result.
+fn both<T: ?Sized, R: PartialEq>(one: &T, other: &T, read: impl Fn(&T) -> Option<R>) -> bool {
+    read(one).is_some_and(|one| Some(one) == read(other))
+}
+
+/// The labels of a selector that does nothing but require some.
+fn required_labels(selector: &Value) -> Option<serde_json::Map<String, Value>> {
+    let mut labels = selector["matchLabels"].as_object().cloned().unwrap_or_default();
+    for expression in list(selector, "matchExpressions") {
+        let [value] = expression["values"].as_array()?.as_slice() else { return None };
+        let earlier = labels.insert(expression["key"].as_str()?.to_owned(), value.clone());
+        if expression["operator"] != "In" || earlier.is_some() {
+            return None;
+        }
+    }
+    (!labels.is_empty()).then_some(labels)
+}
+
+/// The same rules, split so that each has one element in each of these lists. `None` if they are too many to compare.
+fn single_rules(rules: &[Value], keys: &[&str]) -> Option<Vec<Value>> {
+    const MOST: usize = 500;
+    let mut rules = rules.to_vec();
+    for key in keys {
+        let split = |rule: Value| {
+            let with = |item: &Value| {
+                let mut single = rule.clone();
+                single[key] = json!([item]);
+                single
+            };
+            let singles: Vec<Value> = list(&rule, key).take(MOST).map(with).collect();
+            if singles.is_empty() { vec![rule] } else { singles }
+        };
+        rules = rules.into_iter().flat_map(split).take(MOST).collect();
+    }
+    let distinct = rules.iter().enumerate().filter(|(at, rule)| !rules[..*at].contains(rule));
+    (rules.len() < MOST).then(|| distinct.map(|(_, rule)| rule.clone()).collect())
+}
+
+/// Whether each of `count` expected items fits a found item of its own: a bipartite matching, by augmenting paths.
+fn can_be_paired(count: usize, fits: &dyn Fn(usize, usize) -> bool) -> bool {
+    fn assign(
+        wanted: usize,
+        fits: &dyn Fn(usize, usize) -> bool,
+        owners: &mut [Option<usize>],
+        tried: &mut [bool],
+    ) -> bool {
+        let free = (0..owners.len()).find(|&item| {
+            fits(wanted, item)
+                && !std::mem::replace(&mut tried[item], true)
+                && owners[item].is_none_or(|owner| assign(owner, fits, owners, tried))
+        });
+        free.inspect(|&item| owners[item] = Some(wanted)).is_some()
+    }
+    let mut owners = vec![None; count];
+    (0..count).all(|wanted| assign(wanted, fits, &mut owners, &mut vec![false; count]))
+}

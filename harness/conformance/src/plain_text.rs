@@ -1,0 +1,71 @@
+//! Finds plain-text secrets in environment variables, arguments and ConfigMaps, where any reader of the manifests can
+//! see them. Results name the location, never the value.
+
+use super::{Comparison, Context};
+use gauntlet_core::check::{CheckResult, Subject};
+use gauntlet_core::check_kinds;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::prerequisites::SecretValue;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_core::redact::plain;
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+check_kinds! {
+    SECRET_VALUES = "secret-values", "secret values of {subject} as promised",
+        "{subject} is not deployed as promised: {finding}";
+}
+
+pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
+    let promise = context.deployment.contract.prerequisites.promise.as_ref();
+    let keys = keys(context.deployment);
+    let is_key = |name: &str| keys.contains(name);
+    let pods = context.manifests.all.iter().filter_map(|manifest| {
+        let workload = Workload::of(manifest).or_else(|| Workload::of_pod(manifest))?;
+        Some((Subject::workload(workload.name), of_pods(&workload, &is_key)))
+    });
+    let maps = context.manifests.of_kind("ConfigMap");
+    let maps = maps.map(|map| (Subject::object(format!("ConfigMap {}", map.name())), of_entries(map, &is_key)));
+    let compared = pods.chain(maps).filter(|(_, comparison)| !comparison.properties.is_empty());
+    compared.filter_map(|(subject, comparison)| context.result(SECRET_VALUES, subject, promise, comparison)).collect()
+}
+
+/// Keys of the contract's Secrets, except those with literal, non-secret values.
+fn keys(deployment: Deployment<'_>) -> BTreeSet<&str> {
+    let values = deployment.secrets().flat_map(|secret| &secret.values);
+    let secret = values.filter(|(_, value)| !matches!(value, SecretValue::Literal(_)));
+    secret.map(|(key, _)| key.as_str()).collect()
+}
+
+fn of_pods(workload: &Workload<'_>, is_key: plain::IsKey<'_>) -> Comparison {
+    let mut comparison = Comparison::default();
+    for container in workload.all_containers() {
+        for variable in list(container, "env") {
+            let (Some(name), Some(value)) = (variable["name"].as_str(), variable["value"].as_str()) else { continue };
+            expect_no_secret(&mut comparison, format!("variable {name}"), plain::is_in_variable(name, value, is_key));
+        }
+        let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(Value::as_str);
+        let words: Vec<&str> = words.collect();
+        if !words.is_empty() {
+            let place = format!("arguments of {}", container["name"].as_str().unwrap_or_default());
+            expect_no_secret(&mut comparison, place, plain::is_in_arguments(&words, is_key));
+        }
+    }
+    comparison
+}
+
+fn of_entries(map: &Manifest, is_key: plain::IsKey<'_>) -> Comparison {
+    let mut comparison = Comparison::default();
+    for (key, value) in map.object["data"].as_object().into_iter().flatten() {
+        let Some(text) = value.as_str() else { continue };
+        let is_variable = !text.trim_end().contains('\n');
+        let is_exposed = (is_variable && plain::is_in_variable(key, text, is_key)) || plain::is_in_text(text, is_key);
+        expect_no_secret(&mut comparison, format!("entry {key}"), is_exposed);
+    }
+    comparison
+}
+
+fn expect_no_secret(comparison: &mut Comparison, place: String, is_exposed: bool) {
+    comparison.expect(place, !is_exposed, "a reference to a Secret", "in plain text");
+}

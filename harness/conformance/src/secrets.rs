@@ -1,0 +1,69 @@
+//! Checks the Secrets that the document lists. Gauntlet creates them itself, so their existence proves nothing: the
+//! check is that pods reference them by the documented names and keys.
+
+use super::{Comparison, Context};
+use gauntlet_core::check::{CheckResult, Subject};
+use gauntlet_core::check_kinds;
+use std::collections::{BTreeMap, BTreeSet};
+
+check_kinds! {
+    SECRET = "secret", "secret of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+}
+
+pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
+    let (deployment, prerequisites) = (context.deployment, &context.deployment.contract.prerequisites);
+    let mut listed: BTreeMap<(&str, &str), Listed<'_>> = BTreeMap::new();
+    for secret in deployment.secrets() {
+        let keys = secret.values.keys().map(String::as_str).collect();
+        let listing = Listed { keys, is_required: !secret.optional };
+        listed.insert((secret.namespace.as_str(), secret.name.as_str()), listing);
+    }
+    for certificate in deployment.certificates() {
+        let keys = certificate.keys.iter().map(|key| key.name()).collect();
+        let listing = Listed { keys, is_required: true };
+        listed.insert((certificate.namespace.as_str(), certificate.secret.as_str()), listing);
+    }
+    let promise = prerequisites.promise.as_ref();
+    let results = listed.iter().filter_map(|((namespace, name), listing)| {
+        context.result(SECRET, Subject::object(*name), promise, used(context, (namespace, name), listing))
+    });
+    results.collect()
+}
+
+/// A Secret as the document lists it.
+struct Listed<'a> {
+    keys: BTreeSet<&'a str>,
+    is_required: bool,
+}
+
+fn used(context: &Context<'_>, (namespace, name): (&str, &str), listing: &Listed<'_>) -> Comparison {
+    let pods = context.manifests.workloads.iter().filter(|workload| workload.namespace == namespace);
+    let uses = pods.flat_map(|workload| workload.secrets()).filter(|used| used.name == name);
+    let asked: BTreeSet<Option<&str>> = uses.map(|used| used.key).collect();
+    let by_ingress = context.manifests.of_kind("Ingress").any(|ingress| {
+        gauntlet_core::manifests::list(&ingress.object["spec"], "tls").any(|tls| tls["secretName"] == name)
+    });
+    let mut comparison = Comparison::default();
+    let kinds = ["pod", "Ingress"].map(str::to_owned).to_vec();
+    comparison.expect(
+        "use",
+        by_ingress || !asked.is_empty(),
+        format!("to be used by some {}", kinds.join(" or ")),
+        "nothing uses it",
+    );
+    for key in asked.into_iter().flatten() {
+        comparison.expect(
+            format!("key {key}"),
+            listing.keys.contains(key),
+            "to be listed",
+            "referenced by a pod but not listed",
+        );
+    }
+    if listing.is_required {
+        let pods = context.manifests.workloads.iter().filter(|workload| workload.namespace == namespace);
+        let without = pods.filter(|workload| workload.optional_secrets().any(|used| used.name == name));
+        let without: Vec<&str> = without.map(|workload| workload.name).collect();
+        comparison.expect("pods that start without it", without.is_empty(), "none", without.join(", "));
+    }
+    comparison
+}

@@ -1,0 +1,333 @@
+//! Conformance of workloads: their inventory entries and the security contexts of their pods.
+
+use super::{Comparison, Context, rights};
+use gauntlet_core::check::{Check, CheckResult, Situation, Subject};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::workload::{Security, Workload};
+use gauntlet_core::manifests::list;
+use gauntlet_core::manifests::pod_template::{KINDS, service_account};
+use gauntlet_core::manifests::workload::Workload as Found;
+use gauntlet_core::property::{ABSENT, Compared, PropertyDifference, or_absent};
+use gauntlet_core::{check_kinds, expectation};
+use serde_json::Value;
+
+check_kinds! {
+    REPLICAS = "replicas", "replicas of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+    SECURITY = "security", "security of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+    WORKLOAD = "workload", "workload of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+}
+
+pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
+    let listed = context.deployment.workloads().flat_map(|workload| of_workload(context, workload));
+    listed.chain(of_unlisted(context)).chain(of_other_overlays(context)).collect()
+}
+
+/// Workloads that are deployed although the contract lists them only for other overlays. Each breaks its promise, if
+/// that promise also applies to this overlay.
+fn of_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
+    let deployment = context.deployment;
+    let mut results = Vec::new();
+    for found in &context.manifests.workloads {
+        let is_it = |it: &&Workload| (it.namespace.as_str(), it.name.as_str()) == (found.namespace, found.name);
+        if deployment.workloads().any(|workload| is_it(&workload)) {
+            continue;
+        }
+        let is_promised = |it: &&Workload| {
+            let promise = it.promise.as_ref();
+            promise.is_some_and(|promise| deployment.promises().any(|known| known.id.value == promise.value))
+        };
+        let mut elsewhere = deployment.contract.workloads.iter().filter(is_it);
+        let Some(listed) = elsewhere.find(|it| it.kind.as_str() == found.kind && is_promised(it)) else { continue };
+        let overlays: Vec<String> = listed.overlays.iter().map(|overlay| overlay.value.clone()).collect();
+        let deployed = format!("in {}", deployment.overlay_name);
+        let mut comparison = Comparison::default();
+        comparison.expect(found.kind, false, format!("only in {}", gauntlet_core::words::list(&overlays)), deployed);
+        results.extend(context.result(WORKLOAD, Subject::workload(found.name), listed.promise.as_ref(), comparison));
+    }
+    results
+}
+
+/// Checks workloads that the contract does not list, if it has a security context for them.
+fn of_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
+    let all = context.manifests.all.iter().copied();
+    let all = all.filter_map(|manifest| Found::of(manifest).or_else(|| Found::of_pod(manifest)));
+    let is_listed = |found: &Found<'_>| {
+        let mut listed = context.deployment.workloads().filter(|it| !it.is_unlisted);
+        listed.any(|it| (it.namespace.as_str(), it.name.as_str()) == (found.namespace, found.name))
+    };
+    let unlisted: Vec<Found<'_>> = all.filter(|found| !is_listed(found)).collect();
+    let mut results = Vec::new();
+    for promised in context.deployment.security_of_unlisted() {
+        results.extend(unlisted.iter().filter_map(|found| {
+            context.result(
+                SECURITY,
+                Subject::workload(found.name),
+                promised.promise.as_ref(),
+                compare_security(context, promised, found),
+            )
+        }));
+    }
+    results
+}
+
+pub fn misfits(context: &Context<'_>) -> Vec<(String, PropertyDifference)> {
+    let named = context.deployment.workloads().flat_map(|promised| {
+        let comparison = fewer_replicas(context, promised).unwrap_or_else(|| absent(context, promised));
+        comparison.differences.into_iter().map(|difference| (promised.name.value.clone(), difference))
+    });
+    named.collect()
+}
+
+/// A broken result for each workload that has fewer replicas than promised, unless the promise is accepted as failing
+/// or unconfirmed.
+pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
+    let Deployment { contract, overlay_name, .. } = context.deployment;
+    let broken = context.deployment.workloads().filter_map(|promised| {
+        let Comparison { properties, differences } = fewer_replicas(context, promised)?;
+        let own = promised.replicas_promise.as_ref().filter(|_| promised.replicas_in.contains_key(overlay_name));
+        let promise = own.or(promised.promise.as_ref()).map_or(expectation::STARTS.id, |promise| promise.as_str());
+        let is_excused =
+            contract.is_unconfirmed(promise) || contract.accepted.iter().any(|it| it.promise.value == promise);
+        let check = Check::new(context.scenario, REPLICAS, promise).when(Situation::NoFault);
+        let check = check.about(Subject::workload(promised.name.as_str()));
+        (!differences.is_empty() && !is_excused).then(|| check.broken(Compared { properties, differences }))
+    });
+    broken.collect()
+}
+
+/// A difference where the manifests have fewer replicas than promised. `None` where they lack the workload.
+fn fewer_replicas(context: &Context<'_>, promised: &Workload) -> Option<Comparison> {
+    let is_it = |found: &&Found<'_>| {
+        (found.namespace, found.name, found.kind)
+            == (promised.namespace.as_str(), promised.name.as_str(), promised.kind.as_str())
+    };
+    let found = context.manifests.workloads.iter().find(is_it)?;
+    let (expected, replicas) = (u64::from(context.deployment.replicas(promised)), found.initial_replicas());
+    let mut comparison = Comparison::default();
+    if matches!(found.kind, "Deployment" | "StatefulSet") && replicas < expected {
+        comparison.number("replicas", expected, Some(replicas));
+    }
+    Some(comparison)
+}
+
+fn of_workload(context: &Context<'_>, promised: &Workload) -> Vec<CheckResult> {
+    let name = promised.name.as_str();
+    let mut same_name = context
+        .manifests
+        .workloads
+        .iter()
+        .filter(|found| (found.namespace, found.name) == (promised.namespace.as_str(), name));
+    let Some(found) = same_name.next().filter(|found| found.kind == promised.kind.as_str()) else {
+        let comparison = absent(context, promised);
+        return context
+            .result(WORKLOAD, Subject::workload(name), promised.promise.as_ref(), comparison)
+            .into_iter()
+            .collect();
+    };
+    let mut inventory = inventory(context, promised, found);
+    let mut results = Vec::new();
+    let is_replicated = matches!(found.kind, "Deployment" | "StatefulSet");
+    if is_replicated {
+        let overridden = promised.replicas_in.contains_key(context.deployment.overlay_name);
+        let expected = u64::from(context.deployment.replicas(promised));
+        match promised.replicas_promise.as_ref().filter(|_| overridden) {
+            Some(promise) => {
+                let mut replicas = Comparison::default();
+                replicas.number("replicas", expected, Some(found.initial_replicas()));
+                results.extend(context.result(REPLICAS, Subject::workload(name), Some(promise), replicas));
+            }
+            None if !overridden && may_have_more(context, promised) && found.initial_replicas() > expected => {}
+            None => inventory.number("replicas", expected, Some(found.initial_replicas())),
+        }
+    }
+    results.extend(context.result(WORKLOAD, Subject::workload(name), promised.promise.as_ref(), inventory));
+    let security = promised.security.as_ref();
+    let security =
+        security.and_then(|of| context.deployment.contract.security.iter().find(|it| it.name.value == of.value));
+    results.extend(security.and_then(|promised| {
+        context.result(
+            SECURITY,
+            Subject::workload(name),
+            promised.promise.as_ref(),
+            compare_security(context, promised, found),
+        )
+    }));
+    results
+}
+
+/// Whether the contract leaves the number of replicas open: it states none, or an autoscaler with any minimum.
+fn may_have_more(context: &Context<'_>, promised: &Workload) -> bool {
+    let mut scalers = context.deployment.autoscalers();
+    promised.replicas.is_none() || scalers.any(|it| it.workload.value == promised.name.value && it.min.is_none())
+}
+
+/// The comparison for a workload that is missing or of another kind.
+fn absent(context: &Context<'_>, promised: &Workload) -> Comparison {
+    let (namespace, name) = (promised.namespace.as_str(), promised.name.as_str());
+    let others =
+        context.manifests.all.iter().filter(|manifest| (manifest.namespace(), manifest.name()) == (namespace, name));
+    let Some(other) = others.map(|manifest| manifest.kind()).find(|kind| KINDS.contains(kind)) else {
+        return Comparison::missing(promised.kind.as_str());
+    };
+    let mut comparison = Comparison::default();
+    comparison.equal("kind", promised.kind.as_str(), Some(other));
+    comparison
+}
+
+fn inventory(context: &Context<'_>, promised: &Workload, found: &Found<'_>) -> Comparison {
+    let mut comparison = Comparison::default();
+    // Containers need not list their ports: the list is only informational.
+    let ports = context.manifests.ports(found);
+    for port in &promised.ports {
+        let number = port.port.value;
+        let is_there = ports.iter().any(|(_, known)| *known == number);
+        let kinds = ["container", "probe", "Service"].map(str::to_owned).to_vec();
+        comparison.expect(
+            format!("port {number}"),
+            is_there,
+            format!("to be used by some {}", kinds.join(" or ")),
+            "nothing uses it",
+        );
+    }
+    if let Some(service) = &promised.service {
+        let leads_here = context.manifests.services(found).any(|manifest| manifest.name() == service);
+        let expected = format!("to select pods of {}", found.name);
+        comparison.expect(format!("Service {service}"), leads_here, expected, "no match");
+    }
+    if context.deployment.is_spread(promised) {
+        comparison.expect("spread over nodes", is_spread(found), "anti-affinity by node", ABSENT);
+    }
+    comparison
+}
+
+/// Whether pod anti-affinity or a topology spread constraint spreads the workload's own pods over nodes.
+fn is_spread(found: &Found<'_>) -> bool {
+    let spec = found.spec();
+    let rules = &spec["affinity"]["podAntiAffinity"];
+    let required = list(rules, "requiredDuringSchedulingIgnoredDuringExecution");
+    let preferred = list(rules, "preferredDuringSchedulingIgnoredDuringExecution").map(|rule| &rule["podAffinityTerm"]);
+    let constraints = list(spec, "topologySpreadConstraints");
+    let keeps_apart = |rule: &Value| {
+        rule["topologyKey"] == "kubernetes.io/hostname"
+            && rule["labelSelector"].is_object()
+            && found.is_selected(&rule["labelSelector"])
+    };
+    required.chain(preferred).chain(constraints).any(keeps_apart)
+}
+
+fn compare_security(context: &Context<'_>, promised: &Security, found: &Found<'_>) -> Comparison {
+    let mut comparison = Comparison::default();
+    let pod = found.spec();
+    let of_pod = &pod["securityContext"];
+    for container in found.all_containers() {
+        let name = container["name"].as_str().unwrap_or_default();
+        // A container's setting overrides the pod's.
+        let setting = |key: &str| match &container["securityContext"][key] {
+            Value::Null => &of_pod[key],
+            own => own,
+        };
+        let mut flag = |key: &str, expected: bool| {
+            let found = setting(key).as_bool();
+            comparison.expect(
+                format!("{key} of {name}"),
+                found == Some(expected),
+                expected.to_string(),
+                or_absent(found),
+            );
+        };
+        if promised.run_as_non_root {
+            flag("runAsNonRoot", true);
+        }
+        if promised.read_only_root {
+            flag("readOnlyRootFilesystem", true);
+        }
+        if !promised.allow_privilege_escalation {
+            flag("allowPrivilegeEscalation", false);
+        }
+        for (key, id) in [("runAsUser", promised.run_as_user), ("runAsGroup", promised.run_as_group)] {
+            let Some(id) = id else { continue };
+            let found = setting(key).as_i64();
+            comparison.expect(format!("{key} of {name}"), found == Some(id), id.to_string(), or_absent(found));
+        }
+        if let Some(profile) = &promised.seccomp {
+            comparison.equal(format!("seccomp profile of {name}"), profile, setting("seccompProfile")["type"].as_str());
+        }
+        of_capabilities(&mut comparison, promised, name, &container["securityContext"]["capabilities"]);
+    }
+    if let Some(group) = promised.fs_group {
+        let found = of_pod["fsGroup"].as_i64();
+        comparison.expect("fsGroup", found == Some(group), group.to_string(), or_absent(found));
+    }
+    if let Some(account) = &promised.service_account {
+        comparison.equal("ServiceAccount", account, Some(service_account(pod)));
+    }
+    of_account(&mut comparison, context, promised, found);
+    comparison
+}
+
+/// Compares the capabilities that a container drops and adds. A cluster may withhold added ones, so that its running
+/// pods do not show them.
+fn of_capabilities(comparison: &mut Comparison, promised: &Security, container: &str, found: &Value) {
+    let listed = |key| list(found, key).filter_map(Value::as_str);
+    let has = |key, capability: &str| listed(key).any(|name| name == capability || name == "ALL");
+    let mut forbid = |capability: &str, is_absent: bool| {
+        let property = format!("capability {capability} of {container}");
+        comparison.expect(property, is_absent, "not allowed", "allowed");
+    };
+    for capability in promised.drop_capabilities.iter().map(String::as_str) {
+        forbid(capability, has("drop", capability));
+        listed("add").filter(|added| [*added, "ALL"].contains(&capability)).for_each(|added| forbid(added, false));
+    }
+    // Kubernetes documents `allowPrivilegeEscalation` as always true for a container with this capability.
+    if !promised.allow_privilege_escalation && has("add", "SYS_ADMIN") {
+        forbid("SYS_ADMIN", false);
+    }
+}
+
+/// Compares the pods' access to the Kubernetes API. Even without a mounted token, the account's roles go to any pod
+/// that mounts one.
+fn of_account(comparison: &mut Comparison, context: &Context<'_>, promised: &Security, found: &Found<'_>) {
+    let pod = found.spec();
+    let account = service_account(pod);
+    let of_account = context.object("ServiceAccount", found.namespace, account);
+    let mounts = pod["automountServiceAccountToken"].as_bool();
+    let mounts = mounts.or_else(|| of_account?["automountServiceAccountToken"].as_bool()).unwrap_or(true);
+    let roles = rights::of(context.manifests, found.namespace, account);
+    // An account without roles has no use for its token.
+    let holds = mounts == promised.api_token || (!mounts && roles.is_empty());
+    comparison.expect("API token", holds, mounted(promised.api_token), mounted(mounts));
+    if !promised.api_token {
+        comparison.expect("roles of its ServiceAccount", roles.is_empty(), "none", roles.join(", "));
+    }
+}
+
+fn mounted(is_mounted: bool) -> &'static str {
+    if is_mounted { "mounted" } else { "not mounted" }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn added_capabilities_must_not_undo_a_promise() {
+        for (promise, found, holds) in [
+            ("", json!({"add": ["NET_RAW"]}), true),
+            ("", json!({"add": ["SYS_ADMIN"]}), false),
+            ("", json!({"add": ["ALL"]}), false),
+            ("allowPrivilegeEscalation: true", json!({"add": ["SYS_ADMIN"]}), true),
+            ("dropCapabilities: [ALL]", json!({"drop": ["ALL"]}), true),
+            ("dropCapabilities: [ALL]", json!({"drop": ["NET_RAW"]}), false),
+            ("dropCapabilities: [ALL]", json!({"drop": ["ALL"], "add": ["SYS_TIME"]}), false),
+            ("dropCapabilities: [NET_RAW]", json!({"drop": ["ALL"], "add": ["CHOWN"]}), true),
+            ("dropCapabilities: [NET_RAW]", json!({"drop": ["ALL"], "add": ["NET_RAW"]}), false),
+        ] {
+            let promised =
+                gauntlet_core::yaml::parse("system.yaml", &format!("name: a\nrunAsNonRoot: true\n{promise}")).unwrap();
+            let mut comparison = Comparison::default();
+            of_capabilities(&mut comparison, &promised, "web", &found);
+            assert_eq!(comparison.differences.is_empty(), holds, "{promise} {found}");
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! Well-known images: the official ones, and those whose program a package has.
+
+use super::image::short_name;
+use crate::suggest;
+
+/// Images built into embedded clusters, without the Docker Hub registry and `library/` prefix.
+const BUILT_IN: [&str; 15] = [
+    "postgres",
+    "redis",
+    "nats",
+    "natsio/nats-box",
+    "oliver006/redis_exporter",
+    "patroni",
+    "quay.io/coreos/etcd",
+    "gcr.io/etcd-development/etcd",
+    "registry.k8s.io/etcd",
+    "edoburu/pgbouncer",
+    "alpine",
+    "busybox",
+    "debian",
+    "registry.k8s.io/pause",
+    "registry.k8s.io/e2e-test-images/busybox",
+];
+
+/// Whether the real program is available without pulling the image.
+pub fn is_at_hand(image: &str) -> bool {
+    BUILT_IN.contains(&short_name(image))
+}
+
+/// Whether a package has the program of this image. The `nats` of nats-box is Gauntlet's own, so a contract must ask for it.
+pub fn is_packaged(image: &str) -> bool {
+    is_at_hand(image) && short_name(image) != "natsio/nats-box"
+}
+
+/// Whether this is an off-the-shelf image, such as a store's server, rather than the deployment's own.
+pub fn is_official(image: &str) -> bool {
+    is_at_hand(image) || OFFICIAL.contains(&short_name(image))
+}
+
+/// Well-known official images of Docker Hub. Short names and common words are absent, since programs of deployments have names that
+/// resemble them.
+const OFFICIAL: [&str; 24] = [
+    "alpine",
+    "busybox",
+    "cassandra",
+    "couchdb",
+    "debian",
+    "elasticsearch",
+    "golang",
+    "haproxy",
+    "httpd",
+    "influxdb",
+    "mariadb",
+    "memcached",
+    "mongo",
+    "mysql",
+    "nginx",
+    "postgres",
+    "python",
+    "rabbitmq",
+    "redis",
+    "tomcat",
+    "traefik",
+    "ubuntu",
+    "wordpress",
+    "zookeeper",
+];
+
+/// The official image whose name was probably misspelt. Names with another registry, a namespace or a trailing digit
+/// are taken to be custom images.
+pub fn official_image_meant(image: &str) -> Option<&'static str> {
+    let name = short_name(image);
+    suggest::misspelt(name, &OFFICIAL).filter(|_| !name.ends_with(|last: char| last.is_ascii_digit()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_official_image_is_known_by_its_whole_name() {
+        for (image, at_hand, official) in [
+            ("redis:7", true, true),
+            ("docker.io/library/redis:7-alpine", true, true),
+            ("mirror.example.com:5000/library/postgres@sha256:ab", true, true),
+            ("quay.io/coreos/etcd:v3.5.15", true, true),
+            ("nginx:1.27", false, true),
+            ("bitnami/redis:7", false, false),
+            ("localhost:5000/postgres", false, false),
+            ("shop/web:1", false, false),
+        ] {
+            assert_eq!((is_at_hand(image), is_official(image)), (at_hand, official), "{image}");
+        }
+    }
+
+    #[test]
+    fn a_typo_in_an_official_image_name_is_recognised() {
+        for (image, meant) in [
+            ("ngnix:1.25", Some("nginx")),
+            ("reddis:7", Some("redis")),
+            ("postgress@sha256:ab", Some("postgres")),
+            ("docker.io/library/postgress:16", Some("postgres")),
+            ("nginx", None),
+            ("web", None),
+            ("python3", None),
+            ("redis-exporter", None),
+            ("shop/ngnix", None),
+            ("localhost:5000/ngnix:1", None),
+        ] {
+            assert_eq!(official_image_meant(image), meant, "{image}");
+        }
+    }
+}

@@ -1,0 +1,37 @@
+//! The ports that containers serve, whether they declare them or not.
+
+use super::stores::main;
+use super::workload::{Workload, container_ports};
+use super::{Manifest, Manifests};
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The ports that a container answers on.
+pub fn served_ports<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>, container: &'a Value) -> BTreeSet<u16> {
+    let mut ports: BTreeSet<u16> = container_ports(container).map(|(_, port)| port).collect();
+    // Ports that no container declares most likely belong to the main container.
+    if main(manifests, workload) == Some(container) {
+        let listed: Vec<u16> = workload.listed_ports().into_iter().map(|(_, port)| port).collect();
+        let all = manifests.ports(workload).into_iter().map(|(_, port)| port);
+        ports.extend(all.filter(|port| !listed.contains(port)));
+    }
+    ports
+}
+
+/// A container of a workload, by the workload's kind, namespace and name, and its own.
+pub type ContainerId = [String; 4];
+
+/// The ports that each container of these objects serves, as far as the objects show.
+pub fn answering_ports(objects: &[Value]) -> BTreeMap<ContainerId, BTreeSet<u16>> {
+    let manifests = Manifest::rendered(objects);
+    let manifests = Manifests::of(&manifests);
+    let all = manifests.workloads.iter().chain(manifests.unusable.iter().map(|(workload, _)| workload));
+    let containers = all.flat_map(|workload| {
+        let named = |container: &'_ Value| {
+            let name = container["name"].as_str().unwrap_or_default();
+            [workload.kind, workload.namespace, workload.name, name].map(str::to_owned)
+        };
+        workload.all_containers().map(|it| (named(it), served_ports(&manifests, workload, it))).collect::<Vec<_>>()
+    });
+    containers.collect()
+}

@@ -1,0 +1,21 @@
+//! What a finding means for the check that made it.
+
+use serde::{Deserialize, Serialize};
+
+/// The outcome of a check.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Outcome {
+    Held,
+    Broken,
+    /// Probably broken. It is reported and decides nothing; a run with `--strict` records it as broken.
+    Warning,
+    /// The outcome could not be determined.
+    Unknown,
+    /// No person has confirmed the promise, so what was seen is reported and decides nothing.
+    Unconfirmed,
+    /// Broken, which is known and accepted, so that it decides nothing.
+    Accepted,
+    /// A stand-in ran, and only the real program could decide: it is reported and decides nothing.
+    NotJudged,
+}

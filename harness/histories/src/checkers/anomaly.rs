@@ -1,0 +1,273 @@
+//! The anomalies that checkers find in a history, and the reasons why a history is insufficient.
+
+use super::TimeWindow;
+use crate::history::OperationGroup;
+use crate::item::Item;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// A correctness violation in a history.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(tag = "anomaly", rename_all = "kebab-case")]
+pub enum Anomaly {
+    /// Acknowledged at `acked_us` (wall clock), but missing afterwards. `what` names the write, `found` the value read
+    /// instead.
+    Lost {
+        what: Item,
+        acked_us: u64,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        found: Option<Item>,
+    },
+    /// Present, though no client wrote it or the system had refused it.
+    Phantom { what: Item, found: Item, refused: bool },
+    /// Present more than once.
+    Duplicate { what: Item, times: u32 },
+    /// `earlier` was acknowledged before `later` began, yet is ordered after it.
+    Reordered { earlier: Item, later: Item },
+    /// Acknowledged while no quorum existed.
+    AckedWithoutQuorum { what: Item, at_us: u64 },
+    /// Read at `at_us` as `found`, after the write of the version `confirmed` was acknowledged.
+    StaleRead {
+        what: Item,
+        confirmed: u64,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        found: Option<u64>,
+        at_us: u64,
+    },
+    /// Missing at `at_us`, so long after its acknowledgement, though it is there in the end.
+    NotVisible { what: Item, after_us: u64, at_us: u64 },
+    /// Read with another value than the one that was written.
+    WrongValue { what: Item, written: String, found: String },
+    /// The total of all accounts was wrong: a transfer was partly applied.
+    WrongTotal { expected: i64, total: i64, at_us: u64 },
+    /// In the stream, but never delivered to its consumer.
+    Undelivered { what: Item },
+    /// Redelivered at `at_us`, although the server had confirmed its acknowledgement.
+    Redelivered { what: Item, at_us: u64 },
+    /// The consumer's ack floor was `now` after everything up to `before` was confirmed.
+    FloorWentBack { before: u64, now: u64, at_us: u64 },
+    /// Accepted and known to the system, but not finished by the deadline.
+    NotEnded { what: Item, state: String },
+    /// Started again at `at_us`: after its completion was confirmed, or during an earlier run that no fault had
+    /// interrupted.
+    RepeatedRun { what: Item, at_us: u64, after_end: bool },
+}
+
+/// Kinds of [`Anomaly`], to count them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AnomalyKind {
+    Lost,
+    NotEnded,
+    Duplicate,
+    RepeatedRun,
+    Reordered,
+    AckedWithoutQuorum,
+    Undelivered,
+    Redelivered,
+    FloorWentBack,
+    StaleRead,
+    WrongValue,
+    WrongTotal,
+    Phantom,
+}
+
+impl Anomaly {
+    pub fn kind(&self) -> AnomalyKind {
+        match self {
+            Self::Lost { .. } => AnomalyKind::Lost,
+            Self::Phantom { .. } => AnomalyKind::Phantom,
+            Self::Duplicate { .. } => AnomalyKind::Duplicate,
+            Self::Reordered { .. } => AnomalyKind::Reordered,
+            Self::AckedWithoutQuorum { .. } => AnomalyKind::AckedWithoutQuorum,
+            Self::StaleRead { .. } | Self::NotVisible { .. } => AnomalyKind::StaleRead,
+            Self::WrongValue { .. } => AnomalyKind::WrongValue,
+            Self::WrongTotal { .. } => AnomalyKind::WrongTotal,
+            Self::Undelivered { .. } => AnomalyKind::Undelivered,
+            Self::Redelivered { .. } => AnomalyKind::Redelivered,
+            Self::FloorWentBack { .. } => AnomalyKind::FloorWentBack,
+            Self::NotEnded { .. } => AnomalyKind::NotEnded,
+            Self::RepeatedRun { .. } => AnomalyKind::RepeatedRun,
+        }
+    }
+
+    /// Whether this is the loss of a write that was acknowledged in one of these windows.
+    pub fn is_loss_of(&self, times: &[TimeWindow]) -> bool {
+        matches!(self, Self::Lost { acked_us, .. } if times.iter().any(|time| time.contains(*acked_us)))
+    }
+
+    /// When the anomaly occurred, in wall-clock microseconds, if the history shows it.
+    pub fn at_us(&self) -> Option<u64> {
+        match self {
+            Self::Lost { acked_us, .. } => Some(*acked_us),
+            Self::AckedWithoutQuorum { at_us, .. }
+            | Self::Redelivered { at_us, .. }
+            | Self::FloorWentBack { at_us, .. }
+            | Self::StaleRead { at_us, .. }
+            | Self::NotVisible { at_us, .. }
+            | Self::WrongTotal { at_us, .. }
+            | Self::RepeatedRun { at_us, .. } => Some(*at_us),
+            Self::Phantom { .. }
+            | Self::Duplicate { .. }
+            | Self::WrongValue { .. }
+            | Self::Reordered { .. }
+            | Self::Undelivered { .. }
+            | Self::NotEnded { .. } => None,
+        }
+    }
+}
+
+/// A summary of anomalies: counts by kind, and examples.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Anomalies {
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub counts: BTreeMap<AnomalyKind, u64>,
+    /// The first few.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub examples: Vec<Anomaly>,
+}
+
+impl Anomalies {
+    const EXAMPLES: usize = 3;
+
+    pub fn of(all: &[Anomaly]) -> Self {
+        let mut counts = BTreeMap::new();
+        for anomaly in all {
+            *counts.entry(anomaly.kind()).or_default() += 1;
+        }
+        Self { counts, examples: all.iter().take(Self::EXAMPLES).cloned().collect() }
+    }
+
+    pub fn total(&self) -> u64 {
+        self.counts.values().sum()
+    }
+}
+
+/// Why a history shows too little for a conclusion.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "shortfall", rename_all = "kebab-case")]
+pub enum Shortfall {
+    /// The client left no history.
+    NoHistory { client: String },
+    /// Fewer operations of a kind were seen than are needed.
+    TooFew { operations: Counted, seen: u64, needed: u64 },
+    /// The final state of a store or stream was not read to its end.
+    NotReadToEnd { what: Item },
+    /// `count` acknowledged writes were not read back.
+    NotReadBack { count: u64 },
+    /// `count` records that can be read are not in the list, which so cannot show that they are there once.
+    NotListed { count: u64 },
+    /// An accepted job whose state was not queried afterwards.
+    NotLookedUp { job: String },
+    /// Every accepted job was lost, so none can show whether it ran twice.
+    NoJobLeft { accepted: u64 },
+    /// A submission that was accepted without an id.
+    WithoutId { submission: String },
+    /// The consumer did not report its final position.
+    ConsumerSilent { consumer: String },
+    /// The consumer did not catch up in time.
+    ConsumerBehind { consumer: String, undelivered: u64, unacknowledged: u64 },
+    /// No attempt was made for `ms`, by all clients or within one group.
+    Idle {
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        group: Option<OperationGroup>,
+        ms: u64,
+    },
+}
+
+/// The kind of operation of which too few were seen.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", content = "of", rename_all = "kebab-case")]
+pub enum Counted {
+    /// Successful operations, of a group or of all.
+    Successes(Option<OperationGroup>),
+    /// Operations that were tried at all.
+    Attempts,
+    Writes,
+    /// Writes that a replica acknowledged too.
+    ReplicatedWrites,
+    /// Transactions that moved something between accounts.
+    Transfers,
+    /// Reads that were answered.
+    Reads,
+    Publishes,
+    /// Publishes that were refused or got no answer.
+    UnacknowledgedPublishes,
+    /// Messages whose acknowledgement the server confirmed.
+    Acknowledgements,
+    Jobs,
+    Evictions,
+}
+
+/// The conclusion from a checker's findings.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Conclusion {
+    /// Enough operations were seen, and no anomaly.
+    Clean,
+    /// Anomalies were found.
+    Found(Vec<Anomaly>),
+    /// No anomaly was found, but the history is insufficient for these reasons.
+    Insufficient(Vec<Shortfall>),
+}
+
+impl Conclusion {
+    /// An anomaly outweighs insufficiency; insufficiency outweighs cleanness.
+    pub fn of(anomalies: &[Anomaly], insufficient: &[Shortfall]) -> Self {
+        if !anomalies.is_empty() {
+            Self::Found(anomalies.to_vec())
+        } else if !insufficient.is_empty() {
+            Self::Insufficient(insufficient.to_vec())
+        } else {
+            Self::Clean
+        }
+    }
+}
+
+/// How many acknowledged operations there were, and how many of them are lost.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tally {
+    pub acked: u64,
+    pub lost: u64,
+}
+
+impl Tally {
+    /// Removes `excused` lost operations from both counts.
+    pub(super) fn leave_out(&mut self, excused: u64) {
+        self.acked -= excused;
+        self.lost -= excused;
+    }
+
+    /// Lost ones as a share of acknowledged ones, 0 to 1; `None` where nothing was acknowledged.
+    pub fn share_lost(&self) -> Option<f64> {
+        (self.acked > 0).then(|| self.lost as f64 / self.acked as f64)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_anomaly_outweighs_insufficiency() {
+        let anomaly = Anomaly::Duplicate { what: Item::Message { id: "a".into() }, times: 2 };
+        let reason = vec![Shortfall::NotReadBack { count: 1 }];
+        assert_eq!(Conclusion::of(std::slice::from_ref(&anomaly), &reason), Conclusion::Found(vec![anomaly]));
+        assert_eq!(Conclusion::of(&[], &reason), Conclusion::Insufficient(reason));
+        assert_eq!(Conclusion::of(&[], &[]), Conclusion::Clean);
+    }
+
+    #[test]
+    fn share_of_nothing_is_unknown() {
+        assert_eq!(Tally::default().share_lost(), None);
+        assert_eq!(Tally { acked: 4, lost: 1 }.share_lost(), Some(0.25));
+    }
+
+    #[test]
+    fn many_anomalies_are_counted_by_kind_with_the_first_as_examples() {
+        let lost = |sequence: u64| Anomaly::Undelivered { what: Item::MessageAt { sequence } };
+        let all: Vec<Anomaly> = (0..5).map(lost).collect();
+        let anomalies = Anomalies::of(&all);
+        assert_eq!((anomalies.total(), anomalies.examples.as_slice()), (5, &all[..3]));
+        assert_eq!(anomalies.counts, [(AnomalyKind::Undelivered, 5)].into());
+    }
+}

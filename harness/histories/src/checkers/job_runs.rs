@@ -1,0 +1,214 @@
+//! Detects jobs that run more often than necessary, even if they complete only once: a second run repeats side effects.
+//!
+//! A run that a fault interrupted has to be repeated. Without a fault, a job may run again only after the previous run
+//! released it. It must never run again after its completion was confirmed.
+
+use super::{Anomaly, TimeWindow};
+use crate::history::{History, JobRun, Observation};
+use crate::item::Item;
+use gauntlet_findings::Outcome;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// One anomaly per job that was rerun unnecessarily. Empty for systems that do not report runs.
+///
+/// `faults` are the wall-clock windows in which faults may have interrupted runs. If it is `None` (unknown), only runs
+/// after a confirmed completion count.
+pub fn check(history: &History, faults: Option<&[TimeWindow]>) -> Vec<Anomaly> {
+    let mut by_job: BTreeMap<&str, &[JobRun]> = BTreeMap::new();
+    for seen in &history.observations {
+        if let Observation::JobState { job, runs, .. } = seen {
+            by_job.insert(job, runs);
+        }
+    }
+    let judged = by_job.into_iter().filter_map(|(job, runs)| {
+        let (at_us, after_end) = first_rerun(runs, faults)?;
+        Some(Anomaly::RepeatedRun { what: Item::Job { id: job.to_owned() }, at_us, after_end })
+    });
+    judged.collect()
+}
+
+/// The time of a job's first unnecessary rerun, and whether the job had already completed.
+fn first_rerun(runs: &[JobRun], faults: Option<&[TimeWindow]>) -> Option<(u64, bool)> {
+    let mut runs = runs.to_vec();
+    runs.sort_unstable();
+    let rerun = |(place, later): (usize, &JobRun)| {
+        let at_us = later.began_us;
+        let earlier = &runs[..place];
+        if earlier.iter().any(|run| run.ended_us.is_some_and(|ended_us| ended_us < at_us)) {
+            return Some((at_us, true));
+        }
+        let goes_on = |run: &JobRun| run.given_back_us.is_none_or(|given_back_us| given_back_us > at_us);
+        let was_cut_off = |run: &JobRun| {
+            faults.is_none_or(|faults| faults.iter().any(|fault| fault.from_us <= at_us && run.began_us <= fault.to_us))
+        };
+        earlier.iter().any(|run| goes_on(run) && !was_cut_off(run)).then_some((at_us, false))
+    };
+    runs.iter().enumerate().find_map(rerun)
+}
+
+/// The jobs of which a fault interrupted a run, by what became of them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InterruptedJobs {
+    /// They ran again and finished.
+    pub repeated: u64,
+    /// They did not run again, and their final state reports a failure.
+    pub failed: u64,
+    /// They did not run again, but their final state reports success.
+    pub skipped: u64,
+    /// They have no final state.
+    pub unfinished: u64,
+}
+
+impl InterruptedJobs {
+    /// Adds the jobs of a history, where `done` is the state of a successful job. Returns whether the system reports runs.
+    pub fn add_history(&mut self, history: &History, faults: &[TimeWindow], done: &str) -> bool {
+        let mut by_job: BTreeMap<&str, (&str, bool, &[JobRun])> = BTreeMap::new();
+        for seen in &history.observations {
+            if let Observation::JobState { job, state: Some(state), terminal, runs, .. } = seen {
+                by_job.insert(job.as_str(), (state.as_str(), *terminal, runs.as_slice()));
+            }
+        }
+        for &(state, is_terminal, runs) in by_job.values() {
+            let Some(is_repeated) = is_interruption_repeated(runs, faults) else { continue };
+            match (is_terminal, is_repeated) {
+                (false, _) => self.unfinished += 1,
+                (true, true) => self.repeated += 1,
+                (true, false) if state.eq_ignore_ascii_case(done) => self.skipped += 1,
+                (true, false) => self.failed += 1,
+            }
+        }
+        by_job.values().any(|(_, _, runs)| !runs.is_empty())
+    }
+
+    /// Whether further faults are needed to show that interrupted runs are repeated.
+    pub fn needs_more(&self) -> bool {
+        self.repeated + self.skipped + self.unfinished == 0
+    }
+
+    /// A system may give up on some jobs, as its final states allow, but not on all. A job's time-out may pass while
+    /// the workers are down, or after a later kill hit the worker that it was redelivered to; the history shows neither.
+    /// If success is the only final state, every job must be repeated: [`jobs`](super::jobs) judges unfinished ones.
+    pub fn outcome(&self) -> Outcome {
+        if self.skipped > 0 {
+            Outcome::Broken
+        } else if self.unfinished > 0 {
+            Outcome::Unknown
+        } else if self.repeated > 0 {
+            Outcome::Held
+        } else if self.failed > 0 {
+            Outcome::Broken
+        } else {
+            Outcome::Unknown
+        }
+    }
+}
+
+/// Whether a job ran again after a fault interrupted it; `None` if no fault did. An interrupted run began before the
+/// end of a fault and never closed, and its successor began after the start of that fault.
+fn is_interruption_repeated(runs: &[JobRun], faults: &[TimeWindow]) -> Option<bool> {
+    let mut runs = runs.to_vec();
+    runs.sort_unstable();
+    let interrupted = |(place, run): (usize, &JobRun)| {
+        let next = runs.get(place + 1);
+        let is_open = run.given_back_us.is_none() && runs[..=place].iter().all(|it| it.ended_us.is_none());
+        let is_hit =
+            |fault: &TimeWindow| run.began_us <= fault.to_us && next.is_none_or(|next| fault.from_us <= next.began_us);
+        (is_open && faults.iter().any(is_hit)).then_some(next.is_some())
+    };
+    runs.iter().enumerate().find_map(interrupted)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::checkers::testing::history;
+    use crate::history::Dump;
+
+    fn cut_off(began_us: u64) -> JobRun {
+        JobRun { began_us, ..JobRun::default() }
+    }
+
+    fn ended(began_us: u64, ended_us: u64) -> JobRun {
+        JobRun { ended_us: Some(ended_us), ..cut_off(began_us) }
+    }
+
+    fn given_back(began_us: u64, given_back_us: u64) -> JobRun {
+        JobRun { given_back_us: Some(given_back_us), ..cut_off(began_us) }
+    }
+
+    /// Checks a job that completed once, with a fault from 100 to 200.
+    fn judge(runs: &[JobRun], knows_faults: bool) -> Option<(u64, bool)> {
+        let runs = runs.to_vec();
+        let state = Some("SUCCEEDED".into());
+        let seen = Observation::JobState { job: "1".into(), state, terminal: true, ends: 1, runs };
+        let faults = [TimeWindow { from_us: 100, to_us: 200 }];
+        let found = check(&history(vec![], vec![seen], Dump::Jobs), knows_faults.then_some(faults.as_slice()));
+        let rerun = |found: &Anomaly| match found {
+            Anomaly::RepeatedRun { at_us, after_end, .. } => (*at_us, *after_end),
+            other => panic!("{other:?}"),
+        };
+        found.first().map(rerun)
+    }
+
+    #[test]
+    fn rerun_is_allowed_only_after_interruption_or_release() {
+        for (runs, expected) in [
+            (vec![], None),
+            (vec![ended(10, 20)], None),
+            // Two concurrent runs, of which one reports completion.
+            (vec![ended(10, 20), cut_off(11)], Some((11, false))),
+            (vec![cut_off(10), ended(10, 20)], Some((10, false))),
+            // Cut off by the fault, and repeated during it, or later.
+            (vec![cut_off(90), ended(150, 160)], None),
+            (vec![cut_off(90), ended(300, 310)], None),
+            (vec![cut_off(90), ended(300, 310), cut_off(301)], Some((301, false))),
+            // No fault interrupted the first run.
+            (vec![cut_off(10), ended(50, 60)], Some((50, false))),
+            (vec![cut_off(210), ended(250, 260)], Some((250, false))),
+            (vec![given_back(10, 20), ended(21, 30)], None),
+            (vec![given_back(10, 20), ended(15, 30)], Some((15, false))),
+            // Delayed by the fault, so another worker took the job, but it still completed.
+            (vec![ended(90, 400), cut_off(300)], None),
+            // A fault does not excuse a run after completion.
+            (vec![ended(90, 95), cut_off(300)], Some((300, true))),
+        ] {
+            assert_eq!(judge(&runs, true), expected, "{runs:?}");
+        }
+    }
+
+    #[test]
+    fn only_a_repeated_interrupted_run_proves_that_runs_are_repeated() {
+        let faults = [TimeWindow { from_us: 100, to_us: 200 }];
+        for (state, runs, outcome, needs_more) in [
+            ("SUCCEEDED", vec![cut_off(90), ended(300, 310)], Outcome::Held, false),
+            ("SUCCEEDED", vec![cut_off(90)], Outcome::Broken, false),
+            ("FAILED", vec![cut_off(90)], Outcome::Broken, true),
+            ("RUNNING", vec![cut_off(90)], Outcome::Unknown, false),
+            // The fault interrupted none of these.
+            ("SUCCEEDED", vec![], Outcome::Unknown, true),
+            ("SUCCEEDED", vec![ended(90, 110)], Outcome::Unknown, true),
+            ("SUCCEEDED", vec![ended(90, 160), cut_off(150)], Outcome::Unknown, true),
+            ("SUCCEEDED", vec![given_back(90, 110), ended(300, 310)], Outcome::Unknown, true),
+            ("SUCCEEDED", vec![cut_off(10), ended(50, 60)], Outcome::Unknown, true),
+            ("SUCCEEDED", vec![cut_off(210), ended(250, 260)], Outcome::Unknown, true),
+        ] {
+            let (terminal, state) = (state != "RUNNING", Some(state.to_owned()));
+            let seen = Observation::JobState { job: "1".into(), state, terminal, ends: 1, runs: runs.clone() };
+            let mut jobs = InterruptedJobs::default();
+            let has_runs = jobs.add_history(&history(vec![], vec![seen], Dump::Jobs), &faults, "succeeded");
+            assert_eq!(
+                (jobs.outcome(), jobs.needs_more(), has_runs),
+                (outcome, needs_more, !runs.is_empty()),
+                "{runs:?}"
+            );
+        }
+        assert_eq!(InterruptedJobs { repeated: 1, failed: 1, ..InterruptedJobs::default() }.outcome(), Outcome::Held);
+    }
+
+    #[test]
+    fn without_fault_windows_only_runs_after_completion_count() {
+        assert_eq!(judge(&[ended(10, 20), cut_off(11)], false), None);
+        assert_eq!(judge(&[ended(10, 20), cut_off(30)], false), Some((30, true)));
+    }
+}

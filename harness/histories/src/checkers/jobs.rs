@@ -1,0 +1,229 @@
+//! Checks that every accepted job completes exactly once.
+
+use gauntlet_findings::duration::micros;
+use gauntlet_findings::findings;
+use gauntlet_findings::words::{count, list, seconds};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall, Tally};
+use crate::history::{Dump, History, Observation, Operation, Outcome, Reply};
+use crate::item::Item;
+use gauntlet_findings::Finding;
+
+findings! {
+    #[derive(Deserialize)]
+    pub JobsNotDone { of: u64, states: BTreeMap<String, u64>, late: u64, limit_us: u64 } = "jobs-not-done" => {
+        let ended = states.iter().map(|(state, jobs)| format!("{} ended as {state}", count(*jobs)));
+        let late = (*late > 0).then(|| format!("{} took longer than {}", count(*late), seconds(*limit_us)));
+        format!("of {} accepted jobs, {}", count(*of), list(&ended.chain(late).collect::<Vec<String>>()))
+    };
+}
+
+/// The result of checking the submitted jobs.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Report {
+    /// Accepted jobs. A job is lost if the system has no record of it afterwards.
+    pub accepted: Tally,
+    pub ended: u64,
+    pub failed: u64,
+    pub unknown: u64,
+    pub findings: Vec<Anomaly>,
+    pub insufficient: Vec<Shortfall>,
+}
+
+impl Report {
+    pub fn conclude(&self) -> Conclusion {
+        Conclusion::of(&self.findings, &self.insufficient)
+    }
+
+    /// Judges only the jobs that are gone or never ended.
+    pub fn conclude_losses(&self) -> Conclusion {
+        let losses: Vec<Anomaly> = self.findings.iter().filter(|found| is_loss(found)).cloned().collect();
+        Conclusion::of(&losses, &self.insufficient)
+    }
+
+    /// Judges all other anomalies: a second end, a needless run, a shared id, more jobs than submissions. A job that is
+    /// gone shows none of these, so at least one must be left.
+    pub fn conclude_duplicates(&self) -> Conclusion {
+        let duplicates: Vec<Anomaly> = self.findings.iter().filter(|found| !is_loss(found)).cloned().collect();
+        let mut insufficient = self.insufficient.clone();
+        if insufficient.is_empty() && self.accepted.lost == self.accepted.acked {
+            insufficient.push(Shortfall::NoJobLeft { accepted: self.accepted.acked });
+        }
+        Conclusion::of(&duplicates, &insufficient)
+    }
+}
+
+fn is_loss(anomaly: &Anomaly) -> bool {
+    matches!(anomaly, Anomaly::Lost { .. } | Anomaly::NotEnded { .. })
+}
+
+/// A job's final known state. A later observation replaces an earlier one, but the completion count never decreases.
+#[derive(Default)]
+struct End<'a> {
+    state: Option<&'a str>,
+    terminal: bool,
+    ends: u32,
+    /// When its first run completed.
+    ended_us: Option<u64>,
+}
+
+/// Judges every submitted job; at least `needed` must have been accepted.
+pub fn check(history: &History, needed: u64) -> Report {
+    let mut report = Report::default();
+    let accepted = report.accept(history);
+    let ends = ends(history);
+    for (job, acked_us) in &accepted {
+        match ends.get(job) {
+            Some(end) => report.judge(job, *acked_us, end),
+            None => report.insufficient.push(Shortfall::NotLookedUp { job: (*job).to_owned() }),
+        }
+    }
+    report.judge_unacknowledged(&accepted, &ends);
+    if !history.is_complete(&Dump::Jobs) {
+        report.insufficient.push(Shortfall::NotReadToEnd { what: Item::JobList });
+    }
+    if report.accepted.acked < needed {
+        let seen = report.accepted.acked;
+        report.insufficient.push(Shortfall::TooFew { operations: Counted::Jobs, seen, needed });
+    }
+    report
+}
+
+/// The error of the last refused submission, if most submissions were definitely rejected. Those before the first
+/// accepted one do not count: the client's pod may not have been admitted yet.
+pub fn refusal(history: &History) -> Option<&str> {
+    let first = history.attempts.iter().position(|attempt| attempt.is_ok()).unwrap_or(0);
+    let ended = || history.attempts[first..].iter().filter(|attempt| attempt.completed.is_some());
+    let refused = || ended().filter(|attempt| attempt.outcome.is_without_effect());
+    refused().next_back().filter(|_| refused().count() * 2 > ended().count())?.error.as_deref()
+}
+
+/// Accepted jobs that ended in a state other than `done`, or later than `within` after acceptance; `None` if there are
+/// none. The time is known only for systems that report runs. [`check`] finds jobs that have not ended.
+pub fn not_done(history: &History, done: &str, within: Duration) -> Option<Finding> {
+    let accepted = Report::default().accept(history);
+    let limit_us = micros(within);
+    let (mut states, mut late) = (BTreeMap::<String, u64>::new(), 0);
+    for (job, end) in ends(history).iter().filter(|(_, end)| end.terminal) {
+        let (Some(acked_us), Some(state)) = (accepted.get(job), end.state) else { continue };
+        if !state.eq_ignore_ascii_case(done) {
+            *states.entry(state.to_owned()).or_default() += 1;
+        } else if end.ended_us.is_some_and(|ended_us| ended_us.saturating_sub(*acked_us) > limit_us) {
+            late += 1;
+        }
+    }
+    (late > 0 || !states.is_empty()).then_some(Finding::from(JobsNotDone {
+        of: accepted.len() as u64,
+        states,
+        late,
+        limit_us,
+    }))
+}
+
+/// The states of the `last` accepted jobs, if there are none or more than `may_fail_percent` of them are not `done`. A
+/// job without a state counts as `unknown`. The finding is a [`Shortfall`] if it depends on jobs that
+/// were not looked up.
+pub fn last_not_done(history: &History, done: &str, last: u64, may_fail_percent: u64) -> Option<Finding> {
+    let mut accepted: Vec<(&str, u64)> = Report::default().accept(history).into_iter().collect();
+    accepted.sort_by_key(|(_, acked_us)| Reverse(*acked_us));
+    accepted.truncate(usize::try_from(last).unwrap_or(usize::MAX));
+    let (ends, mut states) = (ends(history), BTreeMap::<String, u64>::new());
+    let seen = accepted.iter().map(|(job, _)| ends.get(job).and_then(|end| end.state).unwrap_or("unknown"));
+    for state in seen.filter(|state| !state.eq_ignore_ascii_case(done)) {
+        *states.entry(state.to_owned()).or_default() += 1;
+    }
+    let of = accepted.len() as u64;
+    let is_too_many = |jobs: u64| of == 0 || jobs * 100 > of * may_fail_percent;
+    let unread: Vec<&str> = accepted.iter().map(|(job, _)| *job).filter(|job| !ends.contains_key(job)).collect();
+    let not_done: u64 = states.values().sum();
+    if is_too_many(not_done.saturating_sub(unread.len() as u64)) {
+        return Some(Finding::from(JobsNotDone { of, states, late: 0, limit_us: 0 }));
+    }
+    let job = unread.first().filter(|_| is_too_many(not_done))?;
+    Some(Finding::from(Shortfall::NotLookedUp { job: (*job).to_owned() }))
+}
+
+fn ends(history: &History) -> BTreeMap<&str, End<'_>> {
+    let mut by_job: BTreeMap<&str, End<'_>> = BTreeMap::new();
+    for seen in &history.observations {
+        if let Observation::JobState { job, state, terminal, ends, runs } = seen {
+            let end = by_job.entry(job).or_default();
+            end.state = state.as_deref();
+            end.terminal = *terminal;
+            end.ends = end.ends.max(*ends);
+            end.ended_us = runs.iter().filter_map(|run| run.ended_us).min();
+        }
+    }
+    by_job
+}
+
+impl Report {
+    /// Counts submissions and returns the accepted ids with their acceptance time. One id assigned to two submissions
+    /// is a duplicate.
+    fn accept<'a>(&mut self, history: &'a History) -> BTreeMap<&'a str, u64> {
+        let mut accepted = BTreeMap::new();
+        let mut handed_out: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+        for attempt in &history.attempts {
+            let Operation::JobSubmit { name } = &attempt.op else { continue };
+            match (attempt.outcome, &attempt.reply) {
+                (Outcome::Ok, Some(Reply::JobSubmit { job })) => {
+                    accepted.entry(job.as_str()).or_insert(attempt.completed.unwrap_or_default().wall_us);
+                    handed_out.entry(job).or_default().insert(name);
+                }
+                (Outcome::Ok, _) => self.insufficient.push(Shortfall::WithoutId { submission: name.clone() }),
+                (Outcome::Refused | Outcome::Failed, _) => self.failed += 1,
+                (Outcome::Unknown, _) => self.unknown += 1,
+            }
+        }
+        self.accepted.acked = accepted.len() as u64;
+        for (job, names) in handed_out.iter().filter(|(_, names)| names.len() > 1) {
+            let what = Item::SharedJobId { id: (*job).to_owned() };
+            self.findings.push(Anomaly::Duplicate { what, times: names.len() as u32 });
+        }
+        accepted
+    }
+
+    fn judge(&mut self, job: &str, acked_us: u64, end: &End<'_>) {
+        let what = Item::Job { id: job.to_owned() };
+        match end.state {
+            None => {
+                self.accepted.lost += 1;
+                self.findings.push(Anomaly::Lost { what, acked_us, found: None });
+            }
+            Some(state) if !end.terminal => {
+                self.findings.push(Anomaly::NotEnded { what, state: state.to_owned() });
+            }
+            Some(_) => self.ended += 1,
+        }
+        if end.ends > 1 {
+            self.findings.push(Anomaly::Duplicate { what: Item::JobEnd { id: job.to_owned() }, times: end.ends });
+        }
+    }
+
+    /// A job whose id no client received may stem from a submission with unknown outcome. If there are more such jobs
+    /// than such submissions, they are phantoms.
+    fn judge_unacknowledged(&mut self, accepted: &BTreeMap<&str, u64>, ends: &BTreeMap<&str, End<'_>>) {
+        let unacknowledged: Vec<_> =
+            ends.iter().filter(|(job, end)| !accepted.contains_key(*job) && end.state.is_some()).collect();
+        if unacknowledged.len() as u64 > self.unknown {
+            let ids = unacknowledged.iter().map(|(job, _)| (**job).to_owned()).collect();
+            let (what, found) = (Item::JobList, Item::Jobs { ids });
+            self.findings.push(Anomaly::Phantom { what, found, refused: false });
+        }
+        for (job, end) in unacknowledged {
+            if end.ends > 1 {
+                self.findings
+                    .push(Anomaly::Duplicate { what: Item::JobEnd { id: (*job).to_owned() }, times: end.ends });
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+#[path = "jobs_tests.rs"]
+mod tests;

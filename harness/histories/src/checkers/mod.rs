@@ -1,0 +1,53 @@
+//! Pure checkers over a [`History`](crate::history::History): they find lost, phantom, duplicated and reordered data,
+//! and unavailability.
+//!
+//! - [`nats`]: acknowledged publishes against the messages in the stream; publishes acknowledged without quorum.
+//! - [`nats_consumer`]: deliveries to a durable consumer against its acknowledgements.
+//! - [`jobs`]: accepted jobs against their final states; [`job_runs`]: unnecessary reruns of a job.
+//! - [`writes`]: acknowledged writes against the values read back.
+//! - [`records`]: records that an HTTP API acknowledged against what it returns and lists.
+//! - [`revisions`]: writes to etcd against the revisions in which they were read.
+//! - [`registers`]: PostgreSQL reads against earlier acknowledged writes; [`transfers`]: the sum of all accounts.
+//! - [`availability`]: the longest time without a success, overall and per group.
+//! - [`dns`]: whether stale DNS caused that unavailability.
+//! - [`latency`]: request latencies.
+//!
+//! Three rules apply to all checkers. An operation with unknown outcome may or may not have taken effect. A history
+//! with too little data is `Insufficient`, never clean. A finding counts even if the rest of the history is
+//! insufficient.
+
+mod anomaly;
+pub mod availability;
+pub mod dns;
+pub mod job_runs;
+pub mod jobs;
+pub mod latency;
+pub mod nats;
+pub mod nats_consumer;
+pub mod records;
+pub mod registers;
+pub mod revisions;
+pub mod sentences;
+pub mod testing;
+pub mod transfers;
+pub mod writes;
+
+#[cfg(test)]
+mod properties;
+
+pub use anomaly::{Anomalies, Anomaly, AnomalyKind, Conclusion, Counted, Shortfall, Tally};
+
+use serde::{Deserialize, Serialize};
+
+/// A wall-clock interval, in microseconds since 1970, both ends included.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TimeWindow {
+    pub from_us: u64,
+    pub to_us: u64,
+}
+
+impl TimeWindow {
+    pub fn contains(self, at_us: u64) -> bool {
+        (self.from_us..=self.to_us).contains(&at_us)
+    }
+}

@@ -1,0 +1,108 @@
+//! Groups of operations in a history that fail together.
+
+use serde::{Deserialize, Serialize};
+use std::fmt;
+
+/// Operations that succeed or fail together. Serialized as one string, such as `shard:redis-0.redis:6379`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, schemars::JsonSchema)]
+#[serde(try_from = "String", into = "String")]
+#[schemars(with = "String")]
+pub enum OperationGroup {
+    /// A shard of a store, by the address of its first primary.
+    Shard(String),
+    /// Publishes to a stream.
+    Stream(String),
+    /// Fetches and acknowledgements of the durable consumer of a stream.
+    Consumer(String),
+    /// Queries for that consumer's ack floor.
+    ConsumerFloor(String),
+    /// All operations on one service or store.
+    Service(String),
+}
+
+impl OperationGroup {
+    /// The writes to a store, each by one statement.
+    pub fn writes(store: &str) -> Self {
+        Self::Service(format!("{store} (writes)"))
+    }
+
+    /// The reads of a store.
+    pub fn reads(store: &str) -> Self {
+        Self::Service(format!("{store} (reads)"))
+    }
+
+    /// Multi-statement transactions, and reads of the invariant that they must preserve.
+    pub fn transactions(store: &str) -> Self {
+        Self::Service(format!("{store} (transactions)"))
+    }
+
+    /// What sentences call it.
+    pub fn title(&self) -> String {
+        match self {
+            Self::Shard(owner) => format!("shard of {owner}"),
+            Self::Stream(stream) => format!("stream {stream}"),
+            Self::Consumer(stream) => format!("consumer of {stream}"),
+            Self::ConsumerFloor(stream) => format!("state of the consumer of {stream}"),
+            Self::Service(name) => name.clone(),
+        }
+    }
+
+    fn prefix_and_name(&self) -> (&'static str, &str) {
+        match self {
+            Self::Shard(name) => ("shard", name),
+            Self::Stream(name) => ("stream", name),
+            Self::Consumer(name) => ("consumer", name),
+            Self::ConsumerFloor(name) => ("consumer-floor", name),
+            Self::Service(name) => ("service", name),
+        }
+    }
+}
+
+impl fmt::Display for OperationGroup {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (word, name) = self.prefix_and_name();
+        write!(f, "{word}:{name}")
+    }
+}
+
+impl From<OperationGroup> for String {
+    fn from(group: OperationGroup) -> Self {
+        group.to_string()
+    }
+}
+
+impl TryFrom<String> for OperationGroup {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        match text.split_once(':').map(|(word, name)| (word, name.to_owned())) {
+            Some(("shard", name)) => Ok(Self::Shard(name)),
+            Some(("stream", name)) => Ok(Self::Stream(name)),
+            Some(("consumer", name)) => Ok(Self::Consumer(name)),
+            Some(("consumer-floor", name)) => Ok(Self::ConsumerFloor(name)),
+            Some(("service", name)) => Ok(Self::Service(name)),
+            _ => Err(format!("`{text}` is no group of operations")),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_group_is_parsed_back_from_its_string() {
+        let name = || "redis-0.redis.shop.svc:6379".to_owned();
+        for group in [
+            OperationGroup::Shard(name()),
+            OperationGroup::Stream("S".into()),
+            OperationGroup::Consumer("S".into()),
+            OperationGroup::ConsumerFloor("S".into()),
+            OperationGroup::Service("gateway".into()),
+        ] {
+            let text = serde_json::to_string(&group).unwrap();
+            assert_eq!(serde_json::from_str::<OperationGroup>(&text).unwrap(), group, "{text}");
+        }
+        assert_eq!(OperationGroup::Shard(name()).to_string(), "shard:redis-0.redis.shop.svc:6379");
+    }
+}

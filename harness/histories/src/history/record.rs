@@ -1,0 +1,254 @@
+//! One line of a history.
+
+use super::group::OperationGroup;
+use serde::{Deserialize, Serialize};
+
+/// When something happened, in microseconds: on the client's monotonic clock (comparable within one client only) and
+/// on the wall clock (Unix epoch; comparable between clients as far as their clocks agree).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Stamp {
+    pub mono_us: u64,
+    pub wall_us: u64,
+}
+
+/// An operation that a client invoked.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub enum Operation {
+    /// A value written to a key. With `wait`, the client then asks for that many replicas to confirm it.
+    Write { key: String, value: String, wait: Option<u32> },
+    /// A register set to a version. Each register has one writer with increasing versions; a late write never lowers
+    /// one.
+    SetRegister { register: String, version: u64 },
+    /// A read of a register.
+    ReadRegister { register: String },
+    /// An amount moved between two accounts in one transaction.
+    Transfer { from: u32, to: u32, amount: i64 },
+    /// A read of all accounts at once, whose sum no transfer changes.
+    Total { expected: i64 },
+    /// A linearizable read of a key, from a different member than the one that accepted the write.
+    Read { key: String },
+    /// A JetStream publish with `Nats-Msg-Id: msg_id`.
+    Publish { stream: String, subject: String, msg_id: String },
+    /// A fetch of a durable consumer's next messages.
+    Fetch { stream: String, consumer: String },
+    /// The acknowledgement of a message delivered to the consumer for the `delivery`th time. It is recorded when the
+    /// message arrives, so the invocation marks the delivery.
+    Ack { stream: String, consumer: String, sequence: u64, delivery: u64 },
+    /// A query for the consumer's ack floor.
+    Floor { stream: String, consumer: String },
+    /// A job submitted to the pipeline under a client-chosen name.
+    JobSubmit { name: String },
+    /// A record with a unique value, written through an HTTP API. `id` is the one that the client proposes.
+    WriteRecord { id: String, value: String },
+    /// A read of the acknowledged record with this value, once it has to be visible.
+    ReadRecord { value: String },
+    /// One HTTP request.
+    HttpProbe { target: String },
+    /// One gRPC health check.
+    GrpcHealth { target: String },
+    /// A ping over a WebSocket.
+    WebSocket { target: String },
+    /// A check that a stream of server-sent events is open.
+    EventStream { target: String },
+    /// A value written to a store and read, or a message published and received.
+    WriteAndRead { target: String },
+    /// A TCP connection, and nothing sent over it.
+    Connect { target: String },
+}
+
+/// The system's response to a successful operation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub enum Reply {
+    /// `replicas` confirmed the write in time; absent if that was not asked or not answered.
+    Write {
+        replicas: Option<u32>,
+    },
+    /// The transaction is committed.
+    Committed,
+    /// The register's version; `None` if the register does not exist.
+    Register {
+        version: Option<u64>,
+    },
+    /// The sum of all accounts.
+    Total {
+        total: i64,
+    },
+    /// The store's revision after the write.
+    Revision {
+        revision: u64,
+    },
+    /// The revision in which the key was last written; `None` if the key does not exist.
+    Read {
+        revision: Option<u64>,
+    },
+    Publish {
+        sequence: u64,
+        duplicate: bool,
+    },
+    /// The number of messages received.
+    Fetch {
+        messages: u32,
+    },
+    /// The server confirmed the acknowledgement.
+    Ack,
+    /// Everything up to `floor` is acknowledged, as the consumer's leader sees it.
+    Floor {
+        floor: u64,
+    },
+    /// The id under which the system accepted the job.
+    JobSubmit {
+        job: String,
+    },
+    /// The id under which the record is read.
+    WriteRecord {
+        id: String,
+    },
+    /// The record's value or what was there in its place; `None` if it is missing.
+    ReadRecord {
+        found: Option<String>,
+    },
+    /// The server closed the connection before responding.
+    Cut,
+    HttpProbe {
+        status: u16,
+    },
+    /// The gRPC status code; a server without the health protocol answers, too.
+    GrpcHealth {
+        code: i32,
+    },
+    WebSocket,
+    EventStream,
+    /// A long-lived WebSocket or event stream had disconnected and was reopened.
+    Reopened,
+    WriteAndRead,
+    Connect,
+}
+
+/// How an operation ended, as far as its client can know.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Outcome {
+    /// The system confirmed success.
+    Ok,
+    /// The connection was refused, so the request never left the client. Clients of Services distinguish this from
+    /// other failures.
+    Refused,
+    /// The system reported failure, or the request provably never left the client.
+    Failed,
+    /// Timeout, broken connection, dead client: it may have happened, now or later, or not.
+    Unknown,
+}
+
+impl Outcome {
+    /// Whether it is certain that nothing was done.
+    pub fn is_without_effect(self) -> bool {
+        matches!(self, Self::Refused | Self::Failed)
+    }
+}
+
+/// One run of a job as recorded by its worker, in microseconds since the Unix epoch. An interrupted run has only a
+/// start.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct JobRun {
+    pub began_us: u64,
+    /// The system confirmed the end of the job to this run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ended_us: Option<u64>,
+    /// When the run released the job for another run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub given_back_us: Option<u64>,
+}
+
+/// Something read back after the fact.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub enum Observation {
+    /// The value of a key, or `None` if it does not exist. `revision` is that of its last write, where the store has any.
+    Value {
+        key: String,
+        value: Option<String>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        revision: Option<u64>,
+    },
+    /// How many records with this value the API lists.
+    Listed { value: String, times: u32 },
+    /// A message found in a stream.
+    Message { stream: String, sequence: u64, msg_id: String },
+    /// A durable consumer's final state: its ack floor, and its counts of undelivered and unacknowledged messages.
+    Consumer { stream: String, consumer: String, floor: u64, undelivered: u64, unacknowledged: u64 },
+    /// A job's state as the system reports it; `None` where the system does not know the job. `ends` counts the
+    /// transitions into a final state that were seen. `runs` are those that the system reports; many systems report
+    /// none.
+    JobState {
+        job: String,
+        state: Option<String>,
+        terminal: bool,
+        ends: u32,
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        runs: Vec<JobRun>,
+    },
+    /// The result of a DNS lookup at that time; no addresses if the name did not resolve.
+    Lookup { name: String, addresses: Vec<String>, at_us: u64 },
+    /// A dump was read to its end and holds `count` observations: anything not in it does not exist.
+    DumpComplete { dump: Dump, count: u64 },
+    /// The client could read only part of a dump, because of this error.
+    DumpFailed { dump: Dump, error: String },
+}
+
+impl Observation {
+    /// The dump that this observation belongs to; `None` for the lines that end a dump.
+    pub fn dump(&self) -> Option<Dump> {
+        match self {
+            Self::Value { .. } => Some(Dump::Values),
+            Self::Message { stream, .. } => Some(Dump::Stream { stream: stream.clone() }),
+            Self::JobState { .. } => Some(Dump::Jobs),
+            Self::Listed { .. } => Some(Dump::List),
+            Self::Consumer { .. } | Self::Lookup { .. } | Self::DumpComplete { .. } | Self::DumpFailed { .. } => None,
+        }
+    }
+}
+
+/// Which part of the final state a dump covers.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "of", rename_all = "snake_case")]
+pub enum Dump {
+    Values,
+    Stream {
+        stream: String,
+    },
+    Jobs,
+    /// The list of records.
+    List,
+}
+
+/// One line. `client` names the recorder; `id` is unique within it; `process` numbers its sequential workers.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Entry {
+    Invoke {
+        client: String,
+        process: u32,
+        id: u64,
+        at: Stamp,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        group: Option<OperationGroup>,
+        op: Operation,
+    },
+    Complete {
+        client: String,
+        id: u64,
+        at: Stamp,
+        outcome: Outcome,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        reply: Option<Reply>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        error: Option<String>,
+    },
+    Observe {
+        client: String,
+        at: Stamp,
+        seen: Observation,
+    },
+}

@@ -1,0 +1,56 @@
+//! Per-pod DNS names: pods of a StatefulSet have them only if its governing Service exists.
+
+use super::{Lint, Problem, Reference};
+use gauntlet_core::expectation::{Expectation, REFERS};
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::workload::Workload;
+use regex::{Regex, escape};
+
+impl<'a> Lint<'a, '_> {
+    /// A `serviceName` whose Service is missing. Many charts do this; it is a mistake only if the manifests use the
+    /// pods' DNS names.
+    pub(super) fn governing_service(&self, set: &'a Manifest) -> Vec<(Expectation, Problem)> {
+        let governing = set.object["spec"]["serviceName"]
+            .as_str()
+            .filter(|name| !name.is_empty() && !self.manifests.has("Service", set.namespace(), name));
+        let Some((governing, workload)) = governing.zip(Workload::of(set)) else { return vec![] };
+        let services = self.manifests.services(&workload).map(Manifest::name).chain([governing]);
+        let Some(names) = names_of_pods(set.name(), &services.collect::<Vec<&str>>()) else { return vec![] };
+        let used = self.manifests.all.iter().filter(|manifest| manifest.namespace() == set.namespace());
+        let mut texts = used.map(|manifest| manifest.object.to_string().replace("\\n", "\n"));
+        let used = texts.find_map(|text| Some(names.captures(&text)?[1].to_owned()));
+        let missing = |name: String| self.missing(set, Reference::PodName(name), "Service", governing);
+        used.map(|name| (REFERS, missing(name))).into_iter().collect()
+    }
+}
+
+/// Finds names of a StatefulSet's pods within these Services, written out or with the variable that holds the pod's own name.
+fn names_of_pods(set: &str, services: &[&str]) -> Option<Regex> {
+    const OWN: &str = r"\$[({]?(?:HOSTNAME|POD_NAME|hostname)[)}]?";
+    let services: Vec<String> = services.iter().map(|name| escape(name)).collect();
+    let (set, services) = (escape(set), services.join("|"));
+    Regex::new(&format!(r"(?:^|[^\w.-])((?:{set}-\d+|{OWN})\.(?:{services}))(?:[^\w-]|$)")).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_pod_dns_names_match() {
+        let names = names_of_pods("db", &["db", "db-headless"]).unwrap();
+        for (text, expected) in [
+            ("redis://db-0.db:6379", Some("db-0.db")),
+            ("db-0.db-headless.shop.svc.cluster.local", Some("db-0.db-headless")),
+            ("--announce=$(POD_NAME).db-headless", Some("$(POD_NAME).db-headless")),
+            ("exec server --host ${HOSTNAME}.db", Some("${HOSTNAME}.db")),
+            ("my-db-0.db", None),
+            ("db-0.dbs", None),
+            ("db-0.log", None),
+            ("db-0", None),
+            ("db.shop.svc", None),
+        ] {
+            assert_eq!(names.captures(text).map(|found| found[1].to_owned()).as_deref(), expected, "{text}");
+        }
+    }
+}

@@ -1,0 +1,155 @@
+//! Services that send requests to pods or ports that are probably not meant to get them. Containers need not declare their
+//! ports, so these are warnings.
+
+use super::{Lint, Problem};
+use gauntlet_core::expectation::{ANSWERS, Expectation};
+use gauntlet_core::findings;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, is_tcp, list, target_port};
+use serde_json::{Value, json};
+
+findings! {
+    SelectsOtherRelease { workload: String, release: String, label: String } = "selects-other-release"
+        => format!("it also selects the pods of {workload}, of the release {release}: add {label} to its selector");
+    SelectsBystander { workload: String } = "selects-bystander"
+        => format!("it also selects the pods of {workload}, which declare none of its ports and get a share of its connections");
+    SendsToOtherPort { port: u16, declared: u16 } = "sends-to-other-port"
+        => format!("it sends to port {port}, which its pods do not mention; they declare {declared}, to which no Service sends");
+}
+
+/// The labels that name an object's release.
+const RELEASE_LABELS: [&str; 2] = ["app.kubernetes.io/instance", "release"];
+
+impl<'a> Lint<'a, '_> {
+    pub(super) fn backends(&self, service: &'a Manifest) -> Vec<(Expectation, Problem)> {
+        let spec = &service.object["spec"];
+        // Clients of a headless Service choose the pod and the port.
+        if spec["clusterIP"] == "None" || spec["selector"].as_object().is_none_or(serde_json::Map::is_empty) {
+            return vec![];
+        }
+        let selector = json!({"matchLabels": spec["selector"]});
+        let selected = self.manifests.selected(service.namespace(), &selector);
+        let selected: Vec<&Workload<'a>> = selected.filter(|it| it.initial_replicas() > 0).collect();
+        // A port by name leads only to the pods that have it.
+        let numbers = list(spec, "ports").filter(|port| is_tcp(port)).filter_map(|port| target_port(port).as_u64());
+        let ports: Vec<u16> = numbers.filter_map(|port| u16::try_from(port).ok()).collect();
+        let others = [other_release(service, &selected), bystander(&selected, &ports)].into_iter().flatten();
+        let problems = others.chain(ports.iter().filter_map(|port| self.other_port(spec, &selected, *port)));
+        problems.map(|problem| (ANSWERS, problem)).collect()
+    }
+
+    /// A port that neither the pods nor their ConfigMaps mention, while no Service uses the one that seems meant: their only
+    /// one, or one with the name or the number of the Service's port.
+    fn other_port(&self, spec: &Value, selected: &[&Workload<'a>], port: u16) -> Option<Problem> {
+        let knows_it = |workload: &&Workload<'a>| {
+            let needs = workload.needs();
+            let mut maps =
+                self.manifests.of_kind("ConfigMap").filter(|map| needs.iter().any(|it| it.name == map.name()));
+            mentions(workload.spec(), port) || maps.any(|map| mentions(&map.object["data"], port))
+        };
+        let workload = selected.first().filter(|_| !selected.iter().any(knows_it))?;
+        let sent = self.manifests.sent_ports(workload);
+        let own = list(spec, "ports").find(|it| *target_port(it) == port)?;
+        let listed = workload.listed_ports();
+        let is_only = listed.len() == 1 && list(spec, "ports").count() == 1;
+        let is_for_clients = |name: &str| !["health", "metric", "probe", "prom"].iter().any(|it| name.contains(it));
+        let is_meant =
+            |name: &str, number: u16| own["name"] == name || own["port"] == number || (is_only && is_for_clients(name));
+        let (_, declared) = listed.into_iter().find(|(name, it)| is_meant(name, *it) && !sent.contains(it))?;
+        Some(Problem::warning(port.to_string(), SendsToOtherPort { port, declared }))
+    }
+}
+
+fn named(workload: &Workload<'_>) -> String {
+    format!("{} {}", workload.kind, workload.name)
+}
+
+fn mentions(value: &Value, port: u16) -> bool {
+    value.to_string().split(|letter: char| !letter.is_ascii_digit()).any(|number| number.parse() == Ok(port))
+}
+
+/// A workload of another release beside one of the Service's own. A Service that names no release belongs to the workload of
+/// its name.
+fn other_release(service: &Manifest, selected: &[&Workload<'_>]) -> Option<Problem> {
+    RELEASE_LABELS.into_iter().find_map(|label| {
+        let labelled = |it: &Manifest| it.object["metadata"]["labels"][label].as_str().map(str::to_owned);
+        let release_of =
+            |it: &Workload<'_>| labelled(it.manifest).or_else(|| it.labels().get(label).map(|it| (*it).to_owned()));
+        // On pods alone, `release` often tells a canary from the stable version.
+        let namesake = selected.iter().find(|it| it.name == service.name() && label == RELEASE_LABELS[0]);
+        let own = labelled(service).or_else(|| release_of(namesake?))?;
+        let releases = || selected.iter().filter_map(|it| Some((named(it), release_of(it)?)));
+        let (workload, release) =
+            releases().find(|(_, it)| *it != own).filter(|_| releases().any(|(_, it)| it == own))?;
+        Some(Problem::warning(label, SelectsOtherRelease { workload, release, label: label.to_owned() }))
+    })
+}
+
+/// A workload that has nothing to do with the ports, beside one that declares them and runs another program.
+fn bystander(selected: &[&Workload<'_>], ports: &[u16]) -> Option<Problem> {
+    let declares = |workload: &Workload<'_>| {
+        workload
+            .listed_ports()
+            .into_iter()
+            .map(|(_, port)| port)
+            .chain(workload.probed_ports())
+            .any(|it| ports.contains(&it))
+    };
+    let server = selected.iter().find(|it| it.is_serving() && declares(it))?;
+    let is_other =
+        |it: &Workload<'_>| !it.is_serving() || !it.listed_ports().is_empty() || it.commands() != server.commands();
+    let workload = named(selected.iter().find(|it| !declares(it) && is_other(it))?);
+    Some(Problem::warning(workload.clone(), SelectsBystander { workload }))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::tests::warned;
+    use serde_json::{Value, json};
+
+    fn workload(kind: &str, name: &str, release: &str, container: &Value) -> Value {
+        let template = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [container]}});
+        json!({"kind": kind, "metadata": {"name": name, "labels": {"release": release}}, "spec": {"template": template}})
+    }
+
+    #[test]
+    fn a_service_leads_only_to_its_own_servers_and_their_ports() {
+        let server = json!({"ports": [{"name": "http", "containerPort": 8080}], "args": ["--debug=:6060"]});
+        let job = workload("Job", "migrate", "one", &json!({}));
+        for (target, other, expected) in [
+            (json!(8080), workload("Deployment", "canary", "one", &server), None),
+            (json!(6060), workload("Deployment", "canary", "one", &server), None),
+            (json!(80), workload("Deployment", "canary", "one", &server), Some("sends to port 80")),
+            (json!(8080), workload("Deployment", "other", "two", &server), Some("of the release two")),
+            (json!(8080), job.clone(), Some("Job migrate")),
+            (json!("http"), job, None),
+        ] {
+            let spec = json!({"selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": target}]});
+            let service =
+                json!({"kind": "Service", "metadata": {"name": "web", "labels": {"release": "one"}}, "spec": spec});
+            let web = workload("Deployment", "web", "one", &server);
+            let warnings = warned(&format!("{service}\n---\n{web}\n---\n{other}")).concat();
+            assert!(expected.map_or(warnings.is_empty(), |text| warnings.contains(text)), "{target}: {warnings}");
+        }
+    }
+
+    #[test]
+    fn a_service_without_labels_belongs_to_the_release_of_its_namesake() {
+        for (label, other, is_warned) in [
+            ("app.kubernetes.io/instance", "two", true),
+            ("app.kubernetes.io/instance", "one", false),
+            ("release", "canary", false),
+        ] {
+            let workload = |name: &str, release: &str| {
+                let template =
+                    json!({"metadata": {"labels": {"app": "web", label: release}}, "spec": {"containers": [{}]}});
+                json!({"kind": "Deployment", "metadata": {"name": name}, "spec": {"template": template}})
+            };
+            let spec = json!({"selector": {"app": "web"}, "ports": [{"port": 80}]});
+            let service = json!({"kind": "Service", "metadata": {"name": "web"}, "spec": spec});
+            let warnings =
+                warned(&format!("{service}\n---\n{}\n---\n{}", workload("web", "one"), workload("b", other)));
+            assert_eq!(warnings.concat().contains("Deployment b, of the release"), is_warned, "{label} {other}");
+        }
+    }
+}

@@ -1,0 +1,85 @@
+//! Secrets that a chart names after its release and does not render. One that users bring has its name in the values.
+
+use super::creators::Wanted;
+use super::{Lint, Mistake, Problem};
+use gauntlet_core::expectation::STARTS;
+use gauntlet_core::findings;
+use gauntlet_core::manifests::{Manifest, Manifests, is_of_kubernetes};
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+findings! {
+    SecretNotRendered { name: String } = "secret-not-rendered"
+        => format!("its pods need Secret {name}, which the chart does not render and no value names");
+}
+
+/// Warnings about the manifests of a chart, which were rendered for this release with these values and defaults.
+pub fn unrendered_secrets<'a>(manifests: &'a [Manifest], release: &str, values: &Value) -> Vec<Mistake<'a>> {
+    let manifests = Manifests::of(manifests);
+    // A chart without any Secret leaves them to its users.
+    if manifests.of_kind("Secret").next().is_none() {
+        return vec![];
+    }
+    let (lint, mut found) = (Lint::of(&manifests), Vec::new());
+    for workload in &manifests.workloads {
+        let is_supplied = |name: &str| {
+            manifests.has("Secret", workload.namespace, name)
+                || names_secret(values, name, false)
+                || manifests.all.iter().any(|manifest| requests(manifest, name))
+                || lint.creator(Wanted::named("Secret", workload.namespace, name)).is_some()
+        };
+        let needed = workload.needs().into_iter().filter(|it| it.kind == "Secret").map(|it| it.name);
+        for name in needed.filter(|name| name.starts_with(release) && !is_supplied(name)).collect::<BTreeSet<_>>() {
+            let problem = Problem::warning(name, SecretNotRendered { name: name.to_owned() });
+            found.push(Mistake { breaks: STARTS, manifest: workload.manifest, problem });
+        }
+    }
+    found
+}
+
+/// Whether an object may ask a controller for the Secret, as a Certificate or an annotated Service does.
+fn requests(manifest: &Manifest, name: &str) -> bool {
+    match is_of_kubernetes(manifest.group()) && manifest.kind() != "Ingress" {
+        true => names_secret(&manifest.object["metadata"]["annotations"], name, false),
+        false => names_secret(&manifest.object, name, manifest.kind().contains("Secret")),
+    }
+}
+
+/// Whether the name, or a template that ends like it, stands below a key that is about Secrets.
+fn names_secret(value: &Value, name: &str, is_below: bool) -> bool {
+    let is_about = |key: &str| ["secret", "exist"].iter().any(|word| key.to_lowercase().contains(word));
+    match value {
+        Value::Object(fields) => fields.iter().any(|(key, it)| names_secret(it, name, is_below || is_about(key))),
+        Value::Array(items) => items.iter().any(|item| names_secret(item, name, is_below)),
+        Value::String(text) if is_below => {
+            text == name || text.rsplit_once("}}").is_some_and(|(_, end)| !end.is_empty() && name.ends_with(end))
+        }
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_secret_is_missed_only_if_the_chart_has_made_up_its_name() {
+        for (name, values, expected) in [
+            ("shop-db", json!({"database": "shop-db"}), 1),
+            ("shop-db", json!({"db": {"existingSecret": "shop-db"}}), 0),
+            ("shop-db", json!({"secret": {"name": "{{ .Release.Name }}-db"}}), 0),
+            ("cloud-account", json!({}), 0),
+            ("shop-tls", json!({}), 0),
+            ("shop", json!({}), 0),
+        ] {
+            let template = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"volumes": [{"secret": {"secretName": name}}]}});
+            let manifests = Manifest::rendered(&[
+                json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": {"template": template}}),
+                json!({"kind": "Secret", "metadata": {"name": "shop"}}),
+                json!({"kind": "Ingress", "metadata": {"name": "web"}, "spec": {"tls": [{"secretName": "shop-tls"}]}}),
+            ]);
+            assert_eq!(unrendered_secrets(&manifests, "shop", &values).len(), expected, "{name} {values}");
+        }
+    }
+}

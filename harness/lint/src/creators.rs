@@ -1,0 +1,254 @@
+//! What may supply an object that the manifests lack. Such a creator exempts only references to the kinds, namespaces
+//! and names that it can concern.
+
+use super::{Lint, has_any, rules_for};
+use gauntlet_core::manifests::autoscaler::KEDA;
+use gauntlet_core::manifests::pod_template::service_account;
+use gauntlet_core::manifests::{Manifest, custom, list};
+use serde::Serialize;
+use serde_json::Value;
+
+/// Why a reference to something that the manifests lack may be right.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum Creator {
+    /// The cluster has objects of its own in this namespace.
+    Cluster { namespace: String },
+    /// This role, such as `Role launcher`, lets a service account create it.
+    Role { role: String },
+    /// The operator of this custom resource, such as `Kafka events`, is not in the manifests.
+    Operator { resource: String },
+    /// The selector has labels that operators or the pods themselves set.
+    Labels,
+}
+
+/// Namespaces for a cluster's own pods, roles and settings, which are not part of any deployment.
+const SYSTEM_NAMESPACES: [&str; 2] = ["kube-system", "kube-public"];
+
+/// Kinds that install other manifests, whose objects may have any name.
+const INSTALLERS: [&str; 5] = ["Application", "ApplicationSet", "HelmChart", "HelmRelease", "Kustomization"];
+
+/// An object that the manifests lack.
+pub(super) struct Wanted<'w> {
+    kind: &'w str,
+    namespace: &'w str,
+    /// Its name, or the values of the labels by which it is selected.
+    names: Vec<&'w str>,
+}
+
+impl<'w> Wanted<'w> {
+    pub(super) fn named(kind: &'w str, namespace: &'w str, name: &'w str) -> Self {
+        Self { kind, namespace, names: vec![name] }
+    }
+
+    /// Pods that match a selector.
+    pub(super) fn selected(namespace: &'w str, selector: &'w Value) -> Self {
+        let equal = selector["matchLabels"].as_object().into_iter().flat_map(|labels| labels.values());
+        let among = list(selector, "matchExpressions").filter(|it| it["operator"] == "In");
+        let values = equal.chain(among.flat_map(|expression| list(expression, "values")));
+        Self { kind: "Pod", namespace, names: values.filter_map(Value::as_str).collect() }
+    }
+
+    /// The API groups and resources whose creation results in such an object.
+    fn resources(&self) -> &'static [(&'static str, &'static [&'static str])] {
+        match self.kind {
+            "Pod" => &[
+                ("", &["pods"]),
+                ("apps", &["deployments", "statefulsets", "daemonsets", "replicasets"]),
+                ("batch", &["jobs", "cronjobs"]),
+            ],
+            "PersistentVolumeClaim" => &[("", &["persistentvolumeclaims"]), ("apps", &["statefulsets"])],
+            "ConfigMap" => &[("", &["configmaps"])],
+            "Secret" => &[("", &["secrets"])],
+            "Service" => &[("", &["services"])],
+            "ServiceAccount" => &[("", &["serviceaccounts"])],
+            "Endpoints" => &[("", &["endpoints"])],
+            "EndpointSlice" => &[("discovery.k8s.io", &["endpointslices"])],
+            "Deployment" => &[("apps", &["deployments"])],
+            "StatefulSet" => &[("apps", &["statefulsets"])],
+            "Role" => &[("rbac.authorization.k8s.io", &["roles"])],
+            "NetworkPolicy" => &[("networking.k8s.io", &["networkpolicies"])],
+            "TriggerAuthentication" => &[(KEDA, &["triggerauthentications"])],
+            _ => &[],
+        }
+    }
+
+    fn is_allowed_by(&self, role: &Manifest) -> bool {
+        self.resources().iter().any(|(group, resources)| {
+            let resources = [resources, &["*"][..]].concat();
+            rules_for(role, &["*", "create"], &resources).any(|rule| has_any(rule, "apiGroups", &["*", group]))
+        })
+    }
+
+    /// Operators name and label their objects after the custom resource or its kind, or as the resource specifies.
+    fn may_come_from(&self, custom: &Manifest) -> bool {
+        if custom::is_passive(custom) {
+            return false;
+        }
+        let (spec, kind) = (&custom.object["spec"], custom.kind().to_lowercase());
+        // A resource without a namespace may be one of the whole cluster.
+        let is_there = custom.stated_namespace().is_none_or(|own| own == self.namespace) || has(spec, self.namespace);
+        let is_related = |name: &&str| {
+            let parts = |name: &str| format!("-{}-", name.replace(['.', '_'], "-"));
+            let is_of_kind = name.contains(&kind) || (!name.is_empty() && kind.starts_with(name));
+            let is_stated = has(spec, name) || has(&custom.object["metadata"]["labels"], name);
+            parts(name).contains(&parts(custom.name())) || is_of_kind || is_stated
+        };
+        is_there && (INSTALLERS.contains(&custom.kind()) || self.names.is_empty() || self.names.iter().any(is_related))
+    }
+}
+
+/// Whether this string is anywhere in the value.
+fn has(value: &Value, text: &str) -> bool {
+    match value {
+        Value::Array(items) => items.iter().any(|item| has(item, text)),
+        Value::Object(fields) => fields.values().any(|field| has(field, text)),
+        other => *other == *text,
+    }
+}
+
+impl<'a> Lint<'a, '_> {
+    /// The first thing that may supply the object.
+    pub(super) fn creator(&self, wanted: Wanted<'_>) -> Option<Creator> {
+        if SYSTEM_NAMESPACES.contains(&wanted.namespace) {
+            return Some(Creator::Cluster { namespace: wanted.namespace.to_owned() });
+        }
+        let named = |it: &Manifest| format!("{} {}", it.kind(), it.name());
+        if let Some(custom) = self.manifests.undefined().find(|custom| wanted.may_come_from(custom)) {
+            return Some(Creator::Operator { resource: named(custom) });
+        }
+        let role = self.roles_in(wanted.namespace).into_iter().find(|role| wanted.is_allowed_by(role))?;
+        Some(Creator::Role { role: named(role) })
+    }
+
+    /// What may create pods for the selector of `from`. Nothing does if the selector is meant for a workload of the
+    /// manifests: one with the name of `from`, whose pods have one of the selector's values.
+    pub(super) fn creator_of_pods(&self, from: &Manifest, selector: &Value) -> Option<Creator> {
+        let wanted = Wanted::selected(from.namespace(), selector);
+        let mut workloads = self.manifests.workloads.iter();
+        let is_meant = workloads.any(|workload| {
+            (workload.namespace, workload.name) == (from.namespace(), from.name())
+                && workload.labels().values().any(|value| wanted.names.contains(value))
+        });
+        if is_meant { None } else { self.creator(wanted) }
+    }
+
+    /// Whether the manifests define an account that neither their pods nor their custom resources use.
+    pub(super) fn is_unused(&self, account: &Value) -> bool {
+        let name = account["name"].as_str().unwrap_or_default();
+        name != "default"
+            && self.manifests.of_kind("ServiceAccount").any(|it| it.name() == name)
+            && !self.pods.iter().any(|pods| service_account(pods.spec) == name)
+            && !self.manifests.undefined().any(|custom| custom.name() == name || has(&custom.object["spec"], name))
+    }
+
+    /// The roles that service accounts have in a namespace.
+    fn roles_in(&self, namespace: &str) -> Vec<&'a Manifest> {
+        let is_program = |subject: &Value| {
+            (subject["kind"] == "ServiceAccount" && !self.is_unused(subject))
+                || subject["name"].as_str().is_some_and(|name| name.starts_with("system:serviceaccount"))
+        };
+        let here = self.manifests.of_kind("RoleBinding").filter(|binding| binding.namespace() == namespace);
+        let bindings = here.chain(self.manifests.of_kind("ClusterRoleBinding"));
+        let role = |binding: &Manifest| {
+            let bound = &binding.object["roleRef"];
+            let is_visible = |role: &Manifest| role.kind() == "ClusterRole" || role.namespace() == namespace;
+            let mut of_kind = self.manifests.of_kind(bound["kind"].as_str()?);
+            of_kind.find(|role| bound["name"] == role.name() && is_visible(role))
+        };
+        bindings.filter(|binding| list(&binding.object, "subjects").any(is_program)).filter_map(role).collect()
+    }
+}
+
+/// What may supply the missing object, as a clause.
+pub(super) fn supplies(creator: &Creator) -> String {
+    match creator {
+        Creator::Cluster { namespace } => format!("the cluster supplies that in {namespace}"),
+        Creator::Role { role } => format!("a program with {role} supplies that"),
+        Creator::Operator { resource } => format!("the operator of {resource} supplies that"),
+        Creator::Labels => "an operator or the pods themselves set these labels".to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Mistake, check};
+    use gauntlet_core::manifests::Manifest;
+    use gauntlet_core::yaml;
+
+    /// A budget that selects no pods, and a Deployment whose ConfigMap is missing.
+    const SHOP: &str = "
+kind: Deployment
+metadata: {name: web, namespace: shop}
+spec: {template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web, envFrom: [{configMapRef: {name: settings}}]}]}}}
+---
+{kind: PodDisruptionBudget, metadata: {name: budget, namespace: shop}, spec: {selector: {matchLabels: {app: db-primary}}}}
+";
+    const BUDGET: &str = "PodDisruptionBudget";
+
+    /// The kinds of the objects that are not checked. The others must be mistakes.
+    fn unchecked(text: &str) -> Vec<String> {
+        let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", text).unwrap());
+        let found = check(&manifests, &[]);
+        assert_eq!(found.mistakes.len() + found.unchecked.len(), 2, "{found:?}");
+        found.unchecked.iter().map(|it: &Mistake<'_>| it.manifest.kind().to_owned()).collect()
+    }
+
+    fn role(namespace: &str, group: &str, resource: &str, verb: &str, subject: &str) -> String {
+        let metadata = format!("metadata: {{name: own, namespace: {namespace}}}");
+        format!(
+            "---\n{{kind: Role, {metadata}, rules: [{{apiGroups: ['{group}'], resources: ['{resource}'], verbs: [{verb}]}}]}}
+---\n{{kind: RoleBinding, {metadata}, roleRef: {{kind: Role, name: own}}, subjects: [{subject}]}}\n"
+        )
+    }
+
+    const IDLE: &str = "---\n{kind: ServiceAccount, metadata: {name: idle, namespace: shop}}";
+    const ACCOUNT: &str = "{kind: ServiceAccount, name: default}";
+
+    #[test]
+    fn a_role_exempts_only_what_it_lets_a_program_create() {
+        for (role, expected) in [
+            (role("shop", "", "pods", "create", ACCOUNT), &[BUDGET][..]),
+            (role("shop", "apps", "*", "create", ACCOUNT), &[BUDGET]),
+            (role("shop", "", "configmaps", "create", ACCOUNT), &["Deployment"]),
+            (role("shop", "*", "*", "create", ACCOUNT), &["Deployment", BUDGET]),
+            (role("shop", "", "pods", "get", ACCOUNT), &[]),
+            (role("shop", "example.com", "*", "create", ACCOUNT), &[]),
+            (role("market", "", "pods", "create", ACCOUNT), &[]),
+            (role("shop", "", "pods", "create", "{kind: Group, name: developers}"), &[]),
+            (role("shop", "", "pods", "create", ""), &[]),
+            (role("shop", "", "pods", "create", "{kind: ServiceAccount, name: idle}") + IDLE, &[]),
+        ] {
+            assert_eq!(unchecked(&format!("{SHOP}{role}")), expected, "{role}");
+        }
+    }
+
+    #[test]
+    fn a_custom_resource_exempts_only_what_is_named_after_it_or_in_it() {
+        for (kind, name, namespace, spec, expected) in [
+            ("Database", "db", "shop", "", &[BUDGET][..]),
+            ("Database", "orders", "shop", "", &[]),
+            ("Database", "orders", "shop", "output: settings", &["Deployment"]),
+            ("Database", "db", "market", "", &[]),
+            ("Database", "db", "market", "target: shop", &[BUDGET]),
+            ("Settings", "orders", "shop", "", &["Deployment"]),
+            ("HelmRelease", "orders", "shop", "", &["Deployment", BUDGET]),
+            ("ServiceMonitor", "db", "shop", "", &[]),
+        ] {
+            let metadata = format!("metadata: {{name: {name}, namespace: {namespace}}}");
+            let custom = format!("---\n{{apiVersion: example.com/v1, kind: {kind}, {metadata}, spec: {{{spec}}}}}");
+            assert_eq!(unchecked(&format!("{SHOP}{custom}")), expected, "{custom}");
+        }
+    }
+
+    #[test]
+    fn a_selector_that_is_meant_for_a_workload_of_the_manifests_is_never_exempt() {
+        let shop = SHOP.replace("name: budget", "name: web").replace("app: db-primary", "k8s-app: web");
+        assert_eq!(unchecked(&(shop + &role("shop", "", "pods", "create", ACCOUNT))), [""; 0]);
+    }
+
+    #[test]
+    fn references_into_the_namespaces_of_the_cluster_are_not_checked() {
+        assert_eq!(unchecked(&SHOP.replace("shop", "kube-system")), ["Deployment", BUDGET]);
+    }
+}

@@ -1,0 +1,379 @@
+//! Mistakes in manifests that can be found without a cluster. Each breaks an [expectation](gauntlet_core::expectation) of every
+//! deployment: there are no style rules. The caller supplies the validation of the API.
+//!
+//! A rule is a file with its findings, and a line in `rules`: see `docs/contributing/adding-a-lint-rule.md`.
+
+mod accounts;
+mod addresses;
+mod autoscalers;
+mod backends;
+mod budgets;
+mod calls;
+mod chart_secrets;
+mod commands;
+mod creators;
+mod image;
+mod next_release;
+mod nginx;
+mod ownership;
+mod policies;
+mod ports;
+mod quotas;
+mod references;
+mod schedule;
+mod services;
+mod strategy;
+#[cfg(test)]
+mod tests;
+mod unmounted;
+mod volumes;
+
+pub use autoscalers::{LimitedUse, unreachable};
+pub use chart_secrets::unrendered_secrets;
+pub use creators::Creator;
+pub use nginx::{DENIED, credentials, refused_path};
+pub use policies::NoIngressAllowed;
+pub use quotas::{RoomAtMaximum, default_of, room_at_maximum};
+
+use creators::{Wanted, supplies};
+use gauntlet_core::expectation::{ACCEPTED, Expectation};
+use gauntlet_core::finding::Finding;
+use gauntlet_core::manifests::admission::{Answers, WITHOUT_NAME};
+use gauntlet_core::manifests::pod_template::Place;
+use gauntlet_core::manifests::selector::selects;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests, list};
+use gauntlet_core::{Error, findings};
+use serde::Serialize;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// All rules, in the order of their mistakes: first those of each workload, then those of other objects.
+fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
+    vec![
+        Rule::Workloads(|_, workload| ports::probes(workload)),
+        Rule::Workloads(|_, workload| ports::hook_ports(workload)),
+        Rule::Workloads(|_, workload| image::images(workload)),
+        Rule::Workloads(|lint, workload| Vec::from_iter(lint.strategy(workload))),
+        Rule::Workloads(Lint::waits),
+        Rule::Workloads(Lint::hooks),
+        Rule::Workloads(|lint, workload| Vec::from_iter(lint.shared_claim(workload))),
+        Rule::Workloads(|lint, workload| Vec::from_iter(lint.contested_claim(workload))),
+        Rule::Workloads(Lint::sub_paths),
+        Rule::Workloads(|_, workload| next_release::frozen_versions(workload)),
+        Rule::Workloads(|_, workload| Vec::from_iter(next_release::fixed_replicas(workload))),
+        Rule::Workloads(unmounted::claims),
+        Rule::Workloads(ownership::unwritable),
+        Rule::Objects("PersistentVolumeClaim", unmounted::unused),
+        Rule::Objects("ServiceAccount", accounts::unused),
+        Rule::Objects("LimitRange", Lint::limits),
+        Rule::Objects("RoleBinding", Lint::binding),
+        Rule::Objects("CronJob", Lint::schedule),
+        Rule::Objects("MutatingWebhookConfiguration", Lint::webhooks),
+        Rule::Objects("ValidatingWebhookConfiguration", Lint::webhooks),
+        Rule::Objects("Secret", Lint::token),
+        Rule::Objects("StatefulSet", Lint::governing_service),
+        Rule::Objects("Service", Lint::service),
+        Rule::Objects("Service", Lint::backends),
+        Rule::Objects("Service", Lint::admission),
+        Rule::Objects("Ingress", Lint::ingress),
+        Rule::Objects("HTTPRoute", Lint::route),
+        Rule::Objects("GRPCRoute", Lint::route),
+        Rule::Objects("PodDisruptionBudget", Lint::budget),
+        Rule::Objects("HorizontalPodAutoscaler", Lint::autoscaler),
+        Rule::Objects("ScaledObject", Lint::autoscaler),
+        Rule::Objects("ScaledObject", Lint::keda),
+        Rule::Objects("ScaledJob", Lint::keda),
+        Rule::Objects("NetworkPolicy", Lint::policy),
+        Rule::Objects("ResourceQuota", Lint::quota),
+    ]
+}
+
+findings! {
+    RefusedByApi { message: String } = "refused-by-api" => message.clone();
+    MissingName = "missing-name" => WITHOUT_NAME.to_owned();
+    Unchecked { mistake: Finding, creator: Creator } = "unchecked" => format!("{mistake}, unless {}", supplies(creator));
+    MissingObject { reference: Reference, object: String, namespace: Option<String> } = "missing-object" => {
+        let place = namespace
+            .as_ref()
+            .map_or_else(|| "missing".to_owned(), |namespace| format!("in namespace {namespace}"));
+        format!("{} {object}, which is {place}", refers(reference))
+    };
+    MissingPort { reference: Reference, service: String, port: String } = "missing-port"
+        => format!("{} port {port} of Service {service}, which has no such port", refers(reference));
+}
+
+/// A mistake in one object.
+#[derive(Debug, Clone)]
+pub struct Mistake<'a> {
+    /// The expectation that the mistake breaks.
+    pub breaks: Expectation,
+    pub manifest: &'a Manifest,
+    pub problem: Problem,
+}
+
+/// What is wrong with an object.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Problem {
+    pub kind: Finding,
+    /// The affected part of the object: a reference, a container or a field.
+    pub about: String,
+    /// Probably a defect, but a correct deployment may look the same. It fails only with `--strict`.
+    pub is_warning: bool,
+}
+
+impl Problem {
+    pub fn new(about: impl Into<String>, kind: impl Into<Finding>) -> Self {
+        Self { kind: kind.into(), about: about.into(), is_warning: false }
+    }
+
+    /// A problem that is [only a warning](Self::is_warning).
+    pub fn warning(about: impl Into<String>, kind: impl Into<Finding>) -> Self {
+        Self { is_warning: true, ..Self::new(about, kind) }
+    }
+
+    /// The problem as one that cannot be checked, if there is a creator that may supply what is missing.
+    fn unless(self, creator: Option<Creator>) -> Self {
+        let Some(creator) = creator else { return self };
+        Self { kind: Finding::from(Unchecked { mistake: self.kind, creator }), ..self }
+    }
+
+    fn order(&self, other: &Self) -> std::cmp::Ordering {
+        (&self.kind.message, &self.about).cmp(&(&other.kind.message, &other.about))
+    }
+
+    fn is_certain(&self) -> bool {
+        self.is_checked() && !self.is_warning
+    }
+
+    fn is_checked(&self) -> bool {
+        !self.kind.is::<Unchecked>()
+    }
+
+    /// The namespace in which the missing object exists, if the referring object specifies none.
+    pub fn namespace(&self) -> Option<&str> {
+        self.kind.values.get("namespace").filter(|_| self.kind.is::<MissingObject>())?.as_str()
+    }
+
+    /// Whether both are the same kind of mistake, regardless of subject.
+    pub fn is_alike(&self, other: &Self) -> bool {
+        self.kind.code == other.kind.code
+    }
+}
+
+/// Prefixes of the label keys that controllers add to their pods.
+const SET_BY_CONTROLLERS: [&str; 5] =
+    ["statefulset.kubernetes.io/", "apps.kubernetes.io/", "batch.kubernetes.io/", "job-name", "controller-uid"];
+
+/// The index and the message of each object that an API server refuses, or why none could be asked.
+pub type Refusals = Result<Vec<(usize, String)>, Error>;
+
+/// The refusals among these answers.
+///
+/// # Errors
+/// No API server could be asked.
+pub fn refusals(answers: &Answers) -> Refusals {
+    let answers = answers.as_ref().map_err(Error::clone)?.iter().enumerate();
+    Ok(answers.filter_map(|(at, answer)| Some((at, answer.as_ref().err()?.clone()))).collect())
+}
+
+/// The result of `gauntlet lint` and of `deployment.manifests`.
+#[derive(Debug)]
+pub struct Findings<'a> {
+    /// Those that are certain, and warnings.
+    pub mistakes: Vec<Mistake<'a>>,
+    /// Mistakes only if nothing supplies what the manifests lack.
+    pub unchecked: Vec<Mistake<'a>>,
+}
+
+/// Everything that can be found without a cluster. `refused` is what an API server has refused of these manifests.
+pub fn check<'a>(manifests: &'a [Manifest], refused: &[(usize, String)]) -> Findings<'a> {
+    let refused = refused.iter().filter_map(|(at, message)| {
+        let problem = Problem::new(message, RefusedByApi { message: message.clone() });
+        Some(Mistake { breaks: ACCEPTED, manifest: manifests.get(*at)?, problem })
+    });
+    let all = refused.chain(by_rules(&Manifests::of(manifests)));
+    let (mistakes, unchecked) = all.partition(|mistake| mistake.problem.is_checked());
+    Findings { mistakes, unchecked }
+}
+
+/// The mistakes of [`check`] apart from warnings and what the API refuses.
+pub fn mistakes<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
+    by_rules(manifests).into_iter().filter(|mistake| mistake.problem.is_certain()).collect()
+}
+
+fn by_rules<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
+    let manifests = &manifests.scaled_by_keda();
+    let lint = Lint::of(manifests);
+    let rules = rules();
+    let of_workload = |workload: &Workload<'a>| {
+        let mut found = lint.references(workload);
+        for rule in &rules {
+            let Rule::Workloads(rule) = rule else { continue };
+            found.extend(located(workload.manifest, rule(&lint, workload)));
+        }
+        found
+    };
+    let mut all: Vec<Mistake<'a>> = manifests.workloads.iter().flat_map(of_workload).collect();
+    // Pods of CronJobs usually have no labels; only their references are checked.
+    let unlabelled = manifests.unusable.iter().map(|(workload, _)| workload);
+    all.extend(unlabelled.flat_map(|workload| lint.references(workload)));
+    let bare = manifests.all.iter().filter_map(|manifest| Workload::of_pod(manifest));
+    all.extend(bare.flat_map(|pod| lint.references(&pod)));
+    // Those without a prefix either are refused by the API itself.
+    all.extend(manifests.nameless.iter().copied().filter_map(|manifest| {
+        let prefix = manifest.object["metadata"]["generateName"].as_str()?;
+        Some(Mistake { breaks: ACCEPTED, manifest, problem: Problem::new(prefix, MissingName) })
+    }));
+    for rule in &rules {
+        let Rule::Objects(kind, rule) = rule else { continue };
+        all.extend(manifests.of_kind(kind).flat_map(|manifest| located(manifest, rule(&lint, manifest))));
+    }
+    all.extend(lint.calls());
+    all
+}
+
+fn located(manifest: &Manifest, problems: Vec<(Expectation, Problem)>) -> impl Iterator<Item = Mistake<'_>> {
+    problems.into_iter().map(move |(breaks, problem)| Mistake { breaks, manifest, problem })
+}
+
+/// The ports of Services to which the manifests' NetworkPolicies admit no client.
+pub fn closed_ports<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, u64)> {
+    let lint = Lint::of(manifests);
+    let of = |service: &'a Manifest| lint.closed_ports(service).into_iter().map(move |port| (service, port));
+    manifests.of_kind("Service").flat_map(of).collect()
+}
+
+/// Services whose pods are blocked on all their ports by the manifests' NetworkPolicies, each with its mistake.
+pub fn closed_services<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, Finding)> {
+    let lint = Lint::of(manifests);
+    let closed = |service| Some((service, lint.closed(service).filter(Problem::is_certain)?.kind));
+    manifests.of_kind("Service").filter_map(closed).collect()
+}
+
+/// The rules for one of these verbs on one of these resources, if the manifest is a role.
+fn rules_for<'a>(role: &'a Manifest, verbs: &'a [&str], resources: &'a [&str]) -> impl Iterator<Item = &'a Value> {
+    let is_role = ["Role", "ClusterRole"].contains(&role.kind());
+    let is_for = move |rule: &&Value| has_any(rule, "resources", resources) && has_any(rule, "verbs", verbs);
+    list(&role.object, "rules").filter(move |rule| is_role && is_for(rule))
+}
+
+/// Whether a name is `other`, or continues it after a hyphen.
+fn is_named_after(name: &str, other: &str) -> bool {
+    name.strip_prefix(other).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
+}
+
+fn has_any(rule: &Value, key: &str, any: &[&str]) -> bool {
+    list(rule, key).any(|it| any.iter().any(|known| *it == **known))
+}
+
+/// A lint rule: returns the problems of one object, each with the expectation that it breaks.
+enum Rule<'a, 'm> {
+    /// For each Deployment, StatefulSet, DaemonSet, Job and CronJob whose pods have labels.
+    Workloads(fn(&Lint<'a, 'm>, &Workload<'a>) -> Vec<(Expectation, Problem)>),
+    /// For each object of this kind.
+    Objects(&'static str, fn(&Lint<'a, 'm>, &'a Manifest) -> Vec<(Expectation, Problem)>),
+}
+
+/// Pods that the manifests create.
+struct Pods<'a> {
+    namespace: &'a str,
+    labels: BTreeMap<&'a str, &'a str>,
+    spec: &'a Value,
+}
+
+/// The pods of every object that is a pod or has a pod template.
+fn pods<'a>(manifests: &Manifests<'a>) -> Vec<Pods<'a>> {
+    let of = |manifest: &&'a Manifest| {
+        let template = Place::find(&manifest.object, &Place::ALL)?.template(&manifest.object);
+        let labels = template["metadata"]["labels"].as_object().into_iter().flatten();
+        let labels = labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
+        Some(Pods { namespace: manifest.namespace(), labels: labels.collect(), spec: &template["spec"] })
+    };
+    manifests.all.iter().filter_map(of).collect()
+}
+
+/// What a rule sees besides its object.
+struct Lint<'a, 'm> {
+    manifests: &'m Manifests<'a>,
+    pods: Vec<Pods<'a>>,
+}
+
+impl<'a, 'm> Lint<'a, 'm> {
+    fn of(manifests: &'m Manifests<'a>) -> Self {
+        Self { manifests, pods: pods(manifests) }
+    }
+
+    /// A reference to a missing object. `from` looks it up in its own namespace; if `from` specifies none, the object
+    /// may exist in the intended one.
+    fn missing(&self, from: &Manifest, reference: Reference, kind: &str, name: &str) -> Problem {
+        let mut of_that_name = self.manifests.of_kind(kind).filter(|it| it.name() == name);
+        let namespace = of_that_name.find_map(Manifest::stated_namespace).filter(|_| from.stated_namespace().is_none());
+        let problem = missing_object(reference, format!("{kind} {name}"), namespace);
+        problem.unless(self.creator(Wanted::named(kind, from.namespace(), name)))
+    }
+
+    /// A reference to a missing Service that states its namespace. `shown` is its name in the message.
+    fn missing_service(&self, reference: Reference, namespace: &str, name: &str, shown: &str) -> Problem {
+        let problem = missing_object(reference, format!("Service {shown}"), None);
+        problem.unless(self.creator(Wanted::named("Service", namespace, name)))
+    }
+
+    /// Pods that a selector matches. Labels that only controllers set are ignored.
+    fn selected(&self, namespace: &str, selector: &Value) -> Vec<&Pods<'a>> {
+        let mut selector = selector.clone();
+        if let Some(labels) = selector["matchLabels"].as_object_mut() {
+            labels.retain(|key, _| !SET_BY_CONTROLLERS.iter().any(|prefix| key.starts_with(prefix)));
+        }
+        let selector = &selector;
+        self.pods.iter().filter(|pods| pods.namespace == namespace && selects(selector, &pods.labels)).collect()
+    }
+}
+
+fn missing_object(reference: Reference, object: String, namespace: Option<&str>) -> Problem {
+    let namespace = namespace.map(str::to_owned);
+    Problem::new(object.clone(), MissingObject { reference, object, namespace })
+}
+
+/// The problem for a Service that lacks the port.
+fn missing_port(reference: Reference, service: String, port: String) -> Problem {
+    Problem::new(format!("{service} {port}"), MissingPort { reference, service, port })
+}
+
+/// How an object refers to another.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Reference {
+    /// The referring object's pods need the target.
+    Pods,
+    /// A Secret is for the token of this account.
+    Token,
+    /// A binding has this role.
+    Binding,
+    /// A webhook calls the target.
+    Webhook,
+    /// A route forwards to the target.
+    Route,
+    /// An autoscaler scales the target.
+    Scaling,
+    /// A KEDA trigger needs the target.
+    Trigger,
+    /// This pod DNS name is in use and resolves only if the target exists.
+    PodName(String),
+    /// The init container of this name waits for the target.
+    InitContainer(String),
+}
+
+fn refers(reference: &Reference) -> String {
+    match reference {
+        Reference::Pods => "its pods need".to_owned(),
+        Reference::Token => "it is a token for".to_owned(),
+        Reference::Binding => "it binds".to_owned(),
+        Reference::Webhook => "it calls".to_owned(),
+        Reference::Route => "it routes to".to_owned(),
+        Reference::Scaling => "it scales".to_owned(),
+        Reference::Trigger => "its triggers need".to_owned(),
+        Reference::PodName(name) => format!("{name} resolves only through"),
+        Reference::InitContainer(name) => format!("its init container {name} waits for"),
+    }
+}

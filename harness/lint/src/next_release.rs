@@ -1,0 +1,67 @@
+//! Manifests that install well, and go wrong with the next release.
+
+use super::Problem;
+use gauntlet_core::expectation::{Expectation, SCALES, UPGRADES};
+use gauntlet_core::findings;
+use gauntlet_core::manifests::list;
+use gauntlet_core::manifests::workload::Workload;
+
+findings! {
+    VersionInImmutableField { field: String, label: String } = "version-in-immutable-field"
+        => format!("{field} is immutable and has a version in the label {label}: the API refuses an upgrade that changes it");
+    ReplicasBesideAutoscaler { replicas: u64 } = "replicas-beside-autoscaler"
+        => format!("it has an autoscaler and states replicas, so each release scales it back to {replicas}: leave replicas out");
+}
+
+/// The labels in which Helm's and Kubernetes' conventions have the version of the chart or the application.
+const VERSION_LABELS: [&str; 3] = ["helm.sh/chart", "chart", "app.kubernetes.io/version"];
+
+/// Versions in selectors and claim templates. A workload that has the version in its name is replaced, and never updated.
+pub(super) fn frozen_versions(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
+    let spec = &workload.manifest.object["spec"];
+    let claims =
+        list(spec, "volumeClaimTemplates").map(|claim| ("spec.volumeClaimTemplates", &claim["metadata"]["labels"]));
+    let changes = |value: &str| {
+        let version = value.trim_start_matches(|letter: char| !letter.is_ascii_digit());
+        version.contains('.') && !workload.name.replace('.', "-").contains(&version.replace('.', "-"))
+    };
+    let problems = claims.chain([("spec.selector", &spec["selector"]["matchLabels"])]).filter_map(|(field, labels)| {
+        let label = VERSION_LABELS.into_iter().find(|label| labels[*label].as_str().is_some_and(changes))?;
+        let finding = VersionInImmutableField { field: field.to_owned(), label: label.to_owned() };
+        Some((UPGRADES, Problem::warning(field, finding)))
+    });
+    let mut problems: Vec<_> = problems.collect();
+    problems.dedup();
+    problems
+}
+
+/// A replica count that overrides the autoscaler's whenever it is applied, unless the deployment tool is set to ignore it.
+pub(super) fn fixed_replicas(workload: &Workload<'_>) -> Option<(Expectation, Problem)> {
+    let replicas = workload.scaled_from.and(workload.manifest.object["spec"]["replicas"].as_u64())?;
+    Some((SCALES, Problem::warning("replicas", ReplicasBesideAutoscaler { replicas })))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::tests::warned;
+
+    #[test]
+    fn what_the_next_release_must_change_or_would_reset_is_a_warning() {
+        let scaler = "{kind: HorizontalPodAutoscaler, metadata: {name: a}, spec: {scaleTargetRef: {kind: StatefulSet, name: scaled}}}";
+        for (name, spec, expected) in [
+            ("db", "selector: {matchLabels: {helm.sh/chart: db-1.2.0}},", 1),
+            ("db", "volumeClaimTemplates: [{metadata: {labels: {app.kubernetes.io/version: v1.2}}}],", 1),
+            ("db", "selector: {matchLabels: {chart: db}},", 0),
+            ("db-1-2", "selector: {matchLabels: {app.kubernetes.io/version: v1.2}},", 0),
+            ("db", "replicas: 2,", 0),
+            ("scaled", "replicas: 2,", 1),
+            ("scaled", "", 0),
+        ] {
+            let template = "template: {metadata: {labels: {app: db}}}";
+            let text = format!(
+                "{{kind: StatefulSet, metadata: {{name: {name}}}, spec: {{{spec} {template}}}}}\n---\n{scaler}"
+            );
+            assert_eq!(warned(&text).len(), expected, "{text}");
+        }
+    }
+}

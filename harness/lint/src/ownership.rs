@@ -1,0 +1,92 @@
+//! Volume claims to which a container without root cannot write. A new disk belongs to root, while the directories that local
+//! provisioners hand out, like those of an embedded cluster, are open to all. So no run shows this mistake.
+
+use super::{Lint, Problem};
+use gauntlet_core::expectation::{Expectation, STARTS};
+use gauntlet_core::findings;
+use gauntlet_core::manifests::list;
+use gauntlet_core::manifests::workload::Workload;
+use serde_json::Value;
+
+findings! {
+    VolumeOfRoot { container: String, user: u64, volume: String } = "volume-of-root" => format!(
+        "its container {container} runs as user {user} and the pods have no fsGroup, so it cannot write to the volume {volume} \
+         where that is a new disk, which belongs to root: set securityContext.fsGroup"
+    );
+}
+
+/// Parts of the names of StorageClasses whose volumes are directories.
+const DIRECTORIES: [&str; 3] = ["local", "hostpath", "nfs"];
+
+pub(super) fn unwritable<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
+    let of_pods = &workload.spec()["securityContext"];
+    if !of_pods["fsGroup"].is_null() {
+        return vec![];
+    }
+    let user_of = |container: &Value| {
+        container["securityContext"]["runAsUser"].as_u64().or(of_pods["runAsUser"].as_u64()).filter(|user| *user != 0)
+    };
+    let problem = |volume: &str| {
+        let is_written = |mount: &Value| mount["name"] == volume && mount["readOnly"] != true;
+        let writers = workload.all_containers().filter(|it| list(it, "volumeMounts").any(is_written));
+        // One that may be root can hand the volume over.
+        let users: Vec<(&Value, u64)> = writers.map(|it| Some((it, user_of(it)?))).collect::<Option<_>>()?;
+        let (container, user) = *users.first()?;
+        let container = container["name"].as_str()?.to_owned();
+        Some((STARTS, Problem::warning(volume, VolumeOfRoot { container, user, volume: volume.to_owned() })))
+    };
+    new_disks(lint, workload).into_iter().filter_map(problem).collect()
+}
+
+/// The names of the volumes that may be disks which are provisioned for this workload.
+fn new_disks<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<&'a str> {
+    let templates = list(&workload.manifest.object["spec"], "volumeClaimTemplates");
+    let templates = templates.filter_map(|it| Some((it["metadata"]["name"].as_str()?, &it["spec"])));
+    let named = list(workload.spec(), "volumes").filter_map(|volume| {
+        let source = Some(&volume["persistentVolumeClaim"]).filter(|it| it["readOnly"] != true)?;
+        let mut claims = lint.manifests.of_kind("PersistentVolumeClaim");
+        let claim = claims.find(|it| it.namespace() == workload.namespace && source["claimName"] == it.name())?;
+        Some((volume["name"].as_str()?, &claim.object["spec"]))
+    });
+    templates.chain(named).filter(|(_, claim)| is_new_disk(claim)).map(|(name, _)| name).collect()
+}
+
+fn is_new_disk(claim: &Value) -> bool {
+    let class = claim["storageClassName"].as_str();
+    let is_directory = class.is_some_and(|class| class.is_empty() || DIRECTORIES.iter().any(|it| class.contains(it)));
+    let exists = ["volumeName", "selector", "dataSource", "dataSourceRef"].iter().any(|key| !claim[*key].is_null());
+    !is_directory && !exists && list(claim, "accessModes").all(|mode| mode != "ReadWriteMany")
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::tests::warned;
+    use serde_json::json;
+
+    #[test]
+    fn a_user_other_than_root_needs_a_group_or_a_container_that_hands_the_disk_over() {
+        let mounts = json!([{"name": "data", "mountPath": "/data"}]);
+        let by_root = json!([{"name": "chown", "securityContext": {"runAsUser": 0}, "volumeMounts": mounts}]);
+        for (security, init, claim, expected) in [
+            (json!({"runAsUser": 1000}), json!([]), json!({}), true),
+            (
+                json!({"runAsUser": 1000}),
+                json!([{"name": "wait", "securityContext": {"runAsUser": 0}}]),
+                json!({}),
+                true,
+            ),
+            (json!({"runAsUser": 1000}), by_root, json!({}), false),
+            (json!({"runAsUser": 1000, "fsGroup": 1000}), json!([]), json!({}), false),
+            (json!({"runAsUser": 1000}), json!([]), json!({"storageClassName": "local-path"}), false),
+            (json!({"runAsUser": 1000}), json!([]), json!({"accessModes": ["ReadWriteMany"]}), false),
+            (json!({"runAsNonRoot": true}), json!([]), json!({}), false),
+        ] {
+            let pod = json!({"securityContext": security, "initContainers": init,
+                "containers": [{"name": "db", "volumeMounts": mounts}]});
+            let set = json!({"kind": "StatefulSet", "metadata": {"name": "db"}, "spec": {
+                "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim}],
+                "template": {"metadata": {"labels": {"app": "db"}}, "spec": pod}}});
+            assert_eq!(warned(&set.to_string()).concat().contains("fsGroup"), expected, "{pod} {claim}");
+        }
+    }
+}

@@ -1,0 +1,336 @@
+//! NetworkPolicies for pods or ports that do not exist, and Services that policies block.
+
+use super::creators::Wanted;
+use super::{Creator, Lint, Pods, Problem};
+use gauntlet_core::expectation::{ANSWERS, Expectation, REFERS};
+use gauntlet_core::finding::Finding;
+use gauntlet_core::findings;
+use gauntlet_core::manifests::pod_template::service_account;
+use gauntlet_core::manifests::selector::selects;
+use gauntlet_core::manifests::{Manifest, list, target_port};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+findings! {
+    pub NoIngressAllowed { ports: Vec<String> } = "no-ingress-allowed"
+        => format!("NetworkPolicies allow no ingress to its pods on port {}", ports.join(" or "));
+    PortNotAdmitted { port: u64 } = "port-not-admitted"
+        => format!("it offers port {port}, but the NetworkPolicies of its pods admit no client to it");
+    pub SelectsNone = "selects-none" => "it selects no pods";
+    MissingAdmittedPort { port: String } = "missing-admitted-port"
+        => format!("it allows ingress to port {port}, which no container of its pods exposes");
+    MissingPeerPort { port: String } = "missing-peer-port"
+        => format!("it allows egress to port {port}, which no target container exposes");
+    PortOfService { service: String, port: u64, reached_on: u64 } = "port-of-service"
+        => format!("it allows port {port} of Service {service}, but the pods' target port is {reached_on}");
+}
+
+/// Port name prefixes of containers that a cluster injects into pods.
+const INJECTED_PORT_PREFIXES: [&str; 4] = ["dapr-", "http-envoy-", "istio-", "linkerd-"];
+
+impl Pods<'_> {
+    /// The number of a port that is given by number or by name.
+    fn port(&self, port: &Value) -> Option<u64> {
+        let Some(name) = port.as_str() else { return port.as_u64() };
+        let containers = list(self.spec, "containers").chain(list(self.spec, "initContainers"));
+        let mut ports = containers.flat_map(|container| list(container, "ports"));
+        let listed = ports.find(|port| port["name"] == name);
+        listed.map_or_else(|| name.parse().ok(), |port| port["containerPort"].as_u64())
+    }
+}
+
+impl<'a> Lint<'a, '_> {
+    pub(super) fn policy(&self, policy: &'a Manifest) -> Vec<(Expectation, Problem)> {
+        let (namespace, selector) = (policy.namespace(), &policy.object["spec"]["podSelector"]);
+        let pods = self.selected(namespace, selector);
+        if pods.is_empty() {
+            return self.selects_none(policy, selector).filter(|_| !self.pods.is_empty()).into_iter().collect();
+        }
+        let mut problems = self.ports_of_services(policy, &pods);
+        problems.extend(self.unknown_ports(policy, &pods));
+        problems.into_iter().map(|problem| (REFERS, problem)).collect()
+    }
+
+    /// Service ports that a policy allows instead of the pods' target ports.
+    fn ports_of_services(&self, policy: &Manifest, pods: &[&Pods<'a>]) -> Vec<Problem> {
+        let rules = list(&policy.object["spec"], "ingress").flat_map(|rule| list(rule, "ports"));
+        let admitted: Vec<u64> = rules.filter_map(|port| port["port"].as_u64()).collect();
+        let listed = |port: u64| {
+            let containers = pods.iter().flat_map(|pods| list(pods.spec, "containers"));
+            containers.flat_map(|container| list(container, "ports")).any(|it| it["containerPort"] == port)
+        };
+        let services = self.manifests.of_kind("Service").filter(|service| service.namespace() == policy.namespace());
+        let services = services.filter(|service| {
+            let selector = json!({"matchLabels": service.object["spec"]["selector"]});
+            selector["matchLabels"].is_object() && pods.iter().any(|pods| selects(&selector, &pods.labels))
+        });
+        let mistaken = services.flat_map(|service| {
+            list(&service.object["spec"], "ports").filter_map(|port| {
+                let (outside, inside) = (port["port"].as_u64()?, port["targetPort"].as_u64()?);
+                let is_mistake = outside != inside && admitted.contains(&outside) && !listed(outside);
+                (is_mistake && listed(inside) && !admitted.contains(&inside)).then(|| {
+                    let service = service.name().to_owned();
+                    let about = format!("{service} {outside}");
+                    Problem::new(about, PortOfService { service, port: outside, reached_on: inside })
+                })
+            })
+        });
+        mistaken.collect()
+    }
+
+    /// Port names in a policy that no container declares, in its own pods or in their egress targets.
+    fn unknown_ports(&self, policy: &Manifest, pods: &[&Pods<'a>]) -> Vec<Problem> {
+        let spec = &policy.object["spec"];
+        let mut problems = Vec::new();
+        if is_specific(&spec["podSelector"]) {
+            let unknown = list(spec, "ingress").flat_map(|rule| unknown_names(rule, pods));
+            let mistake = |name: &str| Finding::from(MissingAdmittedPort { port: name.to_owned() });
+            let creator = || self.creator_of_pods(policy, &spec["podSelector"]);
+            problems.extend(unknown.map(|name| Problem::new(name, mistake(name)).unless(creator())));
+        }
+        for rule in list(spec, "egress") {
+            let Some((peers, creator)) = self.peers(policy.namespace(), rule) else { continue };
+            let mistake = |name: &str| Finding::from(MissingPeerPort { port: name.to_owned() });
+            let unknown = unknown_names(rule, &peers).into_iter();
+            let problem = |name: &str| Problem::new(format!("egress {name}"), mistake(name)).unless(creator.clone());
+            problems.extend(unknown.map(problem));
+        }
+        problems.sort_unstable_by(Problem::order);
+        problems.dedup();
+        problems
+    }
+
+    /// The target pods of an egress rule, and what may create more; `None` if it is meant for pods of other deployments.
+    fn peers(&self, namespace: &str, rule: &Value) -> Option<(Vec<&Pods<'a>>, Option<Creator>)> {
+        const NAME: &str = "kubernetes.io/metadata.name";
+        let (mut peers, mut creator) = (Vec::new(), None);
+        for peer in list(rule, "to") {
+            let (selector, elsewhere) = (&peer["podSelector"], &peer["namespaceSelector"]);
+            let namespace = if elsewhere.is_null() { namespace } else { elsewhere["matchLabels"][NAME].as_str()? };
+            let pods = self.selected(namespace, selector);
+            if pods.is_empty() || !is_specific(selector) {
+                return None;
+            }
+            peers.extend(pods);
+            creator = creator.or_else(|| self.creator(Wanted::selected(namespace, selector)));
+        }
+        (!peers.is_empty()).then_some((peers, creator))
+    }
+
+    /// A Service that policies block. If one of the policies has a mistake, only that is reported.
+    pub(super) fn admission(&self, service: &'a Manifest) -> Vec<(Expectation, Problem)> {
+        let mut policies = self.manifests.of_kind("NetworkPolicy").filter(|it| it.namespace() == service.namespace());
+        if policies.any(|policy| self.policy(policy).iter().any(|(_, problem)| problem.is_certain())) {
+            return vec![];
+        }
+        let problems = self.closed(service).map_or_else(|| self.omitted_ports(service), |problem| vec![problem]);
+        problems.into_iter().map(|problem| (ANSWERS, problem)).collect()
+    }
+
+    /// Single ports of a Service that policies block. That may be intended, as for a port of metrics.
+    fn omitted_ports(&self, service: &Manifest) -> Vec<Problem> {
+        let selector = json!({"matchLabels": service.object["spec"]["selector"]});
+        let pods = self.selected(service.namespace(), &selector);
+        if pods.is_empty() || !is_specific(&selector) || self.has_other_policies() {
+            return vec![];
+        }
+        let blocked =
+            list(&service.object["spec"], "ports").filter(|port| pods.iter().all(|it| self.blocks_port(it, port)));
+        let warning = |port: u64| Problem::warning(port.to_string(), PortNotAdmitted { port });
+        blocked.filter_map(|port| port["port"].as_u64()).map(warning).collect()
+    }
+
+    /// Why a Service is unreachable: policies allow some ingress to its pods, but none on its target ports.
+    pub(super) fn closed(&self, service: &Manifest) -> Option<Problem> {
+        let (namespace, spec) = (service.namespace(), &service.object["spec"]);
+        let selects_some = spec["selector"].as_object().is_some_and(|selector| !selector.is_empty());
+        // A headless Service often exists only to give pods DNS names.
+        if !selects_some || spec["clusterIP"] == "None" {
+            return None;
+        }
+        let pods = self.selected(namespace, &json!({"matchLabels": spec["selector"]}));
+        let ports: Vec<&Value> = list(spec, "ports").collect();
+        let is_closed = |port: &&Value| pods.iter().all(|pods| self.blocks_port(pods, port));
+        (!pods.is_empty() && !ports.is_empty() && ports.iter().all(is_closed)).then(|| {
+            let ports = ports.iter().map(|port| port["port"].to_string());
+            let problem = Problem::new("", NoIngressAllowed { ports: ports.collect() });
+            problem.unless(self.creator(Wanted::named("NetworkPolicy", namespace, service.name())))
+        })
+    }
+
+    /// Whether policies allow some ingress to the pods, but none on this port. If they allow none at all, policies
+    /// outside the manifests may.
+    fn blocks_port(&self, pods: &Pods<'a>, port: &Value) -> bool {
+        self.ingress_rules(pods).is_some_and(|rules| !rules.is_empty()) && self.is_closed(pods, port, &|_| true)
+    }
+
+    /// The ports of a Service on which the policies of the manifests admit nothing to any of its pods.
+    pub(super) fn closed_ports(&self, service: &Manifest) -> Vec<u64> {
+        let spec = &service.object["spec"];
+        let selector = json!({"matchLabels": spec["selector"]});
+        let pods = if is_specific(&selector) { self.selected(service.namespace(), &selector) } else { vec![] };
+        let has_peers = |rule: &Value| self.has_peers(service.namespace(), rule);
+        let is_closed =
+            |port: &&Value| !pods.is_empty() && pods.iter().all(|pods| self.is_closed(pods, port, &has_peers));
+        list(spec, "ports").filter(is_closed).filter_map(|port| port["port"].as_u64()).collect()
+    }
+
+    /// Whether an ingress rule may admit any pod: one of the manifests, one that is created later, or one from elsewhere.
+    fn has_peers(&self, namespace: &str, rule: &Value) -> bool {
+        let is_absent = |peer: &Value| {
+            let selector = &peer["podSelector"];
+            peer["namespaceSelector"].is_null()
+                && is_specific(selector)
+                && self.selected(namespace, selector).is_empty()
+                && !self.is_of_operators(selector)
+                && self.creator(Wanted::selected(namespace, selector)).is_none()
+        };
+        list(rule, "from").next().is_none() || !list(rule, "from").all(is_absent)
+    }
+
+    /// Whether policies isolate the pods, and none of their rules that `counts` admits the target of this port of a Service.
+    fn is_closed(&self, pods: &Pods<'a>, port: &Value, counts: &dyn Fn(&Value) -> bool) -> bool {
+        let (Some(rules), Some(number)) = (self.ingress_rules(pods), pods.port(target_port(port))) else {
+            return false;
+        };
+        !rules.iter().any(|rule| counts(rule) && admits(rule, pods, number, protocol(port)))
+    }
+
+    /// The ingress rules for the pods; `None` if no policy isolates them.
+    fn ingress_rules(&self, pods: &Pods<'a>) -> Option<Vec<&Value>> {
+        let is_about = |policy: &&Manifest| {
+            let spec = &policy.object["spec"];
+            let is_of_ingress =
+                spec["policyTypes"].as_array().is_none_or(|types| types.iter().any(|it| it == "Ingress"));
+            let selected = || self.selected(policy.namespace(), &spec["podSelector"]);
+            is_of_ingress && selected().iter().any(|it| std::ptr::eq(*it, pods))
+        };
+        let policies: Vec<&Manifest> = self.manifests.of_kind("NetworkPolicy").filter(is_about).collect();
+        // Policies usually do not apply to `hostNetwork` pods.
+        let is_isolated = pods.spec["hostNetwork"] != true && !policies.is_empty();
+        is_isolated.then(|| policies.iter().flat_map(|policy| list(&policy.object["spec"], "ingress")).collect())
+    }
+
+    /// The problem of an object whose selector matches no pods of the manifests; `None` if it will, once they run.
+    pub(super) fn selects_none(&self, from: &Manifest, selector: &Value) -> Option<(Expectation, Problem)> {
+        let namespace = from.namespace();
+        if self.is_of_role(namespace, selector) {
+            return None;
+        }
+        let is_set_later = self.is_of_operators(selector) || self.is_set_by_pods(namespace, selector);
+        let creator = is_set_later.then_some(Creator::Labels).or_else(|| self.creator_of_pods(from, selector));
+        Some((REFERS, Problem::new("", SelectsNone).unless(creator)))
+    }
+
+    /// Whether a selector uses labels that no pod starts with, for pods that may relabel themselves, as Vault's do.
+    fn is_set_by_pods(&self, namespace: &str, selector: &Value) -> bool {
+        let mut others = selector.clone();
+        if let Some(labels) = others["matchLabels"].as_object_mut() {
+            let known = || self.pods.iter().flat_map(|pods| pods.labels.keys().copied());
+            // A misspelt key stays, and matches nothing.
+            labels.retain(|key, _| known().any(|known| strsim::damerau_levenshtein(known, key) <= 1));
+        }
+        is_specific(&others) && self.selected(namespace, &others).iter().any(|pods| self.may_change_pods(pods))
+    }
+
+    /// Whether a role of the manifests lets the account of these pods change pods.
+    fn may_change_pods(&self, pods: &Pods<'_>) -> bool {
+        let account = service_account(pods.spec);
+        let bindings = self.manifests.of_kind("RoleBinding").chain(self.manifests.of_kind("ClusterRoleBinding"));
+        let is_its = |subject: &Value| subject["kind"] == "ServiceAccount" && subject["name"] == account;
+        let bound = bindings.filter(|binding| list(&binding.object, "subjects").any(is_its));
+        bound.map(|binding| &binding.object["roleRef"]).any(|bound| {
+            let roles = self.manifests.all.iter().filter(|it| bound["kind"] == it.kind() && bound["name"] == it.name());
+            let mut rules = roles.flat_map(|role| super::rules_for(role, &["*", "patch", "update"], &["*", "pods"]));
+            rules.any(|rule| super::has_any(rule, "apiGroups", &["*", ""]))
+        })
+    }
+
+    /// Whether a selector matches database servers by the role label that Patroni sets at run time.
+    fn is_of_role(&self, namespace: &str, selector: &Value) -> bool {
+        const ROLES: [&str; 4] = ["leader", "master", "primary", "replica"];
+        let mut others = selector.clone();
+        let role = others["matchLabels"].as_object_mut().and_then(|labels| labels.remove("role"));
+        let is_role = role.as_ref().and_then(Value::as_str).is_some_and(|role| ROLES.contains(&role));
+        let is_labelled = |pods: &&Pods<'_>| {
+            let spec = pods.spec.to_string();
+            ["patroni", "spilo"].iter().any(|program| spec.contains(program))
+        };
+        is_role && self.selected(namespace, &others).iter().any(is_labelled)
+    }
+
+    /// Whether a selector uses labels that operators set: those of a domain that no pod in the manifests uses.
+    fn is_of_operators(&self, selector: &Value) -> bool {
+        const COMMON: &str = "app.kubernetes.io";
+        const OTHERS: [&str; 5] =
+            ["app.kubernetes.io/managed-by", "cluster-name", "spark-app-selector", "spark-role", "spilo-role"];
+        let known = || self.pods.iter().flat_map(|pods| pods.labels.keys());
+        let is_foreign = |key: &str| match key.split_once('/') {
+            _ if OTHERS.contains(&key) => !known().any(|known| *known == key),
+            Some((COMMON, _)) | None => false,
+            Some((domain, _)) => !known().any(|known| known.split('/').next() == Some(domain)),
+        };
+        let labels = selector["matchLabels"].as_object().into_iter().flatten().map(|(key, _)| key.as_str());
+        let expressions = list(selector, "matchExpressions").filter_map(|expression| expression["key"].as_str());
+        labels.chain(expressions).any(is_foreign)
+    }
+}
+
+/// Whether a selector is non-empty. An empty one may also match pods that are not in the manifests.
+fn is_specific(selector: &Value) -> bool {
+    !selects(selector, &BTreeMap::new())
+}
+
+/// Names of ports in a rule that none of these pods has.
+fn unknown_names<'r>(rule: &'r Value, pods: &[&Pods<'_>]) -> Vec<&'r str> {
+    let is_added = |name: &str| INJECTED_PORT_PREFIXES.iter().any(|added| name.starts_with(added));
+    let unknown =
+        list(rule, "ports").map(|port| &port["port"]).filter(|port| pods.iter().all(|it| it.port(port).is_none()));
+    unknown.filter_map(Value::as_str).filter(|name| !is_added(name)).collect()
+}
+
+fn protocol(port: &Value) -> &str {
+    port["protocol"].as_str().unwrap_or("TCP")
+}
+
+/// Whether a rule allows any ingress to the pods on a port.
+fn admits(rule: &Value, pods: &Pods<'_>, number: u64, wanted: &str) -> bool {
+    let ports: Vec<&Value> = list(rule, "ports").collect();
+    let is_it = |port: &&Value| {
+        let range = pods.port(&port["port"]).map(|first| first..=port["endPort"].as_u64().unwrap_or(first));
+        protocol(port) == wanted && (port["port"].is_null() || range.is_some_and(|range| range.contains(&number)))
+    };
+    ports.is_empty() || ports.iter().any(is_it)
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::closed_ports;
+    use gauntlet_core::manifests::{Manifest, Manifests};
+    use serde_json::json;
+
+    #[test]
+    fn a_port_is_closed_if_its_pods_are_isolated_and_no_rule_admits_it() {
+        let (labels, metadata) = (json!({"app": "web"}), json!({"name": "web", "namespace": "shop"}));
+        let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [{"name": "web"}]}});
+        let ports = json!([{"port": 80, "targetPort": 8080}, {"port": 9000}]);
+        for (spec, expected) in [
+            (json!({"policyTypes": ["Egress"]}), &[][..]),
+            (json!({"ingress": [{}]}), &[]),
+            (json!({"ingress": [{"ports": [{"port": 8000, "endPort": 9000}]}]}), &[]),
+            (json!({"ingress": [{"ports": [{"port": 8080}]}]}), &[9000]),
+            (json!({"ingress": [{"ports": [{"port": 8080, "protocol": "UDP"}, {"port": 9000}]}]}), &[80]),
+            (json!({"policyTypes": ["Ingress"]}), &[80, 9000]),
+            (json!({"ingress": [{"from": [{"podSelector": {"matchLabels": labels}}]}]}), &[]),
+            (json!({"ingress": [{"from": [{"podSelector": {"matchLabels": {"app": "absent"}}}]}]}), &[80, 9000]),
+        ] {
+            let manifests = Manifest::rendered(&[
+                json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {"template": template}}),
+                json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"selector": labels, "ports": ports}}),
+                json!({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata, "spec": spec}),
+            ]);
+            let closed: Vec<u64> = closed_ports(&Manifests::of(&manifests)).iter().map(|(_, port)| *port).collect();
+            assert_eq!(closed, expected, "{spec}");
+        }
+    }
+}

@@ -1,0 +1,130 @@
+//! Services that select no pods, and Ingresses, routes and webhooks that lead to none.
+
+use super::creators::Wanted;
+use super::{Lint, Problem, Reference, missing_port, nginx, refused_path};
+use gauntlet_core::expectation::{Expectation, REFERS};
+use gauntlet_core::findings;
+use gauntlet_core::manifests::{Manifest, list};
+use serde_json::Value;
+
+findings! {
+    NoEndpoints { service: String } = "no-endpoints"
+        => format!("it routes to Service {service}, which has neither a selector nor endpoints");
+    MissingTargetPort { port: String } = "missing-target-port"
+        => format!("no container of its pods has a port named {port}");
+}
+
+impl<'a> Lint<'a, '_> {
+    pub(super) fn service(&self, service: &'a Manifest) -> Vec<(Expectation, Problem)> {
+        let spec = &service.object["spec"];
+        if spec["selector"].as_object().is_none_or(serde_json::Map::is_empty) {
+            return vec![];
+        }
+        let selector = serde_json::json!({"matchLabels": spec["selector"]});
+        let pods = self.selected(service.namespace(), &selector);
+        if pods.is_empty() {
+            return self.selects_none(service, &selector).into_iter().collect();
+        }
+        let is_listed = |name: &str| {
+            let containers =
+                pods.iter().flat_map(|pods| list(pods.spec, "containers").chain(list(pods.spec, "initContainers")));
+            containers.flat_map(|container| list(container, "ports")).any(|port| port["name"] == name)
+        };
+        let named = list(spec, "ports").filter_map(|port| port["targetPort"].as_str());
+        let unknown = named.filter(|name| name.parse::<u16>().is_err() && !is_listed(name));
+        let problem = |name: &str| Problem::new(name, MissingTargetPort { port: name.to_owned() });
+        unknown.map(|name| (REFERS, problem(name).unless(self.creator_of_pods(service, &selector)))).collect()
+    }
+
+    /// Without its Service, a webhook rejects every request that it matches.
+    pub(super) fn webhooks(&self, configuration: &'a Manifest) -> Vec<(Expectation, Problem)> {
+        let asked = |webhook: &'a Value| {
+            let asked = &webhook["clientConfig"]["service"];
+            let (namespace, name) = (asked["namespace"].as_str()?, asked["name"].as_str()?);
+            let mut services = self.manifests.of_kind("Service");
+            let service_name = format!("{namespace}/{name}");
+            let Some(service) = services.find(|it| (it.namespace(), it.name()) == (namespace, name)) else {
+                return Some(self.missing_service(Reference::Webhook, namespace, name, &service_name));
+            };
+            let port = asked["port"].as_u64().unwrap_or(443);
+            let has_port = list(&service.object["spec"], "ports").any(|it| it["port"] == port);
+            (!has_port).then(|| missing_port(Reference::Webhook, service_name, port.to_string()))
+        };
+        let mut problems: Vec<Problem> = list(&configuration.object, "webhooks").filter_map(asked).collect();
+        problems.dedup();
+        problems.into_iter().map(|problem| (REFERS, problem)).collect()
+    }
+
+    pub(super) fn ingress(&self, ingress: &'a Manifest) -> Vec<(Expectation, Problem)> {
+        let spec = &ingress.object["spec"];
+        let paths = list(spec, "rules").flat_map(|rule| list(&rule["http"], "paths")).map(|path| &path["backend"]);
+        let all = list(spec, "rules").flat_map(|rule| list(&rule["http"], "paths"));
+        let refused = |path: &Value| {
+            let mistake = refused_path(ingress, path)?;
+            Some(Problem::new(path["path"].as_str()?, mistake))
+        };
+        let mut problems: Vec<Problem> = all.filter_map(refused).collect();
+        let others = self.manifests.of_kind("Ingress").take_while(|other| !std::ptr::eq(*other, ingress));
+        problems.extend(others.flat_map(|other| nginx::taken(ingress, other)));
+        for backend in paths.chain([&spec["defaultBackend"]]).map(|backend| &backend["service"]) {
+            // The AWS load balancer controller finds the backend of that name in an annotation.
+            let is_annotated = backend["port"]["name"] == "use-annotation";
+            let Some(name) = backend["name"].as_str().filter(|_| !is_annotated) else { continue };
+            problems.extend(self.leads_nowhere(Some(ingress), ingress.namespace(), name, &backend["port"]));
+        }
+        problems.sort_unstable_by(Problem::order);
+        problems.dedup();
+        problems.into_iter().map(|problem| (REFERS, problem)).collect()
+    }
+
+    /// Checks the backends of a Gateway API route.
+    pub(super) fn route(&self, route: &'a Manifest) -> Vec<(Expectation, Problem)> {
+        let backends = list(&route.object["spec"], "rules").flat_map(|rule| list(rule, "backendRefs"));
+        let services = backends.filter(|backend| backend["kind"].as_str().is_none_or(|kind| kind == "Service"));
+        let problem = |backend: &Value| {
+            let stated = backend["namespace"].as_str();
+            let from = Some(route).filter(|_| stated.is_none());
+            let port = serde_json::json!({"number": backend["port"]});
+            self.leads_nowhere(from, stated.unwrap_or(route.namespace()), backend["name"].as_str()?, &port)
+        };
+        services.filter_map(problem).map(|problem| (REFERS, problem)).collect()
+    }
+
+    /// Why traffic to this Service port, given by number or name, reaches no pod. `from` is the referring object, if
+    /// its reference names no namespace.
+    fn leads_nowhere(&self, from: Option<&Manifest>, namespace: &str, name: &str, port: &Value) -> Option<Problem> {
+        let mut services = self.manifests.of_kind("Service");
+        let Some(service) = services.find(|it| (it.namespace(), it.name()) == (namespace, name)) else {
+            return Some(match from {
+                Some(from) => self.missing(from, Reference::Route, "Service", name),
+                None => self.missing_service(Reference::Route, namespace, name, name),
+            });
+        };
+        let spec = &service.object["spec"];
+        let is_bare = spec["selector"].is_null() && spec["type"] != "ExternalName" && !self.has_endpoints(service);
+        let bare = is_bare.then(|| {
+            let creator = |kind| self.creator(Wanted::named(kind, namespace, name));
+            let problem = Problem::new(name, NoEndpoints { service: name.to_owned() });
+            problem.unless(creator("Endpoints").or_else(|| creator("EndpointSlice")))
+        });
+        let is_it = |known: &Value| match port["name"].as_str() {
+            Some(name) => known["name"] == name,
+            None => known["port"] == port["number"],
+        };
+        if list(spec, "ports").any(is_it) || bare.as_ref().is_some_and(Problem::is_certain) {
+            return bare;
+        }
+        let port = port["name"].as_str().map_or_else(|| port["number"].to_string(), str::to_owned);
+        Some(missing_port(Reference::Route, name.to_owned(), port))
+    }
+
+    /// Whether a Service without a selector has manually defined endpoints.
+    fn has_endpoints(&self, service: &Manifest) -> bool {
+        const SERVICE: &str = "kubernetes.io/service-name";
+        let is_its = |slice: &Manifest| {
+            slice.namespace() == service.namespace() && slice.object["metadata"]["labels"][SERVICE] == service.name()
+        };
+        self.manifests.has("Endpoints", service.namespace(), service.name())
+            || self.manifests.of_kind("EndpointSlice").any(is_its)
+    }
+}

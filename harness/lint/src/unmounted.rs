@@ -1,0 +1,109 @@
+//! Volume claims that are meant for a workload, and that none of its containers uses.
+
+use super::{Lint, Problem, is_named_after};
+use gauntlet_core::expectation::{Expectation, KEEPS_DATA};
+use gauntlet_core::findings;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, list};
+use serde_json::Value;
+
+findings! {
+    Unmounted { claim: String } = "claim-not-mounted"
+        => format!("no container mounts its volume claim {claim}, so nothing is kept there when a pod is replaced");
+    NotUsed { workload: String } = "claim-not-used"
+        => format!("no pod uses it, and {workload} has no volume claim, so nothing is kept when its pods are replaced");
+}
+
+pub(super) fn claims(_: &Lint<'_, '_>, workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
+    // A Job may name a claim only to have it bound.
+    if !workload.is_serving() {
+        return vec![];
+    }
+    let mounts = workload.all_containers().flat_map(|it| list(it, "volumeMounts").chain(list(it, "volumeDevices")));
+    let used: Vec<&str> = mounts.filter_map(|mount| mount["name"].as_str()).collect();
+    let templates = list(&workload.manifest.object["spec"], "volumeClaimTemplates").map(|it| &it["metadata"]);
+    let named = list(workload.spec(), "volumes").filter(|it| it["persistentVolumeClaim"].is_object());
+    let claims = templates.chain(named).filter_map(|it| it["name"].as_str());
+    let problem = |claim: &str| (KEEPS_DATA, Problem::warning(claim, Unmounted { claim: claim.to_owned() }));
+    claims.filter(|claim| !used.contains(claim)).map(problem).collect()
+}
+
+/// A claim that nothing names, and whose name begins with that of a workload without any.
+pub(super) fn unused(lint: &Lint<'_, '_>, claim: &Manifest) -> Vec<(Expectation, Problem)> {
+    if lint.manifests.all.iter().any(|it| names_claim(&it.object["spec"], claim.name())) {
+        return vec![];
+    }
+    let is_meant = |workload: &&Workload<'_>| {
+        let has_claims = list(&workload.manifest.object["spec"], "volumeClaimTemplates").next().is_some()
+            || list(workload.spec(), "volumes").any(|it| it["persistentVolumeClaim"].is_object());
+        let is_namesake = workload.namespace == claim.namespace() && is_named_after(claim.name(), workload.name);
+        is_namesake && workload.is_serving() && !has_claims
+    };
+    let meant = lint.manifests.workloads.iter().filter(is_meant).max_by_key(|workload| workload.name.len());
+    let workload = meant.map(|workload| format!("{} {}", workload.kind, workload.name));
+    Vec::from_iter(workload.map(|workload| (KEEPS_DATA, Problem::warning(workload.clone(), NotUsed { workload }))))
+}
+
+/// Whether a field that is about claims has this name, at any depth: in a pod template, or in a custom resource.
+fn names_claim(value: &Value, name: &str) -> bool {
+    match value {
+        Value::Array(items) => items.iter().any(|item| names_claim(item, name)),
+        Value::Object(fields) => fields.iter().any(|(key, field)| {
+            (*field == *name && ["claim", "pvc"].iter().any(|it| key.to_lowercase().contains(it)))
+                || names_claim(field, name)
+        }),
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::tests::warned;
+    use serde_json::json;
+
+    #[test]
+    fn a_claim_needs_a_container_that_uses_it() {
+        let (templates, named) = (
+            json!([{"metadata": {"name": "data"}}]),
+            json!([{"name": "data", "persistentVolumeClaim": {"claimName": "db"}}]),
+        );
+        for (kind, field, expected) in [
+            ("StatefulSet", "volumeMounts", false),
+            ("StatefulSet", "volumeDevices", false),
+            ("StatefulSet", "env", true),
+            ("Deployment", "volumeMounts", false),
+            ("Deployment", "env", true),
+            ("Job", "env", false),
+        ] {
+            let pod = json!({"metadata": {"labels": {"app": "db"}}, "spec": {"containers": [{"name": "db", field: [{"name": "data"}]}]}});
+            let mut object = json!({"kind": kind, "metadata": {"name": "db"}, "spec": {"template": pod}});
+            match kind {
+                "StatefulSet" => object["spec"]["volumeClaimTemplates"] = templates.clone(),
+                _ => object["spec"]["template"]["spec"]["volumes"] = named.clone(),
+            }
+            assert_eq!(warned(&object.to_string()).concat().contains("volume claim data"), expected, "{kind} {field}");
+        }
+    }
+
+    #[test]
+    fn a_claim_that_is_named_after_a_workload_needs_a_user() {
+        let mounted = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "db-data"}}]);
+        for (claim, volumes, of_operator, expected) in [
+            ("db-data", json!([{"name": "data", "emptyDir": {}}]), "", true),
+            ("db-data", mounted.clone(), "", false),
+            ("db-restored", mounted, "", false),
+            ("db-data", json!([]), "db-data", false),
+            ("exports", json!([]), "", false),
+            ("dbt-data", json!([]), "", false),
+        ] {
+            let pod = json!({"metadata": {"labels": {"app": "db"}}, "spec": {"containers": [{}], "volumes": volumes}});
+            let objects = [
+                json!({"kind": "Deployment", "metadata": {"name": "db"}, "spec": {"template": pod}}),
+                json!({"kind": "PersistentVolumeClaim", "metadata": {"name": claim}}),
+                json!({"kind": "Backup", "metadata": {"name": "b"}, "spec": {"sourcePVC": of_operator}}),
+            ];
+            let warnings = warned(&objects.map(|object| object.to_string()).join("\n---\n")).concat();
+            assert_eq!(warnings.contains("no pod uses it"), expected, "{claim} {volumes} {of_operator}");
+        }
+    }
+}

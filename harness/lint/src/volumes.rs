@@ -1,0 +1,202 @@
+//! Volumes that pods cannot mount as requested.
+
+use super::{Lint, Problem};
+use gauntlet_core::expectation::{Expectation, RESTARTS, STARTS};
+use gauntlet_core::finding::Finding;
+use gauntlet_core::findings;
+use gauntlet_core::manifests::list;
+use gauntlet_core::manifests::workload::Workload;
+use serde_json::Value;
+
+findings! {
+    MissingFile { config_map: String, path: String } = "missing-file"
+        => format!("its pods mount {path} of ConfigMap {config_map}, which has no such file");
+    SharedClaim { claim: String } = "shared-claim" => format!(
+            "its pods have to run on different nodes and share the volume {claim}, which is ReadWriteOnce: only one of them starts"
+        );
+    ClaimHeldInUpdate { claim: String, mode: String } = "claim-held-in-update" => format!(
+        "an update starts the new pod while the old one holds the volume {claim}, which is {mode}: {}; use the strategy Recreate",
+        if mode == ONE_POD { "the update never ends" } else { "on another node it waits forever (Multi-Attach error)" }
+    );
+    ClaimOfReplicas { claim: String, mode: String } = "claim-of-replicas" => format!(
+        "its replicas share the volume {claim}, which is {mode}: only {}",
+        if mode == ONE_POD { "one of them starts" } else { "those on one node start (Multi-Attach error)" }
+    );
+}
+
+const ONE_POD: &str = "ReadWriteOncePod";
+
+const HOST: &str = "kubernetes.io/hostname";
+
+impl<'a> Lint<'a, '_> {
+    /// Replicas that must run on different nodes but share a single-node volume. If they may share a node, whether they
+    /// start depends on the cluster.
+    pub(super) fn shared_claim(&self, workload: &Workload<'a>) -> Option<(Expectation, Problem)> {
+        if workload.kind != "Deployment" || workload.replicas() < 2 || !must_spread(workload) {
+            return None;
+        }
+        let (name, _) = self.claims_of(workload).into_iter().find(|(_, claim)| is_for_one_node(claim))?;
+        Some((STARTS, Problem::new(name, SharedClaim { claim: name.to_owned() })))
+    }
+
+    /// A volume for one node or one pod that two pods of a workload need at once: as replicas, or during an update. The former
+    /// works on a cluster with one node, and with volumes that tie their pods to a node.
+    pub(super) fn contested_claim(&self, workload: &Workload<'a>) -> Option<(Expectation, Problem)> {
+        if workload.stated_replicas() == 0 || self.shared_claim(workload).is_some() {
+            return None;
+        }
+        let is_exclusive = |claim: &Value| {
+            claim["accessModes"][0] == ONE_POD || (is_for_one_node(claim) && !stays_on_a_node(workload))
+        };
+        let (name, spec) = self.claims_of(workload).into_iter().find(|(_, claim)| is_exclusive(claim))?;
+        let (claim, mode) = (name.to_owned(), spec["accessModes"][0].as_str()?.to_owned());
+        let is_warning = mode != ONE_POD;
+        let (breaks, finding) = match workload.replicas() {
+            2.. => (STARTS, Finding::from(ClaimOfReplicas { claim, mode })),
+            _ if workload.rollout_limits(1)?.unavailable == 0 => (RESTARTS, ClaimHeldInUpdate { claim, mode }.into()),
+            _ => return None,
+        };
+        Some((breaks, Problem { is_warning, ..Problem::new(name, finding) }))
+    }
+
+    /// The name and the spec of each claim of the manifests that all pods of a workload use.
+    fn claims_of(&self, workload: &Workload<'a>) -> Vec<(&'a str, &'a Value)> {
+        let is_used =
+            |name: &str| list(workload.spec(), "volumes").any(|it| it["persistentVolumeClaim"]["claimName"] == name);
+        let claims = self.manifests.of_kind("PersistentVolumeClaim");
+        let used = claims.filter(|claim| claim.namespace() == workload.namespace && is_used(claim.name()));
+        used.map(|claim| (claim.name(), &claim.object["spec"])).collect()
+    }
+
+    /// `subPath` mounts of files that the ConfigMap lacks: pods get empty directories instead.
+    pub(super) fn sub_paths(&self, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
+        let missing = |mount: &Value| {
+            let path = mount["subPath"].as_str().map(|path| path.trim_matches('/')).filter(|path| !path.is_empty())?;
+            let source = &list(workload.spec(), "volumes").find(|volume| volume["name"] == mount["name"])?["configMap"];
+            let name = source["name"].as_str().filter(|_| source["optional"] != true)?;
+            let mut maps = self.manifests.of_kind("ConfigMap");
+            let map = maps.find(|map| (map.namespace(), map.name()) == (workload.namespace, name))?;
+            // An empty ConfigMap is filled in elsewhere.
+            if ["data", "binaryData"].iter().all(|part| map.object[*part].is_null()) {
+                return None;
+            }
+            let mistake = || Finding::from(MissingFile { config_map: name.to_owned(), path: path.to_owned() });
+            (!files(source, &map.object).any(|file| is_within(file, path)))
+                .then(|| Problem::new(format!("ConfigMap {name} {path}"), mistake()))
+        };
+        let mounts = workload.all_containers().flat_map(|container| list(container, "volumeMounts"));
+        let mut problems: Vec<Problem> = mounts.filter_map(missing).collect();
+        problems.sort_unstable_by(Problem::order);
+        problems.dedup();
+        problems.into_iter().map(|problem| (STARTS, problem)).collect()
+    }
+}
+
+/// Whether the pods of a workload name their node, or must join other pods on theirs.
+fn stays_on_a_node(workload: &Workload<'_>) -> bool {
+    let spec = workload.spec();
+    let required = |kind: &str| &spec["affinity"][kind]["requiredDuringSchedulingIgnoredDuringExecution"];
+    let mut of_nodes =
+        list(required("nodeAffinity"), "nodeSelectorTerms").flat_map(|term| list(term, "matchExpressions"));
+    spec["nodeName"].is_string()
+        || spec["nodeSelector"][HOST].is_string()
+        || of_nodes.any(|it| it["key"] == HOST && it["operator"] == "In" && list(it, "values").count() == 1)
+        || required("podAffinity").as_array().into_iter().flatten().any(|term| term["topologyKey"] == HOST)
+}
+
+/// Whether no two pods of a workload may run on one node.
+fn must_spread(workload: &Workload<'_>) -> bool {
+    let (spec, affinity) = (workload.spec(), &workload.spec()["affinity"]);
+    let is_own = |selector: &Value| selector.is_object() && workload.is_selected(selector);
+    let mut apart = list(&affinity["podAntiAffinity"], "requiredDuringSchedulingIgnoredDuringExecution");
+    if apart.any(|term| term["topologyKey"] == HOST && is_own(&term["labelSelector"])) {
+        return true;
+    }
+    // Only nodes that the pods accept are counted, and that may be a single one.
+    let takes_any_node = spec["nodeSelector"].is_null() && affinity["nodeAffinity"].is_null();
+    let is_strict = |spread: &Value| spread["whenUnsatisfiable"] == "DoNotSchedule" && spread["maxSkew"] == 1;
+    takes_any_node
+        && list(spec, "topologySpreadConstraints")
+            .any(|spread| spread["topologyKey"] == HOST && is_strict(spread) && is_own(&spread["labelSelector"]))
+}
+
+/// Whether a claim can be mounted on one node only. Pre-provisioned volumes may be network file systems, which all
+/// nodes can mount.
+fn is_for_one_node(claim: &Value) -> bool {
+    let is_made_for_it =
+        claim["volumeName"].is_null() && claim["selector"].is_null() && claim["storageClassName"] != "";
+    let has_modes = list(claim, "accessModes").next().is_some();
+    is_made_for_it && has_modes && list(claim, "accessModes").all(|mode| mode == "ReadWriteOnce")
+}
+
+/// The paths in a volume of this ConfigMap.
+fn files<'v>(source: &'v Value, map: &'v Value) -> impl Iterator<Item = &'v str> {
+    let chosen = list(source, "items").filter_map(|item| item["path"].as_str());
+    let parts = ["data", "binaryData"].into_iter().filter(move |_| source["items"].is_null());
+    let keys = parts.flat_map(move |part| map[part].as_object().into_iter().flatten()).map(|(key, _)| key.as_str());
+    chosen.chain(keys)
+}
+
+/// Whether a path names this file or a directory above it.
+fn is_within(file: &str, path: &str) -> bool {
+    file.strip_prefix(path).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tests::{found, warned};
+    use serde_json::json;
+
+    #[test]
+    fn two_pods_cannot_count_on_a_volume_for_one_node() {
+        for (mode, spec, pod, mistakes_and_warnings) in [
+            ("ReadWriteOnce", "", "", (0, 1)),
+            ("ReadWriteOncePod", "", "nodeName: a,", (1, 0)),
+            ("ReadWriteMany", "", "", (0, 0)),
+            ("ReadWriteOnce", "strategy: {type: Recreate},", "", (0, 0)),
+            ("ReadWriteOnce", "strategy: {type: Recreate}, replicas: 2,", "", (0, 1)),
+            ("ReadWriteOnce", "strategy: {rollingUpdate: {maxUnavailable: 1}},", "", (0, 0)),
+            ("ReadWriteOnce", "", "nodeSelector: {kubernetes.io/hostname: a},", (0, 0)),
+        ] {
+            let text = format!(
+                "{{kind: PersistentVolumeClaim, metadata: {{name: data}}, spec: {{accessModes: [{mode}]}}}}\n---\n\
+                 {{kind: Deployment, metadata: {{name: web}}, spec: {{{spec} template: {{metadata: {{labels: {{app: web}}}}, \
+                 spec: {{{pod} volumes: [{{persistentVolumeClaim: {{claimName: data}}}}]}}}}}}}}"
+            );
+            assert_eq!((found(&text).len(), warned(&text).len()), mistakes_and_warnings, "{text}");
+        }
+    }
+
+    #[test]
+    fn dynamically_provisioned_read_write_once_claims_are_single_node() {
+        for (claim, expected) in [
+            (json!({"accessModes": ["ReadWriteOnce"]}), true),
+            (json!({"accessModes": ["ReadWriteOnce"], "storageClassName": "fast"}), true),
+            (json!({"accessModes": ["ReadWriteMany"]}), false),
+            (json!({"accessModes": ["ReadWriteOnce", "ReadWriteMany"]}), false),
+            (json!({"accessModes": ["ReadWriteOnce"], "storageClassName": ""}), false),
+            (json!({"accessModes": ["ReadWriteOnce"], "volumeName": "nfs"}), false),
+            (json!({}), false),
+        ] {
+            assert_eq!(is_for_one_node(&claim), expected, "{claim}");
+        }
+    }
+
+    #[test]
+    fn sub_path_matches_a_file_or_its_directory() {
+        let map = json!({"data": {"app.yaml": ""}, "binaryData": {"logo": ""}});
+        let items = json!({"items": [{"key": "app.yaml", "path": "conf/app.toml"}]});
+        for (source, path, expected) in [
+            (&json!({}), "app.yaml", true),
+            (&json!({}), "logo", true),
+            (&json!({}), "app.toml", false),
+            (&json!({}), "app", false),
+            (&items, "conf/app.toml", true),
+            (&items, "conf", true),
+            (&items, "app.yaml", false),
+        ] {
+            assert_eq!(files(source, &map).any(|file| is_within(file, path)), expected, "{source} {path}");
+        }
+    }
+}

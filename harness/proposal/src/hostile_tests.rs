@@ -1,0 +1,71 @@
+//! Tests that no value in a manifest makes the functions panic that read manifests before the API has validated them.
+
+use crate::{Source, default_contract, propose};
+use gauntlet_core::contract::model::LoadRestrictor;
+use gauntlet_core::manifests::{Manifest, apart, endpoint};
+use gauntlet_core::{Redactor, yaml};
+use serde_json::{Value, json};
+
+const SHOP: &str = "
+kind: StatefulSet
+metadata: {name: db}
+spec:
+  replicas: 6
+  template:
+    metadata: {labels: {app: shop}}
+    spec:
+      containers:
+        - image: redis:7
+          args: [redis-server, --cluster-enabled, 'yes']
+          ports: [{hostPort: 6379}]
+          resources: {requests: {cpu: 1}}
+          readinessProbe: {periodSeconds: 1}
+---
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: 2
+  strategy: {rollingUpdate: {maxSurge: 1}}
+  template: {metadata: {labels: {app: shop}}, spec: {containers: [{ports: [{hostPort: 6379}]}]}}
+---
+{kind: PodDisruptionBudget, metadata: {name: all}, spec: {minAvailable: 1, maxUnavailable: 1, selector: {}}}
+---
+{kind: HorizontalPodAutoscaler, metadata: {name: web}, spec: {minReplicas: 2, maxReplicas: 3, scaleTargetRef: {kind: Deployment, name: web}}}
+---
+{kind: Service, metadata: {name: web}, spec: {selector: {app: shop}, ports: [{port: 80}]}}
+";
+
+/// The JSON pointer of everything in a value.
+fn places(value: &Value, at: &str) -> Vec<String> {
+    let fields = value.as_object().into_iter().flatten().map(|(key, field)| (key.clone(), field));
+    let items = value.as_array().into_iter().flatten().enumerate().map(|(index, item)| (index.to_string(), item));
+    let within = |(key, inner): (String, &Value)| [vec![format!("{at}/{key}")], places(inner, &format!("{at}/{key}"))];
+    fields.chain(items).flat_map(within).flatten().collect()
+}
+
+#[test]
+fn no_value_at_any_place_of_a_manifest_panics() {
+    let shop = Value::from(yaml::parse_all("shop.yaml", SHOP).unwrap());
+    let source = Source {
+        name: "shop",
+        overlay: "base",
+        path: "a",
+        values: &[],
+        definitions: "",
+        restrictor: LoadRestrictor::Off,
+    };
+    for place in places(&shop, "") {
+        for hostile in [json!(u64::MAX), json!(0), json!("9999999999999999999%"), json!("é\u{1b}"), json!([-1])] {
+            let mut changed = shop.clone();
+            *changed.pointer_mut(&place).unwrap() = hostile;
+            let objects = changed.as_array().unwrap();
+            let manifests = Manifest::rendered(objects);
+            gauntlet_lint::check(&manifests, &[]);
+            propose(source, &manifests, &[]);
+            let _ = default_contract(source, &manifests, true, &[]);
+            apart::nodes_needed(objects);
+            endpoint::endpoints(objects);
+            Redactor::default().learn(objects);
+        }
+    }
+}

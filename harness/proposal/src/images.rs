@@ -1,0 +1,43 @@
+//! Listeners in place of images that cannot be had, where the user asks for them. They are written into the
+//! contract's `images`, which providers apply.
+
+use super::stores;
+use super::undecided::undecided;
+use gauntlet_core::Contract;
+use gauntlet_core::contract::workload::{Image, ImageSource};
+use gauntlet_core::finding::Finding;
+use gauntlet_core::manifests::image::without_tag;
+use gauntlet_core::manifests::known_images::{is_packaged, official_image_meant};
+use gauntlet_core::manifests::served_ports::served_ports;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests};
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Adds a listener for each of the images with these `names`, on every port that its workloads serve. A misspelt official
+/// image gets none: it would run here and nowhere else. Returns a remark on what the listeners hide.
+pub fn add_stand_ins(contract: &mut Contract, objects: &[Value], names: &BTreeSet<&str>) -> Option<Finding> {
+    let manifests = Manifest::rendered(objects);
+    let manifests = Manifests::of(&manifests);
+    let name_of = |container: &'_ Value| without_tag(container["image"].as_str().unwrap_or_default()).to_owned();
+    let is_wanted = |container: &Value| {
+        let image = container["image"].as_str().unwrap_or_default();
+        names.contains(image) && !is_packaged(image) && official_image_meant(image).is_none()
+    };
+    let mut images: BTreeMap<String, BTreeSet<u16>> = BTreeMap::new();
+    let pods: Vec<Workload<'_>> = manifests.of_kind("Pod").filter_map(Workload::of_pod).collect();
+    for workload in
+        manifests.workloads.iter().chain(manifests.unusable.iter().map(|(workload, _)| workload)).chain(&pods)
+    {
+        for container in workload.all_containers().filter(|container| is_wanted(container)) {
+            images.entry(name_of(container)).or_default().extend(served_ports(&manifests, workload, container));
+        }
+    }
+    if contract.promises.is_empty() {
+        stores::remove_replaced(contract, &manifests, |container| images.contains_key(&name_of(container)));
+    }
+    let listener =
+        |(name, ports): (String, BTreeSet<u16>)| Image::new(name, ImageSource::Listener(ports.into_iter().collect()));
+    contract.images.extend(images.into_iter().map(listener));
+    undecided(&manifests, &contract.images)
+}

@@ -1,0 +1,163 @@
+//! Values for Secrets that the manifests use but do not define. Programs must accept them: a name is short, a port is
+//! a number, and a certificate covers every name under which its pods are reached.
+
+use gauntlet_core::manifests::{Manifests, list};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// The name of every user, database and bucket.
+const NAME: &str = "gauntlet";
+
+/// Servers by a word in a variable's name: the scheme of their URLs, and their port.
+const SERVERS: [(&[&str], &str, u16); 6] = [
+    (&["redis", "valkey"], "redis", 6379),
+    (&["nats"], "nats", 4222),
+    (&["mysql", "mariadb"], "mysql", 3306),
+    (&["mongo"], "mongodb", 27017),
+    (&["amqp", "rabbit"], "amqp", 5672),
+    (&["postgres", "pg", "database", "db"], "postgres", 5432),
+];
+
+/// The most pods of one StatefulSet that a certificate names one by one.
+const NAMED_PODS: u64 = 16;
+
+/// The contract's entry for a key of a Secret. The variables that hold it say more about its kind than the key does.
+pub fn value(manifests: &Manifests<'_>, (namespace, secret): (&str, &str), key: &str) -> Value {
+    let workloads = manifests.workloads.iter().filter(|workload| workload.namespace == namespace);
+    let variables = workloads.flat_map(|workload| workload.all_containers()).flat_map(|it| list(it, "env"));
+    let holds_it = |variable: &&Value| {
+        let source = &variable["valueFrom"]["secretKeyRef"];
+        source["name"] == secret && source["key"] == key
+    };
+    let names: Vec<&str> = variables.filter(holds_it).filter_map(|it| it["name"].as_str()).chain([key]).collect();
+    let host = |port: u16| {
+        let mut services = manifests.of_kind("Service").filter(|service| service.namespace() == namespace);
+        let found = services.find(|service| list(&service.object["spec"], "ports").any(|it| it["port"] == port));
+        found.map_or("localhost", |service| service.name()).to_owned()
+    };
+    let is_password = names.iter().any(|name| name.to_lowercase().contains("pass"));
+    match names.iter().find_map(|name| literal(name, &host)) {
+        Some(text) => json!({"literal": text}),
+        // MySQL's replication, for one, takes no more than 32 characters.
+        None => json!({"random-hex": if is_password { 16 } else { 32 }}),
+    }
+}
+
+/// The value for a name whose last word shows that random digits will not do. `host` names the server of a port.
+fn literal(name: &str, host: &dyn Fn(u16) -> String) -> Option<String> {
+    let words = words(name);
+    let is_named = |known: &[&str]| words.iter().any(|word| known.iter().any(|known| word.starts_with(known)));
+    let server = SERVERS.iter().find(|(known, ..)| is_named(known));
+    let (scheme, port) = server.map_or(("http", 80), |(_, scheme, port)| (*scheme, *port));
+    // As in PGUSER.
+    Some(match words.last()?.trim_start_matches("pg") {
+        "db" | "database" if scheme == "redis" => "0".to_owned(),
+        "user" | "username" | "superuser" | "login" | "role" | "owner" | "name" | "db" | "database" | "dbname"
+        | "dbuser" | "schema" | "bucket" => NAME.to_owned(),
+        "port" => port.to_string(),
+        "host" | "hostname" | "server" => host(port),
+        "addr" | "address" => format!("{}:{port}", host(port)),
+        "url" | "uri" | "dsn" | "endpoint" => format!("{scheme}://{}:{port}", host(port)),
+        "email" | "mail" => format!("{NAME}@example.com"),
+        "enabled" | "disabled" | "debug" => "false".to_owned(),
+        "args" | "opts" | "options" | "flags" => String::new(),
+        "memory" | "maxmemory" | "bytes" => (256 << 20).to_string(),
+        "sslmode" => "disable".to_owned(),
+        "region" => "us-east-1".to_owned(),
+        "size" | "count" | "limit" | "timeout" | "seconds" | "connections" => "10".to_owned(),
+        _ => return None,
+    })
+}
+
+/// The words of `DB_USER`, `db-user` or `dbUser`, in lowercase.
+fn words(name: &str) -> Vec<String> {
+    let (mut spaced, mut previous) = (String::new(), ' ');
+    for letter in name.chars() {
+        if letter.is_uppercase() && previous.is_lowercase() {
+            spaced.push(' ');
+        }
+        spaced.push(if letter.is_alphanumeric() { letter.to_ascii_lowercase() } else { ' ' });
+        previous = letter;
+    }
+    spaced.split_whitespace().map(str::to_owned).collect()
+}
+
+/// The names of a namespace's Services and pods, and of the pod itself.
+pub fn dns_names(manifests: &Manifests<'_>, namespace: &str) -> BTreeSet<String> {
+    let services = manifests.of_kind("Service").filter(|service| service.namespace() == namespace);
+    let mut hosts: Vec<String> = services.flat_map(|it| [it.name().to_owned(), format!("*.{}", it.name())]).collect();
+    let mut names = BTreeSet::from(["localhost".to_owned(), "127.0.0.1".to_owned()]);
+    for set in manifests.workloads.iter().filter(|it| it.kind == "StatefulSet" && it.namespace == namespace) {
+        let service = set.manifest.object["spec"]["serviceName"].as_str().filter(|name| !name.is_empty());
+        hosts.extend(service.map(|service| format!("*.{service}")));
+        // OpenSSL and rustls accept no wildcard before a single label.
+        for pod in (0..set.replicas().min(NAMED_PODS)).map(|ordinal| format!("{}-{ordinal}", set.name)) {
+            names.extend(service.map(|service| format!("{pod}.{service}")));
+            names.insert(pod);
+        }
+    }
+    for host in hosts {
+        names.extend(["", ".svc", ".svc.cluster.local"].map(|domain| format!("{host}.{namespace}{domain}")));
+        names.insert(host);
+    }
+    names.extend([".pod", ".pod.cluster.local"].map(|domain| format!("*.{namespace}{domain}")));
+    names
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::manifests::Manifest;
+
+    fn shop(variable: &str, key: &str) -> Vec<Manifest> {
+        let env = json!([{"name": variable, "valueFrom": {"secretKeyRef": {"name": "login", "key": key}}}]);
+        let spec = json!({"containers": [{"name": "main", "env": env}]});
+        let template = json!({"metadata": {"labels": {"app": "db"}}, "spec": spec});
+        let metadata = json!({"name": "db", "namespace": "shop"});
+        Manifest::rendered(&[
+            json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": metadata,
+                "spec": {"serviceName": "peers", "replicas": 2, "template": template}}),
+            json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"ports": [{"port": 5432}]}}),
+        ])
+    }
+
+    #[test]
+    fn a_value_has_the_form_that_its_variable_or_key_names() {
+        let literal = |text: &str| json!({"literal": text});
+        for (variable, key, expected) in [
+            ("POSTGRES_USER", "a", literal("gauntlet")),
+            ("POSTGRES_DB", "a", literal("gauntlet")),
+            ("PGDATABASE", "a", literal("gauntlet")),
+            ("A", "adminUser", literal("gauntlet")),
+            ("REDIS_DB", "database", literal("0")),
+            ("PGPORT", "a", literal("5432")),
+            ("DB_HOST", "a", literal("db")),
+            ("DATABASE_URL", "a", literal("postgres://db:5432")),
+            ("REDIS_ADDR", "a", literal("localhost:6379")),
+            ("DB_USER_PASSWORD", "a", json!({"random-hex": 16})),
+            ("SUPPORT", "api-key", json!({"random-hex": 32})),
+        ] {
+            let manifests = shop(variable, key);
+            assert_eq!(value(&Manifests::of(&manifests), ("shop", "login"), key), expected, "{variable} {key}");
+        }
+    }
+
+    #[test]
+    fn a_certificate_covers_every_form_of_the_names_of_services_and_pods() {
+        let manifests = shop("A", "a");
+        let names = dns_names(&Manifests::of(&manifests), "shop");
+        for name in [
+            "db",
+            "db.shop.svc",
+            "*.db.shop",
+            "*.db.shop.svc",
+            "*.peers.shop.svc.cluster.local",
+            "db-1",
+            "db-1.peers",
+            "*.shop.pod.cluster.local",
+            "127.0.0.1",
+        ] {
+            assert!(names.contains(name), "{name} is not among {names:?}");
+        }
+    }
+}

@@ -1,0 +1,42 @@
+//! Workloads as a contract lists them.
+
+use super::row::Row;
+use super::stores::candidate;
+use gauntlet_core::contract::section::Section;
+use gauntlet_core::manifests::stores;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests};
+use serde_json::{Value, json};
+
+const SCALED: &str = "The autoscaler's minimum replica count.";
+
+/// An entry with enough for scenarios to find the pods and, if it `is_reached` or a store, to connect to them.
+pub fn row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>, is_reached: bool, sections: &[Section]) -> Row {
+    let server = candidate(manifests, workload, sections).map(|it| Value::from(it.inferred.container));
+    let store = server.as_ref().or_else(|| stores::known(manifests, workload).map(|found| &found.container["name"]));
+    let row = named(workload, store);
+    if is_reached || store.is_some() { reached(row, workload, manifests) } else { row }
+}
+
+/// `store` is the name of the container that runs one.
+fn named(workload: &Workload<'_>, store: Option<&Value>) -> Row {
+    let main = store.unwrap_or(&workload.spec()["containers"][0]["name"]);
+    // By default, commands in a store's pod run in the container named after the workload.
+    let names_container = workload.containers().nth(1).is_some() || store.is_some_and(|name| name != workload.name);
+    let (replicas, is_scaled) = (workload.replicas(), workload.replicas() != workload.stated_replicas());
+    Row::new(workload.manifest.origin())
+        .asking(is_scaled.then_some(SCALED))
+        .with("name", workload.name)
+        .with("kind", workload.kind)
+        .with("namespace", workload.namespace)
+        .with("labels", json!(workload.labels()))
+        .with("container", if names_container { main.clone() } else { Value::Null })
+        .with("replicas", (replicas != 1).then_some(replicas))
+}
+
+fn reached<'a>(row: Row, workload: &Workload<'a>, manifests: &Manifests<'a>) -> Row {
+    let ports = manifests.ports(workload).into_iter().map(|(name, port)| json!({"name": name, "port": port}));
+    let ports: Vec<Value> = ports.collect();
+    row.with("ports", if ports.is_empty() { Value::Null } else { ports.into() })
+        .with("service", manifests.services(workload).next().map(Manifest::name))
+}

@@ -1,0 +1,237 @@
+//! A contract proposed from manifests, for a person to confirm. It omits the [expectations](gauntlet_core::expectation) of
+//! every deployment, which runs judge anyway. Everything that it adds is marked `unconfirmed: true`: promises, example
+//! limits, and the network with its peers and rows. Such entries are checked and reported, but do not affect the
+//! verdict.
+//!
+//! - [`inventory`], [`budgets`]: workloads; PodDisruptionBudgets and the quorums that they imply
+//! - [`stores`]: data stores that their kinds recognise, and their quorums
+//! - [`network`]: NetworkPolicies as rows of a table
+//! - [`images`]: the stand-ins that `--stand-ins` adds
+//! - [`needs`]: objects that the manifests use but do not define; [`invented`]: values for such Secrets
+//! - [`definitions`]: definitions for third-party kinds
+//! - [`row`]: how an entry is written
+//! - [`mod@default_contract`]: the contract of a deployment that has none, which promises nothing
+
+mod budgets;
+mod default_contract;
+mod definitions;
+#[cfg(test)]
+mod hostile_tests;
+mod images;
+mod invented;
+mod inventory;
+mod needs;
+mod network;
+mod row;
+mod startup_timeout;
+mod stores;
+mod unasked;
+mod undecided;
+
+pub use default_contract::{DefaultContract, default_contract};
+pub use images::add_stand_ins;
+pub use row::LeftOut;
+pub use row::flow;
+pub use stores::{StoreNotTested, infer_stores, services_of_stores};
+
+use gauntlet_core::contract::model::LoadRestrictor;
+use gauntlet_core::contract::section::Section;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests};
+use row::{Draft, Row, section};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+
+/// The names and paths that a proposal is built with.
+#[derive(Debug, Clone, Copy)]
+pub struct Source<'a> {
+    /// The name of the system.
+    pub name: &'a str,
+    /// The name of the overlay.
+    pub overlay: &'a str,
+    /// The overlay, relative to the contract.
+    pub path: &'a str,
+    /// A chart's files of values, relative to the contract.
+    pub values: &'a [String],
+    /// The path for definitions of third-party kinds, relative to the contract.
+    pub definitions: &'a str,
+    /// What the overlay needs in order to render.
+    pub restrictor: LoadRestrictor,
+}
+
+/// A proposal.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Proposal {
+    /// The text of the contract.
+    pub text: String,
+    /// Definitions of third-party kinds that the manifests do not define.
+    pub definitions: Vec<Value>,
+    /// Parts of the manifests that the contract omits, in contract order.
+    pub left_out: Vec<LeftOut>,
+}
+
+/// The JSON schema of contracts, which a proposal expects in its folder.
+pub const SCHEMA_FILE: &str = "system.schema.json";
+
+/// The promise that quorums and their budgets refer to.
+const DRAIN: &str = "drain";
+
+/// The number of workloads. Without any, nothing can be proposed.
+pub fn workloads(manifests: &[Manifest]) -> usize {
+    Manifests::of(manifests).workloads.len()
+}
+
+/// Object counts for the kinds that get no proposal because every run judges them without a contract.
+pub fn judged_anyway(manifests: &[Manifest]) -> BTreeMap<&str, usize> {
+    const KINDS: [&str; 6] =
+        ["GRPCRoute", "HTTPRoute", "HorizontalPodAutoscaler", "Ingress", "LimitRange", "ResourceQuota"];
+    let mut counts = BTreeMap::new();
+    for manifest in manifests.iter().filter(|manifest| KINDS.contains(&manifest.kind())) {
+        *counts.entry(manifest.kind()).or_default() += 1;
+    }
+    counts
+}
+
+/// Proposes the contract that the manifests appear to satisfy.
+pub fn propose(source: Source<'_>, manifests: &[Manifest], sections: &[Section]) -> Proposal {
+    let manifests = Manifests::of(manifests);
+    let (budgets, stores, network) =
+        (budgets::propose(&manifests), stores::propose(&manifests, sections), network::propose(&manifests));
+    let definitions = definitions::propose(&manifests);
+    let quorums: Vec<Row> = stores.quorums.into_iter().chain(budgets.quorums).collect();
+    let drains = quorums.iter().any(Row::is_on);
+    let budgets = needed(budgets.budgets, &quorums);
+    let mut promises: Vec<Row> = stores.promises.iter().map(|(id, says)| promise(id, says)).collect();
+    if drains {
+        promises.push(promise(DRAIN, "Every store keeps its quorum while nodes are drained one after the other"));
+    }
+    if network.restricts() {
+        promises.push(promise("network", "Only the listed connections are allowed, on the listed ports"));
+    }
+
+    let mut text = Draft { text: head(source), left_out: vec![] };
+    text.push_str("\n");
+    match promises.is_empty() {
+        true => text.push_str("promises: []\n"),
+        false => section(&mut text, "", "promises", "", &promises),
+    }
+    needs::write(&mut text, &manifests, (!definitions.is_empty()).then_some(source.definitions), stores.secrets);
+    text.push_str("\n");
+    section(&mut text, "", "workloads", "", &workload_rows(&manifests, network.restricts(), sections));
+    section(&mut text, "", "stores", "", &stores.stores);
+    section(&mut text, "", "quorums", "", &quorums);
+    section(&mut text, "", "budgets", "", &budgets);
+    network.write(&mut text);
+    section(&mut text, "", "backups", BACKUPS, &backups(&manifests));
+    steady_state(&mut text, &manifests);
+    objectives(&mut text, drains, &stores.failover, &stores.consensus);
+    let Draft { text, left_out } = text;
+    Proposal { text, definitions, left_out }
+}
+
+const HEAD: &str = "\
+# Proposed from the manifests of `document`. Common expectations are judged without being listed: that the deployment
+# starts, stays ready, restarts and drains. Unconfirmed entries are reported but do not affect the verdict. Check them against
+# your documentation, then delete `unconfirmed: true`, or confirm them all with `gauntlet init --accept`.
+";
+const OBJECTIVES: &str = "
+# Manifests do not contain these limits, so they are examples: replace them with what you promise.
+objectives:
+";
+const BACKUPS: &str = "\
+Backups found. Each is tested once its restore is described: its store, the files of one run, and the restore steps.";
+
+/// Whether a comment line of a proposal is only advice about unconfirmed entries.
+pub fn is_advice(line: &str) -> bool {
+    let words = |text: &str| text.split_whitespace().filter(|word| *word != "#").collect::<Vec<&str>>().join(" ");
+    let line = words(line);
+    // A shorter line may be the user's own text.
+    let is_sentence = line.split(' ').count() > 2;
+    is_sentence && [HEAD, OBJECTIVES].iter().any(|advice| words(advice).contains(&line))
+}
+
+fn head(source: Source<'_>) -> String {
+    let mut overlay = json!({source.overlay: {"path": source.path, "default": true}});
+    if !source.values.is_empty() {
+        overlay[source.overlay]["values"] = source.values.into();
+    }
+    if source.restrictor == LoadRestrictor::Off {
+        overlay[source.overlay]["loadRestrictor"] = source.restrictor.as_str().into();
+    }
+    let (name, path) = (flow(&source.name.into()), flow(&source.path.into()));
+    let schema = format!("# yaml-language-server: $schema={SCHEMA_FILE}");
+    format!("{schema}\n{HEAD}name: {name}\ntitle: {name}\ndocument: {path}\noverlays: {}\n", flow(&overlay))
+}
+
+fn promise(id: &str, says: &str) -> Row {
+    Row::new("").with("id", id).with("says", says).with("unconfirmed", true)
+}
+
+/// Keeps budgets of workloads with a quorum, which a scenario exhausts, and invalid budgets. Every run drains the
+/// others anyway.
+fn needed(mut budgets: Vec<Row>, quorums: &[Row]) -> Vec<Row> {
+    let has_quorum = |budget: &Row| {
+        quorums.iter().any(|quorum| quorum.is_on() && quorum.text("workload") == budget.text("workload"))
+    };
+    budgets.retain(|budget| !budget.is_on() || has_quorum(budget));
+    budgets
+}
+
+/// The workload entries. Ports are included only for store clients and the network table.
+fn workload_rows<'a>(manifests: &Manifests<'a>, has_network: bool, sections: &[Section]) -> Vec<Row> {
+    let row = |workload: &Workload<'a>| inventory::row(workload, manifests, has_network, sections);
+    let usable = manifests.workloads.iter().map(row);
+    let others = manifests.unusable.iter().map(|(workload, why)| row(workload).off(why.clone()));
+    usable.chain(others).collect()
+}
+
+/// Keywords that identify backups, in job names or in their commands.
+const NAMES: [&str; 3] = ["backup", "snapshot", "dump"];
+const COMMANDS: [&str; 6] = ["pg_dump", "pg_basebackup", "mysqldump", "mongodump", "--rdb", "snapshot save"];
+
+/// Backup entries, all commented out: a backup proves nothing without a restore procedure, which cannot be inferred.
+fn backups(manifests: &Manifests<'_>) -> Vec<Row> {
+    let is_backup = |workload: &&Workload<'_>| {
+        let commands = workload.commands();
+        workload.kind == "CronJob"
+            && (NAMES.iter().any(|word| workload.name.contains(word))
+                || COMMANDS.iter().any(|word| commands.contains(word)))
+    };
+    let row = |workload: &Workload<'_>| {
+        let claim = workload.needs().into_iter().find(|needed| needed.kind == "PersistentVolumeClaim");
+        Row::new(workload.manifest.origin())
+            .with("name", workload.name)
+            .with("store", "STORE")
+            .with("workload", workload.name)
+            .with("schedule", workload.manifest.object["spec"]["schedule"].clone())
+            .with("claim", claim.map_or("CLAIM", |needed| needed.name))
+            .with("files", "FILES-{time}")
+            .with("restore", json!([]))
+            .off("the store, the files and the restore steps are not known")
+    };
+    manifests.workloads.iter().filter(is_backup).map(row).collect()
+}
+
+fn steady_state(text: &mut Draft, manifests: &Manifests<'_>) {
+    let jobs: Vec<&str> = manifests.workloads.iter().filter(|w| w.kind == "Job").map(|w| w.name).collect();
+    if !jobs.is_empty() {
+        let _ = writeln!(text, "\nsteadyState: {}", flow(&json!({"completedJobs": jobs})));
+    }
+}
+
+fn objectives(text: &mut Draft, drains: bool, failover: &[Row], consensus: &[Row]) {
+    if drains || !failover.is_empty() || !consensus.is_empty() {
+        text.push_str(OBJECTIVES);
+    }
+    if drains {
+        text.push_str(
+            "  drain: {within: 5m, unavailableAtMost: [], plainLossPercent: 1, promise: drain, unconfirmed: true}\n",
+        );
+    }
+    section(text, "  ", "failover", "", failover);
+    section(text, "  ", "consensus", "", consensus);
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,149 @@
+//! Prerequisites: objects that the manifests use but do not define, which an installation guide would list.
+
+use super::invented;
+use super::row::{Draft, Row, flow, one_line, section};
+use gauntlet_core::manifests::image::short_name;
+use gauntlet_core::manifests::pod_template::{Place, service_account};
+use gauntlet_core::manifests::workload::{Needed, Workload};
+use gauntlet_core::manifests::{EVERYWHERE, Manifest, Manifests, list};
+use gauntlet_lint::credentials;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+
+const KEYS_UNKNOWN: &str =
+    "The keys of this Secret are unknown. Add them, or move it to `certificates` if it is a TLS Secret.";
+
+/// The image of PostgreSQL does not start without this variable.
+const POSTGRES_PASSWORD: &str = "POSTGRES_PASSWORD";
+
+/// A namespace and a name in it.
+type NamespacedName<'a> = (&'a str, &'a str);
+
+/// Writes the prerequisites. `definitions` is the file that defines third-party kinds; `further` are Secrets that
+/// clients need.
+pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&str>, further: Vec<Row>) {
+    let namespaces: Vec<&str> = manifests.namespaces().into_iter().collect();
+    let _ = writeln!(text, "\nprerequisites:\n  namespaces: {}", flow(&json!(namespaces)));
+    for (namespace, manifest) in manifests.foreign_namespaces() {
+        let origin = one_line(&manifest.origin());
+        let whose = match EVERYWHERE.contains(&namespace) {
+            true => "which every cluster has: no action is needed",
+            false => {
+                "which appears to be externally owned: a run creates it, and refuses an existing cluster that has it"
+            }
+        };
+        let _ = writeln!(text, "  # {origin} is for the namespace {namespace}, {whose}.");
+    }
+    if let Some(path) = definitions {
+        let row = Row::new("").with("path", path).with("from", "the add-on that defines these kinds in a real cluster");
+        let comment =
+            "Third-party kinds: their objects are accepted without validation, and no controller acts on them.";
+        section(text, "  ", "crds", comment, &[row]);
+    }
+    let secrets: Vec<Row> = secrets(manifests).into_iter().chain(further).collect();
+    section(
+        text,
+        "  ",
+        "secrets",
+        "Not in the manifests. Random values are generated for every run; literal ones are placeholders.",
+        &secrets,
+    );
+    let claims: Vec<Row> = missing(manifests, "PersistentVolumeClaim").into_iter().map(claim).collect();
+    section(text, "  ", "claims", "Used but not in the manifests; the sizes are placeholders.", &claims);
+    for ((namespace, name), (users, _)) in missing(manifests, "ConfigMap") {
+        let _ = writeln!(
+            text,
+            "  # ConfigMap {namespace}/{name} is used by {users} and not in the manifests: add it to the overlay, or pods do not start."
+        );
+    }
+    for manifest in manifests.all.iter().filter(|manifest| has_pods(manifest)) {
+        let origin = one_line(&manifest.origin());
+        text.leave_out(&origin, "it has pods, but contracts do not support its kind: they are not checked");
+        let _ = writeln!(text, "  # {origin} has pods, but contracts do not support its kind: they are not checked.");
+    }
+    for manifest in &manifests.nameless {
+        let origin = one_line(&manifest.origin());
+        let _ = writeln!(text, "  # {origin} cannot be applied, so it is left out: give it `metadata.name`.");
+    }
+    for (namespace, name, user) in missing_accounts(manifests) {
+        let _ = writeln!(
+            text,
+            "  # ServiceAccount {namespace}/{name} is used by {user} and not in the manifests: add it to the overlay, or no pod is created."
+        );
+    }
+}
+
+/// Secrets that pods need, or Ingresses for credentials, and that the manifests do not have.
+pub fn secrets(manifests: &Manifests<'_>) -> Vec<Row> {
+    let mut missing = missing(manifests, "Secret");
+    for ingress in manifests.of_kind("Ingress") {
+        let Ok(Some(name)) = credentials(ingress) else { continue };
+        if !manifests.has("Secret", ingress.namespace(), name) {
+            let entry = missing.entry((ingress.namespace(), name));
+            entry.or_insert_with(|| (ingress.origin(), BTreeSet::new())).1.insert("auth");
+        }
+    }
+    for name in manifests.workloads.iter().flat_map(|workload| with_postgres_password(manifests, workload)) {
+        if let Some((_, keys)) = missing.get_mut(&name) {
+            keys.insert(POSTGRES_PASSWORD);
+        }
+    }
+    missing.into_iter().map(|missing| secret(manifests, missing)).collect()
+}
+
+/// Secrets that a PostgreSQL server reads whole and that must hold its password, since nothing else does.
+fn with_postgres_password<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Vec<NamespacedName<'a>> {
+    let lacks_it = |container: &&Value| {
+        container["image"].as_str().is_some_and(|image| short_name(image) == "postgres")
+            && !list(container, "env").any(|variable| variable["name"] == POSTGRES_PASSWORD)
+            && !manifests.environment(workload.namespace, container).contains_key(POSTGRES_PASSWORD)
+    };
+    let sources = workload.containers().filter(lacks_it).flat_map(|container| list(container, "envFrom"));
+    sources.filter_map(|source| Some((workload.namespace, source["secretRef"]["name"].as_str()?))).collect()
+}
+
+/// Whether an object has pods but is not of a known workload kind.
+fn has_pods(manifest: &Manifest) -> bool {
+    Workload::of(manifest).is_none() && Place::find(&manifest.object, &[Place::Controller, Place::Pod]).is_some()
+}
+
+/// Missing objects of a kind that pods need, each with the first workload that uses it and the referenced keys.
+fn missing<'a>(manifests: &Manifests<'a>, kind: &str) -> BTreeMap<NamespacedName<'a>, (String, BTreeSet<&'a str>)> {
+    let mut missing: BTreeMap<NamespacedName<'a>, (String, BTreeSet<&'a str>)> = BTreeMap::new();
+    let others = manifests.unusable.iter().map(|(workload, _)| workload);
+    let cron_jobs = others.filter(|it| it.kind == "CronJob" && gauntlet_core::dns::is_label(it.namespace));
+    for workload in manifests.workloads.iter().chain(cron_jobs) {
+        let needs: Vec<Needed<'a>> = workload.needs().into_iter().filter(|needed| needed.kind == kind).collect();
+        for needed in needs.into_iter().filter(|needed| !manifests.has(kind, workload.namespace, needed.name)) {
+            let entry = missing.entry((workload.namespace, needed.name));
+            let (_, keys) = entry.or_insert_with(|| (workload.manifest.origin(), BTreeSet::new()));
+            keys.extend(needed.key);
+        }
+    }
+    missing
+}
+
+fn secret(
+    manifests: &Manifests<'_>,
+    ((namespace, name), (from, keys)): (NamespacedName<'_>, (String, BTreeSet<&str>)),
+) -> Row {
+    let values: BTreeMap<&str, Value> =
+        keys.into_iter().map(|key| (key, invented::value(manifests, (namespace, name), key))).collect();
+    let unknown = values.is_empty().then_some(KEYS_UNKNOWN);
+    let row = Row::new(from).asking(unknown).with("name", name).with("namespace", namespace);
+    row.with("values", json!(values))
+}
+
+fn claim(((namespace, name), (from, _)): (NamespacedName<'_>, (String, BTreeSet<&str>))) -> Row {
+    Row::new(from).with("name", name).with("namespace", namespace).with("storage", "1Gi")
+}
+
+fn missing_accounts<'a>(manifests: &Manifests<'a>) -> Vec<(&'a str, &'a str, String)> {
+    let account = |workload: &Workload<'a>| {
+        let name = Some(service_account(workload.spec())).filter(|name| *name != "default")?;
+        let is_there = manifests.has("ServiceAccount", workload.namespace, name);
+        (!is_there).then(|| (workload.namespace, name, workload.manifest.origin()))
+    };
+    manifests.workloads.iter().filter_map(account).collect()
+}

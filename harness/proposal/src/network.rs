@@ -1,0 +1,257 @@
+//! NetworkPolicies as rows of a table. A contract must not be derived from the policies under test, so no row counts until
+//! a person has checked it against the documentation.
+
+mod parties;
+mod peers;
+
+use super::row::{Draft, Row, flow, one_line, section};
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests, list};
+use parties::{METADATA, Party, is_dns, named};
+use peers::{Peers, labels};
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+
+/// The network table proposed from the policies.
+#[derive(Default)]
+pub struct Proposed {
+    restricted_ingress: BTreeSet<String>,
+    restricted_egress: BTreeSet<String>,
+    /// Parties that are not in the manifests.
+    peers: Peers,
+    ingress: Vec<Row>,
+    egress: Vec<Row>,
+    /// Rows for rules that were not understood; they deny nothing.
+    open: Vec<Row>,
+    /// Parts of policies that have no row: the policy, and the part.
+    not_understood: Vec<(String, String)>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Direction {
+    Ingress,
+    Egress,
+}
+
+const METADATA_QUESTION: &str =
+    "The ipBlock excludes private addresses but not 169.254.0.0/16. Is access to the cloud metadata service intended?";
+
+pub fn propose(manifests: &Manifests<'_>) -> Proposed {
+    let names = manifests.workloads.iter().map(|workload| workload.name);
+    let mut proposed = Proposed { peers: Peers::beside(names), ..Proposed::default() };
+    for policy in manifests.of_kind("NetworkPolicy") {
+        proposed.policy(manifests, policy);
+    }
+    proposed
+}
+
+/// Ports of a rule by protocol; no port means every one.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Ports {
+    numbers: BTreeSet<u16>,
+    protocols: BTreeSet<&'static str>,
+}
+
+/// A rule's ports for one destination.
+#[derive(Default)]
+struct RulePorts {
+    ports: Ports,
+    /// Ports that no row can list.
+    unclear: Vec<String>,
+}
+
+/// A rule of a policy and the workloads that it applies to.
+#[derive(Clone, Copy)]
+struct Rule<'r, 'm, 'a> {
+    policy: &'r Manifest,
+    rule: &'r Value,
+    selected: &'r [&'m Workload<'a>],
+    /// The peer that represents every pod of the namespace, if the policy selects all of them.
+    all_pods: Option<&'r str>,
+    direction: Direction,
+}
+
+impl Proposed {
+    pub fn restricts(&self) -> bool {
+        !self.restricted_ingress.is_empty() || !self.restricted_egress.is_empty()
+    }
+
+    fn policy(&mut self, manifests: &Manifests<'_>, policy: &Manifest) {
+        let spec = &policy.object["spec"];
+        let selected: Vec<&Workload<'_>> = manifests.selected(policy.namespace(), &spec["podSelector"]).collect();
+        if selected.is_empty() {
+            self.not_understood.push((policy.origin(), "it selects no workload of the manifests".to_owned()));
+            return;
+        }
+        let selector = &spec["podSelector"];
+        let is_for_all = labels(selector).is_null() && list(selector, "matchExpressions").next().is_none();
+        let all_pods = is_for_all.then(|| self.peers.name(policy, policy.namespace(), Value::Null));
+        let all_pods = all_pods.as_deref();
+        let says = |kind: &str| list(spec, "policyTypes").any(|known| known == kind);
+        let has_no_types = spec["policyTypes"].is_null();
+        for (direction, applies, rules, peers) in [
+            (Direction::Ingress, has_no_types || says("Ingress"), "ingress", "from"),
+            (Direction::Egress, says("Egress") || (has_no_types && !spec["egress"].is_null()), "egress", "to"),
+        ] {
+            if !applies {
+                continue;
+            }
+            let restricted = match direction {
+                Direction::Ingress => &mut self.restricted_ingress,
+                Direction::Egress => &mut self.restricted_egress,
+            };
+            restricted.extend(selected.iter().map(|workload| workload.name).chain(all_pods).map(str::to_owned));
+            for rule in list(spec, rules) {
+                let rule = Rule { policy, rule, selected: &selected, all_pods, direction };
+                self.rule(manifests, rule, &rule.rule[peers]);
+            }
+        }
+    }
+
+    fn rule<'a>(&mut self, manifests: &Manifests<'a>, rule: Rule<'_, '_, 'a>, peers: &Value) {
+        let (parties, unclear) = self.parties(manifests, rule.policy, peers, is_dns(rule.rule));
+        if !parties.is_empty() {
+            self.rows(manifests, rule, parties, None);
+        }
+        if !unclear.is_empty() {
+            self.rows(manifests, rule, vec![named("anywhere")], Some(&unclear.join(", ")));
+        }
+    }
+
+    /// The rows of a rule for these parties. Names of ports are those of the destination, so destinations may need rows of
+    /// their own.
+    fn rows<'a>(
+        &mut self,
+        manifests: &Manifests<'a>,
+        rule: Rule<'_, '_, 'a>,
+        parties: Vec<Party<'_, 'a>>,
+        unclear: Option<&str>,
+    ) {
+        let here = || {
+            let workloads = rule.selected.iter().map(|workload| Party::Workload(workload));
+            workloads.chain(rule.all_pods.map(named))
+        };
+        let (from, to): (Vec<Party<'_, 'a>>, Vec<Party<'_, 'a>>) = match rule.direction {
+            Direction::Ingress => (parties, here().collect()),
+            Direction::Egress => (here().collect(), parties),
+        };
+        let from: Vec<String> = from.iter().map(Party::name).collect();
+        let mut by_ports: BTreeMap<Ports, Vec<String>> = BTreeMap::new();
+        for party in &to {
+            let Some(rule_ports) = self.rule_ports(manifests, rule, party) else { continue };
+            if !rule_ports.unclear.is_empty() {
+                let (why, every) = (rule_ports.unclear.join(", "), Ports::default());
+                self.row(rule, (&from, &[party.name()]), &every, Some(&why));
+            }
+            if rule_ports.unclear.is_empty() || !rule_ports.ports.numbers.is_empty() {
+                by_ports.entry(rule_ports.ports).or_default().push(party.name());
+            }
+        }
+        for (ports, to) in by_ports.into_iter().flat_map(|(ports, to)| split_off_metadata(&ports, to)) {
+            if !to.is_empty() {
+                self.row(rule, (&from, &to), &ports, unclear);
+            }
+        }
+    }
+
+    fn row(
+        &mut self,
+        rule: Rule<'_, '_, '_>,
+        (from, to): (&[String], &[String]),
+        ports: &Ports,
+        unclear: Option<&str>,
+    ) {
+        let name = rule.policy.name();
+        let protocols = match ports.numbers.is_empty() {
+            true => json!(["tcp", "udp"]),
+            false if ports.protocols.contains("udp") => json!(ports.protocols),
+            false => Value::Null,
+        };
+        let reference = unclear.map(|what| format!("not understood, so left open: {what} of NetworkPolicy {name}"));
+        let row = Row::new(rule.policy.origin())
+            .asking((to == [METADATA]).then_some(METADATA_QUESTION))
+            .with("from", json!(from))
+            .with("to", json!(to))
+            .with("ports", if ports.numbers.is_empty() { Value::Null } else { json!(ports.numbers) })
+            .with("protocols", protocols)
+            .with("reference", reference)
+            .with("unconfirmed", true);
+        match (unclear, rule.direction) {
+            (Some(_), _) => &mut self.open,
+            (None, Direction::Ingress) => &mut self.ingress,
+            (None, Direction::Egress) => &mut self.egress,
+        }
+        .push(row);
+    }
+
+    /// A rule's ports for one destination; `None` if the destination has none of them.
+    fn rule_ports(
+        &mut self,
+        manifests: &Manifests<'_>,
+        rule: Rule<'_, '_, '_>,
+        to: &Party<'_, '_>,
+    ) -> Option<RulePorts> {
+        let mut rule_ports = RulePorts::default();
+        let asked: Vec<&Value> = list(rule.rule, "ports").collect();
+        for port in &asked {
+            let (numbers, is_clear) = to.ports(manifests, port);
+            let what = || format!("port {} of {}", flow(port), to.name());
+            if !numbers.is_empty() {
+                rule_ports.ports.numbers.extend(numbers);
+                rule_ports.ports.protocols.insert(if port["protocol"] == "UDP" { "udp" } else { "tcp" });
+            } else if is_clear {
+                let note = (rule.policy.origin(), what());
+                self.not_understood.extend((!self.not_understood.contains(&note)).then_some(note));
+            }
+            if !is_clear {
+                rule_ports.unclear.push(what());
+            }
+        }
+        let is_something = asked.is_empty() || !rule_ports.ports.numbers.is_empty() || !rule_ports.unclear.is_empty();
+        is_something.then_some(rule_ports)
+    }
+
+    /// The table, for a person to confirm row by row.
+    pub fn write(&self, text: &mut Draft) {
+        if !self.restricts() {
+            return;
+        }
+        text.push_str("\n");
+        for line in COMMENT.lines() {
+            let _ = writeln!(text, "# {line}");
+        }
+        for (policy, what) in &self.not_understood {
+            let (policy, what) = (one_line(policy), one_line(what));
+            text.leave_out(&policy, format!("add a row if needed: {what}"));
+            let _ = writeln!(text, "# Not understood, so add a row if needed: {policy}: {what}");
+        }
+        text.push_str("network:\n  promise: network\n  unconfirmed: true\n");
+        let lists = [("restrictedIngress", &self.restricted_ingress), ("restrictedEgress", &self.restricted_egress)];
+        for (key, list) in lists.into_iter().filter(|(_, list)| !list.is_empty()) {
+            let _ = writeln!(text, "  {key}: {}", flow(&json!(list)));
+        }
+        section(text, "  ", "peers", "", &self.peers.rows());
+        section(text, "  ", "ingress", "", &self.ingress);
+        section(text, "  ", "egress", "", &self.egress);
+        if !self.open.is_empty() {
+            text.leave_out(
+                "rules of NetworkPolicies",
+                "they are not understood, so they are listed under `open` and deny nothing",
+            );
+        }
+        section(text, "  ", "open", OPEN, &self.open);
+    }
+}
+
+const COMMENT: &str = "\
+Derived from the policies: check each row against your documentation. Once table and promise are confirmed, traffic that
+no row covers is denied, and traffic that an unconfirmed row covers is left open.";
+const OPEN: &str = "\
+Not understood: nothing that they cover is denied while they are unconfirmed. Replace them with your own rows.";
+
+/// Gives the metadata service its own row: access is seldom intended, so it is confirmed or deleted separately.
+fn split_off_metadata(ports: &Ports, to: Vec<String>) -> Vec<(Ports, Vec<String>)> {
+    let (metadata, others): (Vec<String>, Vec<String>) = to.into_iter().partition(|party| party == METADATA);
+    vec![(ports.clone(), others), (ports.clone(), metadata)]
+}

@@ -1,0 +1,246 @@
+//! Stores in manifests: entries and quorums for a proposed contract, and the inferred stores of a run without one.
+
+use super::DRAIN;
+use super::row::Row;
+use gauntlet_core::contract::candidate::{Candidate, Redundancy};
+use gauntlet_core::contract::section::Section;
+use gauntlet_core::manifests::container::{Container, Given, Source};
+use gauntlet_core::manifests::settings::Settings;
+use gauntlet_core::manifests::stores::{self, Found, Known, known, main, program, quorum};
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests, budget, list, target_port};
+use gauntlet_core::problem::{Problem, Problems};
+use gauntlet_core::{Contract, Finding, expectation, findings, yaml};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+findings! {
+    pub StoreNotTested { store: String, why: String } = "store-not-tested"
+        => format!("{store} looks like a store, but its data is not tested: {why}");
+}
+
+/// The proposed entries for stores.
+#[derive(Default)]
+pub struct Proposed {
+    pub stores: Vec<Row>,
+    pub quorums: Vec<Row>,
+    pub failover: Vec<Row>,
+    pub consensus: Vec<Row>,
+    /// Prerequisites that clients need.
+    pub secrets: Vec<Row>,
+    /// The id and text of each promise.
+    pub promises: Vec<(String, String)>,
+}
+
+pub fn propose(manifests: &Manifests<'_>, sections: &[Section]) -> Proposed {
+    let mut proposed = Proposed::default();
+    for workload in &manifests.workloads {
+        if let Some(found) = known(manifests, workload) {
+            proposed.quorum(manifests, workload, &found);
+        }
+        if let Some(candidate) = candidate(manifests, workload, sections) {
+            proposed.store(manifests, workload, &candidate);
+        }
+    }
+    proposed
+}
+
+/// The store that a workload most likely is. An application's cache that no Service leads to is none.
+pub fn candidate(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &[Section]) -> Option<Candidate> {
+    let has_members = matches!(workload.kind, "Deployment" | "StatefulSet") && workload.initial_replicas() > 0;
+    let containers = Container::all(manifests, workload).filter(|_| has_members).enumerate();
+    let candidates = containers.flat_map(|(place, container)| {
+        let found = sections.iter().flat_map(move |section| (section.recognise)(&container));
+        found.filter(move |it| place == 0 || !it.inferred.is_cache || !it.endpoints.is_empty())
+    });
+    candidates.min_by_key(|it| (!it.inferred.is_named, it.inferred.is_cache))
+}
+
+/// Makes the candidates the stores of a contract without promises, with the usual objectives for the expectation that they keep
+/// serving. Returns a remark for each that clients cannot use. They are not validated: a run confirms them on its cluster.
+///
+/// # Errors
+/// A kind of store does not accept its own candidate.
+pub fn infer_stores(
+    contract: &mut Contract,
+    manifests: &Manifests<'_>,
+    sections: &[Section],
+) -> Result<Vec<Finding>, Problems> {
+    const FILE: &str = "the inferred stores";
+    let (mut rows, mut signs, mut remarks) = (Proposed::default(), Vec::new(), Vec::new());
+    for workload in &manifests.workloads {
+        let Some(candidate) = candidate(manifests, workload, sections) else { continue };
+        if let Some(why) = candidate.obstacle {
+            remarks.push(StoreNotTested { store: workload.name.to_owned(), why }.into());
+            continue;
+        }
+        rows.stores.push(entry(workload, &candidate));
+        rows.objective(workload, &candidate, expectation::SERVES.id, false);
+        signs.push(candidate.inferred);
+    }
+    let [stores, failover, consensus] = [rows.stores, rows.failover, rows.consensus]
+        .map(|rows| rows.into_iter().map(Row::into_value).collect::<Value>());
+    let only = |problem: Box<Problem>| Problems(vec![*problem]);
+    contract.stores = yaml::parse(FILE, &stores.to_string()).map_err(only)?;
+    contract.objectives.failover = yaml::parse(FILE, &failover.to_string()).map_err(only)?;
+    contract.objectives.consensus = yaml::parse(FILE, &consensus.to_string()).map_err(only)?;
+    contract.stores.iter_mut().zip(signs).for_each(|(store, inferred)| store.inferred = Some(inferred));
+    for section in sections.iter().filter(|section| section.key == "stores") {
+        (section.read)(FILE, &json!({"stores": stores}).to_string(), contract).map_err(only)?;
+    }
+    Ok(remarks)
+}
+
+/// Contract endpoints for the Services of stores whose protocol clients support.
+pub fn endpoints(manifests: &Manifests<'_>) -> Vec<Value> {
+    let mut asked = Vec::new();
+    for workload in manifests.workloads.iter().filter(|workload| workload.is_serving()) {
+        let uses_tls = Settings::of(manifests, workload).has("tls");
+        for container in workload.containers() {
+            let Some((scheme, port)) = stores::protocol(container).filter(|_| !uses_tls) else { continue };
+            let of = |service: &Manifest| {
+                let mut ports = list(&service.object["spec"], "ports");
+                let outside = ports.find(|it| workload.port(target_port(it)) == Some(port))?["port"].as_u64()?;
+                let is_unique = manifests.of_kind("Service").filter(|it| it.name() == service.name()).count() == 1;
+                let url = format!("{scheme}://{}.{}.svc:{outside}", service.name(), service.namespace());
+                is_unique.then(|| json!({"url": url}))
+            };
+            asked.extend(manifests.services(workload).filter_map(of));
+        }
+    }
+    asked
+}
+
+/// Namespaces and names of the Services whose pods are servers of a known store. Clients of such stores retry by
+/// themselves.
+pub fn services_of_stores(objects: &[Value]) -> BTreeSet<(String, String)> {
+    let manifests = Manifest::rendered(objects);
+    let manifests = Manifests::of(&manifests);
+    let stores = manifests.workloads.iter().filter(|workload| is_store(&manifests, workload));
+    let services = stores.flat_map(|workload| manifests.services(workload).collect::<Vec<&Manifest>>());
+    services.map(|service| (service.namespace().to_owned(), service.name().to_owned())).collect()
+}
+
+/// Whether a workload's main container is a store. A cache sidecar does not count.
+pub fn is_store(manifests: &Manifests<'_>, workload: &Workload<'_>) -> bool {
+    main(manifests, workload).is_some_and(stores::is_store)
+}
+
+/// Removes the endpoints of a default contract whose servers are replaced: a listener speaks no protocol.
+pub fn remove_replaced(contract: &mut Contract, manifests: &Manifests<'_>, is_replaced: impl Fn(&Value) -> bool) {
+    for workload in &manifests.workloads {
+        let store = known(manifests, workload).map(|found| found.container);
+        if workload.containers().filter(|it| stores::protocol(it).is_some()).chain(store).any(&is_replaced) {
+            let is_its = |name: &str| manifests.services(workload).any(|service| service.name() == name);
+            contract.endpoints.retain(|endpoint| !endpoint.service().is_some_and(is_its));
+        }
+    }
+}
+
+impl Proposed {
+    fn quorum(&mut self, manifests: &Manifests<'_>, workload: &Workload<'_>, found: &Found<'_>) {
+        let replicas = workload.replicas();
+        let (enough, least, because) = quorum(&found.known, replicas, program(found.container));
+        if replicas < enough {
+            return;
+        }
+        let row = Row::new(workload.manifest.origin())
+            .with("workload", workload.name)
+            .with("minReady", least)
+            .with("because", because)
+            .with("promise", DRAIN);
+        let low = budget::floor(manifests, workload).filter(|floor| *floor < least);
+        let unclear = match &found.known {
+            Known::Unclear(why) => Some(why.clone()),
+            _ => None,
+        };
+        self.quorums.push(row.off_if(unclear.or_else(|| {
+            low.map(|floor| {
+                format!("a PodDisruptionBudget allows its ready pods to drop to {floor}, so either the budget or this quorum is wrong")
+            })
+        })));
+    }
+
+    fn store(&mut self, manifests: &Manifests<'_>, workload: &Workload<'_>, candidate: &Candidate) {
+        let (name, row) = (workload.name, entry(workload, candidate));
+        let password = candidate.password.as_ref().map(|given| password(manifests, workload, given)).transpose();
+        let (password, secret) = match (omission(candidate), password) {
+            (Some(why), _) | (_, Err(why)) => return self.stores.push(row.off(why)),
+            (None, Ok(password)) => password.unzip(),
+        };
+        let (topic, says) = match candidate.redundancy {
+            None => ("store", format!("Writes that {name} acknowledged are not lost")),
+            Some(Redundancy::Failover(_)) => {
+                ("failover", format!("A replica of {name} takes over from a lost primary, and data stays available"))
+            }
+            Some(Redundancy::Consensus(_)) => (
+                "consensus",
+                format!("{name} keeps serving without one of its members, and acknowledges nothing without a majority"),
+            ),
+        };
+        let id = format!("{topic}.{name}");
+        self.secrets.extend(secret.flatten());
+        self.stores.push(row.with("password", password).with("promise", id.clone()));
+        self.objective(workload, candidate, &id, true);
+        self.promises.push((id, says));
+    }
+
+    fn objective(&mut self, workload: &Workload<'_>, candidate: &Candidate, promise: &str, is_unconfirmed: bool) {
+        let (rows, limits) = match &candidate.redundancy {
+            Some(Redundancy::Failover(limits)) => (&mut self.failover, limits),
+            Some(Redundancy::Consensus(limits)) => (&mut self.consensus, limits),
+            None => return,
+        };
+        let row = Row::new(workload.manifest.origin()).with("store", workload.name);
+        let row = limits.iter().fold(row, |row, (key, value)| row.with(key, value.clone()));
+        rows.push(row.with("promise", promise).with("unconfirmed", is_unconfirmed));
+    }
+}
+
+fn entry(workload: &Workload<'_>, candidate: &Candidate) -> Row {
+    Row::new(workload.manifest.origin())
+        .with("name", workload.name)
+        .with("kind", candidate.kind.clone())
+        .with("workload", workload.name)
+        .with("port", candidate.port)
+        .with("endpoints", candidate.endpoints.clone())
+        .with("cli", (!candidate.cli.is_empty()).then(|| candidate.cli.clone()))
+        .with("initJob", candidate.init_job.clone())
+}
+
+/// Why the candidate is proposed only as a comment.
+fn omission(candidate: &Candidate) -> Option<String> {
+    let Candidate { inferred, port, .. } = candidate;
+    let is_on_port = candidate.is_indirect || candidate.endpoints.iter().all(|it| it.ends_with(&format!(":{port}")));
+    let reasons = [
+        (inferred.is_cache && !inferred.is_named, "only its port suggests a store, so it may be a proxy"),
+        (
+            inferred.is_cache && candidate.redundancy.is_none(),
+            "it has no volume claim, so its data is lost with its pod",
+        ),
+        (!is_on_port, "its Service has another port than its pods"),
+    ];
+    let own = reasons.into_iter().find_map(|(applies, why)| applies.then(|| why.to_owned()));
+    candidate.obstacle.clone().or_else(|| candidate.doubt.clone()).or(own)
+}
+
+/// The `password` of an entry, and a Secret to create for it if the manifests do not keep it in one.
+fn password(manifests: &Manifests<'_>, workload: &Workload<'_>, given: &Given) -> Result<(Value, Option<Row>), String> {
+    match (&given.source, &given.text) {
+        (Source::Secret { name, key }, _) if manifests.has("Secret", workload.namespace, name) => {
+            Ok((json!({"secret": name, "key": key, "inManifests": true}), None))
+        }
+        (Source::Secret { name, key }, _)
+            if workload.needs().iter().any(|it| it.name == name && it.key == Some(key)) =>
+        {
+            Ok((json!({"secret": name, "key": key}), None))
+        }
+        (Source::Plain, Some(text)) => {
+            let name = format!("{}-gauntlet", workload.name);
+            let row = Row::new(workload.manifest.origin()).with("name", name.clone());
+            let row = row.with("namespace", workload.namespace).with("values", json!({"password": {"literal": text}}));
+            Ok((json!({"secret": name, "key": "password"}), Some(row)))
+        }
+        _ => Err("no key of a Secret has only its password: add `password: {secret: NAME, key: KEY}`".to_owned()),
+    }
+}

@@ -1,0 +1,103 @@
+//! Behaviour that depends on an image's real program and so is not judged when a stand-in runs. Ports that no container
+//! declares are [reported with the results](gauntlet_core::manifests::undeclared).
+
+use gauntlet_core::contract::workload::Image;
+use gauntlet_core::finding::Finding;
+use gauntlet_core::findings;
+use gauntlet_core::manifests::hook;
+use gauntlet_core::manifests::workload::{PROBES, Workload};
+use gauntlet_core::manifests::{Manifests, image, list};
+use gauntlet_core::pattern;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+findings! {
+    #[derive(Deserialize)]
+    pub HiddenByStandIns { jobs: Vec<String>, with_exec_probes: Vec<String>, with_hooks: Vec<String>, without_pre_stop: Vec<String>, sidecars: Vec<JobSidecar> } = "hidden-by-stand-ins"
+        => hidden([jobs, with_exec_probes, with_hooks, without_pre_stop], sidecars);
+}
+
+/// Images of servers that run until they are terminated. Other servers are recognized by their declared container
+/// ports.
+const SERVERS: [&str; 12] = [
+    "caddy",
+    "cloud-sql-proxy",
+    "envoy",
+    "gce-proxy",
+    "haproxy",
+    "httpd",
+    "memcached",
+    "nginx",
+    "pgbouncer",
+    "proxyv2",
+    "tomcat",
+    "traefik",
+];
+
+/// A remark that lists the behaviour that is not judged, if there is any.
+pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
+    let is_replaced = |container: &Value| {
+        let name = image::without_tag(container["image"].as_str().unwrap_or_default());
+        images.iter().find(|image| pattern::matches(&image.name.value, name)).is_some_and(|it| it.stand_in().is_some())
+    };
+    let of = |is_it: &dyn Fn(&Workload<'_>, &Value) -> bool| {
+        let has_it = |workload: &&Workload<'_>| workload.containers().any(|it| is_replaced(it) && is_it(workload, it));
+        known.workloads.iter().filter(has_it).map(|workload| workload.name.to_owned()).collect::<Vec<String>>()
+    };
+    let by_command =
+        |_: &Workload<'_>, container: &Value| PROBES.iter().any(|probe| !container[probe]["exec"].is_null());
+    // Stand-ins emulate only the initial sleep of a `preStop` hook.
+    let only_waits = |hook: &Value| !hook["sleep"].is_null() || hook::sleep(hook).is_some_and(|sleep| sleep.is_all);
+    let hooked = |_: &Workload<'_>, container: &Value| {
+        let [first, last] = ["postStart", "preStop"].map(|at| &container["lifecycle"][at]);
+        !first.is_null() || (!last.is_null() && !only_waits(last))
+    };
+    // Stand-ins keep serving briefly after SIGTERM.
+    let unwarned = |workload: &Workload<'_>, container: &Value| {
+        let answers = list(container, "ports").next().is_some() || workload.containers().count() == 1;
+        let is_served = known.services(workload).next().is_some();
+        workload.replicas() > 1 && is_served && answers && container["lifecycle"]["preStop"].is_null()
+    };
+    let lists = [of(&|workload, _| !workload.is_serving()), of(&by_command), of(&hooked), of(&unwarned)];
+    let all_jobs = known.workloads.iter().filter(|workload| !workload.is_serving());
+    let sidecars: Vec<JobSidecar> = all_jobs.flat_map(|job| awaited_servers(job, &is_replaced)).collect();
+    let is_any = lists.iter().any(|workloads| !workloads.is_empty()) || !sidecars.is_empty();
+    let [jobs, with_exec_probes, with_hooks, without_pre_stop] = lists;
+    is_any.then_some(Finding::from(HiddenByStandIns { jobs, with_exec_probes, with_hooks, without_pre_stop, sidecars }))
+}
+
+/// Sidecars of a Job that appear to run forever. Their stand-ins exit, which would hide that the Job never completes.
+fn awaited_servers(job: &Workload<'_>, is_replaced: &dyn Fn(&Value) -> bool) -> Vec<JobSidecar> {
+    let is_server = |container: &&Value| {
+        let program = image::program(container["image"].as_str().unwrap_or_default());
+        list(container, "ports").next().is_some() || SERVERS.contains(&program)
+    };
+    let has_others = job.containers().count() > 1;
+    let servers = job.containers().filter(|container| has_others && is_replaced(container)).filter(is_server);
+    let names = servers.filter_map(|container| container["name"].as_str());
+    names.map(|name| JobSidecar { job: job.name.to_owned(), container: name.to_owned() }).collect()
+}
+
+/// A container of a Job that appears to run forever.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct JobSidecar {
+    pub job: String,
+    pub container: String,
+}
+
+/// `exec probes (web, api)` for each behaviour that has workloads.
+pub(super) fn with_workloads(behaviours: &[(&str, &[String])]) -> Vec<String> {
+    let behaviours = behaviours.iter().filter(|(_, workloads)| !workloads.is_empty());
+    behaviours.map(|(what, workloads)| format!("{what} ({})", workloads.join(", "))).collect()
+}
+
+fn hidden([jobs, with_exec_probes, with_hooks, without_pre_stop]: [&[String]; 4], sidecars: &[JobSidecar]) -> String {
+    let mut parts = with_workloads(&[
+        ("that jobs do their work", jobs),
+        ("exec probes", with_exec_probes),
+        ("lifecycle hooks", with_hooks),
+        ("that programs without a preStop hook keep serving after SIGTERM until traffic stops", without_pre_stop),
+    ]);
+    parts.extend(sidecars.iter().map(|it| format!("Job {} ends only if its container {} does", it.job, it.container)));
+    format!("not judged, since stand-ins run: {}", parts.join("; "))
+}
