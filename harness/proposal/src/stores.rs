@@ -81,12 +81,14 @@ pub fn infer_stores(
     let [stores, failover, consensus] = [rows.stores, rows.failover, rows.consensus]
         .map(|rows| rows.into_iter().map(Row::into_value).collect::<Value>());
     let only = |problem: Box<Problem>| Problems(vec![*problem]);
-    contract.stores = yaml::parse(FILE, &stores.to_string()).map_err(only)?;
-    contract.objectives.failover = yaml::parse(FILE, &failover.to_string()).map_err(only)?;
-    contract.objectives.consensus = yaml::parse(FILE, &consensus.to_string()).map_err(only)?;
+    let text = json!({"stores": stores, "failover": failover, "consensus": consensus}).to_string();
+    let document = yaml::Document::parse(FILE, &text).map_err(only)?;
+    contract.stores = document.read_list("stores").map_err(only)?;
+    contract.objectives.failover = document.read_list("failover").map_err(only)?;
+    contract.objectives.consensus = document.read_list("consensus").map_err(only)?;
     contract.stores.iter_mut().zip(signs).for_each(|(store, inferred)| store.inferred = Some(inferred));
     for section in sections.iter().filter(|section| section.key == "stores") {
-        (section.read)(FILE, &json!({"stores": stores}).to_string(), contract).map_err(only)?;
+        (section.read)(&document, contract).map_err(only)?;
     }
     Ok(remarks)
 }

@@ -55,7 +55,7 @@ impl Scenario for BackupScenario {
     }
 
     fn section(&self) -> Option<Section> {
-        Some(Section::of::<Backup>())
+        Some(Section::new::<Backup>())
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {

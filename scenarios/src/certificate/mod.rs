@@ -72,7 +72,7 @@ impl Scenario for CertificateRenewal {
     }
 
     fn section(&self) -> Option<Section> {
-        Some(Section::of::<Renewal>())
+        Some(Section::new::<Renewal>())
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {

@@ -52,7 +52,7 @@ impl Scenario for CustomExperiments {
     }
 
     fn section(&self) -> Option<Section> {
-        Some(Section::of::<Described>())
+        Some(Section::new::<Described>())
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {

@@ -60,7 +60,7 @@ impl Scenario for ProceduresPrinted {
     }
 
     fn section(&self) -> Option<Section> {
-        Some(Section::of::<Procedure>())
+        Some(Section::new::<Procedure>())
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {

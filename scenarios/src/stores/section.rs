@@ -7,7 +7,7 @@ use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::problem::Problem;
-use gauntlet_core::yaml;
+use gauntlet_core::yaml::Document;
 use schemars::{Schema, SchemaGenerator};
 use serde::Deserialize;
 
@@ -18,17 +18,12 @@ const FORMS: &str =
     "write a kind with settings as `kind: {redis: {appendOnly: true}}`, and one without as `kind: etcd`";
 
 #[derive(Deserialize)]
-struct File {
-    stores: Vec<Entry>,
-}
-
-#[derive(Deserialize)]
 struct Entry {
     kind: Kind,
 }
 
-fn read(file: &str, text: &str, contract: &mut Contract) -> Result<(), Box<Problem>> {
-    let File { stores } = yaml::parse(file, text).map_err(|mut problem| {
+fn read(document: &Document<'_>, contract: &mut Contract) -> Result<(), Box<Problem>> {
+    let stores: Vec<Entry> = document.read_list(SECTION.key).map_err(|mut problem| {
         problem.suggestion.get_or_insert_with(|| FORMS.to_owned());
         problem
     })?;
@@ -75,6 +70,7 @@ fn sizes(store: &Store, validation: &mut Validation<'_>) {
 mod tests {
     use super::*;
     use gauntlet_core::contract::store::StoreKind;
+    use gauntlet_core::yaml;
     use std::time::Duration;
 
     #[test]

@@ -66,7 +66,7 @@ impl Scenario for TroubleshootingSymptoms {
     }
 
     fn section(&self) -> Option<Section> {
-        Some(Section::of::<Symptom>())
+        Some(Section::new::<Symptom>())
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {

@@ -64,7 +64,7 @@ impl Scenario for VolumesPromises {
     }
 
     fn section(&self) -> Option<Section> {
-        Some(Section::of::<VolumePromise>())
+        Some(Section::new::<VolumePromise>())
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {

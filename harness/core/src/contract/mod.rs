@@ -53,7 +53,7 @@ pub use model::Contract;
 
 use crate::problem::{Problem, Problems};
 use crate::suggest;
-use crate::yaml::{self, Keys};
+use crate::yaml::{self, Document};
 use section::Section;
 
 impl Contract {
@@ -90,18 +90,18 @@ impl Contract {
     /// # Errors
     /// As [`Self::parse`].
     pub fn parse_with(file: &str, text: &str, sections: &[Section]) -> Result<Self, Problems> {
-        let Keys(keys) = yaml::parse(file, text).map_err(only)?;
-        let mut allowed = yaml::fields_of::<Self>().to_vec();
+        let document = Document::parse(file, text).map_err(only)?;
+        let mut allowed = yaml::field_names::<Self>().to_vec();
         allowed.extend(
             sections.iter().map(|section| section.key).filter(|key| !allowed.contains(key)).collect::<Vec<_>>(),
         );
-        if let Some(key) = keys.iter().find(|key| !allowed.contains(&key.as_str())) {
+        if let Some(key) = document.keys().find(|key| !allowed.contains(&key.value)) {
             let problem = key.problem(file, format!("unknown key `{}`", key.value));
-            return Err(Problems(vec![Problem { suggestion: Some(suggest::allowed(key, &allowed)), ..problem }]));
+            return Err(Problems(vec![Problem { suggestion: Some(suggest::allowed(key.value, &allowed)), ..problem }]));
         }
-        let mut contract: Self = yaml::parse(file, text).map_err(only)?;
-        for section in sections.iter().filter(|section| keys.iter().any(|key| key.value == section.key)) {
-            (section.read)(file, text, &mut contract).map_err(only)?;
+        let mut contract: Self = document.read().map_err(only)?;
+        for section in sections.iter().filter(|section| document.keys().any(|key| key.value == section.key)) {
+            (section.read)(&document, &mut contract).map_err(only)?;
         }
         contract.validated(file, sections)
     }

@@ -1,6 +1,6 @@
 //! Sections of the contract that a scenario owns: top-level keys that the kernel does not know.
 //!
-//! The owner implements [`Entry`] for the type of the key's entries, and names it with [`Section::of`].
+//! The owner implements [`Entry`] for the type of the key's entries, and names it with [`Section::new`].
 
 use super::candidate::Candidate;
 use super::check::Validation;
@@ -9,12 +9,9 @@ use super::model::Contract;
 use super::reference::{Only, Ref, exists};
 use crate::manifests::container::Container;
 use crate::problem::Problem;
-use crate::yaml;
+use crate::yaml::Document;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
-use serde::de::{DeserializeOwned, IgnoredAny, MapAccess, Visitor};
-use serde::{Deserialize, Deserializer};
-use std::fmt;
-use std::marker::PhantomData;
+use serde::de::DeserializeOwned;
 use std::sync::Arc;
 
 /// One entry of a list at the top level of `system.yaml`. Doc comments of its fields become the reference page.
@@ -43,8 +40,8 @@ pub trait Entry: DeserializeOwned + JsonSchema + Send + Sync + 'static {
 #[derive(Clone, Copy)]
 pub struct Section {
     pub key: &'static str,
-    /// Parses the key from the text of the file, and adds it to the contract.
-    pub read: fn(file: &str, text: &str, &mut Contract) -> Result<(), Box<Problem>>,
+    /// Reads the key from the file, and adds it to the contract.
+    pub read: fn(&Document<'_>, &mut Contract) -> Result<(), Box<Problem>>,
     pub validate: fn(&mut Validation<'_>),
     /// The key's JSON schema; `None` if the section only adds definitions to a key of the kernel.
     pub schema: fn(&mut SchemaGenerator) -> Option<Schema>,
@@ -54,7 +51,7 @@ pub struct Section {
 
 impl Section {
     /// The section whose entries have this type.
-    pub const fn of<T: Entry>() -> Self {
+    pub const fn new<T: Entry>() -> Self {
         Self { key: T::KEY, read: read::<T>, validate: validate::<T>, schema: schema::<T>, recognise: |_| vec![] }
     }
 }
@@ -73,8 +70,8 @@ impl<'a> Deployment<'a> {
     }
 }
 
-fn read<T: Entry>(file: &str, text: &str, contract: &mut Contract) -> Result<(), Box<Problem>> {
-    let List::<T>(entries) = yaml::parse(file, text)?;
+fn read<T: Entry>(document: &Document<'_>, contract: &mut Contract) -> Result<(), Box<Problem>> {
+    let entries: Vec<T> = document.read_list(T::KEY)?;
     contract.sections.namespaces.extend(entries.iter().filter_map(T::namespace).cloned());
     contract.sections.lists.push(Arc::new(entries));
     Ok(())
@@ -96,40 +93,10 @@ fn schema<T: Entry>(generator: &mut SchemaGenerator) -> Option<Schema> {
     Some(schema)
 }
 
-/// The list under `T::KEY`, parsed from a whole file, so that its errors have their position there.
-struct List<T>(Vec<T>);
-
-impl<'de, T: Entry> Deserialize<'de> for List<T> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_map(ListVisitor(PhantomData))
-    }
-}
-
-struct ListVisitor<T>(PhantomData<T>);
-
-impl<'de, T: Entry> Visitor<'de> for ListVisitor<T> {
-    type Value = List<T>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a contract")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<List<T>, A::Error> {
-        let mut entries = Vec::new();
-        while let Some(key) = map.next_key::<String>()? {
-            if key == T::KEY {
-                entries = map.next_value()?;
-            } else {
-                map.next_value::<IgnoredAny>()?;
-            }
-        }
-        Ok(List(entries))
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde::Deserialize;
 
     #[derive(Deserialize, JsonSchema)]
     #[serde(deny_unknown_fields)]
@@ -161,7 +128,7 @@ mod tests {
         let text = format!(
             "name: a\noverlays: {{b: {{path: b, default: true}}, c: {{path: c}}}}\npromises: [{{id: p, says: s}}]\n{more}"
         );
-        Contract::parse_with("file", &text, &[Section::of::<Alarm>()]).map_err(|problems| problems.to_string())
+        Contract::parse_with("file", &text, &[Section::new::<Alarm>()]).map_err(|problems| problems.to_string())
     }
 
     #[test]

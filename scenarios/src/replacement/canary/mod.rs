@@ -69,7 +69,7 @@ impl Scenario for ReleaseCanary {
     }
 
     fn section(&self) -> Option<Section> {
-        Some(Section::of::<Canary>())
+        Some(Section::new::<Canary>())
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {

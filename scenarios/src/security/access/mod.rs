@@ -52,7 +52,7 @@ impl Scenario for SecurityAccess {
     }
 
     fn section(&self) -> Option<Section> {
-        Some(Section::of::<AccountAccess>())
+        Some(Section::new::<AccountAccess>())
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {

@@ -46,7 +46,7 @@ impl Scenario for PostgresConnections {
     }
 
     fn section(&self) -> Option<Section> {
-        Some(Section::of::<Connections>())
+        Some(Section::new::<Connections>())
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {

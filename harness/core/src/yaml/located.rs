@@ -1,0 +1,78 @@
+//! Values that know where they were written.
+
+use crate::problem::Problem;
+use serde::de::value::SeqAccessDeserializer;
+use serde::de::{SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+use std::fmt;
+use std::marker::PhantomData;
+use std::ops::Deref;
+
+/// Asked for a newtype of this name, the deserializer of nodes answers with a sequence: line, column and value.
+pub(super) const WITH_POSITION: &str = "$Located";
+
+/// A value and its position in its file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Located<T> {
+    pub value: T,
+    pub line: u64,
+    pub column: u64,
+}
+
+impl<T> Deref for Located<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        &self.value
+    }
+}
+
+impl AsRef<str> for Located<String> {
+    fn as_ref(&self) -> &str {
+        &self.value
+    }
+}
+
+impl<T> Located<T> {
+    /// A value that is in no file, such as a default.
+    pub const fn nowhere(value: T) -> Self {
+        Self { value, line: 0, column: 0 }
+    }
+
+    /// A mistake at this value.
+    pub fn problem(&self, file: &str, message: impl Into<String>) -> Problem {
+        Problem {
+            file: file.to_owned(),
+            line: self.line,
+            column: self.column,
+            message: message.into(),
+            suggestion: None,
+        }
+    }
+}
+
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for Located<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_newtype_struct(WITH_POSITION, LocatedVisitor(PhantomData))
+    }
+}
+
+struct LocatedVisitor<T>(PhantomData<T>);
+
+impl<'de, T: Deserialize<'de>> Visitor<'de> for LocatedVisitor<T> {
+    type Value = Located<T>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a value")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, parts: A) -> Result<Self::Value, A::Error> {
+        let (line, column, value) = Deserialize::deserialize(SeqAccessDeserializer::new(parts))?;
+        Ok(Located { value, line, column })
+    }
+
+    /// Other formats know no positions.
+    fn visit_newtype_struct<D: Deserializer<'de>>(self, deserializer: D) -> Result<Self::Value, D::Error> {
+        T::deserialize(deserializer).map(Located::nowhere)
+    }
+}

@@ -1,0 +1,59 @@
+//! The error of a node that does not fit the type that is read from it.
+
+use super::node::Node;
+use crate::problem::Problem;
+use crate::suggest;
+use serde::de::{Error, Expected, Unexpected};
+use std::fmt::Display;
+
+/// A problem that learns its position and its file on the way to the caller.
+#[derive(Debug, thiserror::Error)]
+#[error("{}", .0.message)]
+pub(super) struct Mismatch(Box<Problem>);
+
+impl Mismatch {
+    fn new(message: String, suggestion: Option<String>) -> Self {
+        Self(Box::new(Problem { file: String::new(), line: 0, column: 0, message, suggestion }))
+    }
+
+    /// Does not quote what was found, which may be a secret.
+    pub fn expected(what: &str) -> Self {
+        Self::new(format!("{what} is expected here"), None)
+    }
+
+    /// Places it at this node, unless it has the position of a node further in.
+    pub fn at(mut self, node: &Node) -> Self {
+        if self.0.line == 0 {
+            self.0.line = node.line;
+            self.0.column = node.column;
+        }
+        self
+    }
+
+    pub fn in_file(mut self, file: &str) -> Box<Problem> {
+        self.0.file = file.to_owned();
+        self.0
+    }
+}
+
+impl Error for Mismatch {
+    fn custom<T: Display>(message: T) -> Self {
+        Self::new(message.to_string(), None)
+    }
+
+    fn invalid_type(_: Unexpected<'_>, expected: &dyn Expected) -> Self {
+        Self::expected(&expected.to_string())
+    }
+
+    fn unknown_field(key: &str, allowed: &'static [&'static str]) -> Self {
+        Self::new(format!("unknown key `{key}`"), Some(suggest::allowed(key, allowed)))
+    }
+
+    fn unknown_variant(value: &str, allowed: &'static [&'static str]) -> Self {
+        Self::new(format!("unknown value `{value}`"), Some(suggest::allowed(value, allowed)))
+    }
+
+    fn missing_field(key: &'static str) -> Self {
+        Self::new(format!("missing key `{key}`"), None)
+    }
+}

@@ -1,0 +1,85 @@
+//! The wrapper around the YAML library: strict parsing into types, with the position of every error.
+//!
+//! The library parses a file once, into a tree with positions. All types are read from that tree, so the library's
+//! large deserializer is compiled for the tree alone, and the owners of a contract's sections share one parse.
+//!
+//! - `node`: the tree; `deserializer`: types from the tree; `mismatch`: why a node does not fit its type
+//! - `located`: a value with its position; `fields`: the keys of a type
+//! - `stream`: manifests, as `kubectl` reads them
+//! - `syntax`: the library's errors in plain words
+
+mod deserializer;
+mod fields;
+mod located;
+mod mismatch;
+mod node;
+mod stream;
+mod syntax;
+#[cfg(test)]
+mod tests;
+
+pub use fields::field_names;
+pub use located::Located;
+pub use stream::parse_all;
+pub use syntax::problem;
+
+use crate::problem::Problem;
+use node::Node;
+use serde::de::DeserializeOwned;
+
+/// Parses one document into one type.
+///
+/// # Errors
+/// Those of [`Document::parse`] and [`Document::read`].
+pub fn parse<T: DeserializeOwned>(file: &str, text: &str) -> Result<T, Box<Problem>> {
+    Document::parse(file, text)?.read()
+}
+
+/// A parsed document, from which any number of types can be read.
+pub struct Document<'a> {
+    file: &'a str,
+    root: Node,
+}
+
+impl<'a> Document<'a> {
+    /// `file` is the name of the text in messages.
+    ///
+    /// # Errors
+    /// The first syntax error or duplicate key, with its position.
+    pub fn parse(file: &'a str, text: &str) -> Result<Self, Box<Problem>> {
+        let root = Node::parse(text).map_err(|error| problem(file, &error))?;
+        Ok(Self { file, root })
+    }
+
+    /// The whole document. Unknown keys are refused by the types (`deny_unknown_fields`).
+    ///
+    /// # Errors
+    /// The first mistake, with its position and, for an unknown key or value, those that are allowed there.
+    pub fn read<T: DeserializeOwned>(&self) -> Result<T, Box<Problem>> {
+        self.read_node(&self.root)
+    }
+
+    /// The list under a top-level key; empty if there is no such key.
+    ///
+    /// # Errors
+    /// As [`Self::read`].
+    pub fn read_list<T: DeserializeOwned>(&self, key: &str) -> Result<Vec<T>, Box<Problem>> {
+        match self.entries().find(|(name, _)| name.text() == Some(key)) {
+            Some((_, list)) => self.read_node(list),
+            None => Ok(vec![]),
+        }
+    }
+
+    /// The top-level keys; none if the document is a list or a scalar.
+    pub fn keys(&self) -> impl Iterator<Item = Located<&str>> {
+        self.entries().filter_map(|(key, _)| Some(Located { value: key.text()?, line: key.line, column: key.column }))
+    }
+
+    fn entries(&self) -> impl Iterator<Item = &(Node, Node)> {
+        self.root.entries().into_iter().flatten()
+    }
+
+    fn read_node<T: DeserializeOwned>(&self, node: &Node) -> Result<T, Box<Problem>> {
+        T::deserialize(node).map_err(|mismatch| mismatch.at(node).in_file(self.file))
+    }
+}

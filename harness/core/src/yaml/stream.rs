@@ -1,0 +1,99 @@
+//! Streams of manifests, read as `kubectl` reads them.
+
+use super::syntax::problem;
+use crate::problem::Problem;
+use serde_json::Value;
+use serde_saphyr::{DuplicateKeyPolicy, Error};
+use std::borrow::Cow;
+
+/// Parses a stream of documents as `kubectl` does: numbers such as `0755` are octal, the last of two equal keys counts,
+/// JSON objects need no separator, empty documents are skipped, and `List` objects are flattened.
+///
+/// # Errors
+/// The first syntax error; or the documents are too large once their aliases are expanded.
+pub fn parse_all(file: &str, text: &str) -> Result<Vec<Value>, Box<Problem>> {
+    let text = text.trim_start_matches('\u{feff}');
+    let json = || serde_json::Deserializer::from_str(text).into_iter().collect::<Result<Vec<Value>, _>>().ok();
+    let documents = match text.trim_start().starts_with('{').then(json).flatten() {
+        Some(documents) => documents,
+        None => documents(text).map_err(|error| Box::new(problem(file, &error)))?,
+    };
+    Ok(documents.into_iter().filter(|document| !document.is_null()).flat_map(listed).collect())
+}
+
+fn documents(text: &str) -> Result<Vec<Value>, Error> {
+    // Each repair parses the text again.
+    let repairs = ((32 << 20) / (text.len() + 1)).clamp(4, 1_000);
+    let parsed = |text: &str| serde_saphyr::from_multiple_with_options(text, manifest_options());
+    let (mut text, mut result) = (Cow::Borrowed(text), parsed(text));
+    for _ in 0..repairs {
+        let Some(better) = result.as_ref().err().and_then(|error| repaired(&text, error)) else { break };
+        result = parsed(&better);
+        text = Cow::Owned(better);
+    }
+    result
+}
+
+/// The library's default limits suit a configuration file. These leave room for the CRDs of several large operators.
+fn manifest_options() -> serde_saphyr::Options {
+    serde_saphyr::options! {
+        legacy_octal_numbers: true,
+        duplicate_keys: DuplicateKeyPolicy::LastWins,
+        emit_comments: false,
+        budget: serde_saphyr::budget! {
+            max_documents: 100_000,
+            max_nodes: 2_000_000,
+            max_events: 4_000_000,
+            max_depth: 100,
+            enforce_alias_anchor_ratio: false,
+        },
+    }
+}
+
+/// The text changed so that the library reads at the place of this error what `kubectl` reads there.
+fn repaired(text: &str, error: &Error) -> Option<String> {
+    let error = error.without_snippet();
+    let offset = usize::try_from(error.location()?.span().offset()).ok()?;
+    let (before, after) = text.split_at(text.char_indices().nth(offset)?.0);
+    let says = |part: &str| error.to_string().contains(part);
+    match error {
+        // A commit id such as `123e4567` is too large for a number, and so a string.
+        Error::NonFiniteFloat { value, .. } if value.contains(|letter: char| letter.is_ascii_digit()) => {
+            Some(format!("{before}'{value}'{}", after.strip_prefix(value.as_str())?))
+        }
+        // Blanks at the start of such a line are no part of the string.
+        _ if says("invalid indentation in multiline quoted") => Some(format!("{before}{:64}{after}", "")),
+        _ if says("comments must be separated") => Some(format!("{before} {after}")),
+        // As in `[kubectl, apply, -f, -]`.
+        _ if says("plain scalar cannot start with '-'") => Some(format!("{before}'-'{}", after.strip_prefix('-')?)),
+        _ if says("unknown escape character") => {
+            let mut letters = after.strip_prefix('"')?.char_indices();
+            let at = loop {
+                match letters.next()? {
+                    (_, '"') => return None,
+                    (at, '\\') if letters.next()?.1 == '\'' => break at + 1,
+                    _ => {}
+                }
+            };
+            Some(format!("{before}{}{}", &after[..at], &after[at + 1..]))
+        }
+        _ => None,
+    }
+}
+
+/// The document itself, or the items of a `List`. Items of a typed list inherit its kind and API version.
+fn listed(mut document: Value) -> Vec<Value> {
+    let kind = document["kind"].as_str().and_then(|kind| kind.strip_suffix("List")).map(str::to_owned);
+    let is_empty = kind.as_deref() == Some("") && document["items"].is_null();
+    let (Some(kind), true) = (kind, document["items"].is_array() || is_empty) else { return vec![document] };
+    let version = document["apiVersion"].clone();
+    let Value::Array(items) = document["items"].take() else { return vec![] };
+    let whole = |mut item: Value| {
+        if let (Some(object), false) = (item.as_object_mut(), kind.is_empty()) {
+            object.entry("kind").or_insert_with(|| kind.as_str().into());
+            object.entry("apiVersion").or_insert_with(|| version.clone());
+        }
+        item
+    };
+    items.into_iter().map(whole).flat_map(listed).collect()
+}
