@@ -14,6 +14,7 @@ use gauntlet_core::checks::kinds::{MANIFESTS_ACCEPTED, STEADY_STATE};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::finding::AsExpected;
+use gauntlet_core::manifests::selector::service_selects;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::words::list;
 use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, check_kinds, expectation, findings};
@@ -207,13 +208,14 @@ fn new_store<'a>(deployment: Deployment<'a>, before: &[Workload]) -> Option<&'a 
 pub(super) fn answered_by(old: &[&Workload], objects: &[Value], snapshot: &Snapshot) -> BTreeMap<String, Vec<String>> {
     let services = objects.iter().filter(|object| object["kind"] == "Service");
     let answered = services.filter_map(|service| {
-        let selector = service["spec"]["selector"].as_object().filter(|selector| !selector.is_empty())?;
+        let selector = &service["spec"]["selector"];
         let namespace = service["metadata"]["namespace"].as_str().unwrap_or("default");
         let answers = |workload: &&&Workload| {
             workload.namespace == namespace
-                && workload.pods(snapshot).filter(|pod| is_ready(pod)).any(|pod| {
-                    selector.iter().all(|(key, value)| pod.labels().get(key).map(String::as_str) == value.as_str())
-                })
+                && workload
+                    .pods(snapshot)
+                    .filter(|pod| is_ready(pod))
+                    .any(|pod| service_selects(selector, pod.labels()))
         };
         let workloads = old.iter().filter(answers).map(|workload| format!("{} {}", workload.kind, workload.name));
         let workloads: Vec<String> = workloads.collect();

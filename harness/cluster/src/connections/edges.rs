@@ -6,7 +6,7 @@ use gauntlet_core::connections::policies::{End, Policies, Subject};
 use gauntlet_core::connections::{Edge, Graph, Peer};
 use gauntlet_core::contract::network::Protocol;
 use gauntlet_core::manifests::pod_template::service_account;
-use gauntlet_core::manifests::selector::service_selects;
+use gauntlet_core::manifests::selector::{carries, service_selects};
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, list, target_port};
 use gauntlet_core::{Finding, findings};
@@ -124,10 +124,9 @@ impl<'a> Live<'a> {
 }
 
 fn owns(workload: &Workload<'_>, pod: &Workload<'_>) -> bool {
-    let labels = pod.labels();
     workload.namespace == pod.namespace
         && pod.name.starts_with(workload.name.get(..KEPT_OF_NAME).unwrap_or(workload.name))
-        && workload.labels().iter().all(|(key, value)| labels.get(key) == Some(value))
+        && carries(&pod.labels(), &workload.labels())
 }
 
 #[cfg(test)]

@@ -21,17 +21,17 @@ pub mod lines;
 pub mod namespace;
 pub mod placement;
 pub mod pod_template;
-pub mod quantity;
 pub mod rights;
 pub mod rollout;
 pub mod room;
-pub mod selector;
 pub mod served_ports;
 pub mod settings;
 pub mod shell;
 pub mod stores;
 pub mod undeclared;
 pub mod workload;
+
+pub use gauntlet_api_formats::{quantity, selector};
 
 use crate::dns;
 use serde_json::Value;

@@ -15,15 +15,14 @@ pub mod delays;
 pub mod fake;
 pub mod object;
 pub mod pod_resources;
-pub mod quantity;
 pub mod recorder;
 pub mod resource;
-pub mod selector;
 pub mod status;
 pub mod store;
 pub mod timestamp;
 
 pub use api::Api;
+pub use gauntlet_api_formats::{quantity, selector};
 pub use object::{Object, ObjectKey};
 pub use resource::GroupResource;
 pub use status::{Result, Status};

@@ -57,16 +57,7 @@ fn total(pod: &Value, side: &str) -> ResourceList {
 /// Parses a `{"cpu": "1", ...}` object, skipping invalid quantities.
 pub fn quantities(map: Option<&Value>) -> ResourceList {
     let entries = map.and_then(Value::as_object).into_iter().flatten();
-    entries.filter_map(|(name, value)| Some((name.clone(), quantity(value)?))).collect()
-}
-
-/// A quantity as text or as a bare number.
-pub fn quantity(value: &Value) -> Option<Quantity> {
-    match value {
-        Value::String(text) => Quantity::parse(text),
-        Value::Number(number) => Quantity::parse(&number.to_string()),
-        _ => None,
-    }
+    entries.filter_map(|(name, value)| Some((name.clone(), Quantity::from_json(value)?))).collect()
 }
 
 /// Adds amounts, resource by resource.

@@ -4,7 +4,8 @@
 use std::collections::BTreeMap;
 
 use embedded_apimachinery::object::{self, list_at, str_at};
-use embedded_apimachinery::pod_resources::quantity;
+use embedded_apimachinery::quantity::Quantity;
+use embedded_apimachinery::selector;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -28,12 +29,11 @@ impl Load {
     /// if the container requests none, or the load does not cover it.
     fn usage(&self, pod: &Value, container: &str, resource: &str) -> Option<u128> {
         let labels = object::labels(pod);
-        let is_meant = object::namespace(pod) == self.namespace
-            && self.labels.iter().all(|(name, value)| labels.get(name) == Some(value));
+        let is_meant = object::namespace(pod) == self.namespace && selector::carries(&labels, &self.labels);
         let percent = if resource == "cpu" { self.percent } else { self.memory_percent? };
         let mut containers = list_at(pod, "/spec/containers").iter().chain(list_at(pod, "/spec/initContainers"));
         let container = containers.find(|it| str_at(it, "/name") == container)?;
-        let request = quantity(container["resources"]["requests"].get(resource)?)?;
+        let request = Quantity::from_json(container["resources"]["requests"].get(resource)?)?;
         is_meant.then_some(request.milli().unsigned_abs() * u128::from(percent) / 100)
     }
 }

@@ -1,14 +1,35 @@
 //! Resource quantities such as `100m`, `128Mi` and `20Gi`.
 //!
-//! Amounts are whole milli-units in an `i128`: exact for everything that Kubernetes objects carry here. Sub-milli
-//! amounts round up, as the API server does when it stores them.
+//! Amounts are whole billionths of the unit. Smaller ones round up, as in `k8s.io/apimachinery/pkg/api/resource`.
 
+use serde_json::Value;
 use std::fmt;
+
+/// The cores, bytes or count that a text stands for; `None` if it is no quantity.
+pub fn parse(text: &str) -> Option<f64> {
+    Quantity::parse(text).map(Quantity::as_f64)
+}
+
+/// As [`parse`], for a field of an object.
+pub fn amount(value: &Value) -> Option<f64> {
+    Quantity::from_json(value).map(Quantity::as_f64)
+}
+
+/// Whether two texts are equal quantities, regardless of notation.
+pub fn is_same(one: &str, other: &str) -> bool {
+    let amounts = Quantity::parse(one).zip(Quantity::parse(other));
+    amounts.is_some_and(|(one, other)| one.nanos == other.nanos && one.nanos.abs() < MAX_NANOS)
+}
+
+const NANOS_PER_UNIT: i128 = 1_000_000_000;
+
+/// As in Kubernetes, values are capped at 64 bits, so sums of quantities cannot overflow.
+const MAX_NANOS: i128 = i64::MAX as i128 * NANOS_PER_UNIT;
 
 /// An amount together with the format it was written in, which its canonical text keeps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Quantity {
-    milli: i128,
+    nanos: i128,
     format: Format,
 }
 
@@ -20,20 +41,21 @@ enum Format {
 }
 
 const BINARY: [(&str, u32); 6] = [("Ei", 60), ("Pi", 50), ("Ti", 40), ("Gi", 30), ("Mi", 20), ("Ki", 10)];
-const DECIMAL: [(&str, i32); 7] = [("E", 18), ("P", 15), ("T", 12), ("G", 9), ("M", 6), ("k", 3), ("", 0)];
+const DECIMAL: [(&str, i32); 10] =
+    [("E", 18), ("P", 15), ("T", 12), ("G", 9), ("M", 6), ("k", 3), ("", 0), ("m", -3), ("u", -6), ("n", -9)];
 
 impl Quantity {
-    pub const ZERO: Self = Self { milli: 0, format: Format::DecimalSi };
+    pub const ZERO: Self = Self { nanos: 0, format: Format::DecimalSi };
 
     /// A count of whole units, written in decimal.
     pub fn whole(units: i64) -> Self {
-        Self { milli: i128::from(units) * 1000, format: Format::DecimalSi }
+        Self { nanos: i128::from(units) * NANOS_PER_UNIT, format: Format::DecimalSi }
     }
 
     /// Parses a quantity; `None` if the text is invalid.
     ///
     /// ```
-    /// use embedded_apimachinery::quantity::Quantity;
+    /// use gauntlet_api_formats::quantity::Quantity;
     ///
     /// let memory = Quantity::parse("1.5Gi").unwrap();
     /// assert_eq!(memory.value(), 1536 << 20);
@@ -43,47 +65,54 @@ impl Quantity {
         let split = text.find(|c: char| !(c.is_ascii_digit() || "+-.".contains(c))).unwrap_or(text.len());
         let (number, suffix) = text.split_at(split);
         if let Some((_, bits)) = BINARY.iter().find(|(s, _)| *s == suffix) {
-            return Some(Self { milli: scale(number, 3, 1_i128 << bits)?, format: Format::BinarySi });
+            return Some(Self { nanos: scale(number, 9, 1_i128 << bits)?, format: Format::BinarySi });
         }
-        let decimal = |exponent: i32| scale(number, 3 + exponent, 1);
+        let decimal = |exponent: i32| scale(number, 9 + exponent, 1);
         if let Some((_, exponent)) = DECIMAL.iter().find(|(s, _)| *s == suffix) {
-            return Some(Self { milli: decimal(*exponent)?, format: Format::DecimalSi });
-        }
-        match suffix {
-            "m" => return Some(Self { milli: decimal(-3)?, format: Format::DecimalSi }),
-            "u" => return Some(Self { milli: decimal(-6)?, format: Format::DecimalSi }),
-            "n" => return Some(Self { milli: decimal(-9)?, format: Format::DecimalSi }),
-            _ => {}
+            return Some(Self { nanos: decimal(*exponent)?, format: Format::DecimalSi });
         }
         let exponent: i32 = suffix.strip_prefix(['e', 'E'])?.parse().ok()?;
-        (exponent.abs() <= 18).then_some(())?;
-        Some(Self { milli: decimal(exponent)?, format: Format::Exponent })
+        (exponent.unsigned_abs() <= 18).then_some(())?;
+        Some(Self { nanos: decimal(exponent)?, format: Format::Exponent })
     }
 
-    /// Thousandths of the unit: milli-CPU for CPU.
+    /// A field of an object: a text, or a bare number.
+    pub fn from_json(value: &Value) -> Option<Self> {
+        match value {
+            Value::String(text) => Self::parse(text),
+            Value::Number(number) => Self::parse(&number.to_string()),
+            _ => None,
+        }
+    }
+
+    /// Thousandths of the unit, rounded up: millicores for CPU.
     pub fn milli(&self) -> i128 {
-        self.milli
+        self.rounded_up(NANOS_PER_UNIT / 1000)
     }
 
     /// Whole units, rounded up: bytes for memory.
     pub fn value(&self) -> i128 {
-        self.milli.div_euclid(1000) + i128::from(self.milli.rem_euclid(1000) != 0)
+        self.rounded_up(NANOS_PER_UNIT)
+    }
+
+    fn rounded_up(&self, step: i128) -> i128 {
+        (self.nanos + step - 1).div_euclid(step)
+    }
+
+    fn as_f64(self) -> f64 {
+        self.nanos as f64 / NANOS_PER_UNIT as f64
     }
 
     /// The format of the left side is kept, unless that is zero.
     pub fn plus(self, other: Self) -> Self {
-        let format = if self.milli == 0 { other.format } else { self.format };
-        Self { milli: self.milli + other.milli, format }
-    }
-
-    pub fn minus(self, other: Self) -> Self {
-        self.plus(Self { milli: -other.milli, format: other.format })
+        let format = if self.nanos == 0 { other.format } else { self.format };
+        Self { nanos: self.nanos + other.nanos, format }
     }
 }
 
 impl PartialOrd for Quantity {
     fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
-        self.milli.partial_cmp(&other.milli)
+        self.nanos.partial_cmp(&other.nanos)
     }
 }
 
@@ -105,38 +134,28 @@ fn scale(number: &str, exponent: i32, factor: i128) -> Option<i128> {
     let power = 10_i128.checked_pow(exponent.unsigned_abs())?;
     let scaled =
         if exponent >= 0 { mantissa.checked_mul(power)? } else { mantissa / power + i128::from(mantissa % power != 0) };
-    // As in Kubernetes, values are capped at 64 bits, so sums of quantities cannot overflow.
-    Some(sign * scaled.min(i128::from(i64::MAX) * 1000))
+    Some(sign * scaled.min(MAX_NANOS))
 }
 
 /// The canonical form: the largest suffix that leaves a whole number.
 impl fmt::Display for Quantity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.milli == 0 {
+        if self.nanos == 0 {
             return f.write_str("0");
         }
-        if self.milli % 1000 != 0 {
-            return write!(f, "{}m", self.milli);
-        }
-        let units = self.milli / 1000;
-        if self.format == Format::BinarySi
-            && let Some((suffix, bits)) = BINARY.iter().find(|(_, bits)| units % (1_i128 << bits) == 0)
-        {
+        if self.format == Format::BinarySi && self.nanos % NANOS_PER_UNIT == 0 {
+            let units = self.value();
+            let (suffix, bits) = BINARY.into_iter().find(|(_, bits)| units % (1 << bits) == 0).unwrap_or(("", 0));
             return write!(f, "{}{suffix}", units >> bits);
         }
-        if self.format == Format::BinarySi {
-            return write!(f, "{units}");
+        let step = |exponent: i32| 10_i128.pow((9 + exponent).unsigned_abs());
+        let largest = DECIMAL.into_iter().find(|(_, exponent)| self.nanos % step(*exponent) == 0);
+        let (suffix, exponent) = largest.unwrap_or(("n", -9));
+        let number = self.nanos / step(exponent);
+        match self.format {
+            Format::Exponent if exponent != 0 => write!(f, "{number}e{exponent}"),
+            _ => write!(f, "{number}{suffix}"),
         }
-        for (suffix, exponent) in DECIMAL {
-            let power = 10_i128.pow(exponent.unsigned_abs());
-            if units % power == 0 {
-                return match (self.format, exponent) {
-                    (Format::Exponent, 1..) => write!(f, "{}e{exponent}", units / power),
-                    _ => write!(f, "{}{suffix}", units / power),
-                };
-            }
-        }
-        write!(f, "{units}")
     }
 }
 
@@ -155,7 +174,8 @@ mod tests {
             ("1000", "1k"),
             ("1e3", "1e3"),
             ("0", "0"),
-            ("0.0001", "1m"),
+            ("0.0001", "100u"),
+            ("0.1n", "1n"),
             ("1500k", "1500k"),
             ("123Ki", "123Ki"),
         ] {
@@ -182,5 +202,22 @@ mod tests {
         let sum = Quantity::parse("64Mi").unwrap().plus(Quantity::parse("64Mi").unwrap());
         assert_eq!(sum.to_string(), "128Mi");
         assert_eq!(sum.value(), 128 << 20);
+    }
+
+    #[test]
+    fn quantities_are_compared_by_value() {
+        for (one, other, expected) in [
+            ("1000m", "1", true),
+            ("1Gi", "1024Mi", true),
+            ("0.5", "500m", true),
+            ("1e3", "1k", true),
+            ("1Gi", "1G", false),
+            ("100m", "100", false),
+            ("0.0001", "0.0002", false),
+            ("10E", "20E", false),
+            ("much", "much", false),
+        ] {
+            assert_eq!(is_same(one, other), expected, "{one} {other}");
+        }
     }
 }

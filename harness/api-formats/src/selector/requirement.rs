@@ -11,17 +11,6 @@ pub(super) enum Requirement {
 }
 
 impl Requirement {
-    pub(super) fn key(&self) -> &str {
-        match self {
-            Self::In(key, _)
-            | Self::NotIn(key, _)
-            | Self::Exists(key)
-            | Self::DoesNotExist(key)
-            | Self::GreaterThan(key, _)
-            | Self::LessThan(key, _) => key,
-        }
-    }
-
     pub(super) fn matches<'a>(&self, label: impl Fn(&str) -> Option<&'a str>) -> bool {
         let number = |key: &str| label(key).and_then(|v| v.parse::<i64>().ok());
         match self {

@@ -1,13 +1,12 @@
 //! Label selectors and label matching.
 
+use std::borrow::Borrow;
 use std::collections::BTreeMap;
-use std::fmt;
 
 use serde_json::Value;
 
 use super::parser::Parser;
 use super::requirement::Requirement;
-use crate::object;
 
 /// A conjunction of requirements on labels. The empty selector matches everything.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -16,20 +15,18 @@ pub struct LabelSelector {
 }
 
 impl LabelSelector {
-    /// The object form: `matchLabels` and `matchExpressions`. `None` for a missing selector, which selects nothing.
+    /// The object form: `matchLabels` and `matchExpressions`. `None` if it is missing or invalid, and selects nothing.
     pub fn from_object(selector: Option<&Value>) -> Option<Self> {
         let selector = selector.filter(|s| s.is_object())?;
-        let mut requirements = equalities(selector.get("matchLabels"));
-        for expression in object::list_at(selector, "/matchExpressions") {
-            let key = object::str_at(expression, "/key").to_owned();
-            let values = || object::list_at(expression, "/values").iter().filter_map(Value::as_str).map(str::to_owned);
-            requirements.push(match object::str_at(expression, "/operator") {
+        let mut requirements = equalities(&selector["matchLabels"]);
+        for expression in items(&selector["matchExpressions"]) {
+            let key = expression["key"].as_str()?.to_owned();
+            let values = || items(&expression["values"]).filter_map(Value::as_str).map(str::to_owned);
+            requirements.push(match expression["operator"].as_str()? {
                 "In" => Requirement::In(key, values().collect()),
                 "NotIn" => Requirement::NotIn(key, values().collect()),
                 "Exists" => Requirement::Exists(key),
                 "DoesNotExist" => Requirement::DoesNotExist(key),
-                "Gt" => Requirement::GreaterThan(key, values().next()?.parse().ok()?),
-                "Lt" => Requirement::LessThan(key, values().next()?.parse().ok()?),
                 _ => return None,
             });
         }
@@ -37,54 +34,40 @@ impl LabelSelector {
     }
 
     /// The map form: `spec.selector` of Services and `nodeSelector`.
-    pub fn from_map(map: Option<&Value>) -> Self {
+    pub fn from_map(map: &Value) -> Self {
         Self { requirements: equalities(map) }
     }
 
     /// The string form of `labelSelector=`. Errors are worded as in k8s.io/apimachinery/pkg/labels.
     pub fn parse(text: &str) -> Result<Self, String> {
-        Parser::of(text).selector().map(|requirements| Self { requirements })
+        Parser::new(text).selector().map(|requirements| Self { requirements })
     }
 
     pub fn is_empty(&self) -> bool {
         self.requirements.is_empty()
     }
 
-    pub fn matches(&self, labels: &BTreeMap<String, String>) -> bool {
-        self.requirements.iter().all(|r| r.matches(|key| labels.get(key).map(String::as_str)))
+    pub fn matches<S: Borrow<str> + Ord>(&self, labels: &BTreeMap<S, S>) -> bool {
+        self.requirements.iter().all(|r| r.matches(|key| labels.get(key).map(S::borrow)))
     }
 
     /// Matches the labels of an object.
     pub fn matches_object(&self, object: &Value) -> bool {
-        self.requirements.iter().all(|r| r.matches(|key| object::label(object, key)))
+        self.requirements.iter().all(|r| r.matches(|key| object["metadata"]["labels"][key].as_str()))
     }
 }
 
-fn equalities(map: Option<&Value>) -> Vec<Requirement> {
-    object::string_map(map).into_iter().map(|(k, v)| Requirement::In(k, vec![v])).collect()
+fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
 }
 
-/// The string form, sorted by key, as status fields and tables show it.
-impl fmt::Display for LabelSelector {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut sorted: Vec<_> = self.requirements.iter().collect();
-        sorted.sort_by_key(|r| r.key());
-        for (n, requirement) in sorted.into_iter().enumerate() {
-            if n > 0 {
-                f.write_str(",")?;
-            }
-            match requirement {
-                Requirement::In(key, values) if values.len() == 1 => write!(f, "{key}={}", values[0])?,
-                Requirement::In(key, values) => write!(f, "{key} in ({})", values.join(","))?,
-                Requirement::NotIn(key, values) => write!(f, "{key} notin ({})", values.join(","))?,
-                Requirement::Exists(key) => write!(f, "{key}")?,
-                Requirement::DoesNotExist(key) => write!(f, "!{key}")?,
-                Requirement::GreaterThan(key, bound) => write!(f, "{key}>{bound}")?,
-                Requirement::LessThan(key, bound) => write!(f, "{key}<{bound}")?,
-            }
-        }
-        Ok(())
-    }
+fn equalities(map: &Value) -> Vec<Requirement> {
+    let requirement = |(key, value): (&String, &Value)| match value.as_str() {
+        Some(text) => Requirement::In(key.clone(), vec![text.to_owned()]),
+        // The API refuses such a value. It is no label of the manifest's pods either, and one mistake is enough.
+        None => Requirement::DoesNotExist(key.clone()),
+    };
+    map.as_object().into_iter().flatten().map(requirement).collect()
 }
 
 #[cfg(test)]
@@ -122,13 +105,6 @@ mod tests {
         for selector in ["a in", "a in (", "a,", "=b", "a=b=c", "-a"] {
             assert!(LabelSelector::parse(selector).is_err(), "{selector}");
         }
-    }
-
-    #[test]
-    fn selectors_are_written_in_order_of_their_keys() {
-        let object = json!({"matchLabels": {"b": "2", "a": "1"},
-            "matchExpressions": [{"key": "c", "operator": "NotIn", "values": ["x", "y"]}]});
-        assert_eq!(LabelSelector::from_object(Some(&object)).unwrap().to_string(), "a=1,b=2,c notin (x,y)");
     }
 
     #[test]

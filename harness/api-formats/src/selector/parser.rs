@@ -32,7 +32,7 @@ pub(super) struct Parser {
 }
 
 impl Parser {
-    pub fn of(text: &str) -> Self {
+    pub fn new(text: &str) -> Self {
         Self { tokens: tokens(text), at: 0 }
     }
 

@@ -1,0 +1,65 @@
+//! Label selectors: the string form of requests and the object form of specs.
+
+mod label;
+mod parser;
+mod requirement;
+
+pub use label::LabelSelector;
+
+use serde::Serialize;
+use serde_json::Value;
+use std::borrow::Borrow;
+use std::collections::BTreeMap;
+
+/// The labels of an object, or those that it must have.
+pub type Labels = BTreeMap<String, String>;
+
+/// Whether the label selector of a manifest matches these labels. An absent one counts as empty, and matches all.
+pub fn selects<S: Borrow<str> + Ord>(selector: &Value, labels: &BTreeMap<S, S>) -> bool {
+    !selector.is_object() || LabelSelector::from_object(Some(selector)).is_some_and(|parsed| parsed.matches(labels))
+}
+
+/// As [`selects`], for the selector of a typed object.
+pub fn matches(selector: &impl Serialize, labels: &Labels) -> bool {
+    serde_json::to_value(selector).is_ok_and(|selector| selects(&selector, labels))
+}
+
+/// Whether the selector of a Service matches these labels. An empty one matches none, unlike a label selector.
+pub fn service_selects<S: Borrow<str> + Ord>(selector: &Value, labels: &BTreeMap<S, S>) -> bool {
+    let selector = LabelSelector::from_map(selector);
+    !selector.is_empty() && selector.matches(labels)
+}
+
+/// Whether `labels` include all of `wanted`.
+pub fn carries<S: Ord>(labels: &BTreeMap<S, S>, wanted: &BTreeMap<S, S>) -> bool {
+    wanted.iter().all(|(key, value)| labels.get(key) == Some(value))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn selectors_of_manifests_match_by_labels_and_expressions() {
+        let labels = BTreeMap::from([("app", "web")]);
+        let expression =
+            |key, operator| json!({"matchExpressions": [{"key": key, "operator": operator, "values": ["web"]}]});
+        for (selector, expected) in [
+            (json!(null), true),
+            (json!({"matchLabels": {"app": "web"}}), true),
+            (json!({"matchLabels": {"app": "web", "tier": "front"}}), false),
+            (json!({"matchLabels": {"app": 1}}), false),
+            (expression("app", "In"), true),
+            (expression("app", "NotIn"), false),
+            (expression("tier", "NotIn"), true),
+            (expression("tier", "Exists"), false),
+            (expression("tier", "DoesNotExist"), true),
+            (expression("app", "Like"), false),
+        ] {
+            assert_eq!(selects(&selector, &labels), expected, "{selector}");
+        }
+        assert!(service_selects(&json!({"app": "web"}), &labels));
+        assert!(!service_selects(&json!({}), &labels));
+    }
+}
