@@ -11,7 +11,7 @@
 use gauntlet_cluster::diagnostics::Bounds;
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::provider::ClusterSpec;
-use gauntlet_cluster::startup::{Workload, unmet_conditions};
+use gauntlet_cluster::startup::{WorkloadRef, unmet_conditions};
 use gauntlet_cluster::{nodes, ready};
 use gauntlet_core::event::{Consumer, Event, Record, Stage};
 use gauntlet_core::{Contract, Redactor};
@@ -101,7 +101,7 @@ async fn bench(name: &str) -> Result<()> {
     drained
 }
 
-async fn drains(contract: &Contract, workloads: &[Workload], deployed: &Deployed, kubeconfig: &Path) -> Result<()> {
+async fn drains(contract: &Contract, workloads: &[WorkloadRef], deployed: &Deployed, kubeconfig: &Path) -> Result<()> {
     let (mut gauntlet_times, mut kubectl_times) = (Vec::new(), Vec::new());
     for _ in 0..DRAINS {
         for by_kubectl in [false, true] {
@@ -154,7 +154,7 @@ fn kubectl_drain(kubeconfig: &Path, node: &str) -> Result<()> {
     Err(format!("kubectl drain {node} failed: {}", String::from_utf8_lossy(&ended.stderr)).into())
 }
 
-async fn steady(contract: &Contract, workloads: &[Workload], deployed: &Deployed) -> Result<()> {
+async fn steady(contract: &Contract, workloads: &[WorkloadRef], deployed: &Deployed) -> Result<()> {
     let within = contract.steady_state.within.0;
     let condition =
         |snapshot: &gauntlet_cluster::view::Snapshot| match unmet_conditions(workloads, snapshot, ready::now()) {

@@ -5,7 +5,7 @@ use crate::job_end::await_end;
 use crate::workload::pods;
 use gauntlet_cluster::apply::NotApplied;
 use gauntlet_cluster::exec::{self, ContainerRef};
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{apply, jobs, ready};
 use gauntlet_core::contract::store::RestoreStep;
@@ -187,7 +187,7 @@ impl Procedure<'_> {
         let metadata = json!({"name": name, "namespace": self.namespace});
         let object = json!({"apiVersion": api_version, "kind": kind, "metadata": metadata});
         apply::delete(self.ctx.access(), &[object]).await?;
-        let workload = Workload::new(kind, self.namespace, name);
+        let workload = WorkloadRef::new(kind, self.namespace, name);
         let gone = |snapshot: &Snapshot| match workload.pods(snapshot).count() {
             0 => Ok(()),
             left => Err(format!("{left} left")),

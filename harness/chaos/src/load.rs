@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::poll::poll_until;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::words::plural;
@@ -175,7 +175,7 @@ impl Fault for LoadPods {
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         let Scaled { namespace, kind, name, replicas, .. } = &self.scaled;
-        let workload = Workload::new(kind, namespace, name);
+        let workload = WorkloadRef::new(kind, namespace, name);
         let what = format!("{name} to have {replicas} pods again");
         let is_back = |snapshot: &Snapshot| match workload.pods(snapshot).count() {
             count if i32::try_from(count) == Ok(*replicas) => Ok(()),

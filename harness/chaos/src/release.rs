@@ -11,7 +11,7 @@ use futures::future::try_join_all;
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::ready::is_ready;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::words::plural;
 use gauntlet_core::{Error, Finding, Proof, findings};
@@ -142,8 +142,8 @@ impl Release {
         Error::harness(format!("cannot {doing} {}/{}: {}", self.namespace, self.deployment, error_message(error)))
     }
 
-    fn workload(&self) -> Workload {
-        Workload::new("Deployment", &self.namespace, &self.deployment)
+    fn workload(&self) -> WorkloadRef {
+        WorkloadRef::new("Deployment", &self.namespace, &self.deployment)
     }
 
     /// Whether a pod belongs to the release.

@@ -8,7 +8,7 @@ use futures::future::try_join_all;
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::poll::TimedOut;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::words::{is, plural};
 use gauntlet_core::{Error, Proof, findings};
@@ -33,14 +33,14 @@ pub(crate) const SHOWS_WITHIN: Duration = Duration::from_secs(30);
 
 /// Restarts workloads as `kubectl rollout restart` does, all at once.
 pub struct RollingRestart {
-    workloads: Vec<Workload>,
+    workloads: Vec<WorkloadRef>,
     /// Each workload's generation before the restart.
     before: Vec<i64>,
 }
 
 impl RollingRestart {
     /// `workloads` are Deployments, StatefulSets and DaemonSets that roll out automatically.
-    pub fn new(workloads: Vec<Workload>) -> Self {
+    pub fn new(workloads: Vec<WorkloadRef>) -> Self {
         Self { workloads, before: vec![] }
     }
 
@@ -50,7 +50,7 @@ impl RollingRestart {
 }
 
 /// A workload's `generation` and `observedGeneration`.
-pub(crate) fn generation(workload: &Workload, snapshot: &Snapshot) -> Option<(i64, i64)> {
+pub(crate) fn generation(workload: &WorkloadRef, snapshot: &Snapshot) -> Option<(i64, i64)> {
     let is_it = |namespace: Option<String>, name: String| {
         namespace.as_ref() == Some(&workload.namespace) && name == workload.name
     };
@@ -82,7 +82,7 @@ impl Fault for RollingRestart {
         self.before = before.into_iter().map(|generation| generation.map_or(0, |(now, _)| now)).collect();
         let client = &fault_context.cluster.access().client;
         try_join_all(self.workloads.iter().map(async |workload| {
-            let Workload { kind, namespace, name, .. } = workload;
+            let WorkloadRef { kind, namespace, name, .. } = workload;
             let restarted = match kind.as_str() {
                 "Deployment" => Api::<Deployment>::namespaced(client.clone(), namespace).restart(name).await.map(drop),
                 "StatefulSet" => {

@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use futures::future::{BoxFuture, try_join_all};
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::access::{Access, error_message};
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::{Error, Proof, findings};
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
@@ -31,13 +31,13 @@ pub struct Upgrade {
     roll_out: RollOut,
     has_failed: bool,
     must_change: bool,
-    workloads: Vec<Workload>,
+    workloads: Vec<WorkloadRef>,
     /// The new or changed workloads, with their generations.
-    changed: Vec<(Workload, i64)>,
+    changed: Vec<(WorkloadRef, i64)>,
 }
 
 impl Upgrade {
-    pub fn new(roll_out: RollOut, workloads: Vec<Workload>) -> Self {
+    pub fn new(roll_out: RollOut, workloads: Vec<WorkloadRef>) -> Self {
         Self { roll_out, has_failed: false, must_change: true, workloads, changed: vec![] }
     }
 
@@ -50,7 +50,7 @@ impl Upgrade {
     /// Each workload's generation, if it has one. Read from the API, since the watch cache lags.
     async fn generations(&self, access: &Access) -> Result<Vec<Option<i64>>, Error> {
         try_join_all(self.workloads.iter().map(async |workload| {
-            let Workload { kind, namespace, name, .. } = workload;
+            let WorkloadRef { kind, namespace, name, .. } = workload;
             let client = access.client.clone();
             let found = match kind.as_str() {
                 "Deployment" => Api::<Deployment>::namespaced(client, namespace).get_metadata_opt(name).await.map(of),
@@ -95,7 +95,7 @@ impl Fault for Upgrade {
             _ => {}
         }
         let waiting = |snapshot: &Snapshot| {
-            let is_begun = |(workload, wanted): &&(Workload, i64)| {
+            let is_begun = |(workload, wanted): &&(WorkloadRef, i64)| {
                 generation(workload, snapshot).is_some_and(|(_, observed)| observed >= *wanted)
             };
             let behind = self.changed.iter().find(|changed| !is_begun(changed));

@@ -102,7 +102,7 @@ pub(crate) fn is_run_by(pod: &Pod, kind: &str, (namespace, name): NamespacedName
 }
 
 /// The workload's pods, selected by label, without those that another workload controls.
-pub fn pods_of(workload: &contract::workload::Workload, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
+pub fn pods_of(workload: &contract::workload::WorkloadEntry, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
     let namespace = Some(workload.namespace.value.clone());
     let carries = |pod: &Arc<Pod>| selector::carries(pod.labels(), &workload.labels);
     let runs = |pod: &Pod| is_run_by(pod, workload.kind.as_str(), (&workload.namespace.value, &workload.name.value));

@@ -22,7 +22,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let keys = keys(context.deployment);
     let is_key = |name: &str| keys.contains(name);
     let pods = context.manifests.all.iter().filter_map(|manifest| {
-        let workload = Workload::of(manifest).or_else(|| Workload::of_pod(manifest))?;
+        let workload = Workload::from_manifest(manifest).or_else(|| Workload::from_pod(manifest))?;
         Some((Subject::workload(workload.name), of_pods(&workload, &is_key)))
     });
     let maps = context.manifests.of_kind("ConfigMap");

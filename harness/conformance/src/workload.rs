@@ -3,10 +3,10 @@
 use super::{Comparison, Context, rights};
 use gauntlet_core::check::{Check, CheckResult, Situation, Subject};
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::workload::{Security, Workload};
+use gauntlet_core::contract::workload::{Security, WorkloadEntry};
 use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::pod_template::{KINDS, service_account};
-use gauntlet_core::manifests::workload::Workload as Found;
+use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::property::{ABSENT, Compared, PropertyDifference, or_absent};
 use gauntlet_core::{check_kinds, expectation};
 use serde_json::Value;
@@ -28,11 +28,11 @@ fn of_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
     let deployment = context.deployment;
     let mut results = Vec::new();
     for found in &context.manifests.workloads {
-        let is_it = |it: &&Workload| (it.namespace.as_str(), it.name.as_str()) == (found.namespace, found.name);
+        let is_it = |it: &&WorkloadEntry| (it.namespace.as_str(), it.name.as_str()) == (found.namespace, found.name);
         if deployment.workloads().any(|workload| is_it(&workload)) {
             continue;
         }
-        let is_promised = |it: &&Workload| {
+        let is_promised = |it: &&WorkloadEntry| {
             let promise = it.promise.as_ref();
             promise.is_some_and(|promise| deployment.promises().any(|known| known.id.value == promise.value))
         };
@@ -50,12 +50,12 @@ fn of_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
 /// Checks workloads that the contract does not list, if it has a security context for them.
 fn of_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
     let all = context.manifests.all.iter().copied();
-    let all = all.filter_map(|manifest| Found::of(manifest).or_else(|| Found::of_pod(manifest)));
-    let is_listed = |found: &Found<'_>| {
+    let all = all.filter_map(|manifest| Workload::from_manifest(manifest).or_else(|| Workload::from_pod(manifest)));
+    let is_listed = |found: &Workload<'_>| {
         let mut listed = context.deployment.workloads().filter(|it| !it.is_unlisted);
         listed.any(|it| (it.namespace.as_str(), it.name.as_str()) == (found.namespace, found.name))
     };
-    let unlisted: Vec<Found<'_>> = all.filter(|found| !is_listed(found)).collect();
+    let unlisted: Vec<Workload<'_>> = all.filter(|found| !is_listed(found)).collect();
     let mut results = Vec::new();
     for promised in context.deployment.security_of_unlisted() {
         results.extend(unlisted.iter().filter_map(|found| {
@@ -96,8 +96,8 @@ pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
 }
 
 /// A difference where the manifests have fewer replicas than promised. `None` where they lack the workload.
-fn fewer_replicas(context: &Context<'_>, promised: &Workload) -> Option<Comparison> {
-    let is_it = |found: &&Found<'_>| {
+fn fewer_replicas(context: &Context<'_>, promised: &WorkloadEntry) -> Option<Comparison> {
+    let is_it = |found: &&Workload<'_>| {
         (found.namespace, found.name, found.kind)
             == (promised.namespace.as_str(), promised.name.as_str(), promised.kind.as_str())
     };
@@ -110,7 +110,7 @@ fn fewer_replicas(context: &Context<'_>, promised: &Workload) -> Option<Comparis
     Some(comparison)
 }
 
-fn of_workload(context: &Context<'_>, promised: &Workload) -> Vec<CheckResult> {
+fn of_workload(context: &Context<'_>, promised: &WorkloadEntry) -> Vec<CheckResult> {
     let name = promised.name.as_str();
     let mut same_name = context
         .manifests
@@ -156,13 +156,13 @@ fn of_workload(context: &Context<'_>, promised: &Workload) -> Vec<CheckResult> {
 }
 
 /// Whether the contract leaves the number of replicas open: it states none, or an autoscaler with any minimum.
-fn may_have_more(context: &Context<'_>, promised: &Workload) -> bool {
+fn may_have_more(context: &Context<'_>, promised: &WorkloadEntry) -> bool {
     let mut scalers = context.deployment.autoscalers();
     promised.replicas.is_none() || scalers.any(|it| it.workload.value == promised.name.value && it.min.is_none())
 }
 
 /// The comparison for a workload that is missing or of another kind.
-fn absent(context: &Context<'_>, promised: &Workload) -> Comparison {
+fn absent(context: &Context<'_>, promised: &WorkloadEntry) -> Comparison {
     let (namespace, name) = (promised.namespace.as_str(), promised.name.as_str());
     let others =
         context.manifests.all.iter().filter(|manifest| (manifest.namespace(), manifest.name()) == (namespace, name));
@@ -174,7 +174,7 @@ fn absent(context: &Context<'_>, promised: &Workload) -> Comparison {
     comparison
 }
 
-fn inventory(context: &Context<'_>, promised: &Workload, found: &Found<'_>) -> Comparison {
+fn inventory(context: &Context<'_>, promised: &WorkloadEntry, found: &Workload<'_>) -> Comparison {
     let mut comparison = Comparison::default();
     // Containers need not list their ports: the list is only informational.
     let ports = context.manifests.ports(found);
@@ -201,7 +201,7 @@ fn inventory(context: &Context<'_>, promised: &Workload, found: &Found<'_>) -> C
 }
 
 /// Whether pod anti-affinity or a topology spread constraint spreads the workload's own pods over nodes.
-fn is_spread(found: &Found<'_>) -> bool {
+fn is_spread(found: &Workload<'_>) -> bool {
     let spec = found.spec();
     let rules = &spec["affinity"]["podAntiAffinity"];
     let required = list(rules, "requiredDuringSchedulingIgnoredDuringExecution");
@@ -215,7 +215,7 @@ fn is_spread(found: &Found<'_>) -> bool {
     required.chain(preferred).chain(constraints).any(keeps_apart)
 }
 
-fn compare_security(context: &Context<'_>, promised: &Security, found: &Found<'_>) -> Comparison {
+fn compare_security(context: &Context<'_>, promised: &Security, found: &Workload<'_>) -> Comparison {
     let mut comparison = Comparison::default();
     let pod = found.spec();
     let of_pod = &pod["securityContext"];
@@ -286,7 +286,7 @@ fn of_capabilities(comparison: &mut Comparison, promised: &Security, container: 
 
 /// Compares the pods' access to the Kubernetes API. Even without a mounted token, the account's roles go to any pod
 /// that mounts one.
-fn of_account(comparison: &mut Comparison, context: &Context<'_>, promised: &Security, found: &Found<'_>) {
+fn of_account(comparison: &mut Comparison, context: &Context<'_>, promised: &Security, found: &Workload<'_>) {
     let pod = found.spec();
     let account = service_account(pod);
     let of_account = context.object("ServiceAccount", found.namespace, account);

@@ -63,7 +63,7 @@ fn may_depend_on_values(cause: &StartupCause) -> bool {
 /// failed. A stand-in reads none.
 fn used(prerequisites: &Prerequisites, pod: Value, failed: Option<&str>) -> Vec<String> {
     let manifest = Manifest { object: pod, file: String::new() };
-    let Some(pod) = Workload::of_pod(&manifest) else { return vec![] };
+    let Some(pod) = Workload::from_pod(&manifest) else { return vec![] };
     if pod.all_containers().any(|it| it["name"].as_str() == failed && it["command"][0] == PROGRAM) {
         return vec![];
     }

@@ -4,7 +4,7 @@ use crate::system::{System, used_supplies};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::chart::{Package, hooks};
 use gauntlet_cluster::images::{has_stand_in, listens_on};
-use gauntlet_cluster::startup::{Created, Workload, workloads};
+use gauntlet_cluster::startup::{Created, WorkloadRef, workloads};
 use gauntlet_cluster::{Provider, tokens};
 use gauntlet_core::Error;
 use gauntlet_core::contract::{Deployment, objective};
@@ -23,7 +23,7 @@ pub struct Release {
     /// Adapted to the provider's clusters.
     pub objects: Vec<Value>,
     /// All workloads, including those that the manifests do not create directly.
-    pub workloads: Arc<[Workload]>,
+    pub workloads: Arc<[WorkloadRef]>,
     /// Its Services, as clients reach them.
     pub endpoints: Arc<[Endpoint]>,
     /// Ports on which stand-ins answer and the real programs may not.
@@ -72,10 +72,10 @@ impl Release {
     }
 
     /// The workloads as scenarios see them. Without a contract, Jobs may still be running.
-    pub(crate) fn workloads_of_scenarios(&self) -> Arc<[Workload]> {
+    pub(crate) fn workloads_of_scenarios(&self) -> Arc<[WorkloadRef]> {
         match self.system.has_promises() {
             true => self.workloads.clone(),
-            false => self.workloads.iter().map(Workload::without_end).collect(),
+            false => self.workloads.iter().map(WorkloadRef::without_end).collect(),
         }
     }
 
@@ -104,7 +104,7 @@ impl Release {
         let (before, others): (Vec<Value>, Vec<Value>) =
             self.objects.iter().cloned().partition(|object| self.chart_of(object) == Some(chart.name.as_str()));
         let lasting: Vec<Value> = rendered.iter().filter(|object| !hooks::is_transient(object)).cloned().collect();
-        let has = |objects: &[Value], workload: &Workload| objects.iter().any(|object| is(object, workload));
+        let has = |objects: &[Value], workload: &WorkloadRef| objects.iter().any(|object| is(object, workload));
         let kept = self.workloads.iter().filter(|it| !has(&before, it) || has(&lasting, it)).cloned();
         let workloads = kept.chain(workloads(&lasting).into_iter().filter(|it| !has(&before, it))).collect();
         let mut of_charts = self.of_charts.clone();
@@ -113,7 +113,7 @@ impl Release {
     }
 }
 
-fn is(object: &Value, workload: &Workload) -> bool {
+fn is(object: &Value, workload: &WorkloadRef) -> bool {
     let metadata = &object["metadata"];
     object["kind"] == workload.kind
         && metadata["name"] == workload.name
@@ -150,8 +150,8 @@ fn endpoints(system: &System, objects: &[Value]) -> Arc<[Endpoint]> {
 }
 
 /// These workloads, of which all Jobs but the `awaited` ones count as up while they run.
-fn awaiting_only(awaited: &[&str], workloads: &[Workload]) -> Arc<[Workload]> {
-    let changed = |it: &Workload| if awaited.contains(&it.name.as_str()) { it.clone() } else { it.without_end() };
+fn awaiting_only(awaited: &[&str], workloads: &[WorkloadRef]) -> Arc<[WorkloadRef]> {
+    let changed = |it: &WorkloadRef| if awaited.contains(&it.name.as_str()) { it.clone() } else { it.without_end() };
     workloads.iter().map(changed).collect()
 }
 
@@ -179,7 +179,7 @@ pub(crate) fn kept(before: &[Endpoint], after: &[Endpoint]) -> Arc<[Endpoint]> {
 }
 
 /// The applied workloads plus others that the contract names, since operators create workloads too.
-fn expected_workloads(deployment: Deployment<'_>, objects: &[Value]) -> Vec<Workload> {
+fn expected_workloads(deployment: Deployment<'_>, objects: &[Value]) -> Vec<WorkloadRef> {
     let mut workloads = workloads(objects);
     let completed = &deployment.contract.steady_state.completed_jobs;
     let promised = deployment
@@ -188,9 +188,9 @@ fn expected_workloads(deployment: Deployment<'_>, objects: &[Value]) -> Vec<Work
     for promised in promised {
         let (kind, namespace, name) = (promised.kind.as_str(), &promised.namespace.value, &promised.name.value);
         let is_known =
-            |known: &Workload| (known.kind.as_str(), &known.namespace, &known.name) == (kind, namespace, name);
+            |known: &WorkloadRef| (known.kind.as_str(), &known.namespace, &known.name) == (kind, namespace, name);
         if !workloads.iter().any(is_known) {
-            workloads.push(Workload::new(kind, namespace, name));
+            workloads.push(WorkloadRef::new(kind, namespace, name));
         }
     }
     workloads
@@ -209,7 +209,7 @@ mod tests {
     #[test]
     fn only_the_named_jobs_are_awaited() {
         let workloads = [("Job", "init"), ("Job", "report"), ("Deployment", "web")];
-        let workloads = workloads.map(|(kind, name)| Workload::new(kind, "shop", name));
+        let workloads = workloads.map(|(kind, name)| WorkloadRef::new(kind, "shop", name));
         let may_run_on: Vec<bool> = awaiting_only(&["init"], &workloads).iter().map(|it| it.may_run_on).collect();
         assert_eq!(may_run_on, [false, true, false]);
     }

@@ -3,15 +3,15 @@
 //! An autoscaler keeps the pods that it added under one scenario's load for minutes. They use up a ResourceQuota, so that
 //! the next scenario could not replace pods, and its result would depend on the order of scenarios.
 
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use serde_json::Value;
 
 /// The desired replicas of the workloads that can be scaled. Empty if the manifests have no ResourceQuota.
-pub(crate) struct Replicas(Vec<(Workload, i32)>);
+pub(crate) struct Replicas(Vec<(WorkloadRef, i32)>);
 
 impl Replicas {
-    pub fn of(objects: &[Value], workloads: &[Workload], snapshot: &Snapshot) -> Self {
+    pub fn of(objects: &[Value], workloads: &[WorkloadRef], snapshot: &Snapshot) -> Self {
         let has_quota = objects.iter().any(|object| object["kind"] == "ResourceQuota");
         let scalable = workloads.iter().filter(|it| has_quota && ["Deployment", "StatefulSet"].contains(&&*it.kind));
         Self(
@@ -24,7 +24,7 @@ impl Replicas {
     /// The name of a workload that wants more replicas now.
     pub fn scaled_up(&self, snapshot: &Snapshot) -> Option<&str> {
         let has_grown =
-            |(workload, before): &&(Workload, i32)| workload.counts(snapshot).is_some_and(|(_, now)| now > *before);
+            |(workload, before): &&(WorkloadRef, i32)| workload.counts(snapshot).is_some_and(|(_, now)| now > *before);
         self.0.iter().find(has_grown).map(|(workload, _)| workload.name.as_str())
     }
 }
@@ -52,7 +52,7 @@ mod tests {
             ("ResourceQuota", 1, None),
             ("Service", 3, None),
         ] {
-            let workloads = [Workload::new("Deployment", "shop", "web")];
+            let workloads = [WorkloadRef::new("Deployment", "shop", "web")];
             let deployed = Replicas::of(&[json!({"kind": kind})], &workloads, &with_replicas(2));
             assert_eq!(deployed.scaled_up(&with_replicas(now)), expected, "{kind} {now}");
         }

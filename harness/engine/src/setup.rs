@@ -15,7 +15,7 @@ use gauntlet_cluster::chart::command::Step;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::progress::Progress;
 use gauntlet_cluster::provider::ClusterSpec;
-use gauntlet_cluster::startup::{Created, Operators, Workload, workloads};
+use gauntlet_cluster::startup::{Created, Operators, WorkloadRef, workloads};
 use gauntlet_cluster::view::View;
 use gauntlet_cluster::{Access, Cluster, Provider, apply, node_loss, prerequisites};
 use gauntlet_core::Contract;
@@ -267,8 +267,8 @@ impl Deployer<'_> {
                 applied.extend(workloads(&rendered));
                 release = release.with_rendered(chart, rendered);
             }
-            let is_due = |it: &&Workload| is_last || applied.iter().any(|own| own.without_end() == it.without_end());
-            let own: Vec<Workload> = release.workloads.iter().filter(is_due).cloned().collect();
+            let is_due = |it: &&WorkloadRef| is_last || applied.iter().any(|own| own.without_end() == it.without_end());
+            let own: Vec<WorkloadRef> = release.workloads.iter().filter(is_due).cloned().collect();
             if is_last || !own.is_empty() {
                 steady(stages, Start { workloads: &own, ..start }, progress).await?;
             }

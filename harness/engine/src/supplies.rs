@@ -3,7 +3,7 @@
 
 use crate::release::Release;
 use gauntlet_cluster::images;
-use gauntlet_cluster::startup::{Problem, Workload};
+use gauntlet_cluster::startup::{Problem, WorkloadRef};
 use gauntlet_core::Error;
 use gauntlet_core::manifests::known_images::official_image_meant;
 use gauntlet_core::manifests::list;
@@ -31,7 +31,7 @@ pub(crate) fn missing(release: &Release) -> Vec<Problem> {
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let namespace = object["metadata"]["namespace"].as_str().unwrap_or("default");
         Some(Problem {
-            workload: Workload::new(text(&object["kind"]), namespace, text(&object["metadata"]["name"])),
+            workload: WorkloadRef::new(text(&object["kind"]), namespace, text(&object["metadata"]["name"])),
             pod: None,
             container: Some(text(&container["name"])),
             cause: StartupCause::Image {

@@ -13,7 +13,7 @@ impl<'a> Lint<'a, '_> {
         let governing = set.object["spec"]["serviceName"]
             .as_str()
             .filter(|name| !name.is_empty() && !self.manifests.has("Service", set.namespace(), name));
-        let Some((governing, workload)) = governing.zip(Workload::of(set)) else { return vec![] };
+        let Some((governing, workload)) = governing.zip(Workload::from_manifest(set)) else { return vec![] };
         let services = self.manifests.services(&workload).map(Manifest::name).chain([governing]);
         let Some(names) = names_of_pods(set.name(), &services.collect::<Vec<&str>>()) else { return vec![] };
         let used = self.manifests.all.iter().filter(|manifest| manifest.namespace() == set.namespace());

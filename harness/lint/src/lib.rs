@@ -218,7 +218,7 @@ fn by_rules<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
     // Pods of CronJobs usually have no labels; only their references are checked.
     let unlabelled = manifests.unusable.iter().map(|(workload, _)| workload);
     all.extend(unlabelled.flat_map(|workload| lint.references(workload)));
-    let bare = manifests.all.iter().filter_map(|manifest| Workload::of_pod(manifest));
+    let bare = manifests.all.iter().filter_map(|manifest| Workload::from_pod(manifest));
     all.extend(bare.flat_map(|pod| lint.references(&pod)));
     // Those without a prefix either are refused by the API itself.
     all.extend(manifests.nameless.iter().copied().filter_map(|manifest| {

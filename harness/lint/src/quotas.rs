@@ -104,7 +104,7 @@ impl<'a> Lint<'a, '_> {
     /// The Job or CronJob whose pod needs the most of a counted resource, with that amount. Room for one pod is enough,
     /// since pods that a quota rejects are created once others have finished.
     fn largest_job(&self, namespace: &str, counted: &str) -> Option<(&'a str, f64)> {
-        let workloads = self.manifests.all.iter().copied().filter_map(Workload::of);
+        let workloads = self.manifests.all.iter().copied().filter_map(Workload::from_manifest);
         let jobs = workloads.filter(|it| it.namespace == namespace && !it.is_serving() && runs_beside_services(it));
         let amounts = jobs.filter_map(|job| Some((job.name, self.wanted_by_pod(&job, counted)?)));
         amounts.max_by(|one, other| one.1.total_cmp(&other.1))
@@ -340,7 +340,11 @@ mod tests {
             let metadata = json!({"name": "job", "annotations": {"argocd.argoproj.io/hook": hook}});
             let spec = json!({"parallelism": parallelism, "template": {"spec": {"containers": []}}});
             let all = Manifest::rendered(&[json!({"kind": "Job", "metadata": metadata, "spec": spec})]);
-            assert_eq!(runs_beside_services(&Workload::of(&all[0]).unwrap()), expected, "{hook} {parallelism}");
+            assert_eq!(
+                runs_beside_services(&Workload::from_manifest(&all[0]).unwrap()),
+                expected,
+                "{hook} {parallelism}"
+            );
         }
     }
 

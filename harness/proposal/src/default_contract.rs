@@ -186,7 +186,8 @@ fn missing_runtimes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     if manifests.of_kind("RuntimeClass").next().is_some() {
         return BTreeSet::new();
     }
-    let workloads = manifests.all.iter().filter_map(|it| Workload::of(it).or_else(|| Workload::of_pod(it)));
+    let workloads =
+        manifests.all.iter().filter_map(|it| Workload::from_manifest(it).or_else(|| Workload::from_pod(it)));
     let named = workloads.filter_map(|workload| workload.spec()["runtimeClassName"].as_str());
     named.filter(|name| !name.is_empty()).collect()
 }

@@ -25,7 +25,7 @@ pub fn add_stand_ins(contract: &mut Contract, objects: &[Value], names: &BTreeSe
         names.contains(image) && !is_packaged(image) && official_image_meant(image).is_none()
     };
     let mut images: BTreeMap<String, BTreeSet<u16>> = BTreeMap::new();
-    let pods: Vec<Workload<'_>> = manifests.of_kind("Pod").filter_map(Workload::of_pod).collect();
+    let pods: Vec<Workload<'_>> = manifests.of_kind("Pod").filter_map(Workload::from_pod).collect();
     for workload in
         manifests.workloads.iter().chain(manifests.unusable.iter().map(|(workload, _)| workload)).chain(&pods)
     {

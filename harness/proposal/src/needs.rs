@@ -105,7 +105,8 @@ fn with_postgres_password<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>
 
 /// Whether an object has pods but is not of a known workload kind.
 fn has_pods(manifest: &Manifest) -> bool {
-    Workload::of(manifest).is_none() && Place::find(&manifest.object, &[Place::Controller, Place::Pod]).is_some()
+    Workload::from_manifest(manifest).is_none()
+        && Place::find(&manifest.object, &[Place::Controller, Place::Pod]).is_some()
 }
 
 /// Missing objects of a kind that pods need, each with the first workload that uses it and the referenced keys.

@@ -23,7 +23,7 @@ use gauntlet_cluster::host;
 use gauntlet_cluster::render::{Rendered, is_kustomization};
 use gauntlet_core::accepted::Accepted;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::apart;
 use gauntlet_core::manifests::{Manifest, Manifests, lines};
@@ -292,7 +292,7 @@ async fn sources_of_overlay(system: &System) -> Result<Vec<lines::Source>, Error
 
 /// The unlisted workloads of an overlay for which the contract lists none with long-running pods. Without them, the scenarios
 /// that disturb pods would be skipped.
-async fn workloads_of_manifests(system: &System) -> Result<Vec<Workload>, Error> {
+async fn workloads_of_manifests(system: &System) -> Result<Vec<WorkloadEntry>, Error> {
     let listed = overlay(&system.contract, Some(&system.overlay))?;
     if listed.workloads().any(|workload| workload.kind.is_serving()) {
         return Ok(vec![]);
@@ -302,7 +302,7 @@ async fn workloads_of_manifests(system: &System) -> Result<Vec<Workload>, Error>
     let source = Source { name, overlay, path: overlay, values: &[], definitions: "", restrictor: system.restrictor };
     let all = contract_of(source, &manifests, false)?.contract.workloads.into_iter();
     let unlisted = all.filter(|workload| listed.workload(&workload.name).is_none());
-    Ok(unlisted.map(|workload| Workload { is_unlisted: true, ..workload }).collect())
+    Ok(unlisted.map(|workload| WorkloadEntry { is_unlisted: true, ..workload }).collect())
 }
 
 fn contract_of(source: Source<'_>, manifests: &[Manifest], is_simulated: bool) -> Result<DefaultContract, Error> {

@@ -5,7 +5,7 @@ use super::revision::Checkout;
 use super::{ensure_renderer, manifests, overlay};
 use gauntlet_cluster::chart::{Settings, is_chart};
 use gauntlet_cluster::overlay;
-use gauntlet_cluster::startup::{Workload, workloads};
+use gauntlet_cluster::startup::{WorkloadRef, workloads};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Contract, Error};
 use gauntlet_engine::system::System;
@@ -47,7 +47,7 @@ fn contract_before(contract: &Contract, old: &[Value], new: &[Value]) -> Contrac
     let (old, new, mut before) = (workloads(old), workloads(new), contract.clone());
     before.workloads.retain(|it| {
         let place = (it.kind.as_str(), it.namespace.as_str(), it.name.as_str());
-        let is_it = |found: &Workload| (found.kind.as_str(), found.namespace.as_str(), found.name.as_str()) == place;
+        let is_it = |found: &WorkloadRef| (found.kind.as_str(), found.namespace.as_str(), found.name.as_str()) == place;
         old.iter().any(is_it) || !new.iter().any(is_it)
     });
     before

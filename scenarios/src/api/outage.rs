@@ -7,7 +7,7 @@ use crate::workload::{Histories, Load, checks};
 use gauntlet_chaos::api_outage::ApiOutage;
 use gauntlet_chaos::replace::PodId;
 use gauntlet_cluster::ready::is_ready;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
@@ -62,7 +62,7 @@ impl ApiServerOutage {
 
 struct ApiAway {
     /// The workload of the pod that is deleted right before the outage.
-    lost_pod_of: Option<Workload>,
+    lost_pod_of: Option<WorkloadRef>,
 }
 
 impl Experiment for ApiAway {
@@ -116,8 +116,8 @@ fn check_jobs(ctx: &ScenarioContext, histories: &Histories, window: TimeWindow) 
 
 /// One ready pod of each Deployment that has several. Stores may need all their pods, and a single replica would leave
 /// none.
-pub(crate) fn replaceable(workloads: &[Workload], snapshot: &Snapshot) -> Vec<(Workload, PodId)> {
-    let candidate = |workload: &Workload| {
+pub(crate) fn replaceable(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Vec<(WorkloadRef, PodId)> {
+    let candidate = |workload: &WorkloadRef| {
         let ready = workload.pods(snapshot).filter(|pod| is_ready(pod));
         let mut pods: Vec<PodId> = ready.map(|pod| PodId::of(pod)).collect();
         pods.sort();
@@ -129,7 +129,7 @@ pub(crate) fn replaceable(workloads: &[Workload], snapshot: &Snapshot) -> Vec<(W
 
 /// Why controllers had nothing to catch up with, judging by the last state before the outage; `None` if a pod was
 /// missing.
-fn nothing_missed(lost_pod_of: Option<&Workload>, left: &Snapshot) -> Option<Finding> {
+fn nothing_missed(lost_pod_of: Option<&WorkloadRef>, left: &Snapshot) -> Option<Finding> {
     let Some(workload) = lost_pod_of else {
         return Some(Finding::from(NoPodDeleted));
     };
@@ -137,7 +137,7 @@ fn nothing_missed(lost_pod_of: Option<&Workload>, left: &Snapshot) -> Option<Fin
 }
 
 /// Whether as many pods are ready as the workload asks for.
-fn is_complete(workload: &Workload, snapshot: &Snapshot) -> bool {
+fn is_complete(workload: &WorkloadRef, snapshot: &Snapshot) -> bool {
     let ready = workload.pods(snapshot).filter(|pod| is_ready(pod)).count();
     workload.counts(snapshot).is_some_and(|(_, wanted)| i32::try_from(ready).is_ok_and(|ready| ready >= wanted))
 }
@@ -172,14 +172,14 @@ mod tests {
             (vec![], None),
         ] {
             let snapshot = Snapshot { pods, ..Snapshot::default() };
-            let found = replaceable(&[Workload::new("Deployment", "ns", "api")], &snapshot);
+            let found = replaceable(&[WorkloadRef::new("Deployment", "ns", "api")], &snapshot);
             assert_eq!(found.first().map(|(_, pod)| pod.name.as_str()), expected);
         }
     }
 
     #[test]
     fn controllers_are_judged_only_where_a_pod_was_missing() {
-        let workload = Workload::new("Deployment", "ns", "api");
+        let workload = WorkloadRef::new("Deployment", "ns", "api");
         let deployment = json!({
             "metadata": {"namespace": "ns", "name": "api"},
             "spec": {"replicas": 2, "selector": {}, "template": {}},

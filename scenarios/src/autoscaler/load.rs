@@ -256,10 +256,10 @@ impl Growth {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_cluster::startup::Workload;
+    use gauntlet_cluster::startup::WorkloadRef;
 
     fn problem(cause: StartupCause) -> Problem {
-        Problem { workload: Workload::new("Deployment", "shop", "web"), pod: None, container: None, cause }
+        Problem { workload: WorkloadRef::new("Deployment", "shop", "web"), pod: None, container: None, cause }
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! A workload's desired replica count over time.
 
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::{Snapshot, View};
 use std::convert::Infallible;
 use std::sync::{Mutex, PoisonError};
@@ -9,13 +9,13 @@ use tokio::time::Instant;
 
 /// The desired replicas of a workload, since the history was begun.
 pub struct ReplicaHistory {
-    workload: Workload,
+    workload: WorkloadRef,
     began: Instant,
     steps: Mutex<Vec<(Duration, u32)>>,
 }
 
 impl ReplicaHistory {
-    pub fn begin(workload: Workload) -> Self {
+    pub fn begin(workload: WorkloadRef) -> Self {
         Self { workload, began: Instant::now(), steps: Mutex::default() }
     }
 

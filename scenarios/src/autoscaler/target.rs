@@ -2,7 +2,7 @@
 
 use gauntlet_chaos::load::Scaled;
 use gauntlet_cluster::access::error_message;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_conformance::identity;
 use gauntlet_core::contract::Deployment;
@@ -57,7 +57,7 @@ pub fn targets(objects: &[Value], snapshot: &Snapshot) -> Vec<Target> {
     let target = |scaler: &Manifest| {
         let spec = &scaler.object["spec"];
         let scaled = manifests.workloads.iter().find(|workload| workload.is_scaled_by(scaler))?;
-        let workload = Workload::new(scaled.kind, scaled.namespace, scaled.name);
+        let workload = WorkloadRef::new(scaled.kind, scaled.namespace, scaled.name);
         let (_, replicas) = workload.counts(snapshot)?;
         let unreachable = gauntlet_lint::unreachable(scaled, spec);
         let most = i32::try_from(spec["maxReplicas"].as_i64()?).ok()?;
@@ -93,8 +93,8 @@ fn aim(spec: &Value) -> Option<u32> {
 }
 
 impl Target {
-    pub fn workload(&self) -> Workload {
-        Workload::new(&self.scaled.kind, &self.scaled.namespace, &self.scaled.name)
+    pub fn workload(&self) -> WorkloadRef {
+        WorkloadRef::new(&self.scaled.kind, &self.scaled.namespace, &self.scaled.name)
     }
 
     /// A check of this autoscaler, under the contract's promise if there is one.

@@ -10,7 +10,7 @@ use gauntlet_cluster::jobs::{self, Ended};
 use gauntlet_cluster::startup::{self, Existing, late_policies, may_be_too_early, met_delays, problems};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
-use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::duration::micros;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::finding::{OtherValue, TimedOut};
@@ -62,7 +62,7 @@ pub struct Target<'a> {
     pub backup: &'a Backup,
     pub store: &'a Store,
     /// The CronJob.
-    pub workload: &'a Workload,
+    pub workload: &'a WorkloadEntry,
 }
 
 impl<'a> Target<'a> {
@@ -153,7 +153,7 @@ pub async fn run(ctx: &ScenarioContext, target: Target<'_>, name: &str, job: Val
 /// Adds a remark with the cluster's delays that may be why a job failed, such as a late admission by NetworkPolicies.
 pub async fn remark_on_delays(ctx: &ScenarioContext, namespace: &str, name: &str) {
     let (snapshot, policies) = (ctx.view().snapshot(), late_policies(ctx.cluster()).await);
-    let failed = problems(&[startup::Workload::new("Job", namespace, name)], &snapshot, &Existing::default());
+    let failed = problems(&[startup::WorkloadRef::new("Job", namespace, name)], &snapshot, &Existing::default());
     let mut delays = Vec::new();
     for problem in &failed {
         delays.extend(met_delays(ctx.cluster(), problem, &snapshot, &policies).await);

@@ -4,7 +4,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 use gauntlet_cluster::forward::Port;
 use gauntlet_cluster::presented::{self, Chain, Opening, chain_in, host_of};
 use gauntlet_cluster::ready::is_ready;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::{Manifest, Manifests};
@@ -32,7 +32,7 @@ pub struct File {
 
 /// A port of a workload's pods that presents the first certificate of a file.
 pub struct Server {
-    pub workload: Workload,
+    pub workload: WorkloadRef,
     pub port: u16,
     opening: Opening,
     pub file: File,
@@ -54,7 +54,7 @@ impl Server {
     }
 }
 
-fn ready_pods(ctx: &ScenarioContext, workload: &Workload) -> Vec<String> {
+fn ready_pods(ctx: &ScenarioContext, workload: &WorkloadRef) -> Vec<String> {
     workload.pods(&ctx.view().snapshot()).filter(|pod| is_ready(pod)).map(|pod| pod.name_any()).collect()
 }
 
@@ -75,7 +75,7 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Server>, Error> {
 
 async fn server(
     ctx: &ScenarioContext,
-    workload: &Workload,
+    workload: &WorkloadRef,
     number: u16,
     host: &str,
     files: &[File],
@@ -92,7 +92,7 @@ async fn server(
     Ok(file.map(|file| Server { workload: workload.clone(), port: number, opening, file: file.clone(), chain }))
 }
 
-fn ports(ctx: &ScenarioContext) -> Vec<(&Workload, u16)> {
+fn ports(ctx: &ScenarioContext) -> Vec<(&WorkloadRef, u16)> {
     let all = Manifest::rendered(ctx.deployed_objects());
     let (manifests, mut ports) = (Manifests::of(&all), Vec::new());
     for workload in ctx.workloads.iter().filter(|workload| workload.is_serving()) {

@@ -5,7 +5,7 @@
 
 use crate::driver::checks::SURVIVORS_KEEP_RUNNING;
 use crate::running::{self, Instance, Restart, Restarted, Running};
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{CheckResult, Error, Finding, Situation, Subject};
@@ -16,7 +16,7 @@ use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 
 /// The containers of each judged workload before a fault.
-pub struct Restarts(Vec<(Workload, Running)>);
+pub struct Restarts(Vec<(WorkloadRef, Running)>);
 
 impl Restarts {
     /// Records the containers that run now.
@@ -58,7 +58,7 @@ impl Restarts {
 }
 
 /// The containers of a workload's pods, with init containers: sidecars are among them.
-fn containers(workload: &Workload, snapshot: &Snapshot) -> Running {
+fn containers(workload: &WorkloadRef, snapshot: &Snapshot) -> Running {
     workload.pods(snapshot).flat_map(|pod| running::containers(pod).into_iter().chain(init_containers(pod))).collect()
 }
 
@@ -102,7 +102,7 @@ mod tests {
 
     #[test]
     fn restarts_of_containers_and_sidecars_count_and_removed_or_added_pods_do_not() {
-        let workload = Workload::new("StatefulSet", "shop", "web");
+        let workload = WorkloadRef::new("StatefulSet", "shop", "web");
         let running = |pods| containers(&workload, &Snapshot { pods, ..Snapshot::default() });
         let before = running(vec![pod("web-0", 1, 0), pod("web-1", 0, 0)]);
         for (now, expected) in [

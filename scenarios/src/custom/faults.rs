@@ -10,7 +10,7 @@ use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_chaos::replace::{KillPods, PodId, RollingRestart};
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::ready::is_ready;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::traffic::Effect;
 use gauntlet_core::{Capability, Error};
 use gauntlet_engine::ScenarioContext;
@@ -75,10 +75,10 @@ fn effect(are: CallsAre) -> Effect {
 
 /// # Errors
 /// The overlay lacks it.
-pub fn workload(ctx: &ScenarioContext, name: &str) -> Result<Workload, Error> {
+pub fn workload(ctx: &ScenarioContext, name: &str) -> Result<WorkloadRef, Error> {
     let listed =
         ctx.deployment().workload(name).ok_or_else(|| Error::input(format!("this overlay has no workload {name}")))?;
-    Ok(Workload::new(listed.kind.as_str(), listed.namespace.as_str(), name))
+    Ok(WorkloadRef::new(listed.kind.as_str(), listed.namespace.as_str(), name))
 }
 
 /// Names of replicas are random, so the seed chooses by ordinal or else by node.

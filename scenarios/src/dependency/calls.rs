@@ -4,7 +4,7 @@ use super::edges::{self, Dependency};
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::images::is_substitute;
 use gauntlet_cluster::ready::is_finished;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
 use gauntlet_core::connections::{Edge, Peer};
 use gauntlet_core::contract::Deployment;
@@ -90,7 +90,7 @@ fn ports(ctx: &ScenarioContext, dependency: &Dependency) -> BTreeSet<u16> {
 }
 
 /// The current pods of a workload.
-pub fn parties(ctx: &ScenarioContext, workload: &Workload) -> Vec<Party> {
+pub fn parties(ctx: &ScenarioContext, workload: &WorkloadRef) -> Vec<Party> {
     let snapshot = ctx.view().snapshot();
     let staying = workload.pods(&snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none() && !is_finished(pod));
     staying.map(|pod| Party::pod(&workload.namespace, pod.name_any())).collect()

@@ -8,7 +8,7 @@ use crate::workload::tool::Tool;
 use gauntlet_chaos::replace::{KillPods, PodId};
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::ready::is_ready;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
@@ -121,7 +121,7 @@ pub async fn unresolved(ctx: &ScenarioContext) -> Result<DisturbTraffic, Error> 
 #[derive(Default)]
 struct DnsAway {
     /// The workloads that lose a pod, and the uids of all pods before that.
-    losing: Vec<Workload>,
+    losing: Vec<WorkloadRef>,
     old: BTreeSet<String>,
 }
 

@@ -1,6 +1,6 @@
 //! The dependencies between workloads, and which of them can fail at the same time. Pure.
 
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::connections::{Edge, Peer};
 use gauntlet_core::words::list;
 use std::collections::BTreeSet;
@@ -8,17 +8,18 @@ use std::collections::BTreeSet;
 /// The calls of one workload to another.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Dependency {
-    pub caller: Workload,
-    pub callee: Workload,
+    pub caller: WorkloadRef,
+    pub callee: WorkloadRef,
     /// Ports of the callee's pods; empty if any of them may be meant.
     pub ports: BTreeSet<u16>,
 }
 
 /// The dependencies between these long-running workloads, in the order of the edges. Calls that already fail are left out, and those
 /// among the pods of one workload.
-pub fn dependencies<'a>(edges: impl Iterator<Item = &'a Edge>, workloads: &[Workload]) -> Vec<Dependency> {
+pub fn dependencies<'a>(edges: impl Iterator<Item = &'a Edge>, workloads: &[WorkloadRef]) -> Vec<Dependency> {
     let find = |peer: &Peer| {
-        let is_it = |it: &&Workload| (&it.kind, &it.namespace, &it.name) == (&peer.kind, &peer.namespace, &peer.name);
+        let is_it =
+            |it: &&WorkloadRef| (&it.kind, &it.namespace, &it.name) == (&peer.kind, &peer.namespace, &peer.name);
         workloads.iter().find(is_it).filter(|workload| workload.is_serving())
     };
     let mut all: Vec<Dependency> = Vec::new();
@@ -51,7 +52,7 @@ pub fn independent(all: &[Dependency]) -> Vec<Vec<Dependency>> {
     groups
 }
 
-fn reaches(all: &[Dependency], from: &Workload, to: &Workload) -> bool {
+fn reaches(all: &[Dependency], from: &WorkloadRef, to: &WorkloadRef) -> bool {
     let (mut reached, mut next) = (vec![from], 0);
     while let Some(caller) = reached.get(next).copied() {
         let callees = all.iter().filter(|it| it.caller == *caller).map(|it| &it.callee);
@@ -82,7 +83,7 @@ mod tests {
     }
 
     fn of(edges: &[Edge]) -> Vec<Dependency> {
-        dependencies(edges.iter(), &["a", "b", "c", "d", "job"].map(|name| Workload::new(kind(name), "shop", name)))
+        dependencies(edges.iter(), &["a", "b", "c", "d", "job"].map(|name| WorkloadRef::new(kind(name), "shop", name)))
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use crate::running::containers_and_sidecars;
 use gauntlet_cluster::ready::terminations;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_engine::ScenarioContext;
@@ -55,7 +55,7 @@ pub type History = BTreeMap<(String, String), Ends>;
 
 /// # Errors
 /// The events cannot be listed.
-pub async fn history(ctx: &ScenarioContext, workload: &Workload) -> Result<History, Error> {
+pub async fn history(ctx: &ScenarioContext, workload: &WorkloadRef) -> Result<History, Error> {
     let api = Api::<Event>::namespaced(ctx.access().client.clone(), &workload.namespace);
     let events = api.list(&ListParams::default().fields("involvedObject.kind=Pod")).await;
     let events = events.with_context(|| format!("cannot list the events of {}", workload.name))?;

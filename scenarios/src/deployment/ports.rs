@@ -3,7 +3,7 @@
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -13,14 +13,14 @@ pub const REQUESTS_PER_SECOND: u32 = 5;
 
 /// An endpoint for each promised TCP port, on one ready pod of each long-running workload.
 pub fn promised(deployment: Deployment<'_>, snapshot: &Snapshot) -> Vec<Endpoint> {
-    let of = |workload: &Workload| {
+    let of = |workload: &WorkloadEntry| {
         let ready = pods_of(workload, snapshot).into_iter().filter(|pod| is_ready(pod));
         of_pod(workload, &*ready.min_by_key(|pod| pod.name_any())?)
     };
     deployment.workloads().filter(|workload| workload.kind.is_serving()).filter_map(of).flatten().collect()
 }
 
-fn of_pod(workload: &Workload, pod: &Pod) -> Option<Vec<Endpoint>> {
+fn of_pod(workload: &WorkloadEntry, pod: &Pod) -> Option<Vec<Endpoint>> {
     let (promise, address) = (workload.promise.as_ref()?, pod.status.as_ref()?.pod_ip.as_ref()?);
     let endpoint = |port: u16| Endpoint {
         name: format!("port {port} of {}", workload.name.value),
@@ -62,7 +62,8 @@ mod tests {
             ("", json!([{"containerPort": 53}]), false),
         ] {
             let text = "name: dns\nkind: Deployment\nnamespace: a\nlabels: {}\nports: [{name: dns, port: 53}]\n";
-            let workload: Workload = gauntlet_core::yaml::parse("system.yaml", &format!("{text}{promise}")).unwrap();
+            let workload: WorkloadEntry =
+                gauntlet_core::yaml::parse("system.yaml", &format!("{text}{promise}")).unwrap();
             let spec = json!({"containers": [{"name": "dns", "ports": declared}]});
             let pod = serde_json::from_value(json!({"spec": spec, "status": {"podIP": "10.244.1.2"}})).unwrap();
             let urls: Vec<String> = of_pod(&workload, &pod).into_iter().flatten().map(|it| it.url).collect();

@@ -12,7 +12,7 @@ use crate::running::{self, Restarted, Running};
 use crate::workload::ask_once;
 use gauntlet_cluster::ready::{self, is_ready, port_of};
 use gauntlet_cluster::startup::{
-    Existing, Problem, Workload, late_policies, may_be_too_early, met_delays, problems, unmet_conditions, unready,
+    Existing, Problem, WorkloadRef, late_policies, may_be_too_early, met_delays, problems, unmet_conditions, unready,
 };
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::findings::NoLongerReady;
@@ -175,7 +175,11 @@ impl Ready {
 }
 
 /// A program may look ready before it rejects a value that Gauntlet invented.
-async fn unless_crashed_with_invented(ctx: &ScenarioContext, workload: &Workload, result: CheckResult) -> CheckResult {
+async fn unless_crashed_with_invented(
+    ctx: &ScenarioContext,
+    workload: &WorkloadRef,
+    result: CheckResult,
+) -> CheckResult {
     let snapshot = ctx.view().snapshot();
     // Higher codes are those of signals.
     let has_exited = |crash: &Problem| matches!(crash.cause, StartupCause::CrashLoop { exit_code: Some(..128), .. });
@@ -194,7 +198,7 @@ async fn unless_crashed_with_invented(ctx: &ScenarioContext, workload: &Workload
 fn confirm_start(ctx: &ScenarioContext) {
     let held = |name, promise| ctx.check(name, promise).when(Situation::NoFault).held(AsExpected);
     ctx.record(held(MANIFESTS_ACCEPTED, expectation::ACCEPTED.id));
-    if ctx.workloads.iter().any(Workload::is_serving) {
+    if ctx.workloads.iter().any(WorkloadRef::is_serving) {
         ctx.record(held(WORKLOAD_STARTS, expectation::STARTS.id));
     }
 }
@@ -242,9 +246,9 @@ async fn check_running_jobs(ctx: &ScenarioContext) {
     /// Enough for a pod that takes the place of one that failed.
     const WITHIN: Duration = Duration::from_secs(10);
     let snapshot = ctx.view().snapshot();
-    let has_pods = |workload: &&Workload| workload.may_run_on || workload.pods(&snapshot).next().is_some();
+    let has_pods = |workload: &&WorkloadRef| workload.may_run_on || workload.pods(&snapshot).next().is_some();
     let jobs = ctx.workloads.iter().filter(|workload| !workload.is_serving()).filter(has_pods);
-    let jobs: Vec<Workload> = jobs.cloned().collect();
+    let jobs: Vec<WorkloadRef> = jobs.cloned().collect();
     let settled = |snapshot: &Snapshot| settled(&jobs, snapshot, ready::now());
     let check = ctx.check(JOB_ENDS, expectation::STARTS.id).when(Situation::NoFault);
     let settled = ctx.view().until("jobs to run or to have ended", WITHIN, ctx.progress(), settled).await;
@@ -268,7 +272,7 @@ async fn check_running_jobs(ctx: &ScenarioContext) {
         }
     }
     let snapshot = ctx.view().snapshot();
-    let (undecided, others): (Vec<&Workload>, Vec<&Workload>) =
+    let (undecided, others): (Vec<&WorkloadRef>, Vec<&WorkloadRef>) =
         jobs.iter().partition(|job| job.is_undecided(&snapshot));
     for job in undecided {
         let why = Finding::from(JobWithStandIn { job: job.name.clone() });
@@ -292,7 +296,7 @@ enum Settled {
 }
 
 /// The state of these jobs once it is certain; otherwise their unmet conditions.
-fn settled(jobs: &[Workload], snapshot: &Snapshot, now: Timestamp) -> Result<Settled, String> {
+fn settled(jobs: &[WorkloadRef], snapshot: &Snapshot, now: Timestamp) -> Result<Settled, String> {
     match unmet_conditions(jobs, snapshot, now) {
         unmet if unmet.is_empty() => Ok(Settled::InOrder),
         _ if jobs.iter().any(|job| job.has_failed(snapshot)) => Ok(Settled::Failed),
@@ -302,12 +306,18 @@ fn settled(jobs: &[Workload], snapshot: &Snapshot, now: Timestamp) -> Result<Set
 
 /// Judges a job that is still running at `age`. It is not judged if it is younger than `within` or is not awaited,
 /// unless its command never exits.
-fn still_runs(check: &Check, job: &Workload, snapshot: &Snapshot, age: Duration, within: Duration) -> Vec<CheckResult> {
+fn still_runs(
+    check: &Check,
+    job: &WorkloadRef,
+    snapshot: &Snapshot,
+    age: Duration,
+    within: Duration,
+) -> Vec<CheckResult> {
     if (age < within || job.may_run_on) && job.endless_command(snapshot).is_none() {
         let runs = Finding::from(JobRuns { job: job.name.clone(), us: age.as_secs() * 1_000_000 });
         return vec![check.not_judged(runs)];
     }
-    let awaited = Workload { may_run_on: false, ..job.clone() };
+    let awaited = WorkloadRef { may_run_on: false, ..job.clone() };
     let found = unready(std::slice::from_ref(&awaited), snapshot, &Existing::default(), &[], age);
     found.into_iter().map(|problem| check.broken(not_started(problem, vec![], (false, vec![])))).collect()
 }
@@ -380,7 +390,7 @@ impl Ready {
 
 /// How long to watch: until every container has run for `least` and its liveness probe has run. Succeeded pods are
 /// ignored.
-fn watch_time(workloads: &[Workload], snapshot: &Snapshot, now: Timestamp, least: Duration) -> Duration {
+fn watch_time(workloads: &[WorkloadRef], snapshot: &Snapshot, now: Timestamp, least: Duration) -> Duration {
     let pods = workloads.iter().flat_map(|workload| workload.pods(snapshot));
     let pods = pods.filter(|pod| pod.status.as_ref().and_then(|status| status.phase.as_deref()) != Some("Succeeded"));
     let times = pods.flat_map(|pod| {
@@ -408,7 +418,7 @@ fn tried_after(probe: &Probe) -> Duration {
 /// When the last container of each pod was started, by namespace and pod.
 type Since = BTreeMap<(String, String), Timestamp>;
 
-fn running_since(workloads: &[Workload], snapshot: &Snapshot) -> Since {
+fn running_since(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Since {
     let pods = workloads.iter().flat_map(|workload| workload.pods(snapshot));
     let since = pods.filter_map(|pod| {
         let started = running::statuses(pod)
@@ -460,7 +470,7 @@ fn is_failed_liveness(event: &Event, from: Timestamp) -> bool {
 
 /// Pods of one workload over a while.
 struct Watched<'a> {
-    workload: &'a Workload,
+    workload: &'a WorkloadRef,
     /// The first containers that were seen.
     first: Running,
     last: Running,
@@ -470,7 +480,7 @@ struct Watched<'a> {
 }
 
 impl<'a> Watched<'a> {
-    fn of(workload: &'a Workload) -> Self {
+    fn of(workload: &'a WorkloadRef) -> Self {
         let (first, last) = (Running::new(), Running::new());
         Self { workload, first, last, were_ready: BTreeSet::new(), lost: BTreeSet::new() }
     }
@@ -567,7 +577,7 @@ mod tests {
                 "status": {"containerStatuses": [status]}});
             let snapshot =
                 Snapshot { pods: vec![Arc::new(serde_json::from_value(pod).unwrap())], ..Snapshot::default() };
-            let workload = Workload::new("Pod", "shop", "web");
+            let workload = WorkloadRef::new("Pod", "shop", "web");
             let time = watch_time(&[workload], &snapshot, now.parse().unwrap(), Duration::from_secs(least));
             assert_eq!(time, Duration::from_secs(seconds), "{probe} {now}");
         }
@@ -607,7 +617,7 @@ mod tests {
                 pods: vec![Arc::new(serde_json::from_value(pod).unwrap())],
                 ..Snapshot::default()
             };
-            let job = Workload::new("Job", "shop", "loop").without_end();
+            let job = WorkloadRef::new("Job", "shop", "loop").without_end();
             let now = "2026-01-01T00:00:00Z".parse::<Timestamp>().unwrap() + Duration::from_secs(seconds);
             let age = job.runs_for(&snapshot, now).unwrap();
             let results = still_runs(&check, &job, &snapshot, age, Duration::from_secs(300));
@@ -621,7 +631,7 @@ mod tests {
 
     #[test]
     fn a_permanently_failed_job_ends_the_wait() {
-        let job = Workload::new("Job", "shop", "migrate").without_end();
+        let job = WorkloadRef::new("Job", "shop", "migrate").without_end();
         for (condition, expected) in [
             (Some("Failed"), Ok(Settled::Failed)),
             (Some("Complete"), Ok(Settled::InOrder)),
@@ -639,7 +649,7 @@ mod tests {
 
     #[test]
     fn a_restart_and_a_lost_readiness_are_noticed() {
-        let workload = Workload::new("Deployment", "shop", "web");
+        let workload = WorkloadRef::new("Deployment", "shop", "web");
         for (seen, restarted, lost) in [
             ([(0, true), (0, true)], 0, 0),
             ([(0, true), (1, true)], 1, 0),
@@ -661,7 +671,7 @@ mod tests {
         let status = Arc::make_mut(&mut creating.pods[0]).status.as_mut().unwrap();
         status.container_statuses.as_mut().unwrap()[0].container_id = None;
         for (later, expected) in [(vec![0], 0), (vec![0, 1], 1)] {
-            let workload = Workload::new("Deployment", "shop", "web");
+            let workload = WorkloadRef::new("Deployment", "shop", "web");
             let mut watched = Watched::of(&workload);
             watched.look(&creating);
             later.iter().for_each(|restarts| watched.look(&snapshot(*restarts, true)));

@@ -7,7 +7,7 @@ use crate::dependency::calls;
 use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
 use crate::workload::{Load, now_us};
 use gauntlet_chaos::full_volume::VolumesFull;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::expectation::OUTLASTS_FULL_VOLUME;
@@ -76,12 +76,12 @@ async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
     experiment::run(ctx, Full { steps }).await
 }
 
-fn is_store(ctx: &ScenarioContext, workload: &Workload) -> bool {
+fn is_store(ctx: &ScenarioContext, workload: &WorkloadRef) -> bool {
     ctx.deployment().stores().any(|store| !store.is_cache() && store.workload.value == workload.name)
 }
 
 /// The provisioned volumes of all pods of a workload, by their claims. Replicas fill up together.
-async fn volumes(ctx: &ScenarioContext, workload: &Workload) -> Result<BTreeMap<String, String>, Error> {
+async fn volumes(ctx: &ScenarioContext, workload: &WorkloadRef) -> Result<BTreeMap<String, String>, Error> {
     let snapshot = ctx.view().snapshot();
     let mounted = workload.pods(&snapshot).filter_map(|pod| pod.spec.as_ref()?.volumes.as_ref()).flatten();
     let claims: Vec<String> =
@@ -100,10 +100,10 @@ async fn volumes(ctx: &ScenarioContext, workload: &Workload) -> Result<BTreeMap<
 }
 
 struct Full {
-    steps: Vec<(Workload, VolumesFull)>,
+    steps: Vec<(WorkloadRef, VolumesFull)>,
 }
 
-fn situation(workload: &Workload) -> Situation {
+fn situation(workload: &WorkloadRef) -> Situation {
     let volumes = format!("the volumes of {}", workload.name);
     Situation::described("volumes-full", format!("while {volumes} are full"), format!("after {volumes} were full"))
 }

@@ -9,7 +9,7 @@ use gauntlet_core::checks::disruption::{self, Evictions, Late};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::policy::{Budget, Disruption};
 use gauntlet_core::contract::reference::Ref;
-use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::duration::micros;
 use gauntlet_core::timeline::Action;
 use gauntlet_core::{Error, Subject};
@@ -38,7 +38,7 @@ pub fn allowed(allows: Disruption, replicas: u32) -> u32 {
 ///
 /// # Errors
 /// The pods were not all ready and counted to begin with, or the API gave neither a grant nor a refusal.
-pub async fn exhaust(ctx: &ScenarioContext, budget: &Budget, workload: &Workload) -> Result<Evictions, Error> {
+pub async fn exhaust(ctx: &ScenarioContext, budget: &Budget, workload: &WorkloadEntry) -> Result<Evictions, Error> {
     let replicas = ctx.deployment().replicas(workload);
     let what = format!("all pods of {} to be ready, and its budget to count them", workload.name.value);
     let counted = |snapshot: &Snapshot| {
@@ -102,7 +102,7 @@ pub async fn exhaust(ctx: &ScenarioContext, budget: &Budget, workload: &Workload
 /// The API server kept throttling the request.
 async fn evict(
     ctx: &ScenarioContext,
-    workload: &Workload,
+    workload: &WorkloadEntry,
     pod: &Pod,
     may_wait: bool,
 ) -> Result<Option<disruption::Eviction>, Error> {
@@ -124,14 +124,14 @@ async fn evict(
     }
 }
 
-fn all_ready(workload: &Workload, replicas: u32, snapshot: &Snapshot) -> Result<(), String> {
+fn all_ready(workload: &WorkloadEntry, replicas: u32, snapshot: &Snapshot) -> Result<(), String> {
     let ready = ready::pods_of(workload, snapshot).iter().filter(|pod| ready::is_ready(pod)).count();
     if ready >= replicas as usize { Ok(()) } else { Err(format!("{ready}/{replicas} ready")) }
 }
 
 /// Whether the budgets that select the workload, if any, have observed all of its pods: a budget's status covers only
 /// those.
-fn all_counted(workload: &Workload, replicas: u32, snapshot: &Snapshot) -> Result<(), String> {
+fn all_counted(workload: &WorkloadEntry, replicas: u32, snapshot: &Snapshot) -> Result<(), String> {
     let pods = ready::pods_of(workload, snapshot);
     for budget in snapshot.budgets.iter().filter(|budget| pods.iter().any(|pod| selects(budget, pod))) {
         let status = budget.status.as_ref();
@@ -145,7 +145,7 @@ fn all_counted(workload: &Workload, replicas: u32, snapshot: &Snapshot) -> Resul
 }
 
 /// Ready pods of other workloads that this workload's budgets also count.
-fn also_counted(workload: &Workload, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
+fn also_counted(workload: &WorkloadEntry, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
     let own = ready::pods_of(workload, snapshot);
     let budgets = || snapshot.budgets.iter().filter(|budget| own.iter().any(|pod| selects(budget, pod)));
     let others = snapshot.pods.iter().filter(|pod| ready::is_ready(pod) && !own.contains(pod));
@@ -154,7 +154,7 @@ fn also_counted(workload: &Workload, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
 
 /// The promise that a pod breaks by existing: the contract lists its workload only for other overlays.
 fn broken_by<'a>(pod: &Arc<Pod>, deployment: Deployment<'a>, snapshot: &Snapshot) -> Option<&'a Ref> {
-    let has_it = |workload: &&Workload| ready::pods_of(workload, snapshot).contains(pod);
+    let has_it = |workload: &&WorkloadEntry| ready::pods_of(workload, snapshot).contains(pod);
     if deployment.workloads().any(|workload| has_it(&workload)) {
         return None;
     }

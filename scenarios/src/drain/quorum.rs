@@ -15,7 +15,7 @@ use gauntlet_core::checks::input::Cuts;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Drain;
 use gauntlet_core::contract::policy::{Budget, Quorum};
-use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::{
@@ -121,7 +121,7 @@ async fn exhaust_budgets(ctx: &ScenarioContext, watcher: &Watcher) -> Result<(),
 
 /// Batches of budgets that are exhausted concurrently, in order. A budget that protects a quorum gets its own batch:
 /// clients tolerate losing members of one store, not of all. The other budgets are independent.
-fn batches(deployment: Deployment<'_>) -> Vec<Vec<(&Budget, &Workload)>> {
+fn batches(deployment: Deployment<'_>) -> Vec<Vec<(&Budget, &WorkloadEntry)>> {
     let (mut batches, mut others) = (Vec::new(), Vec::new());
     for budget in deployment.budgets() {
         let Some(workload) = deployment.workload(&budget.workload.value) else { continue };
@@ -202,7 +202,7 @@ mod tests {
     fn budgets_of_quorums_are_used_up_one_by_one_and_all_others_at_once() {
         let contract = crate::systems::load("cordum").unwrap().contract;
         let batches = batches(contract.deployment(None).unwrap());
-        let name = |(_, workload): &(&Budget, &Workload)| workload.name.value.clone();
+        let name = |(_, workload): &(&Budget, &WorkloadEntry)| workload.name.value.clone();
         let names: Vec<Vec<String>> = batches.iter().map(|batch| batch.iter().map(name).collect()).collect();
         assert_eq!(names[..2], [["cordum-nats"], ["cordum-redis"]]);
         assert_eq!(names[2].len(), 5, "{names:?}");

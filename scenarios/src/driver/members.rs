@@ -5,7 +5,7 @@ use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::ready;
 use gauntlet_core::Error;
 use gauntlet_core::contract::store::Store;
-use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -17,7 +17,7 @@ use std::time::Duration;
 pub struct Members<'a> {
     pub ctx: &'a ScenarioContext,
     pub store: &'a Store,
-    pub workload: &'a Workload,
+    pub workload: &'a WorkloadEntry,
 }
 
 impl<'a> Members<'a> {

@@ -8,7 +8,7 @@ use futures::future::join_all;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{probe, ready};
 use gauntlet_core::connections::policies::Subject;
-use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -82,7 +82,7 @@ impl Refused {
 }
 
 /// The workload's own ready pods, without stand-in pods, which have the same labels.
-fn real_pods(workload: &Workload, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
+fn real_pods(workload: &WorkloadEntry, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
     let pods = ready::pods_of(workload, snapshot).into_iter();
     pods.filter(|pod| !pod.name_any().starts_with(PREFIX) && ready::is_ready(pod)).collect()
 }

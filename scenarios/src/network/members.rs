@@ -12,7 +12,7 @@ use gauntlet_cluster::{apply, namespaces};
 use gauntlet_core::Error;
 use gauntlet_core::connections::policies::Subject;
 use gauntlet_core::contract::network::Network;
-use gauntlet_core::contract::workload::{Workload, WorkloadKind};
+use gauntlet_core::contract::workload::{WorkloadEntry, WorkloadKind};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::pod_template::Place;
 use gauntlet_engine::ScenarioContext;
@@ -224,7 +224,7 @@ fn gone<T>(deleted: Result<T, kube::Error>, what: &str) -> Option<String> {
 }
 
 /// The pod template of a Job or CronJob.
-async fn template(ctx: &ScenarioContext, workload: &Workload) -> Result<Value, String> {
+async fn template(ctx: &ScenarioContext, workload: &WorkloadEntry) -> Result<Value, String> {
     let (namespace, name) = (&workload.namespace.value, &workload.name.value);
     let client = ctx.access().client.clone();
     let (found, path) = match workload.kind {

@@ -3,7 +3,7 @@
 
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::network::{Expected, Network, Peer, Protocol, Question};
-use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::manifests::selector::Labels;
 use std::collections::BTreeSet;
 
@@ -148,20 +148,20 @@ fn namespaces<'a>(deployment: Deployment<'a>) -> BTreeSet<&'a str> {
 }
 
 /// Workloads whose labels grant access to a restricted destination, and which a foreign pod therefore imitates.
-fn worth_imitating_as_source<'a>(deployment: Deployment<'a>, network: &Network) -> Vec<&'a Workload> {
+fn worth_imitating_as_source<'a>(deployment: Deployment<'a>, network: &Network) -> Vec<&'a WorkloadEntry> {
     let rules = network.ingress.iter().filter(|rule| rule.to.iter().any(|to| network.restricts_ingress(&to.value)));
     let names: BTreeSet<&str> = rules.flat_map(|rule| &rule.from).map(|name| name.value.as_str()).collect();
     deployment.workloads().filter(|workload| names.contains(workload.name.value.as_str())).collect()
 }
 
 /// Workloads whose labels a restricted source may reach.
-fn worth_imitating_as_destination<'a>(deployment: Deployment<'a>, network: &Network) -> Vec<&'a Workload> {
+fn worth_imitating_as_destination<'a>(deployment: Deployment<'a>, network: &Network) -> Vec<&'a WorkloadEntry> {
     let rules = network.egress.iter().filter(|rule| rule.from.iter().any(|from| network.restricts_egress(&from.value)));
     let names: BTreeSet<&str> = rules.flat_map(|rule| &rule.to).map(|name| name.value.as_str()).collect();
     deployment.workloads().filter(|workload| names.contains(workload.name.value.as_str())).collect()
 }
 
-fn look_alike_name(workload: &Workload) -> String {
+fn look_alike_name(workload: &WorkloadEntry) -> String {
     format!("a foreign pod labelled as {}", workload.name.value)
 }
 
@@ -206,8 +206,9 @@ fn destinations(
     undocumented: u16,
 ) -> Vec<Destination> {
     let tcp = |port: u16| (port, Protocol::Tcp);
-    let documented =
-        |workload: &Workload| workload.ports.iter().map(|port| tcp(port.port.value)).collect::<Vec<(u16, Protocol)>>();
+    let documented = |workload: &WorkloadEntry| {
+        workload.ports.iter().map(|port| tcp(port.port.value)).collect::<Vec<(u16, Protocol)>>()
+    };
     let mut all = Vec::new();
     for workload in deployment.workloads().filter(|workload| workload.kind.is_serving()) {
         let name = workload.name.value.clone();

@@ -11,7 +11,7 @@ use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
 use crate::workload::tool::Tool;
 use crate::workload::{Client, checks};
 use gauntlet_chaos::outage::{NodeOutage, Outage};
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{node_loss, ready};
 use gauntlet_core::{Check, CheckKind, Error, Situation, check_kinds, expectation};
@@ -137,19 +137,19 @@ async fn await_noticed(ctx: &ScenarioContext, nodes: &[String]) -> Result<(), Er
 }
 
 /// The pods of these workloads that run on these nodes.
-fn on_nodes(workloads: &[Workload], snapshot: &Snapshot, nodes: &[String]) -> Vec<Arc<Pod>> {
+fn on_nodes(workloads: &[WorkloadRef], snapshot: &Snapshot, nodes: &[String]) -> Vec<Arc<Pod>> {
     let pods = workloads.iter().flat_map(|workload| workload.pods(snapshot));
     pods.filter(|pod| node_of(pod).is_some_and(|node| nodes.contains(node))).cloned().collect()
 }
 
 /// The workloads whose pods can be replaced on other nodes while the old pods' state is unknown. StatefulSets wait for
 /// the old pods to terminate, and volumes may be bound to their node.
-fn movable(workloads: &[Workload], snapshot: &Snapshot, nodes: &[String]) -> Vec<Workload> {
+fn movable(workloads: &[WorkloadRef], snapshot: &Snapshot, nodes: &[String]) -> Vec<WorkloadRef> {
     let has_claim = |pod: &Arc<Pod>| {
         let volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
         volumes.into_iter().any(|volume| volume.persistent_volume_claim.is_some() || volume.ephemeral.is_some())
     };
-    let can_move = |workload: &&Workload| {
+    let can_move = |workload: &&WorkloadRef| {
         let pods = on_nodes(std::slice::from_ref(workload), snapshot, nodes);
         workload.kind == "Deployment" && pods.iter().all(|pod| node_loss::is_given_up(pod) && !has_claim(pod))
     };
@@ -158,8 +158,8 @@ fn movable(workloads: &[Workload], snapshot: &Snapshot, nodes: &[String]) -> Vec
 
 /// The workloads with too few pods scheduled on nodes other than `lost`. Readiness is not required: their dependencies
 /// may have been lost with the nodes.
-fn unplaced(workloads: &[Workload], snapshot: &Snapshot, lost: &[String]) -> Vec<String> {
-    let lacks = |workload: &Workload| {
+fn unplaced(workloads: &[WorkloadRef], snapshot: &Snapshot, lost: &[String]) -> Vec<String> {
+    let lacks = |workload: &WorkloadRef| {
         let stays = |pod: &&Arc<Pod>| pod.metadata.deletion_timestamp.is_none() && !ready::is_finished(pod);
         let (placed, waiting): (Vec<_>, Vec<_>) = workload
             .pods(snapshot)
@@ -174,8 +174,8 @@ fn unplaced(workloads: &[Workload], snapshot: &Snapshot, lost: &[String]) -> Vec
 }
 
 /// Pods that should have terminated, and workloads with more pods than desired.
-fn left_over(workloads: &[Workload], snapshot: &Snapshot) -> Vec<String> {
-    let of_workload = |workload: &Workload| {
+fn left_over(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Vec<String> {
+    let of_workload = |workload: &WorkloadRef| {
         // A pod whose containers have exited may still be waiting for its deletion to finish.
         if let Some(pod) = workload.pods(snapshot).find(|pod| pod.metadata.deletion_timestamp.is_some()) {
             return Some(format!("{} is still terminating", pod.name_any()));
@@ -215,7 +215,7 @@ mod tests {
 
     #[test]
     fn an_evicted_pod_and_its_replacement_must_not_both_remain() {
-        let workloads = [Workload::new("Deployment", "ns", "api")];
+        let workloads = [WorkloadRef::new("Deployment", "ns", "api")];
         let plain = |_: &mut Value| {};
         let ending = |pod: &mut Value| pod["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z".into();
         let ended = |pod: &mut Value| pod["status"] = json!({"phase": "Failed"});
@@ -236,7 +236,7 @@ mod tests {
 
     #[test]
     fn a_pod_is_placed_once_scheduled_on_a_healthy_node() {
-        let workloads = [Workload::new("Deployment", "ns", "api")];
+        let workloads = [WorkloadRef::new("Deployment", "ns", "api")];
         let plain = |_: &mut Value| {};
         let ending = |pod: &mut Value| pod["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z".into();
         let nowhere = |pod: &mut Value| {
@@ -255,7 +255,7 @@ mod tests {
 
     #[test]
     fn only_evictable_pods_without_volumes_have_to_move() {
-        let workloads = [Workload::new("Deployment", "ns", "api"), Workload::new("StatefulSet", "ns", "db")];
+        let workloads = [WorkloadRef::new("Deployment", "ns", "api"), WorkloadRef::new("StatefulSet", "ns", "db")];
         let claim = |pod: &mut Value| {
             pod["spec"]["volumes"] = json!([{"name": "v", "persistentVolumeClaim": {"claimName": "c"}}]);
         };

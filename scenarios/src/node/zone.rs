@@ -8,7 +8,7 @@ use super::pods::node_of;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::node_loss::{ZONE, zones};
 use gauntlet_cluster::ready::{is_finished, pods_of};
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
@@ -146,11 +146,11 @@ fn groups(zones: &BTreeMap<String, String>) -> Option<Vec<Vec<String>>> {
 
 /// The workloads with several pods that request zone spreading, each with `Err(zone)` if all its pods are in one zone.
 fn spreads(
-    workloads: &[Workload],
+    workloads: &[WorkloadRef],
     snapshot: &Snapshot,
     zones: &BTreeMap<String, String>,
 ) -> Vec<(String, Result<(), String>)> {
-    let spread = |workload: &Workload| {
+    let spread = |workload: &WorkloadRef| {
         let pods: Vec<&Arc<Pod>> = workload.pods(snapshot).collect();
         let asks = pods.len() > 1 && pods.iter().any(|pod| wants_zones(pod));
         let node = |pod: &&Arc<Pod>| zones.get(pod.spec.as_ref()?.node_name.as_ref()?);
@@ -237,7 +237,7 @@ mod tests {
                 Arc::new(serde_json::from_value(json!({"metadata": metadata, "spec": spec})).unwrap())
             };
             let snapshot = Snapshot { pods: nodes.iter().map(pod).collect(), ..Snapshot::default() };
-            let found = spreads(&[Workload::new("StatefulSet", "ns", "db")], &snapshot, &zones);
+            let found = spreads(&[WorkloadRef::new("StatefulSet", "ns", "db")], &snapshot, &zones);
             assert_eq!(found.into_iter().next().map(|(_, spread)| spread), expected, "{spec} {nodes:?}");
         }
     }

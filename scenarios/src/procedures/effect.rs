@@ -1,7 +1,7 @@
 //! Checks whether a procedure had its expected effect. Pure.
 
 use crate::procedures::section::Effect;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{jobs, nodes, ready};
 use gauntlet_core::contract::Deployment;
@@ -37,11 +37,11 @@ impl<'a> Expected<'a> {
         let mut expected = Self { deployment, effect, node, templates, old: BTreeSet::new() };
         expected.old = match effect {
             Effect::RolledOut(_) | Effect::RolledBack(_) => {
-                let workloads: Vec<Workload> = expected.workloads().collect();
+                let workloads: Vec<WorkloadRef> = expected.workloads().collect();
                 workloads.iter().flat_map(|workload| workload.pods(snapshot)).filter_map(|pod| pod.uid()).collect()
             }
             Effect::JobSucceeded(_) => {
-                let jobs: Vec<Workload> = expected.workloads().collect();
+                let jobs: Vec<WorkloadRef> = expected.workloads().collect();
                 let is_it = |job: &&Arc<Job>| jobs.iter().any(|it| is(it, &***job));
                 snapshot.jobs.iter().filter(is_it).filter_map(|job| job.uid()).collect()
             }
@@ -70,12 +70,12 @@ impl<'a> Expected<'a> {
         }
     }
 
-    fn workloads(&self) -> impl Iterator<Item = Workload> {
+    fn workloads(&self) -> impl Iterator<Item = WorkloadRef> {
         let named = self.effect.workloads().iter().filter_map(move |name| self.deployment.workload(name));
-        named.map(|workload| Workload::new(workload.kind.as_str(), &workload.namespace.value, &workload.name.value))
+        named.map(|workload| WorkloadRef::new(workload.kind.as_str(), &workload.namespace.value, &workload.name.value))
     }
 
-    fn of_deployment(&self, workload: &Workload, snapshot: &Snapshot) -> Option<String> {
+    fn of_deployment(&self, workload: &WorkloadRef, snapshot: &Snapshot) -> Option<String> {
         let name = &workload.name;
         let Some(found) = snapshot.deployments.iter().find(|it| is(workload, &***it)) else {
             return Some(format!("there is no Deployment {name}"));
@@ -93,7 +93,7 @@ impl<'a> Expected<'a> {
             .then(|| format!("{name} does not have the template from before its release"))
     }
 
-    fn of_job(&self, job: &Workload, snapshot: &Snapshot) -> Option<String> {
+    fn of_job(&self, job: &WorkloadRef, snapshot: &Snapshot) -> Option<String> {
         let found = snapshot.jobs.iter().find(|it| is(job, &***it));
         if found.and_then(|found| found.uid()).is_some_and(|uid| self.old.contains(&uid)) {
             return Some(format!("{} has not been recreated", job.name));
@@ -122,7 +122,7 @@ impl<'a> Expected<'a> {
     }
 }
 
-fn is(workload: &Workload, object: &impl kube::Resource) -> bool {
+fn is(workload: &WorkloadRef, object: &impl kube::Resource) -> bool {
     object.meta().name.as_ref() == Some(&workload.name) && object.meta().namespace.as_ref() == Some(&workload.namespace)
 }
 

@@ -16,7 +16,7 @@ use gauntlet_chaos::replace::PodsGone;
 use gauntlet_chaos::rollout_history::is_trimmed;
 use gauntlet_chaos::{Disturbance, Fault};
 use gauntlet_cluster::kubectl::{self, Ended, Kubectl};
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{nodes, ownership};
 use gauntlet_core::checks::kinds::STEADY_STATE;
@@ -386,8 +386,8 @@ impl Pass<'_> {
     }
 }
 
-fn workload(deployment: &Deployment) -> Workload {
-    Workload::new("Deployment", deployment.namespace().unwrap_or_default(), deployment.name_any())
+fn workload(deployment: &Deployment) -> WorkloadRef {
+    WorkloadRef::new("Deployment", deployment.namespace().unwrap_or_default(), deployment.name_any())
 }
 
 /// The nodes that commands need: first the one whose loss has the most impact, and for `each-node` all other workers.

@@ -2,7 +2,7 @@
 //! release changes: a chart may generate values, or look them up.
 
 use super::changes::changed_fields;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_engine::ScenarioContext;
@@ -50,7 +50,7 @@ impl Configuration {
     }
 
     /// Null if it is gone, or of a kind without rollouts.
-    pub fn workload(&self, workload: &Workload) -> &Value {
+    pub fn workload(&self, workload: &WorkloadRef) -> &Value {
         self.object([&workload.kind, &workload.namespace, &workload.name])
     }
 
@@ -69,7 +69,7 @@ impl Configuration {
     }
 
     /// The fields of a workload's pod template that `now` differ. Any of them starts a rollout.
-    pub fn changed_template(&self, now: &Self, workload: &Workload) -> Vec<String> {
+    pub fn changed_template(&self, now: &Self, workload: &WorkloadRef) -> Vec<String> {
         let [old, new] = [self, now].map(|it| &it.workload(workload)["spec"]["template"]);
         changed_fields("", old, new)
     }

@@ -5,7 +5,7 @@ use crate::experiment;
 use crate::lasting_pods::has_lasting_pods;
 use gauntlet_chaos::replace::{KillPods, PodId};
 use gauntlet_cluster::ready::is_ready;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Error, Finding, Info, Situation, expectation};
@@ -34,7 +34,7 @@ impl Scenario for PodKill {
 impl PodKill {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let snapshot = ctx.view().snapshot();
-        let victim = |workload: &Workload| {
+        let victim = |workload: &WorkloadRef| {
             // Names of replicas are random, so the seed chooses by ordinal or else by node.
             let mut pods: Vec<_> = workload.pods(&snapshot).filter(|pod| is_ready(pod)).collect();
             pods.sort_by_key(|pod| {

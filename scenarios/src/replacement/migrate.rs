@@ -11,7 +11,7 @@ use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::replace::{NothingToHeal, PodsGone};
 use gauntlet_chaos::upgrade::WorkloadsUpgraded;
 use gauntlet_chaos::{Disturbance, Fault};
-use gauntlet_cluster::startup::{Workload, workloads};
+use gauntlet_cluster::startup::{WorkloadRef, workloads};
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::migration::Migration;
@@ -152,7 +152,8 @@ fn served_by_release(
     check: &Check,
 ) -> gauntlet_core::CheckResult {
     let (old, new) = (workloads(ctx.deployed_objects()), workloads(&release.objects));
-    let old: Vec<&Workload> = old.iter().filter(|old| must_be_removed(before, ctx.deployment(), old, &new)).collect();
+    let old: Vec<&WorkloadRef> =
+        old.iter().filter(|old| must_be_removed(before, ctx.deployment(), old, &new)).collect();
     let services = answered_by(&old, &release.objects, &ctx.view().snapshot());
     match services.is_empty() {
         true => check.held(AsExpected),
@@ -162,7 +163,7 @@ fn served_by_release(
 
 /// Whether a workload of the old overlay must be removed. One that the contract lists only there must be, even if the
 /// new manifests include it by mistake.
-fn must_be_removed(before: Deployment<'_>, after: Deployment<'_>, old: &Workload, new: &[Workload]) -> bool {
+fn must_be_removed(before: Deployment<'_>, after: Deployment<'_>, old: &WorkloadRef, new: &[WorkloadRef]) -> bool {
     match (before.workload(&old.name), after.workload(&old.name)) {
         (Some(_), None) => true,
         (_, Some(_)) => false,
@@ -234,7 +235,7 @@ mod tests {
     fn workloads_only_in_the_old_overlay_must_be_removed() {
         let contract = systems::load("cordum").unwrap().contract;
         let (before, after) = (contract.deployment(Some("base")).unwrap(), contract.deployment(None).unwrap());
-        let deployment = |name: &str| Workload::new("Deployment", "cordum", name);
+        let deployment = |name: &str| WorkloadRef::new("Deployment", "cordum", name);
         // The manifests of production still have the old Redis.
         let new = [deployment("redis"), deployment("debug")];
         for (name, expected) in

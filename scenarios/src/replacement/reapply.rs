@@ -8,7 +8,7 @@ use super::restart::rolls;
 use crate::driver;
 use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
 use gauntlet_chaos::replace::RollingRestart;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
@@ -100,7 +100,7 @@ fn check(ctx: &ScenarioContext, kind: CheckKind) -> Check {
 struct Reapplication<'a> {
     before: Configuration,
     stores: Vec<(&'a Store, Option<Snapshot>)>,
-    restarted: Vec<Workload>,
+    restarted: Vec<WorkloadRef>,
     /// The Secrets that the first step has changed.
     changed: Vec<String>,
 }

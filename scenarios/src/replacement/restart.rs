@@ -5,7 +5,7 @@ use super::{Replacement, keeping_quorums, termination};
 use crate::experiment;
 use crate::lasting_pods::has_lasting_pods;
 use gauntlet_chaos::replace::RollingRestart;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
@@ -43,7 +43,7 @@ impl ReleaseRestart {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let snapshot = ctx.view().snapshot();
         let serving = ctx.workloads.iter().filter(|workload| workload.is_serving()).cloned();
-        let (workloads, others): (Vec<Workload>, Vec<Workload>) =
+        let (workloads, others): (Vec<WorkloadRef>, Vec<WorkloadRef>) =
             serving.partition(|workload| rolls(workload, &snapshot));
         for other in others {
             ctx.note(format!("{} {} is not restarted: nothing replaces its pods by itself", other.kind, other.name));
@@ -60,7 +60,7 @@ impl ReleaseRestart {
 }
 
 /// Whether the workload's controller replaces its pods automatically.
-pub(super) fn rolls(workload: &Workload, snapshot: &Snapshot) -> bool {
+pub(super) fn rolls(workload: &WorkloadRef, snapshot: &Snapshot) -> bool {
     let is_it = |namespace: Option<String>, name: String| {
         namespace.as_ref() == Some(&workload.namespace) && name == workload.name
     };

@@ -7,7 +7,7 @@ use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
 use gauntlet_chaos::database_migration::{DatabaseMigration, FailingMigration};
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
 use gauntlet_chaos::rollout_history;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::WorkloadKind;
 use gauntlet_core::duration::HumanDuration;
@@ -59,7 +59,7 @@ impl ReleaseRollback {
             let (namespace, name) = (deployment.namespace().unwrap_or_default(), deployment.name_any());
             // An operator would undo the release by itself.
             deployment.owner_references().is_empty()
-                && ctx.workloads.contains(&Workload::new("Deployment", namespace, name))
+                && ctx.workloads.contains(&WorkloadRef::new("Deployment", namespace, name))
         };
         let deployments = snapshot.deployments.iter().filter(|deployment| is_of_system(deployment));
         let (released, others): (Vec<_>, Vec<_>) = deployments.partition(|deployment| keeps_old_pods(deployment));

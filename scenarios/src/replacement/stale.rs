@@ -1,7 +1,7 @@
 //! Pods that keep old settings: a release has changed a ConfigMap or Secret that they read, and has not replaced them.
 
 use super::configuration::Configuration;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::list;
@@ -65,7 +65,7 @@ impl Use<'_> {
 }
 
 /// Whether a pod of the workload from `before` still runs.
-pub(super) fn has_old_pod(workload: &Workload, before: &Snapshot, now: &Snapshot) -> bool {
+pub(super) fn has_old_pod(workload: &WorkloadRef, before: &Snapshot, now: &Snapshot) -> bool {
     let mut staying = workload.pods(now).filter(|pod| pod.metadata.deletion_timestamp.is_none());
     staying.any(|pod| workload.pods(before).any(|old| old.uid() == pod.uid()))
 }
@@ -73,7 +73,7 @@ pub(super) fn has_old_pod(workload: &Workload, before: &Snapshot, now: &Snapshot
 /// Judges the workloads that have [old pods](has_old_pod) after a release.
 pub(super) fn judge(
     check: &Check,
-    kept: &[&Workload],
+    kept: &[&WorkloadRef],
     before: &Configuration,
     now: &Configuration,
 ) -> Vec<CheckResult> {
@@ -82,7 +82,7 @@ pub(super) fn judge(
     if results.is_empty() { vec![check.held(AsExpected)] } else { results }
 }
 
-fn of_workload(check: &Check, workload: &Workload, before: &Configuration, now: &Configuration) -> Vec<CheckResult> {
+fn of_workload(check: &Check, workload: &WorkloadRef, before: &Configuration, now: &Configuration) -> Vec<CheckResult> {
     let object = now.workload(workload);
     // These pods are held back on purpose, by the strategy or its partition.
     if object["spec"]["updateStrategy"]["type"] == "OnDelete" || !before.changed_template(now, workload).is_empty() {
@@ -201,7 +201,7 @@ mod tests {
             Configuration(objects.map(|(kind, object)| ([kind, "shop", "web"].map(str::to_owned), object)).into())
         });
         let check = Check::new("release.upgrade", "settings", "upgrades");
-        judge(&check, &[&Workload::new("Deployment", "shop", "web")], &before, &now)[0].outcome
+        judge(&check, &[&WorkloadRef::new("Deployment", "shop", "web")], &before, &now)[0].outcome
     }
 
     #[test]

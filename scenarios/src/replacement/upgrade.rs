@@ -8,7 +8,7 @@ use super::{SERVED, SERVED_WITHIN, immutable, stale};
 use crate::workload::{Client, Writers, checks, inferred, pods, start_asking};
 use gauntlet_cluster::apply::{self, Refusal, name_of};
 use gauntlet_cluster::ready::is_ready;
-use gauntlet_cluster::startup::{Workload, workloads};
+use gauntlet_cluster::startup::{WorkloadRef, workloads};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::kinds::{MANIFESTS_ACCEPTED, STEADY_STATE};
 use gauntlet_core::contract::Deployment;
@@ -109,7 +109,7 @@ impl ReleaseUpgrade {
         }
         ctx.record(check(ctx, MANIFESTS_ACCEPTED).held(AsExpected));
         let (now, pods) = (Configuration::read(ctx).await?, ctx.view().snapshot());
-        let kept: Vec<&Workload> =
+        let kept: Vec<&WorkloadRef> =
             release.workloads.iter().filter(|it| stale::has_old_pod(it, &snapshot, &pods)).collect();
         for result in stale::judge(&check(ctx, SETTINGS_IN_EFFECT), &kept, &configuration, &now) {
             ctx.record(result);
@@ -130,7 +130,7 @@ fn changes_anything(before: &[Value], after: &[Value]) -> bool {
 
 fn check_old_pods(ctx: &ScenarioContext, release: &Release) {
     let (old, new) = (workloads(ctx.deployed_objects()), workloads(&release.objects));
-    let old: Vec<&Workload> = old.iter().filter(|old| !new.contains(old)).collect();
+    let old: Vec<&WorkloadRef> = old.iter().filter(|old| !new.contains(old)).collect();
     let services = answered_by(&old, &release.objects, &ctx.view().snapshot());
     let check = check(ctx, SERVED_BY_RELEASE);
     ctx.record(match services.is_empty() {
@@ -192,7 +192,7 @@ async fn is_accepted(ctx: &ScenarioContext, release: &Release) -> Result<bool, E
 
 /// A workload behind a store or pipeline of the contract that the previous release lacks. The contract describes the
 /// new release.
-fn new_store<'a>(deployment: Deployment<'a>, before: &[Workload]) -> Option<&'a str> {
+fn new_store<'a>(deployment: Deployment<'a>, before: &[WorkloadRef]) -> Option<&'a str> {
     let is_there = |name: &str| {
         deployment.workload(name).is_none_or(|workload| {
             let (kind, namespace) = (workload.kind.as_str(), workload.namespace.as_str());
@@ -205,12 +205,16 @@ fn new_store<'a>(deployment: Deployment<'a>, before: &[Workload]) -> Option<&'a 
 }
 
 /// The workloads of `old` whose pods still answer Services of these objects, by Service.
-pub(super) fn answered_by(old: &[&Workload], objects: &[Value], snapshot: &Snapshot) -> BTreeMap<String, Vec<String>> {
+pub(super) fn answered_by(
+    old: &[&WorkloadRef],
+    objects: &[Value],
+    snapshot: &Snapshot,
+) -> BTreeMap<String, Vec<String>> {
     let services = objects.iter().filter(|object| object["kind"] == "Service");
     let answered = services.filter_map(|service| {
         let selector = &service["spec"]["selector"];
         let namespace = service["metadata"]["namespace"].as_str().unwrap_or("default");
-        let answers = |workload: &&&Workload| {
+        let answers = |workload: &&&WorkloadRef| {
             workload.namespace == namespace
                 && workload
                     .pods(snapshot)
@@ -247,8 +251,8 @@ mod tests {
     fn a_store_that_comes_with_the_release_has_no_clients_before_it() {
         let contract = crate::systems::load("gorax").unwrap().contract;
         let deployment = contract.deployment(None).unwrap();
-        let api = Workload::new("Deployment", "gorax-prod", "prod-gorax-api");
-        let database = Workload::new("StatefulSet", "gorax-prod", "postgres");
+        let api = WorkloadRef::new("Deployment", "gorax-prod", "prod-gorax-api");
+        let database = WorkloadRef::new("StatefulSet", "gorax-prod", "postgres");
         for (before, expected) in [
             (vec![api.clone()], Some("postgres")),
             (vec![database.clone()], Some("prod-gorax-api")),
@@ -268,7 +272,7 @@ mod tests {
             Arc::new(serde_json::from_value(pod).unwrap())
         };
         let service = |selector: Value| json!({"kind": "Service", "metadata": {"name": "db", "namespace": "shop"}, "spec": {"selector": selector}});
-        let old = Workload::new("StatefulSet", "shop", "old-db");
+        let old = WorkloadRef::new("StatefulSet", "shop", "old-db");
         for (pods, selector, expected) in [
             (vec![pod("old-db", true)], json!({"app": "db"}), 1),
             (vec![pod("old-db", false)], json!({"app": "db"}), 0),

@@ -15,7 +15,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{probe, ready};
 use gauntlet_core::confinement::{self, Attempts, Comparison, Confinement, Process};
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::workload::{Security, Workload};
+use gauntlet_core::contract::workload::{Security, WorkloadEntry};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NoReadyPod;
@@ -63,7 +63,7 @@ pub struct SecurityPods;
 /// A workload and its security promise.
 #[derive(Clone, Copy)]
 struct Promised<'a> {
-    workload: &'a Workload,
+    workload: &'a WorkloadEntry,
     security: &'a Security,
     promise: &'a str,
 }
@@ -146,7 +146,7 @@ async fn look_at_workload(
 }
 
 /// One of the workload's pods, which all have the same template.
-fn choose(ctx: &ScenarioContext, workload: &Workload, snapshot: &Snapshot) -> Option<Arc<Pod>> {
+fn choose(ctx: &ScenarioContext, workload: &WorkloadEntry, snapshot: &Snapshot) -> Option<Arc<Pod>> {
     let mut pods = ready::pods_of(workload, snapshot);
     pods.retain(|pod| ready::is_ready(pod));
     pods.sort_by_key(|pod| pod.name_any());

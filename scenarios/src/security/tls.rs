@@ -20,7 +20,7 @@ use gauntlet_cluster::mutual_tls::{Attempt, Clients, Protocol, Reply};
 use gauntlet_cluster::ready;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
-use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NoReadyPod;
@@ -60,7 +60,7 @@ pub struct SecurityTls;
 #[derive(Clone, Copy)]
 struct Promised<'a> {
     store: &'a Store,
-    workload: &'a Workload,
+    workload: &'a WorkloadEntry,
     /// The client protocol.
     protocol: Protocol,
     /// The secret with the certificate.

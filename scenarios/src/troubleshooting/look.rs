@@ -8,7 +8,7 @@ use crate::monitoring::targets::{Live, targets};
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::ready::{self, pod_problem};
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::{jobs, nodes};
 use gauntlet_core::Error;
 use gauntlet_core::contract::Deployment;
@@ -43,9 +43,9 @@ pub struct Look<'a> {
 }
 
 /// The workload that is restarted to pick up a cause.
-pub fn restarted(deployment: Deployment<'_>, cause: &Cause) -> Option<Workload> {
+pub fn restarted(deployment: Deployment<'_>, cause: &Cause) -> Option<WorkloadRef> {
     let workload = deployment.workload(cause.restarts.as_ref()?.as_str())?;
-    Some(Workload::new(workload.kind.as_str(), cause.namespace.as_str(), workload.name.as_str()))
+    Some(WorkloadRef::new(workload.kind.as_str(), cause.namespace.as_str(), workload.name.as_str()))
 }
 
 impl<'a> Look<'a> {
@@ -120,7 +120,8 @@ impl<'a> Look<'a> {
 
     async fn pods(&self, cause: &Cause) -> Result<Seen, Error> {
         let (kind, namespace, name) = (cause.kind.as_str(), cause.namespace.as_str(), cause.name.as_str());
-        let workload = restarted(self.ctx.deployment(), cause).unwrap_or_else(|| Workload::new(kind, namespace, name));
+        let workload =
+            restarted(self.ctx.deployment(), cause).unwrap_or_else(|| WorkloadRef::new(kind, namespace, name));
         let snapshot = self.ctx.view().snapshot();
         // Terminating pods do not reflect the workload's current state.
         let pods = workload.pods(&snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none());
@@ -141,7 +142,7 @@ impl<'a> Look<'a> {
         Ok(Seen { shows, state })
     }
 
-    async fn cpu(&self, workload: &Workload, pods: &[&Arc<Pod>]) -> Result<Seen, Error> {
+    async fn cpu(&self, workload: &WorkloadRef, pods: &[&Arc<Pod>]) -> Result<Seen, Error> {
         let metrics = cpu::pod_metrics(self.ctx.access().client.clone(), &workload.namespace).await;
         let metrics = metrics.map_err(|error| read_error("pods.metrics.k8s.io", &error))?;
         let unmeasured = || Error::harness(format!("no container of {} has metrics and a CPU request", workload.name));
@@ -179,7 +180,7 @@ impl<'a> Look<'a> {
         let name = line.workload.as_str();
         let workload = self.ctx.deployment().workload(name);
         let workload = workload.ok_or_else(|| Error::input(format!("this overlay has no workload {name}")))?;
-        let workload = Workload::new(workload.kind.as_str(), workload.namespace.as_str(), name);
+        let workload = WorkloadRef::new(workload.kind.as_str(), workload.namespace.as_str(), name);
         let snapshot = self.ctx.view().snapshot();
         let containers = started_containers(workload.pods(&snapshot));
         for (pod, container, runs) in &containers {

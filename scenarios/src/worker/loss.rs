@@ -7,7 +7,7 @@ use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
-use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Control, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
@@ -110,7 +110,8 @@ async fn kill_workers(
     fleet: &Fleet<'_>,
 ) -> Result<(Option<Vec<TimeWindow>>, bool), Error> {
     let deployment = ctx.deployment();
-    let workers: Vec<&Workload> = pipeline.workers.iter().filter_map(|it| deployment.workload(it.as_str())).collect();
+    let workers: Vec<&WorkloadEntry> =
+        pipeline.workers.iter().filter_map(|it| deployment.workload(it.as_str())).collect();
     let within = deployment.contract.steady_state.within.0;
     let mut faults = vec![];
     for _ in 0..LOSSES {
@@ -135,7 +136,7 @@ async fn kill_workers(
 }
 
 /// Kills the container of a pod that does the work.
-fn kill(workload: &Workload, pod: &Pod) -> Option<HoldContainer> {
+fn kill(workload: &WorkloadEntry, pod: &Pod) -> Option<HoldContainer> {
     let first = || Some(pod.spec.as_ref()?.containers.first()?.name.clone());
     let container = workload.container.clone().or_else(first)?;
     Some(HoldContainer::new(workload.namespace.as_str(), pod.name_any(), container))

@@ -36,7 +36,7 @@ pub(super) struct Live<'a> {
 
 impl<'a> Live<'a> {
     pub fn new(objects: &'a [Manifest], workloads: &[Workload<'_>]) -> Self {
-        let pods = objects.iter().filter_map(Workload::of_pod).filter(|pod| pod.spec()["hostNetwork"] != true);
+        let pods = objects.iter().filter_map(Workload::from_pod).filter(|pod| pod.spec()["hostNetwork"] != true);
         let mut pods: Vec<Workload<'a>> = pods.collect();
         // A pod that has ended still shows its address, which a running one may have by now.
         pods.sort_by_key(|pod| pod.manifest.object["status"]["phase"] == "Running");
@@ -146,7 +146,7 @@ mod tests {
     #[test]
     fn a_policy_is_named_only_if_it_denies_an_attempt_that_did_not_pass() {
         let objects = Manifest::rendered(&yaml::parse_all("shop.yaml", SHOP).unwrap());
-        let live = Live::new(&objects, &Vec::from_iter(objects.iter().filter_map(Workload::of_pod)));
+        let live = Live::new(&objects, &Vec::from_iter(objects.iter().filter_map(Workload::from_pod)));
         for (to, has_passed, expected) in [
             ("10.0.0.2:81", false, "Pod db 81 connection-dropped"),
             ("10.0.0.2:81", true, "Pod db 81"),

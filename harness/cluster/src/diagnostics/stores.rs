@@ -6,7 +6,7 @@ use crate::access::error_message;
 use crate::exec::{self, ContainerRef};
 use crate::forward::{self, Port};
 use gauntlet_core::contract::store::{StatusQuery, Store};
-use gauntlet_core::contract::workload::{Workload, WorkloadKind};
+use gauntlet_core::contract::workload::{WorkloadEntry, WorkloadKind};
 use gauntlet_core::manifests::selector;
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::{Api, ResourceExt};
@@ -46,7 +46,7 @@ pub fn tasks<'a>(scope: Scope<'a>, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task
 struct Member<'a> {
     scope: Scope<'a>,
     store: &'a Store,
-    workload: &'a Workload,
+    workload: &'a WorkloadEntry,
     pod: String,
 }
 

@@ -94,7 +94,7 @@ fn is_peer(peer: &NetworkPolicyPeer, pod: &Pod, is_in_same: bool) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::startup::Workload;
+    use crate::startup::WorkloadRef;
     use serde_json::{Value, json};
     use std::sync::Arc;
 
@@ -110,7 +110,7 @@ mod tests {
         let policy = json!({"metadata": {"name": "p", "namespace": "shop"}, "spec": policy});
         let (pod, container) = (Some("migrate".to_owned()), Some("main".to_owned()));
         let cause = StartupCause::JobFailed { message: String::new() };
-        let problem = Problem { workload: Workload::new("Job", "shop", "migrate"), pod, container, cause };
+        let problem = Problem { workload: WorkloadRef::new("Job", "shop", "migrate"), pod, container, cause };
         may_be_too_early(&problem, &snapshot, &[serde_json::from_value(policy).unwrap()])
     }
 

@@ -1,12 +1,12 @@
 //! Containers that have crashed, whether their node restarts them or their job creates another pod.
 
-use super::problems::{Problem, Workload, has_succeeded, statuses};
+use super::problems::{Problem, WorkloadRef, has_succeeded, statuses};
 use crate::ready::is_finished;
 use crate::view::Snapshot;
 use gauntlet_core::startup::StartupCause;
 use kube::ResourceExt;
 
-impl Workload {
+impl WorkloadRef {
     /// The container of its pods that last exited with an error, even if it runs again.
     pub fn last_crash(&self, snapshot: &Snapshot) -> Option<Problem> {
         let containers = self.pods(snapshot).flat_map(|pod| statuses(pod).map(move |status| (pod, status)));
@@ -22,14 +22,14 @@ impl Workload {
 }
 
 /// Jobs whose pods have all failed, and that will create another. Each pod after the first counts as a restart.
-pub fn retried_jobs(workloads: &[Workload], snapshot: &Snapshot) -> Vec<Problem> {
-    let is_retried = |job: &&Workload| {
+pub fn retried_jobs(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Vec<Problem> {
+    let is_retried = |job: &&WorkloadRef| {
         !job.is_serving()
             && job.is_unready(snapshot)
             && !job.has_failed(snapshot)
             && job.pods(snapshot).all(|pod| is_finished(pod) && !has_succeeded(pod))
     };
-    let crash = |job: &Workload| {
+    let crash = |job: &WorkloadRef| {
         let mut crash = job.last_crash(snapshot)?;
         if let StartupCause::CrashLoop { restarts, .. } = &mut crash.cause {
             *restarts = i32::try_from(job.pods(snapshot).count() - 1).unwrap_or(i32::MAX);

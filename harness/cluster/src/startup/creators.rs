@@ -51,7 +51,7 @@ fn account_with_token(pod: &Pod) -> Option<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::startup::Workload;
+    use crate::startup::WorkloadRef;
     use serde_json::json;
 
     #[test]
@@ -82,7 +82,7 @@ mod tests {
                 "serviceAccountName": account, "volumes": [{"name": "token", "projected": {"sources": token}}]}});
             let pod: Pod = serde_json::from_value(pod).unwrap();
             let problem =
-                Problem { workload: Workload::new("Deployment", "shop", "web"), pod: None, container: None, cause };
+                Problem { workload: WorkloadRef::new("Deployment", "shop", "web"), pod: None, container: None, cause };
             assert_eq!(creators.include(&pod, &problem), expected, "{account} {:?}", problem.cause);
         }
     }

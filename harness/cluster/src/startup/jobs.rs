@@ -1,7 +1,7 @@
 //! Whether to wait for a job to complete: with a stand-in its completion proves nothing, and some commands never exit.
 
 use super::endless::endless;
-use super::problems::{Workload, statuses};
+use super::problems::{WorkloadRef, statuses};
 use super::standstill::runs;
 use super::steady::unmet_conditions;
 use crate::images::{ENDS, PROGRAM};
@@ -29,12 +29,12 @@ impl AwaitedJobs {
     pub fn unmet_conditions(
         &mut self,
         at: Instant,
-        workloads: &[Workload],
+        workloads: &[WorkloadRef],
         snapshot: &Snapshot,
         now: Timestamp,
     ) -> Vec<String> {
         let unmet = unmet_conditions(workloads, snapshot, now);
-        let others: Vec<Workload> = workloads.iter().filter(|workload| workload.is_serving()).cloned().collect();
+        let others: Vec<WorkloadRef> = workloads.iter().filter(|workload| workload.is_serving()).cloned().collect();
         if !unmet_conditions(&others, snapshot, now).is_empty() {
             self.since = None;
             return unmet;
@@ -42,12 +42,12 @@ impl AwaitedJobs {
         if at - *self.since.get_or_insert(at) < AWAITED_FOR {
             return unmet;
         }
-        let without_end: Vec<Workload> = workloads.iter().map(Workload::without_end).collect();
+        let without_end: Vec<WorkloadRef> = workloads.iter().map(WorkloadRef::without_end).collect();
         unmet_conditions(&without_end, snapshot, now)
     }
 }
 
-impl Workload {
+impl WorkloadRef {
     /// A copy of the workload that, if it is a job, counts as up while it runs.
     pub fn without_end(&self) -> Self {
         Self { may_run_on: !self.is_serving(), ..self.clone() }
@@ -173,14 +173,14 @@ mod tests {
             (vec![("main", real.clone(), true), ("proxy", ends.clone(), false)], false),
             (vec![("main", real, false), ("proxy", ends, false)], true),
         ] {
-            let lacks = unmet_conditions(&[Workload::new("Job", "shop", "migrate")], &snapshot(&containers), now());
+            let lacks = unmet_conditions(&[WorkloadRef::new("Job", "shop", "migrate")], &snapshot(&containers), now());
             assert_eq!(!lacks.is_empty(), is_awaited, "{containers:?}: {lacks:?}");
         }
     }
 
     #[test]
     fn a_job_that_runs_is_in_order_a_while_after_everything_else() {
-        let (job, web) = (Workload::new("Job", "shop", "migrate"), Workload::new("Deployment", "shop", "web"));
+        let (job, web) = (WorkloadRef::new("Job", "shop", "migrate"), WorkloadRef::new("Deployment", "shop", "web"));
         let (work, start) = (json!(["backup"]), Instant::now());
         for (workloads, runs, after, is_in_order) in [
             (vec![job.clone()], true, 44, false),
@@ -198,12 +198,12 @@ mod tests {
 
     #[test]
     fn only_a_job_with_the_condition_has_failed_for_good() {
-        let pod = Workload::new("Pod", "shop", "migrate");
+        let pod = WorkloadRef::new("Pod", "shop", "migrate");
         for (kind, status, workload, expected) in [
-            ("Failed", "True", Workload::new("Job", "shop", "migrate"), true),
-            ("Failed", "False", Workload::new("Job", "shop", "migrate"), false),
-            ("Complete", "True", Workload::new("Job", "shop", "migrate"), false),
-            ("Failed", "True", Workload::new("Job", "shop", "other"), false),
+            ("Failed", "True", WorkloadRef::new("Job", "shop", "migrate"), true),
+            ("Failed", "False", WorkloadRef::new("Job", "shop", "migrate"), false),
+            ("Complete", "True", WorkloadRef::new("Job", "shop", "migrate"), false),
+            ("Failed", "True", WorkloadRef::new("Job", "shop", "other"), false),
             ("Failed", "True", pod, false),
         ] {
             let conditions = json!([{"type": kind, "status": status}]);
@@ -218,14 +218,14 @@ mod tests {
     #[test]
     fn the_running_container_of_an_awaited_job_is_named() {
         let snapshot = snapshot(&[("main", json!(["backup"]), true)]);
-        let lacks = unmet_conditions(&[Workload::new("Job", "shop", "migrate")], &snapshot, now());
+        let lacks = unmet_conditions(&[WorkloadRef::new("Job", "shop", "migrate")], &snapshot, now());
         assert_eq!(lacks, ["job migrate not complete (migrate-a/main still runs)"]);
     }
 
     #[test]
     fn an_incomplete_job_names_the_container_whose_log_to_show() {
         let snapshot = snapshot(&[("main", json!(["backup"]), true)]);
-        let job = [Workload::new("Job", "shop", "migrate")];
+        let job = [WorkloadRef::new("Job", "shop", "migrate")];
         let found = unready(&job, &snapshot, &Existing::default(), &[], Duration::from_secs(300));
         let places: Vec<_> = found.iter().map(|it| (it.pod.as_deref(), it.container.as_deref())).collect();
         assert_eq!(places, [(Some("migrate-a"), Some("main"))]);
@@ -241,10 +241,11 @@ mod tests {
             (json!(["sh", "-c", "sleep infinity & wait -n"]), None),
             (json!(["sleep", "3600"]), None),
         ] {
-            let (job, web) = (Workload::new("Job", "shop", "migrate"), Workload::new("Deployment", "shop", "web"));
+            let (job, web) =
+                (WorkloadRef::new("Job", "shop", "migrate"), WorkloadRef::new("Deployment", "shop", "web"));
             let (snapshot, existing, start) =
                 (snapshot(&[("main", command, true)]), Existing::default(), Instant::now());
-            let look = |workloads: &[Workload]| {
+            let look = |workloads: &[WorkloadRef]| {
                 let mut startup = Startup::new(false, Duration::from_secs(300));
                 assert!(startup.still(start, workloads, &snapshot, &existing).is_empty());
                 startup.still(start + Duration::from_secs(9), workloads, &snapshot, &existing)

@@ -38,7 +38,7 @@ pub use crashes::retried_jobs;
 pub use delays::met_delays;
 pub use jobs::AwaitedJobs;
 pub use operators::{Created, Operators};
-pub use problems::{Problem, Workload, awaited_driver, problems, unready, workloads};
+pub use problems::{Problem, WorkloadRef, awaited_driver, problems, unready, workloads};
 pub use references::Existing;
 pub use steady::unmet_conditions;
 
@@ -85,7 +85,7 @@ const DNS_CACHED_FOR: Duration = Duration::from_secs(30);
 const RESTARTS: i32 = 2;
 
 /// Identifies a problem across observations.
-type Key = (Workload, Option<String>, Option<String>, Discriminant<StartupCause>);
+type Key = (WorkloadRef, Option<String>, Option<String>, Discriminant<StartupCause>);
 
 /// What a deployment that is not up can still be waiting for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -142,7 +142,7 @@ impl Startup {
     pub fn certain(
         &mut self,
         now: Instant,
-        workloads: &[Workload],
+        workloads: &[WorkloadRef],
         snapshot: &Snapshot,
         problems: &[Problem],
     ) -> Vec<Problem> {
@@ -178,24 +178,24 @@ impl Startup {
     }
 
     /// Takes note of the last lines that a starting workload has written, each with its timestamp.
-    pub fn read_log(&mut self, now: Instant, job: &Workload, tail: &str) {
+    pub fn read_log(&mut self, now: Instant, job: &WorkloadRef, tail: &str) {
         self.standstill.read_log(now, job, tail);
     }
 
     /// The jobs that have not completed and make no progress.
-    pub fn stalled_jobs(&self, now: Instant, workloads: &[Workload], snapshot: &Snapshot) -> Vec<Workload> {
+    pub fn stalled_jobs(&self, now: Instant, workloads: &[WorkloadRef], snapshot: &Snapshot) -> Vec<WorkloadRef> {
         let jobs = workloads.iter().filter(|workload| !workload.is_serving() && workload.is_pending(snapshot));
         jobs.filter(|job| self.standstill.has_stalled(now, job, snapshot)).cloned().collect()
     }
 
-    fn stands(&self, now: Instant, workloads: &[Workload], snapshot: &Snapshot, problems: &[Problem]) -> Stands {
+    fn stands(&self, now: Instant, workloads: &[WorkloadRef], snapshot: &Snapshot, problems: &[Problem]) -> Stands {
         let (standstill, progress) = (&self.standstill, self.standstill.progress());
-        let is_starting = |workload: &&Workload| {
+        let is_starting = |workload: &&WorkloadRef| {
             workload.is_pending(snapshot)
                 && !standstill.has_failed_after(workload, progress)
                 && !problems.iter().any(|problem| problem.workload == **workload)
         };
-        let starting: Vec<&Workload> = workloads.iter().filter(is_starting).collect();
+        let starting: Vec<&WorkloadRef> = workloads.iter().filter(is_starting).collect();
         if !starting.iter().all(|workload| standstill.has_stalled(now, workload, snapshot)) {
             return Stands::Starting;
         }
@@ -212,26 +212,26 @@ impl Startup {
     pub fn still(
         &mut self,
         now: Instant,
-        workloads: &[Workload],
+        workloads: &[WorkloadRef],
         snapshot: &Snapshot,
         existing: &Existing,
     ) -> Vec<Problem> {
         let begun = *self.begun.get_or_insert(now);
         self.standstill.observe(now, workloads, snapshot);
-        let waiting: Vec<&Workload> = workloads.iter().filter(|workload| workload.is_pending(snapshot)).collect();
+        let waiting: Vec<&WorkloadRef> = workloads.iter().filter(|workload| workload.is_pending(snapshot)).collect();
         let pods = || waiting.iter().flat_map(|workload| workload.pods(snapshot));
         let state: Vec<PodState> = pods().map(|pod| pod_state(pod)).collect();
         let since = match &self.last_change {
             Some((before, since)) if *before == state => *since,
             _ => self.last_change.insert((state, now)).1,
         };
-        let is_endless = |workload: &&Workload| workload.endless_command(snapshot).is_some();
+        let is_endless = |workload: &&WorkloadRef| workload.endless_command(snapshot).is_some();
         let is_awaited = waiting.iter().any(|workload| workload.is_unready(snapshot));
         if is_awaited && waiting.iter().all(is_endless) && now - since >= ENDLESS_FOR {
             return unready(workloads, snapshot, existing, &[], now - begun);
         }
-        let (serving, jobs): (Vec<Workload>, Vec<Workload>) =
-            waiting.iter().copied().cloned().partition(Workload::is_serving);
+        let (serving, jobs): (Vec<WorkloadRef>, Vec<WorkloadRef>) =
+            waiting.iter().copied().cloned().partition(WorkloadRef::is_serving);
         // The next attempt of a container that crashed decides: see [`Self::certain`].
         let may_go_on = jobs.iter().any(|job| !self.standstill.has_stalled(now, job, snapshot))
             || problems(workloads, snapshot, existing).iter().any(Problem::is_crash);

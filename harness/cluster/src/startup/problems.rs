@@ -4,6 +4,8 @@ use super::references::Existing;
 use crate::ready::{counts, find, is_finished, is_ready, is_run_by, job_condition, pod_problem};
 use crate::view::Snapshot;
 use gauntlet_core::duration::micros;
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::startup::StartupCause;
 use k8s_openapi::api::apps::v1::StatefulSetSpec;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, PodSpec};
@@ -13,10 +15,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// An object that runs pods and is expected to come up.
+/// Names a workload on the cluster that is expected to come up: one of the manifests, or one that an operator or a
+/// scenario has created. Its state is looked up in a [`Snapshot`].
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Workload {
-    /// One of [`RUN_PODS`].
+pub struct WorkloadRef {
     pub kind: String,
     pub namespace: String,
     pub name: String,
@@ -29,7 +31,7 @@ pub struct Workload {
 /// Something that keeps a workload from starting.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Problem {
-    pub workload: Workload,
+    pub workload: WorkloadRef,
     pub pod: Option<String>,
     pub container: Option<String>,
     pub cause: StartupCause,
@@ -46,35 +48,30 @@ impl Problem {
     }
 }
 
-const RUN_PODS: [&str; 7] =
-    ["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "ReplicationController", "Job", "Pod"];
+impl From<Workload<'_>> for WorkloadRef {
+    fn from(workload: Workload<'_>) -> Self {
+        let is_deleted_at_end = workload.is_deleted_at_end();
+        Self { is_deleted_at_end, ..Self::new(workload.kind, workload.namespace, workload.name) }
+    }
+}
 
 /// The objects that run pods as soon as they are applied.
-pub fn workloads(objects: &[Value]) -> Vec<Workload> {
-    let workload = |object: &Value| {
-        let kind = object["kind"].as_str()?;
-        let is_suspended = object["spec"]["suspend"] == true || object["spec"]["replicas"] == 0;
-        let runs = RUN_PODS.contains(&kind) && !is_suspended;
-        let namespace = object["metadata"]["namespace"].as_str().unwrap_or("default");
-        let is_deleted_at_end = kind == "Job" && object["spec"]["ttlSecondsAfterFinished"].is_u64();
-        let name = object["metadata"]["name"].as_str()?;
-        runs.then(|| Workload { is_deleted_at_end, ..Workload::new(kind, namespace, name) })
-    };
-    objects.iter().filter_map(workload).collect()
+pub fn workloads(objects: &[Value]) -> Vec<WorkloadRef> {
+    Manifest::rendered(objects).iter().filter_map(Workload::started_by).map(WorkloadRef::from).collect()
 }
 
 /// Everything that keeps these workloads from starting, one for each container.
-pub fn problems(workloads: &[Workload], snapshot: &Snapshot, existing: &Existing) -> Vec<Problem> {
+pub fn problems(workloads: &[WorkloadRef], snapshot: &Snapshot, existing: &Existing) -> Vec<Problem> {
     let unready = workloads.iter().filter(|workload| workload.is_unready(snapshot));
     unready.flat_map(|workload| workload.problems(snapshot, existing)).collect()
 }
 
 /// The first of these workloads with a pod whose volume is still to come from a CSI driver, and the driver's name.
 pub fn awaited_driver<'a>(
-    workloads: &'a [Workload],
+    workloads: &'a [WorkloadRef],
     snapshot: &Snapshot,
     existing: &Existing,
-) -> Option<(&'a Workload, String)> {
+) -> Option<(&'a WorkloadRef, String)> {
     workloads.iter().filter(|workload| workload.is_unready(snapshot)).find_map(|workload| {
         let specs = workload.pods(snapshot).filter_map(|pod| pod.spec.as_ref());
         // Without the other objects that it refers to, the pod would not start with the driver either.
@@ -85,7 +82,7 @@ pub fn awaited_driver<'a>(
 
 /// Workloads that are not up yet and have none of `problems`, with what is missing.
 pub fn unready(
-    workloads: &[Workload],
+    workloads: &[WorkloadRef],
     snapshot: &Snapshot,
     existing: &Existing,
     problems: &[Problem],
@@ -95,7 +92,7 @@ pub fn unready(
         workload.is_unready(snapshot) && !problems.iter().any(|problem| problem.workload == **workload)
     });
     let after_us = micros(after);
-    let problem = |workload: &Workload| {
+    let problem = |workload: &WorkloadRef| {
         let pod = workload.pods(snapshot).find(|pod| !is_ready(pod) && !is_finished(pod));
         let mut message = pod.and_then(|pod| pod_problem(pod)).unwrap_or_else(|| workload.progress(snapshot));
         if let Some(probe) = pod.and_then(|pod| existing.event_message("Pod", &workload.namespace, &pod.name_any())) {
@@ -113,7 +110,7 @@ pub fn unready(
     unready.map(problem).collect()
 }
 
-impl Workload {
+impl WorkloadRef {
     pub fn new(kind: impl Into<String>, namespace: impl Into<String>, name: impl Into<String>) -> Self {
         Self {
             kind: kind.into(),

@@ -4,7 +4,7 @@
 
 use super::STILL_FOR;
 use super::job_log::JobLog;
-use super::problems::{Problem, Workload, has_succeeded, statuses};
+use super::problems::{Problem, WorkloadRef, has_succeeded, statuses};
 use crate::ready::{is_finished, is_ready};
 use crate::view::Snapshot;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, Probe};
@@ -51,7 +51,7 @@ pub(super) struct Standstill {
     job_quiet_for: Duration,
     /// Until then, programs may fail because of the cluster.
     pub excused_until: Option<Instant>,
-    workloads: HashMap<Workload, Seen>,
+    workloads: HashMap<WorkloadRef, Seen>,
     begun: Option<Instant>,
 }
 
@@ -60,7 +60,7 @@ impl Standstill {
         Self { is_simulated, job_quiet_for, ..Self::default() }
     }
 
-    pub fn observe(&mut self, now: Instant, workloads: &[Workload], snapshot: &Snapshot) {
+    pub fn observe(&mut self, now: Instant, workloads: &[WorkloadRef], snapshot: &Snapshot) {
         self.begun.get_or_insert(now);
         for workload in workloads {
             let (seen, steps) = (self.workloads.entry(workload.clone()).or_default(), steps(workload, snapshot));
@@ -82,7 +82,7 @@ impl Standstill {
         }
     }
 
-    pub fn read_log(&mut self, now: Instant, job: &Workload, tail: &str) {
+    pub fn read_log(&mut self, now: Instant, job: &WorkloadRef, tail: &str) {
         self.workloads.entry(job.clone()).or_default().log.read(now, tail);
     }
 
@@ -100,12 +100,12 @@ impl Standstill {
     }
 
     /// Whether a container of the workload has crashed again in an attempt that began after `moment`.
-    pub fn has_failed_after(&self, workload: &Workload, moment: Option<Instant>) -> bool {
+    pub fn has_failed_after(&self, workload: &WorkloadRef, moment: Option<Instant>) -> bool {
         self.workloads.get(workload).is_some_and(|seen| seen.failed_attempt > moment)
     }
 
     /// When the workload last changed, or its log showed work.
-    pub fn last_change(&self, workload: &Workload, snapshot: &Snapshot) -> Option<Instant> {
+    pub fn last_change(&self, workload: &WorkloadRef, snapshot: &Snapshot) -> Option<Instant> {
         let seen = self.workloads.get(workload)?;
         let may_work =
             workload.endless_command(snapshot).is_none() && (self.has_unknown_programs || !workload.is_serving());
@@ -115,7 +115,7 @@ impl Standstill {
 
     /// Whether a workload that is starting has had its time. On a real cluster images and programs may be slow to
     /// start, so only a job that runs can stall there.
-    pub fn has_stalled(&self, now: Instant, workload: &Workload, snapshot: &Snapshot) -> bool {
+    pub fn has_stalled(&self, now: Instant, workload: &WorkloadRef, snapshot: &Snapshot) -> bool {
         let quiet = self.last_change(workload, snapshot).max(self.progress()).map_or(Duration::ZERO, |at| now - at);
         let polls = self.workloads.get(workload).is_some_and(|seen| seen.log.polls(now));
         let only_waits = polls || workload.endless_command(snapshot).is_some();
@@ -128,7 +128,7 @@ impl Standstill {
     }
 }
 
-fn steps(workload: &Workload, snapshot: &Snapshot) -> HashSet<Step> {
+fn steps(workload: &WorkloadRef, snapshot: &Snapshot) -> HashSet<Step> {
     let mut steps: HashSet<Step> = (!workload.is_pending(snapshot)).then_some(Step::Up).into_iter().collect();
     for pod in workload.pods(snapshot) {
         if has_succeeded(pod) || (workload.is_serving() && is_ready(pod)) {

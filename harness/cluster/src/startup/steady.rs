@@ -1,6 +1,6 @@
 //! Decides from a snapshot whether workloads are in their steady state, and describes what is missing.
 
-use super::problems::Workload;
+use super::problems::WorkloadRef;
 use crate::ready::pod_problem;
 use crate::view::Snapshot;
 use k8s_openapi::api::core::v1::{Container, Pod};
@@ -14,7 +14,7 @@ const RUNS_FOR: Duration = Duration::from_secs(5);
 
 /// Everything that keeps these workloads from their steady state; empty when they are in order. `now` is compared with the
 /// times that the cluster reports.
-pub fn unmet_conditions(workloads: &[Workload], snapshot: &Snapshot, now: Timestamp) -> Vec<String> {
+pub fn unmet_conditions(workloads: &[WorkloadRef], snapshot: &Snapshot, now: Timestamp) -> Vec<String> {
     let unready = workloads.iter().filter(|workload| workload.is_unready(snapshot));
     let lacks: Vec<String> = unready.map(|workload| lacking_workload(workload, snapshot)).collect();
     if !lacks.is_empty() {
@@ -39,7 +39,7 @@ fn just_started(pod: &Pod, now: Timestamp) -> Option<String> {
 }
 
 /// Describes the progress of an unready workload. Its replica count is checked against the promise in the manifest.
-fn lacking_workload(workload: &Workload, snapshot: &Snapshot) -> String {
+fn lacking_workload(workload: &WorkloadRef, snapshot: &Snapshot) -> String {
     let name = format!("{} {}", workload.kind.to_lowercase(), workload.name);
     let awaited = workload.awaited_containers(snapshot).into_iter().map(|container| format!("{container} still runs"));
     let mut problems: Vec<String> = awaited.collect();
@@ -80,7 +80,7 @@ mod tests {
     }
 
     fn lack_of_gateway(object: Value) -> Option<String> {
-        let gateway = Workload::new("Deployment", "cordum", "cordum-api-gateway");
+        let gateway = WorkloadRef::new("Deployment", "cordum", "cordum-api-gateway");
         let deployments = vec![Arc::new(serde_json::from_value(object).unwrap())];
         let snapshot = Snapshot { deployments, pods: vec![ready_pod("a"), ready_pod("b")], ..Snapshot::default() };
         unmet_conditions(&[gateway], &snapshot, now()).pop()
@@ -132,7 +132,7 @@ mod tests {
     #[test]
     fn an_empty_namespace_lacks_everything() {
         let workloads = [("StatefulSet", "redis"), ("Job", "redis-init"), ("DaemonSet", "agent"), ("Pod", "debug")];
-        let workloads = workloads.map(|(kind, name)| Workload::new(kind, "shop", name));
+        let workloads = workloads.map(|(kind, name)| WorkloadRef::new(kind, "shop", name));
         let lacks = unmet_conditions(&workloads, &Snapshot::default(), now());
         let expected = [
             "statefulset redis not seen",
@@ -151,7 +151,7 @@ mod tests {
             let object = json!({"metadata": {"name": "agent", "namespace": "shop", "generation": 1}, "status": status});
             let set = Arc::new(serde_json::from_value(object).unwrap());
             let snapshot = Snapshot { daemon_sets: vec![set], ..Snapshot::default() };
-            let lacks = unmet_conditions(&[Workload::new("DaemonSet", "shop", "agent")], &snapshot, now());
+            let lacks = unmet_conditions(&[WorkloadRef::new("DaemonSet", "shop", "agent")], &snapshot, now());
             assert_eq!(lacks.len(), expected, "{lacks:?}");
         }
     }

@@ -36,7 +36,7 @@ fn waiting(reason: &str, restarts: i32) -> Value {
         "state": {"waiting": {"reason": reason}}, "lastState": {"terminated": {"exitCode": 3}}})
 }
 
-fn both() -> Vec<Workload> {
+fn both() -> Vec<WorkloadRef> {
     let object = |name: &str| json!({"kind": "Deployment", "metadata": {"name": name, "namespace": "shop"}});
     workloads(&[object("web"), object("db"), json!({"kind": "Service", "metadata": {"name": "web"}})])
 }
@@ -237,7 +237,7 @@ fn a_volume_that_is_still_to_come_from_a_driver_names_it() {
         let pod =
             json!({"metadata": {"name": "db", "namespace": "shop"}, "spec": {"containers": [], "volumes": [volume]}});
         let snapshot = Snapshot { pods: vec![Arc::new(serde_json::from_value(pod).unwrap())], ..Snapshot::default() };
-        let workloads = [Workload::new("Pod", "shop", "db")];
+        let workloads = [WorkloadRef::new("Pod", "shop", "db")];
         let found = awaited_driver(&workloads, &snapshot, &existing).map(|(_, driver)| driver);
         assert_eq!(found.as_deref(), expected, "{volume} {provisioner} {phase} {announced}");
     }
@@ -245,7 +245,7 @@ fn a_volume_that_is_still_to_come_from_a_driver_names_it() {
 
 #[test]
 fn a_workload_that_was_never_created_is_missing() {
-    let worker = Workload::new("StatefulSet", "shop", "worker");
+    let worker = WorkloadRef::new("StatefulSet", "shop", "worker");
     let snapshot = snapshot(&waiting("ContainerCreating", 0), true);
     let found = problems(&[worker], &snapshot, &Existing::default());
     let cause = StartupCause::MissingObject { object: "StatefulSet worker".into() };
@@ -291,7 +291,7 @@ fn a_job_whose_pods_are_refused_is_known_by_its_events() {
         "involvedObject": {"kind": "Job", "namespace": "shop", "name": "migrate"}});
     let mut existing = Existing::default();
     let causes = |existing: &Existing| -> Vec<StartupCause> {
-        let found = problems(&[Workload::new("Job", "shop", "migrate")], &snapshot, existing);
+        let found = problems(&[WorkloadRef::new("Job", "shop", "migrate")], &snapshot, existing);
         found.into_iter().map(|problem| problem.cause).collect()
     };
     assert_eq!(causes(&existing), []);
@@ -317,7 +317,7 @@ fn a_failed_job_names_the_container_that_failed_last() {
         pod("between", 1, "2026-01-01T00:00:05Z"),
     ];
     let snapshot = Snapshot { jobs: vec![Arc::new(serde_json::from_value(job).unwrap())], pods, ..Snapshot::default() };
-    let found = problems(&[Workload::new("Job", "shop", "migrate")], &snapshot, &Existing::default());
+    let found = problems(&[WorkloadRef::new("Job", "shop", "migrate")], &snapshot, &Existing::default());
     let places: Vec<_> = found.iter().map(|problem| (problem.pod.as_deref(), problem.container.as_deref())).collect();
     assert_eq!(places, [(Some("last"), Some("main"))]);
 }
@@ -357,7 +357,7 @@ fn with_migration(mut snapshot: Snapshot, migration: Migration) -> Snapshot {
 }
 
 /// The second at which the wait ends, if `web` crashes with the kubelet's back-off beside this job.
-fn fails_at(job: &Workload, migration: impl Fn(u64) -> Migration) -> Option<u64> {
+fn fails_at(job: &WorkloadRef, migration: impl Fn(u64) -> Migration) -> Option<u64> {
     let (workloads, existing) = ([both(), vec![job.clone()]].concat(), Existing::default());
     let (mut startup, start) = (Startup::new(true, seconds(300)), Instant::now());
     (0..300).find(|at| {
@@ -375,7 +375,7 @@ fn fails_at(job: &Workload, migration: impl Fn(u64) -> Migration) -> Option<u64>
 
 #[test]
 fn a_running_job_postpones_the_verdict_on_a_crash_only_while_it_may_be_working() {
-    let job = Workload::new("Job", "shop", "migrate");
+    let job = WorkloadRef::new("Job", "shop", "migrate");
     for job in [job.without_end(), job] {
         let beside = |line: fn(u64) -> String| fails_at(&job, |_| Migration::Runs(line));
         assert_eq!(beside(|at| format!("T{at} attempt {at}: waiting for web")), Some(60));
@@ -388,12 +388,12 @@ fn a_running_job_postpones_the_verdict_on_a_crash_only_while_it_may_be_working()
 #[test]
 fn a_program_that_crashes_gets_another_attempt_after_its_migration_however_long_its_back_off_is() {
     let migration = |at| if at < 75 { Migration::Runs(|_| String::new()) } else { Migration::Complete };
-    assert_eq!(fails_at(&Workload::new("Job", "shop", "migrate"), migration), Some(150));
+    assert_eq!(fails_at(&WorkloadRef::new("Job", "shop", "migrate"), migration), Some(150));
 }
 
 #[test]
 fn a_crash_is_certain_only_once_a_job_that_is_retried_keeps_failing_too() {
-    let job = Workload::new("Job", "shop", "migrate");
+    let job = WorkloadRef::new("Job", "shop", "migrate");
     let failed = |at: u64| u8::try_from([0, 12, 34, 76].iter().filter(|retry| **retry <= at).count()).unwrap();
     assert_eq!(fails_at(&job, |at| Migration::Failed(failed(at))), Some(76));
     let succeeds = |at| if at < 76 { Migration::Failed(failed(at)) } else { Migration::Complete };

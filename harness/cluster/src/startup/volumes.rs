@@ -1,6 +1,6 @@
 //! Pods that wait for a volume which a pod of the same workload holds on another node.
 
-use super::problems::{Workload, statuses};
+use super::problems::{WorkloadRef, statuses};
 use super::references::Existing;
 use crate::ready::is_ready;
 use crate::view::Snapshot;
@@ -11,7 +11,7 @@ use kube::ResourceExt;
 /// The label that tells the revisions of a Deployment apart.
 const REVISION: &str = "pod-template-hash";
 
-impl Workload {
+impl WorkloadRef {
     /// Why the pod does not get its volume, where that is in use by a ready pod of this workload.
     pub(super) fn kept_volume(&self, pod: &Pod, snapshot: &Snapshot, existing: &Existing) -> Option<StartupCause> {
         // The Multi-Attach event remains after the pod has got its volume.
@@ -92,7 +92,7 @@ mod tests {
             // A Deployment's own pods are those of its present and of its earlier revisions.
             let pods = vec![pod("a", "1", "n1", &runs, is_other_ready), waiting.clone()];
             let snapshot = Snapshot { pods, ..Snapshot::default() };
-            let workload = Workload::new("Deployment", "shop", "web");
+            let workload = WorkloadRef::new("Deployment", "shop", "web");
             let found = workload.kept_volume(&waiting, &snapshot, &existing(mode, has_event));
             assert_eq!(found, expected, "{revision} {node} {state} {mode} {has_event} {is_other_ready}");
         }

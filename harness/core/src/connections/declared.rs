@@ -29,7 +29,7 @@ findings! {
 
 /// Everything in the manifests that runs pods.
 pub fn workloads<'a>(manifests: &Manifests<'a>) -> Vec<Workload<'a>> {
-    manifests.all.iter().filter_map(|it| Workload::of(it).or_else(|| Workload::of_pod(it))).collect()
+    manifests.all.iter().filter_map(|it| Workload::from_manifest(it).or_else(|| Workload::from_pod(it))).collect()
 }
 
 pub fn graph(manifests: &Manifests<'_>) -> Graph {

@@ -12,7 +12,7 @@ use super::reference::{Ref, exists};
 use super::store::{RestoreStep, Store};
 use super::tokens::TokenCheck;
 use super::user_test::UserTest;
-use super::workload::{Security, Workload};
+use super::workload::{Security, WorkloadEntry};
 use crate::expectation::Expectation;
 use crate::manifests::endpoint::Endpoint;
 
@@ -96,7 +96,7 @@ impl<'a> Deployment<'a> {
     }
 
     in_overlay! {
-        workloads: |c| &c.workloads => Workload;
+        workloads: |c| &c.workloads => WorkloadEntry;
         stores: |c| &c.stores => Store;
         tokens: |c| &c.tokens => TokenCheck;
         quorums: |c| &c.quorums => Quorum;
@@ -131,7 +131,7 @@ impl<'a> Deployment<'a> {
         self.contract.nodes.as_ref().filter(|nodes| exists(&nodes.overlays, self.overlay_name))
     }
 
-    pub fn workload(self, name: &str) -> Option<&'a Workload> {
+    pub fn workload(self, name: &str) -> Option<&'a WorkloadEntry> {
         self.workloads().find(|workload| workload.name.value == name)
     }
 
@@ -140,12 +140,12 @@ impl<'a> Deployment<'a> {
     }
 
     /// Replicas of a workload in this overlay.
-    pub fn replicas(self, workload: &Workload) -> u32 {
+    pub fn replicas(self, workload: &WorkloadEntry) -> u32 {
         workload.replicas_in.get(self.overlay_name).copied().or(workload.replicas).unwrap_or(1)
     }
 
     /// Whether the pods of a workload are promised to prefer different nodes in this overlay.
-    pub fn is_spread(&self, workload: &Workload) -> bool {
+    pub fn is_spread(&self, workload: &WorkloadEntry) -> bool {
         workload.spread && exists(&workload.spread_in, self.overlay_name)
     }
 

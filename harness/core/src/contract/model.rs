@@ -12,7 +12,7 @@ use super::reference::{Only, Ref};
 use super::store::Store;
 use super::tokens::TokenCheck;
 use super::user_test::UserTest;
-use super::workload::{Image, Security, Workload};
+use super::workload::{Image, Security, WorkloadEntry};
 use crate::yaml::Located;
 use serde::Deserialize;
 use std::any::Any;
@@ -57,7 +57,7 @@ pub struct Contract {
     pub tokens: Vec<TokenCheck>,
     /// The workloads that something is promised of, or that other entries refer to.
     #[serde(default)]
-    pub workloads: Vec<Workload>,
+    pub workloads: Vec<WorkloadEntry>,
     /// Data stores that clients write to during faults.
     #[serde(default)]
     pub stores: Vec<Store>,

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 /// A workload as the contract promises it.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Workload {
+pub struct WorkloadEntry {
     /// The name of the object. Other entries refer to the workload by it.
     pub name: Located<String>,
     /// The kind of the object.
@@ -57,7 +57,7 @@ pub struct Workload {
     pub is_unlisted: bool,
 }
 
-impl Workload {
+impl WorkloadEntry {
     /// The name of the main container: `container`, or else the name of the workload.
     pub fn main_container(&self) -> &str {
         self.container.as_deref().unwrap_or(&self.name.value)

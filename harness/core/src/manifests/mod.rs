@@ -153,7 +153,8 @@ impl<'a> Manifests<'a> {
     pub fn of(all: &'a [Manifest]) -> Self {
         let (nameless, all): (Vec<&Manifest>, Vec<&Manifest>) = all.iter().partition(|m| m.name().is_empty());
         let mut manifests = Self { all, nameless, workloads: vec![], unusable: vec![] };
-        let workloads: Vec<Workload<'a>> = manifests.all.iter().filter_map(|manifest| Workload::of(manifest)).collect();
+        let workloads: Vec<Workload<'a>> =
+            manifests.all.iter().filter_map(|manifest| Workload::from_manifest(manifest)).collect();
         for workload in workloads {
             let workload = workload.scaled_by(manifests.of_kind("HorizontalPodAutoscaler"));
             match manifests.obstacle(&workload) {

@@ -9,7 +9,7 @@ use serde_json::Value;
 pub fn most_requested(objects: &[Value], resource: &str) -> f64 {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
-    let bare = manifests.all.iter().filter_map(|manifest| Workload::of_pod(manifest));
+    let bare = manifests.all.iter().filter_map(|manifest| Workload::from_pod(manifest));
     // Pods without labels count, too.
     let others = manifests.unusable.iter().map(|(workload, _)| *workload);
     let all = manifests.workloads.iter().copied().chain(others).chain(bare);

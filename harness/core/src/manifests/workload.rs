@@ -7,6 +7,7 @@ use super::{Manifest, count, is_tcp, list};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
+/// An object of the manifests that runs pods.
 #[derive(Clone, Copy)]
 pub struct Workload<'a> {
     pub name: &'a str,
@@ -27,15 +28,32 @@ pub struct Needed<'a> {
 }
 
 impl<'a> Workload<'a> {
-    pub fn of(manifest: &'a Manifest) -> Option<Self> {
-        let kind = Some(manifest.kind()).filter(|kind| KINDS.contains(kind))?;
-        Some(Self { name: manifest.name(), namespace: manifest.namespace(), kind, manifest, scaled_from: None })
+    /// A Deployment, StatefulSet, DaemonSet, Job or CronJob.
+    pub fn from_manifest(manifest: &'a Manifest) -> Option<Self> {
+        Self::with_kind_in(&KINDS, manifest)
     }
 
     /// A bare pod, or the pods that KEDA creates from a ScaledJob.
-    pub fn of_pod(manifest: &'a Manifest) -> Option<Self> {
-        let kind = Some(manifest.kind()).filter(|kind| ["Pod", "ScaledJob"].contains(kind))?;
+    pub fn from_pod(manifest: &'a Manifest) -> Option<Self> {
+        Self::with_kind_in(&["Pod", "ScaledJob"], manifest)
+    }
+
+    /// The workload whose pods start as soon as this manifest is applied.
+    pub fn started_by(manifest: &'a Manifest) -> Option<Self> {
+        let kinds = ["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "ReplicationController", "Job", "Pod"];
+        let spec = &manifest.object["spec"];
+        let is_suspended = spec["suspend"] == true || spec["replicas"] == 0;
+        Self::with_kind_in(&kinds, manifest).filter(|workload| !is_suspended && !workload.name.is_empty())
+    }
+
+    fn with_kind_in(kinds: &[&str], manifest: &'a Manifest) -> Option<Self> {
+        let kind = Some(manifest.kind()).filter(|kind| kinds.contains(kind))?;
         Some(Self { name: manifest.name(), namespace: manifest.namespace(), kind, manifest, scaled_from: None })
+    }
+
+    /// Whether it is a Job that is deleted some time after it finishes.
+    pub fn is_deleted_at_end(&self) -> bool {
+        self.kind == "Job" && self.manifest.object["spec"]["ttlSecondsAfterFinished"].is_u64()
     }
 
     /// Whether this autoscaler targets the workload.

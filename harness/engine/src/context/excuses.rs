@@ -3,7 +3,7 @@
 use super::ScenarioContext;
 use crate::killed;
 use crate::startup::{NotUp, Start};
-use gauntlet_cluster::startup::{Problem, Workload};
+use gauntlet_cluster::startup::{Problem, WorkloadRef};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::{Check, CheckResult, Finding, Outcome};
 use k8s_openapi::api::core::v1::Pod;
@@ -51,7 +51,7 @@ impl ScenarioContext {
 
     /// The result for a Job that has not succeeded `within` its time: broken, with its cause and log. It is not judged if the Job
     /// might succeed elsewhere: with its real image and Secrets, or with hosts outside of the cluster.
-    pub async fn judge_failed_job(&self, check: &Check, job: &Workload, within: Duration) -> CheckResult {
+    pub async fn judge_failed_job(&self, check: &Check, job: &WorkloadRef, within: Duration) -> CheckResult {
         let start = Start {
             scenario: self.info.name,
             system: &self.release.system,

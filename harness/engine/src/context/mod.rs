@@ -22,7 +22,7 @@ use crate::startup::NotUp;
 use gauntlet_chaos::disturbance::Disturbance;
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_cluster::poll::{TimedOut, poll_until};
-use gauntlet_cluster::startup::{Workload, unmet_conditions};
+use gauntlet_cluster::startup::{WorkloadRef, unmet_conditions};
 use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_cluster::{Access, Cluster, Progress, Provider, ready};
 use gauntlet_core::accepted::Accepted;
@@ -62,7 +62,7 @@ pub struct ScenarioContext {
     /// The share of requests that may fail in planned disruptions, if the command line sets one.
     pub errors_at_most: Option<Percent>,
     /// All workloads of the deployment, including those that the manifests do not create directly.
-    pub workloads: Arc<[Workload]>,
+    pub workloads: Arc<[WorkloadRef]>,
     /// The deployment's Services, as clients reach them.
     pub endpoints: Arc<[Endpoint]>,
     /// Endpoints that get no requests, because no controller has published an address for their host.
@@ -319,7 +319,7 @@ impl ScenarioContext {
 
     /// The workloads of the steady state. Excludes Jobs that may still be running: they finish eventually, and a fault
     /// may terminate them.
-    pub fn lasting_workloads(&self) -> Vec<Workload> {
+    pub fn lasting_workloads(&self) -> Vec<WorkloadRef> {
         self.workloads.iter().filter(|workload| !workload.may_run_on).cloned().collect()
     }
 

@@ -9,7 +9,7 @@ use gauntlet_cluster::chart::command::{Ended, Helm, Step};
 use gauntlet_cluster::chart::hooks::HOOK;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::progress::Waiting;
-use gauntlet_cluster::startup::{Existing, Problem, Workload, problems, retried_jobs, unready};
+use gauntlet_cluster::startup::{Existing, Problem, WorkloadRef, problems, retried_jobs, unready};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{Progress, Provider, ready};
 use gauntlet_core::duration::micros;
@@ -96,7 +96,7 @@ impl HelmRun<'_> {
     }
 
     /// The hooks, and the workloads that exist so far: a hook may wait for them.
-    fn watched(&self, hooks: &Hooks<'_>, snapshot: &Snapshot) -> Vec<Workload> {
+    fn watched(&self, hooks: &Hooks<'_>, snapshot: &Snapshot) -> Vec<WorkloadRef> {
         let created = self.start.workloads.iter().filter(|workload| workload.exists(snapshot)).cloned();
         hooks.created(snapshot).into_keys().chain(created).collect()
     }
@@ -190,12 +190,12 @@ impl<'a> Hooks<'a> {
     }
 
     /// Each with its events.
-    fn created(&self, snapshot: &Snapshot) -> BTreeMap<Workload, String> {
+    fn created(&self, snapshot: &Snapshot) -> BTreeMap<WorkloadRef, String> {
         let hook = |(kind, it): (&str, &ObjectMeta)| {
             let namespace = it.namespace.as_ref().filter(|name| self.namespaces.contains(*name))?;
             let (events, name) = (it.annotations.as_ref()?.get(HOOK)?, it.name.as_ref()?);
             let is_new = !self.earlier.contains(&it.uid) && it.deletion_timestamp.is_none();
-            (is_new && it.owner_references.is_none()).then(|| (Workload::new(kind, namespace, name), events.clone()))
+            (is_new && it.owner_references.is_none()).then(|| (WorkloadRef::new(kind, namespace, name), events.clone()))
         };
         jobs_and_pods(snapshot).filter_map(hook).collect()
     }
@@ -241,6 +241,6 @@ mod tests {
         let mut snapshot = Snapshot { pods: vec![pod("old", "shop", HOOK)], ..Snapshot::default() };
         let hooks = Hooks::after(&snapshot, &namespaces);
         snapshot.pods.extend([pod("new", "shop", HOOK), pod("foreign", "other", HOOK), pod("web", "shop", "team")]);
-        assert_eq!(Vec::from_iter(hooks.created(&snapshot).into_keys()), [Workload::new("Pod", "shop", "new")]);
+        assert_eq!(Vec::from_iter(hooks.created(&snapshot).into_keys()), [WorkloadRef::new("Pod", "shop", "new")]);
     }
 }

@@ -4,7 +4,7 @@
 use super::{Start, last_lines};
 use gauntlet_cluster::Progress;
 use gauntlet_cluster::exec::{self, ContainerRef};
-use gauntlet_cluster::startup::{Startup, Workload};
+use gauntlet_cluster::startup::{Startup, WorkloadRef};
 use gauntlet_cluster::view::Snapshot;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -22,8 +22,8 @@ const LINES: i64 = 5;
 /// What has been read so far.
 #[derive(Default)]
 pub(crate) struct StartLogs {
-    first_crashes: BTreeMap<Workload, Instant>,
-    shown: BTreeSet<Workload>,
+    first_crashes: BTreeMap<WorkloadRef, Instant>,
+    shown: BTreeSet<WorkloadRef>,
     progress_read: Option<Instant>,
 }
 

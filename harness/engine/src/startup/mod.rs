@@ -18,7 +18,7 @@ use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::images;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::{
-    AwaitedJobs, Existing, Problem, SCALED_WITHIN, Startup, Workload, awaited_driver, below_minimum, late_policies,
+    AwaitedJobs, Existing, Problem, SCALED_WITHIN, Startup, WorkloadRef, awaited_driver, below_minimum, late_policies,
     may_be_too_early, met_delays, problems, retried_jobs, unmet_conditions, unready,
 };
 use gauntlet_cluster::view::{Snapshot, View};
@@ -112,7 +112,7 @@ pub(crate) struct Start<'a> {
     pub scenario: &'a str,
     pub system: &'a System,
     /// All expected workloads, whether from the overlay or created by something else.
-    pub workloads: &'a [Workload],
+    pub workloads: &'a [WorkloadRef],
     pub namespaces: &'a BTreeSet<String>,
     /// The user set the number of nodes, so insufficient capacity is not Gauntlet's error.
     pub has_given_size: bool,
@@ -406,7 +406,7 @@ fn limit_of_simulation(problem: &Problem, should_fit: bool) -> Option<Error> {
 }
 
 /// The error for volumes of a CSI driver in the manifests, which cannot run on a simulated cluster's nodes.
-fn without_driver(workload: &Workload, driver: &str) -> Error {
+fn without_driver(workload: &WorkloadRef, driver: &str) -> Error {
     let message = format!("this cluster lacks the CSI driver {driver}, which must provision a volume for its pods");
     limit(
         workload,
@@ -415,11 +415,11 @@ fn without_driver(workload: &Workload, driver: &str) -> Error {
     )
 }
 
-fn limit(workload: &Workload, message: String, hint: &str) -> Error {
+fn limit(workload: &WorkloadRef, message: String, hint: &str) -> Error {
     Error::harness(message).doing(does_not_start(workload)).hint(hint)
 }
 
-fn does_not_start(Workload { kind, namespace, name, .. }: &Workload) -> String {
+fn does_not_start(WorkloadRef { kind, namespace, name, .. }: &WorkloadRef) -> String {
     format!("{kind} {namespace}/{name} does not start")
 }
 
@@ -438,7 +438,7 @@ fn result(
     log: Vec<String>,
     late: (bool, Vec<Delay>),
 ) -> CheckResult {
-    let Workload { kind, namespace, name, .. } = problem.workload.clone();
+    let WorkloadRef { kind, namespace, name, .. } = problem.workload.clone();
     let mut promised = deployment.workloads().filter(|workload| {
         (workload.kind.as_str(), &workload.namespace.value, &workload.name.value) == (&kind, &namespace, &name)
     });
@@ -464,7 +464,7 @@ mod tests {
     use gauntlet_core::Contract;
 
     fn problem(name: &str, cause: StartupCause) -> Problem {
-        let workload = Workload::new("Deployment", "cordum", name);
+        let workload = WorkloadRef::new("Deployment", "cordum", name);
         Problem { workload, pod: None, container: None, cause }
     }
 
@@ -485,7 +485,7 @@ mod tests {
     #[test]
     fn jobs_are_reported_before_serving_workloads() {
         let crash = || StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) };
-        let job = Problem { workload: Workload::new("Job", "cordum", "init"), ..problem("", crash()) };
+        let job = Problem { workload: WorkloadRef::new("Job", "cordum", "init"), ..problem("", crash()) };
         let named = jobs_first(vec![problem("gateway", crash()), problem("worker", crash()), job]);
         let names: Vec<&str> = named.iter().map(|problem| problem.workload.name.as_str()).collect();
         assert_eq!(names, ["init", "gateway", "worker"]);
@@ -493,7 +493,7 @@ mod tests {
 
     #[test]
     fn a_driver_that_the_cluster_lacks_is_no_fault_of_the_deployment() {
-        let error = without_driver(&Workload::new("StatefulSet", "shop", "db"), "csi.example.com");
+        let error = without_driver(&WorkloadRef::new("StatefulSet", "shop", "db"), "csi.example.com");
         assert_eq!(error.exit_code(), gauntlet_core::run::ExitCode::Inconclusive);
         assert!(error.message.contains("StatefulSet shop/db") && error.message.contains("csi.example.com"), "{error}");
         assert!(error.hints[0].contains("--cluster kind"), "{:?}", error.hints);

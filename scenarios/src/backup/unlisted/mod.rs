@@ -22,7 +22,7 @@ use gauntlet_cluster::{images, ready};
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::five_minutes;
-use gauntlet_core::contract::workload::{Workload, WorkloadKind};
+use gauntlet_core::contract::workload::{WorkloadEntry, WorkloadKind};
 use gauntlet_core::event::Phase;
 use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::manifests::{Manifest, Manifests};
@@ -120,11 +120,11 @@ impl Scenario for BackupJobs {
     }
 }
 
-fn is_named_backup(cron_job: &Workload) -> bool {
+fn is_named_backup(cron_job: &WorkloadEntry) -> bool {
     cron_job.name.value.contains("backup") && !cron_job.name.value.contains("restore")
 }
 
-async fn run(ctx: &ScenarioContext, workload: &Workload) -> Result<(), Error> {
+async fn run(ctx: &ScenarioContext, workload: &WorkloadEntry) -> Result<(), Error> {
     let (namespace, name) = (workload.namespace.as_str(), workload.name.as_str());
     let cron_job = jobs::cron_job(ctx.access(), namespace, name).await?;
     let cron_job = cron_job.ok_or_else(|| Error::harness(format!("there is no CronJob {namespace}/{name}")))?;
@@ -148,17 +148,17 @@ struct Trial<'a> {
     /// The names of the stores, in words; without any, that of the CronJob.
     stores: String,
     /// Their workloads, and others with the same image: replicas may have a workload of their own.
-    servers: Vec<&'a Workload>,
+    servers: Vec<&'a WorkloadEntry>,
     names_server: bool,
     may_upload: bool,
 }
 
 impl<'a> Trial<'a> {
     /// The error is the reason why the CronJob is not tried.
-    fn of(ctx: &'a ScenarioContext, workload: &'a Workload, cron_job: CronJob) -> Result<Self, Finding> {
+    fn of(ctx: &'a ScenarioContext, workload: &'a WorkloadEntry, cron_job: CronJob) -> Result<Self, Finding> {
         let (deployment, rendered) = (ctx.deployment(), Manifest::rendered(ctx.deployed_objects()));
         let (manifests, name) = (Manifests::of(&rendered), || workload.name.value.clone());
-        let deployed = |of: &Workload| {
+        let deployed = |of: &WorkloadEntry| {
             let place = (of.kind.as_str(), of.namespace.as_str(), of.name.as_str());
             let mut all = manifests.workloads.iter().chain(manifests.unusable.iter().map(|(it, _)| it));
             all.find(|it| (it.kind, it.namespace, it.name) == place)
@@ -172,14 +172,15 @@ impl<'a> Trial<'a> {
         }
         let script = Script::of(&manifests, job);
         let stores: Vec<_> = deployment.stores().filter(|it| script.runs_any(driver::of(it).dump_commands())).collect();
-        let image = |of: &Workload| {
+        let image = |of: &WorkloadEntry| {
             let main = deployed(of)?.containers().find(|it| it["name"] == of.main_container());
             Some(without_tag(main.or(deployed(of)?.containers().next())?["image"].as_str()?))
         };
         let of_stores: Vec<&str> =
             stores.iter().filter_map(|it| image(deployment.workload(&it.workload.value)?)).collect();
-        let is_server = |it: &&Workload| it.kind.is_serving() && image(it).is_some_and(|own| of_stores.contains(&own));
-        let servers: Vec<&Workload> = deployment.workloads().filter(is_server).collect();
+        let is_server =
+            |it: &&WorkloadEntry| it.kind.is_serving() && image(it).is_some_and(|own| of_stores.contains(&own));
+        let servers: Vec<&WorkloadEntry> = deployment.workloads().filter(is_server).collect();
         if servers.is_empty() && !is_named_backup(workload) {
             return Err(NoDump { cron_job: name() }.into());
         }
@@ -207,7 +208,7 @@ impl<'a> Trial<'a> {
     async fn control(&self) -> Result<Option<Vec<Entry>>, Error> {
         let (ctx, (name, mut job), within) = (self.ctx, self.job("control"), five_minutes().0);
         let (spec, workload) =
-            (job["spec"]["template"]["spec"].clone(), startup::Workload::new("Job", self.namespace, &name));
+            (job["spec"]["template"]["spec"].clone(), startup::WorkloadRef::new("Job", self.namespace, &name));
         ctx.phase(Phase::Control);
         // A pod that is restarted in place is deleted, with its log, once it reaches the limit.
         job["spec"]["backoffLimit"] = json!(if spec["restartPolicy"] == "OnFailure" { RETRIES + 2 } else { RETRIES });
@@ -298,7 +299,7 @@ impl<'a> Trial<'a> {
 }
 
 /// The end of a job that has succeeded, or `None` once it is certain to fail. The error is its present state.
-fn success(job: &startup::Workload, snapshot: &Snapshot) -> Result<Option<Ended>, String> {
+fn success(job: &startup::WorkloadRef, snapshot: &Snapshot) -> Result<Option<Ended>, String> {
     let is_stuck =
         problems(std::slice::from_ref(job), snapshot, &Existing::default()).iter().any(|it| match &it.cause {
             StartupCause::CrashLoop { restarts, .. } => *restarts >= RETRIES,

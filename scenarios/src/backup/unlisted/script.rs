@@ -91,7 +91,7 @@ mod tests {
             let job = json!({"apiVersion": "batch/v1", "kind": "CronJob", "metadata": {"name": "j"},
                 "spec": {"jobTemplate": {"spec": {"template": {"spec": spec}}}}});
             let all = Manifest::rendered(&[job, map.clone()]);
-            let script = Script::of(&Manifests::of(&all), &Workload::of(&all[0]).unwrap());
+            let script = Script::of(&Manifests::of(&all), &Workload::from_manifest(&all[0]).unwrap());
             assert_eq!(script.runs_any(&["pg_dump"]), expected, "{command}");
         }
     }

@@ -15,7 +15,7 @@ use crate::workload::{Fleet, Load, checks, now_us};
 use futures::StreamExt;
 use gauntlet_cluster::images::is_substitute;
 use gauntlet_cluster::ready::{is_ready, port_of};
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::{Snapshot, pod_changes};
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::manifests::certificate::ServerCertificate;
@@ -128,10 +128,10 @@ async fn check_requests(
 async fn check_ends(ctx: &ScenarioContext, before: &Snapshot, mut terminations: watch::Receiver<Terminations>) {
     let is_real = |container: &Container| !is_substitute(&json!(container), &ctx.deployment().contract.images);
     let has_program = |pod: &Pod| pod.spec.iter().flat_map(|spec| &spec.containers).any(is_real);
-    let of = |workload: &Workload, seen: &Terminations| -> Vec<Termination> {
+    let of = |workload: &WorkloadRef, seen: &Terminations| -> Vec<Termination> {
         workload.pods(before).filter(|pod| has_program(pod)).filter_map(|pod| seen.of(pod).cloned()).collect()
     };
-    let workloads: Vec<&Workload> = ctx.workloads.iter().filter(|it| it.is_serving()).collect();
+    let workloads: Vec<&WorkloadRef> = ctx.workloads.iter().filter(|it| it.is_serving()).collect();
     let are_decided = |seen: &Terminations| {
         workloads.iter().map(|it| of(it, seen)).all(|pods| pods.is_empty() || pods.iter().any(Termination::has_ended))
     };

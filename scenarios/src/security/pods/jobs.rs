@@ -8,7 +8,7 @@ use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{apply, ownership, ready};
 use gauntlet_core::Error;
-use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::manifests::{self, Manifest, list};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
@@ -42,10 +42,10 @@ pub(super) struct IdlePod<'a> {
 
 impl<'a> IdlePod<'a> {
     /// Describes the pod; `None` if the workload is not deployed.
-    pub(super) fn of(ctx: &'a ScenarioContext, workload: &Workload) -> Option<Self> {
+    pub(super) fn of(ctx: &'a ScenarioContext, workload: &WorkloadEntry) -> Option<Self> {
         let (name, namespace) = (workload.name.value.as_str(), workload.namespace.value.as_str());
         let all = Manifest::rendered(ctx.deployed_objects());
-        let mut deployed = all.iter().filter_map(manifests::workload::Workload::of);
+        let mut deployed = all.iter().filter_map(manifests::workload::Workload::from_manifest);
         let job = deployed.find(|it| (it.kind, it.namespace, it.name) == (workload.kind.as_str(), namespace, name))?;
         let name = ownership::name(&ctx.run, &format!("{}-{name}", ctx.slug()));
         let metadata = json!({"name": name, "namespace": namespace, "labels": {AGENT_LABEL: "security"}});

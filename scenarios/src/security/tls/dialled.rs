@@ -18,9 +18,11 @@ const ROUTE_SCHEMES: [&str; 3] = ["nats", "nats-route", "tls"];
 pub(super) fn names(objects: &[Value], pod: &Pod, port: u16) -> Vec<String> {
     let (all, pod) = (Manifest::rendered(objects), Manifest { object: json!(pod), file: String::new() });
     let manifests = Manifests::of(&all);
-    let Some(server) = Workload::of_pod(&pod) else { return vec![] };
+    let Some(server) = Workload::from_pod(&pod) else { return vec![] };
     let mut names = Vec::new();
-    for client in all.iter().filter_map(|manifest| Workload::of(manifest).or_else(|| Workload::of_pod(manifest))) {
+    for client in
+        all.iter().filter_map(|manifest| Workload::from_manifest(manifest).or_else(|| Workload::from_pod(manifest)))
+    {
         let environments = client.all_containers().map(|container| manifests.environment(client.namespace, container));
         let values: Vec<String> =
             environments.filter(|it| !overrides_name(it)).flat_map(BTreeMap::into_values).collect();
@@ -38,7 +40,7 @@ pub(super) fn names(objects: &[Value], pod: &Pod, port: u16) -> Vec<String> {
 pub(super) fn routes(objects: &[Value], pod: &Pod, port: u16) -> BTreeSet<String> {
     let (all, pod) = (Manifest::rendered(objects), Manifest { object: json!(pod), file: String::new() });
     let manifests = Manifests::of(&all);
-    let Some(server) = Workload::of_pod(&pod) else { return BTreeSet::new() };
+    let Some(server) = Workload::from_pod(&pod) else { return BTreeSet::new() };
     let (needs, commands) = (server.needs(), server.commands());
     let is_used = |map: &&Manifest| {
         map.namespace() == server.namespace && needs.iter().any(|it| (it.kind, it.name) == ("ConfigMap", map.name()))

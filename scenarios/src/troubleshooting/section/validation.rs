@@ -4,7 +4,7 @@ use super::{RouteStatus, Sign, Symptom};
 use gauntlet_core::contract::cause::{Cause, CauseKind};
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::reference::Ref;
-use gauntlet_core::contract::workload::{Workload, WorkloadKind};
+use gauntlet_core::contract::workload::{WorkloadEntry, WorkloadKind};
 use serde_json::{Map, Value};
 
 pub(super) fn symptom(validation: &mut Validation<'_>, entry: &Symptom) {
@@ -36,7 +36,7 @@ fn is_repeated(validation: &Validation<'_>, entry: &Symptom) -> bool {
     same.flat_map(|other| validation.overlay_names(&other.overlays)).any(|overlay| overlays.contains(&overlay))
 }
 
-fn workload<'a>(validation: &Validation<'a>, name: &Ref) -> Option<&'a Workload> {
+fn workload<'a>(validation: &Validation<'a>, name: &Ref) -> Option<&'a WorkloadEntry> {
     validation.contract.workloads.iter().find(|workload| workload.name.value == name.value)
 }
 

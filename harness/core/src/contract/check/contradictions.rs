@@ -8,7 +8,7 @@ use crate::contract::objective::{CLIENTS_WAIT, REQUESTS_PER_SECOND_AT_MOST, SCHE
 use crate::contract::policy::Disruption;
 use crate::contract::reference::Ref;
 use crate::contract::store::RestoreStep;
-use crate::contract::workload::{ImageSource, JobPart, Workload};
+use crate::contract::workload::{ImageSource, JobPart, WorkloadEntry};
 use crate::manifests::quantity;
 
 pub(super) fn check(validation: &mut Validation<'_>) {
@@ -70,7 +70,7 @@ fn nodes(validation: &mut Validation<'_>) {
 }
 
 /// The workloads of that name with the overlay in which each exists and its replicas there.
-fn sizes<'a>(contract: &'a Contract, name: &Ref) -> Vec<(&'a str, &'a Workload, u32)> {
+fn sizes<'a>(contract: &'a Contract, name: &Ref) -> Vec<(&'a str, &'a WorkloadEntry, u32)> {
     let overlays = contract.overlays.keys().filter_map(|overlay| contract.deployment(Some(overlay)));
     overlays.filter_map(|d| d.workload(&name.value).map(|w| (d.overlay_name, w, d.replicas(w)))).collect()
 }
@@ -184,14 +184,14 @@ fn ports(validation: &mut Validation<'_>) {
     let targets = contract.monitoring.iter().flat_map(|m| m.targets.iter().map(|t| (&t.workload, &t.port)));
     let members = contract.stores.iter().map(|s| (&s.workload, &s.port));
     for (name, port) in routes.chain(targets).chain(members) {
-        let found: Vec<&Workload> = contract.workloads.iter().filter(|w| w.name.value == name.value).collect();
+        let found: Vec<&WorkloadEntry> = contract.workloads.iter().filter(|w| w.name.value == name.value).collect();
         if !found.is_empty() && !found.iter().any(|w| has_port(w, port.value)) {
             validation.add(port, format!("workload `{}` has no port {}", name.value, port.value));
         }
     }
 }
 
-fn has_port(workload: &Workload, port: u16) -> bool {
+fn has_port(workload: &WorkloadEntry, port: u16) -> bool {
     workload.ports.iter().any(|p| p.port.value == port)
 }
 
@@ -381,7 +381,8 @@ fn consensus(validation: &mut Validation<'_>) {
 fn network(validation: &mut Validation<'_>) {
     let contract = validation.contract;
     let Some(network) = &contract.network else { return };
-    let named = |name: &str| -> Vec<&Workload> { contract.workloads.iter().filter(|w| w.name.value == name).collect() };
+    let named =
+        |name: &str| -> Vec<&WorkloadEntry> { contract.workloads.iter().filter(|w| w.name.value == name).collect() };
     for (n, peer) in network.peers.iter().enumerate() {
         let name = peer.name.value.as_str();
         let twice = network.peers[..n].iter().any(|other| other.name.value == name);

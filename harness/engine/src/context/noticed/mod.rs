@@ -22,7 +22,7 @@ use crate::containers::terminated;
 use crate::context::ScenarioContext;
 use crate::killed;
 use gauntlet_cluster::ready;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::{Check, CheckKind, CheckResult, Finding, Situation, Subject, check_kinds, expectation, findings};
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};
@@ -111,7 +111,7 @@ impl ScenarioContext {
         }
     }
 
-    fn moved(&self, workload: &Workload, ready: &ReadyPods, snapshot: &Snapshot) -> Option<Change> {
+    fn moved(&self, workload: &WorkloadRef, ready: &ReadyPods, snapshot: &Snapshot) -> Option<Change> {
         let pods = ready.moved(workload, snapshot);
         let check = self.undisturbed(PODS_STAY, expectation::STAYS_READY.id, Subject::workload(&workload.name));
         let result = (!pods.is_empty()).then(|| check.broken(PodsReplaced { pods }))?;
@@ -119,7 +119,7 @@ impl ScenarioContext {
         Some(Change { result, namespace: workload.namespace.clone(), pods: BTreeSet::new() })
     }
 
-    fn not_kept_ready(&self, workload: &Workload, ready: &ReadyPods, snapshot: &Snapshot) -> Option<Change> {
+    fn not_kept_ready(&self, workload: &WorkloadRef, ready: &ReadyPods, snapshot: &Snapshot) -> Option<Change> {
         let check = self.undisturbed(STAYS_READY, expectation::STAYS_READY.id, Subject::workload(&workload.name));
         let unready = ready.unready(workload, snapshot);
         let ended = first_end(workload, snapshot, self.begun, |pod, _| ready.has_restarted(pod));
@@ -186,7 +186,7 @@ impl Ended {
 /// The workload's first container termination since `since` that `counts` accepts. Kubernetes timestamps have a
 /// resolution of one second.
 fn first_end(
-    workload: &Workload,
+    workload: &WorkloadRef,
     snapshot: &Snapshot,
     since: Timestamp,
     counts: impl Fn(&Pod, &ContainerStateTerminated) -> bool,
@@ -226,7 +226,7 @@ mod tests {
             let snapshot =
                 Snapshot { pods: vec![Arc::new(serde_json::from_value(pod).unwrap())], ..Snapshot::default() };
             let found = |counts: fn(&Pod, &ContainerStateTerminated) -> bool| {
-                first_end(&Workload::new("Pod", "shop", "web"), &snapshot, since.parse().unwrap(), counts).is_some()
+                first_end(&WorkloadRef::new("Pod", "shop", "web"), &snapshot, since.parse().unwrap(), counts).is_some()
             };
             assert_eq!((found(is_oom_killed), found(|_, _| true)), (for_memory, at_all), "{state} {last} {since}");
         }

@@ -2,7 +2,7 @@
 
 use crate::containers::restarts;
 use gauntlet_cluster::ready::is_ready;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use k8s_openapi::api::core::v1::{Node, Pod};
 use k8s_openapi::jiff::Timestamp;
@@ -18,13 +18,13 @@ const REVISIONS: [&str; 2] = ["pod-template-hash", "controller-revision-hash"];
 pub struct ReadyPods(BTreeMap<String, Arc<Pod>>);
 
 impl ReadyPods {
-    pub fn of(workload: &Workload, snapshot: &Snapshot) -> Self {
+    pub fn of(workload: &WorkloadRef, snapshot: &Snapshot) -> Self {
         let ready = workload.pods(snapshot).filter(|pod| is_ready(pod));
         Self(ready.filter_map(|pod| Some((pod.uid()?, Arc::clone(pod)))).collect())
     }
 
     /// The pods that have not been continuously ready since that moment.
-    pub fn unready(&self, workload: &Workload, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
+    pub fn unready(&self, workload: &WorkloadRef, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
         let now = workload.pods(snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none());
         // The cluster's clock may differ from this machine's, so cluster timestamps are compared only with each other.
         let has_lost = |pod: &&Arc<Pod>| {
@@ -54,7 +54,7 @@ impl ReadyPods {
     }
 
     /// The pods that were replaced by pods of the same revision, although their nodes are in use.
-    pub fn moved(&self, workload: &Workload, snapshot: &Snapshot) -> Vec<String> {
+    pub fn moved(&self, workload: &WorkloadRef, snapshot: &Snapshot) -> Vec<String> {
         let now: BTreeMap<String, &Arc<Pod>> = workload
             .pods(snapshot)
             .filter(|pod| pod.metadata.deletion_timestamp.is_none() && !has_failed(pod))
@@ -122,7 +122,7 @@ mod tests {
 
     #[test]
     fn pods_that_were_ready_have_to_stay_so_where_they_are() {
-        let workload = Workload::new("StatefulSet", "shop", "db");
+        let workload = WorkloadRef::new("StatefulSet", "shop", "db");
         let (early, late) = ("2026-01-01T00:00:00Z", "2026-01-01T00:00:20Z");
         let first = ReadyPods::of(&workload, &snapshot(&[pod("a", "1", "True", early)], false));
         let mut evicted = pod("a", "1", "False", late);

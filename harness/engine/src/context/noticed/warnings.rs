@@ -1,7 +1,7 @@
 //! Detects repeated Warning events.
 
 use super::ReadyPods;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use k8s_openapi::api::core::v1::Event;
 use k8s_openapi::jiff::Timestamp;
@@ -48,7 +48,7 @@ impl Warning {
     }
 
     /// Whether its object is this workload, or a ReplicaSet of this Deployment: `NAME-HASH`.
-    fn is_about(&self, workload: &Workload) -> bool {
+    fn is_about(&self, workload: &WorkloadRef) -> bool {
         match (self.kind.as_str(), workload.kind.as_str()) {
             ("ReplicaSet", "Deployment") => {
                 self.name.rsplit_once('-').is_some_and(|(name, hash)| name == workload.name && is_template_hash(hash))
@@ -107,7 +107,7 @@ impl Warnings {
     /// the pods that were ready at that time.
     pub fn repeated(
         &self,
-        workloads: &[Workload],
+        workloads: &[WorkloadRef],
         ready: &[ReadyPods],
         snapshot: &Snapshot,
         since: Timestamp,
@@ -119,12 +119,13 @@ impl Warnings {
         };
         for warning in self.0.values().filter(is_repeated).filter(|it| !it.is_of_starting_pod(ready)) {
             let is_pod = warning.kind == "Pod";
-            let has_it = |workload: &&Workload| {
+            let has_it = |workload: &&WorkloadRef| {
                 let mut pods = workload.pods(snapshot);
                 pods.any(|pod| pod.namespace().as_ref() == Some(&warning.namespace) && pod.name_any() == warning.name)
             };
-            let is_in_same_namespace = |workload: &Workload| workload.namespace == warning.namespace;
-            let is_its_controller = |workload: &&Workload| is_in_same_namespace(workload) && warning.is_about(workload);
+            let is_in_same_namespace = |workload: &WorkloadRef| workload.namespace == warning.namespace;
+            let is_its_controller =
+                |workload: &&WorkloadRef| is_in_same_namespace(workload) && warning.is_about(workload);
             let workload =
                 if is_pod { workloads.iter().find(has_it) } else { workloads.iter().find(is_its_controller) };
             let whose = match workload {
@@ -164,7 +165,7 @@ mod tests {
     #[test]
     fn warnings_about_a_controller_concern_its_workload() {
         let at = |second: i64| Timestamp::from_second(second).unwrap();
-        let workloads = [Workload::new("StatefulSet", "shop", "db"), Workload::new("Deployment", "shop", "web")];
+        let workloads = [WorkloadRef::new("StatefulSet", "shop", "db"), WorkloadRef::new("Deployment", "shop", "web")];
         for (kind, name, subject, is_of_workload) in [
             ("StatefulSet", "db", "db", true),
             ("Service", "db", "db", false),
@@ -184,7 +185,8 @@ mod tests {
         let pod = json!({"metadata": {"name": "web", "namespace": "shop", "uid": "u"},
             "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
         let pods = vec![std::sync::Arc::new(serde_json::from_value(pod).unwrap())];
-        let (snapshot, workloads) = (Snapshot { pods, ..Snapshot::default() }, [Workload::new("Pod", "shop", "web")]);
+        let (snapshot, workloads) =
+            (Snapshot { pods, ..Snapshot::default() }, [WorkloadRef::new("Pod", "shop", "web")]);
         let was_ready = [ReadyPods::of(&workloads[0], &snapshot)];
         for (reason, message, ready, expected) in [
             ("Unhealthy", "Readiness probe failed: refused", &[][..], 0),
@@ -203,7 +205,7 @@ mod tests {
     #[test]
     fn only_warnings_repeated_without_a_disturbance_count() {
         let at = |second: i64| Timestamp::from_second(second).unwrap();
-        let workloads = [Workload::new("StatefulSet", "shop", "db")];
+        let workloads = [WorkloadRef::new("StatefulSet", "shop", "db")];
         let repeated = |events: &[(Event, i64)]| {
             let mut warnings = Warnings::default();
             events.iter().for_each(|(event, second)| warnings.notice(event, at(*second)));
