@@ -6,9 +6,9 @@
 
 // Tests use more of it.
 #[allow(dead_code)]
-#[path = "../tests/support/client.rs"]
+#[path = "../tests/integration/support/client.rs"]
 mod client;
-#[path = "../tests/support/kubernetes.rs"]
+#[path = "../tests/integration/support/kubernetes.rs"]
 mod kubernetes;
 
 use std::collections::BTreeSet;

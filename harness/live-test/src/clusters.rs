@@ -6,7 +6,7 @@
 use std::sync::{Condvar, LazyLock, Mutex, MutexGuard, PoisonError};
 
 /// A cluster needs a processor while it starts, and little afterwards.
-const SLOTS_PER_PROCESSOR: usize = 2;
+pub(crate) const SLOTS_PER_PROCESSOR: usize = 2;
 
 static SLOTS: LazyLock<Slots> = LazyLock::new(|| Slots::new(total()));
 

@@ -2,28 +2,35 @@
 //! missing, a test is reported as *ignored*, with the reason, and never as passed.
 //!
 //! The test harness of Rust decides at compile time what is ignored. So these programs have `harness = false` in their
-//! `Cargo.toml`, and name their tests themselves. A test that is not named is dead code, which the compiler reports.
+//! `Cargo.toml`, and each module lists its tests. A test that is not listed is dead code, which the compiler reports.
 //!
-//! ```
+//! ```no_run
 //! fn a_container_starts() {
 //!     live_test::require_root();
 //!     // …
 //! }
 //!
-//! live_test::main![a_container_starts];
+//! fn a_thousand_containers_start() {
+//!     // …
+//! }
+//!
+//! fn main() -> std::process::ExitCode {
+//!     live_test::run([live_test::tests![a_container_starts, #[slow] a_thousand_containers_start]])
+//! }
 //! ```
 //!
-//! An asynchronous test has the attribute `#[tokio::main(flavor = "current_thread")]`, which makes it an ordinary function.
+//! An asynchronous test has `#[tokio::main(flavor = "current_thread")]`, which makes it an ordinary function.
 
 pub mod clusters;
+mod list;
 pub mod ordinary_user;
+pub mod programs;
 
 use std::panic::{AssertUnwindSafe, catch_unwind, panic_any, resume_unwind};
-use std::path::PathBuf;
-use std::process::ExitCode;
 
+use libtest_mimic::Completion;
 pub use libtest_mimic::{Arguments, Failed, Trial};
-use libtest_mimic::{Completion, run as run_trials};
+pub use list::{Test, concat, run, waiting_arguments};
 
 /// Where this environment variable is set, a missing requirement fails the test: a continuous integration job that has
 /// everything must not become green by ignoring tests.
@@ -32,55 +39,7 @@ pub const REQUIRE_ALL: &str = "GAUNTLET_REQUIRE_ALL";
 /// The reason why a test cannot run here, used as the payload of the panic that ends it.
 struct Missing(String);
 
-/// The `main` function of a test program with these tests.
-#[macro_export]
-macro_rules! main {
-    ($($test:path),* $(,)?) => {
-        fn main() -> ::std::process::ExitCode {
-            $crate::run(&[$((stringify!($test), $test)),*])
-        }
-    };
-}
-
-/// Like [`main!`], for tests that mostly wait for child processes: runs more tests concurrently than there are CPUs.
-#[macro_export]
-macro_rules! main_of_waiting_tests {
-    ($($test:path),* $(,)?) => {
-        fn main() -> ::std::process::ExitCode {
-            $crate::run_with(&$crate::waiting_arguments(), &[$((stringify!($test), $test)),*])
-        }
-    };
-}
-
-/// Concurrent waiting tests per CPU. Each begins by starting a control plane.
-const WAITING_PER_PROCESSOR: usize = 2;
-
-/// The command-line arguments, with a default of three test threads per CPU.
-pub fn waiting_arguments() -> Arguments {
-    let mut arguments = Arguments::from_args();
-    let processors = std::thread::available_parallelism().map_or(1, usize::from);
-    arguments.test_threads.get_or_insert(WAITING_PER_PROCESSOR * processors);
-    arguments
-}
-
-/// Runs the tests that the command line selects.
-pub fn run(tests: &[(&'static str, fn())]) -> ExitCode {
-    run_with(&Arguments::from_args(), tests)
-}
-
-/// Runs the tests that the arguments select.
-pub fn run_with(arguments: &Arguments, tests: &[(&'static str, fn())]) -> ExitCode {
-    let trial = |(name, test): &(&'static str, fn())| {
-        let test = *test;
-        trial(name.replace(' ', ""), move || {
-            test();
-            Ok(())
-        })
-    };
-    run_trials(arguments, tests.iter().map(trial).collect()).exit_code()
-}
-
-/// A test that may end with [`ignore`], for programs with a `main` function of their own.
+/// A test that may end with [`ignore`], for programs that [reserve](clusters::reserve) slots themselves.
 pub fn trial(name: impl Into<String>, test: impl FnOnce() -> Result<(), Failed> + Send + 'static) -> Trial {
     Trial::ignorable_test(name, move || match catch_unwind(AssertUnwindSafe(test)) {
         Ok(outcome) => outcome.map(|()| Completion::Completed),
@@ -104,14 +63,6 @@ pub fn ignore(reason: impl Into<String>) -> ! {
     resume_unwind(Box::new(Missing(reason)))
 }
 
-/// Ends the current test as ignored unless the command line has `--include-ignored`. For slow tests that run nightly.
-/// Nothing is missing, so [`REQUIRE_ALL`] does not make it a failure.
-pub fn only_when_asked() {
-    if !std::env::args().any(|argument| argument == "--include-ignored" || argument == "--ignored") {
-        resume_unwind(Box::new(Missing("slow, runs nightly: add --include-ignored".to_owned())));
-    }
-}
-
 /// Ends the current test as ignored unless `condition` holds.
 pub fn require(condition: bool, reason: &str) {
     if !condition {
@@ -124,13 +75,23 @@ pub fn require_root() {
     require(rustix::process::geteuid().is_root(), "needs root");
 }
 
-/// Ends the current test as ignored unless this program is installed.
+/// Ends the current test as ignored unless the machine has this program or can [install](programs) it.
+///
+/// # Panics
+/// The installation fails.
 pub fn require_program(name: &str) {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    // Servers are installed in sbin folders, which an ordinary user's `PATH` may lack.
-    let folders = std::env::split_paths(&path).chain(["/usr/local/sbin", "/usr/sbin", "/sbin"].map(PathBuf::from));
-    let is_installed = folders.map(|folder| folder.join(name)).any(|file| file.is_file());
-    require(is_installed, &format!("needs {name}"));
+    match programs::ensure(name) {
+        Ok(()) => {}
+        Err(error) if error.kind() == std::io::ErrorKind::Unsupported => ignore(error.to_string()),
+        Err(error) => panic!("cannot install {name}: {error}"),
+    }
+}
+
+/// Ends the current test as ignored unless it has the rights and the packages that an embedded cluster needs.
+pub fn require_cluster() {
+    require_root();
+    require_program("runc");
+    require_program("nft");
 }
 
 #[cfg(test)]
@@ -143,7 +104,7 @@ mod tests {
             test();
             Ok(())
         });
-        let conclusion = run_trials(&arguments, vec![test]);
+        let conclusion = libtest_mimic::run(&arguments, vec![test]);
         (conclusion.num_passed, conclusion.num_failed, conclusion.num_ignored)
     }
 

@@ -116,6 +116,7 @@ mod tests {
 
     #[test]
     fn a_revision_is_read_without_a_change_to_the_repository() {
+        live_test::programs::ensure("git").unwrap();
         let folder = tempfile::tempdir().unwrap();
         let run = |line: &str| output(git(folder.path()).env_remove("GIT_INDEX_FILE").args(line.split(' '))).unwrap();
         let [web, values, index] = ["web.yaml", "values.yaml", ".git/index"].map(|name| folder.path().join(name));

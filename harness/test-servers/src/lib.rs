@@ -26,8 +26,9 @@ use tempfile::TempDir;
 pub fn require(programs: &[&str]) {
     static INSTALLED: Once = Once::new();
     INSTALLED.call_once(install);
-    let missing: Vec<_> = programs.iter().copied().filter(|program| programs::find(program).is_none()).collect();
-    live_test::require(missing.is_empty(), &format!("needs {}", missing.join(", ")));
+    for missing in programs.iter().filter(|program| programs::find(program).is_none()) {
+        live_test::require_program(missing);
+    }
 }
 
 /// Installs the stores' programs on a separate thread, since the test may already be inside a runtime.

@@ -1,0 +1,163 @@
+//! Runs the Redis workload against real servers and checks its history.
+
+use std::time::Duration;
+
+use crate::AGENT;
+use gauntlet_histories::checkers::availability;
+use gauntlet_histories::checkers::writes::{Needs, check};
+use gauntlet_histories::checkers::{Anomaly, Conclusion, Shortfall};
+use serde_json::json;
+use test_servers::redis::{Cluster, Single};
+use test_servers::{await_that, require};
+
+const NEEDS: Needs = Needs { plain: 100, waited: 100 };
+
+fn failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard() {
+    require(&["redis-server", "redis-cli"]);
+    let mut cluster = Cluster::start(3, 1, true);
+    let workload = AGENT.workload("redis", &cluster.env(), json!({}));
+    workload.await_ok(100, Duration::from_secs(20));
+    let victim = (0..6).find(|node| cluster.is_primary(*node)).unwrap();
+    cluster.kill(victim);
+    workload.await_ok(100, Duration::from_secs(30));
+    let view = AGENT.json(&["store", "redis", "cluster-view"], &cluster.env());
+    assert!(view["nodes"][victim]["error"].is_string() && view["writable_slots"] == 16_384, "{view:#}");
+    let history = workload.verified_history();
+
+    let report = check(&history, NEEDS);
+    assert_eq!(report.waited.lost, 0, "{report:?}");
+    assert!(report.phantoms.is_empty() && report.insufficient.is_empty(), "{report:?}");
+    let (from, to) = (history.attempts[0].invoked.wall_us, history.attempts.last().unwrap().invoked.wall_us);
+    let availability = availability::check(&history, from, to, 100, |_| true);
+    assert!(availability.insufficient.is_empty(), "{:?}", availability.insufficient);
+    assert_eq!(availability.groups.len(), 3);
+    let mut gaps: Vec<_> = availability.groups.values().map(|group| group.longest_gap.length_us() / 1000).collect();
+    gaps.sort_unstable();
+    // A failure is not detected before the node timeout (1 s here) has passed.
+    assert!((1000..15_000).contains(&gaps[2]), "longest gaps per shard in ms: {gaps:?}");
+}
+
+fn thawed_primary_loses_no_confirmed_write() {
+    require(&["redis-server", "redis-cli"]);
+    let cluster = Cluster::start(3, 1, true);
+    let workload = AGENT.workload("redis", &cluster.env(), json!({}));
+    workload.await_ok(100, Duration::from_secs(20));
+    let victim = (0..6).find(|node| cluster.is_primary(*node)).unwrap();
+    cluster.nodes[victim].process.freeze();
+    // Every shard accepts writes, so the frozen primary's replica took over.
+    workload.await_ok(100, Duration::from_secs(30));
+    cluster.nodes[victim].process.thaw();
+    await_that("the old primary follows the new one", Duration::from_secs(20), || {
+        let role = cluster.cli(victim, &["ROLE"]);
+        if role.starts_with("slave") && role.contains("connected") { Ok(()) } else { Err(role) }
+    });
+    let history = workload.verified_history();
+    let report = check(&history, NEEDS);
+    assert_eq!(report.waited.lost, 0, "{report:?}");
+    assert!(report.phantoms.is_empty() && report.insufficient.is_empty(), "{report:?}");
+    assert!(report.unknown > 0, "a frozen server leaves writes without answer");
+}
+
+fn view_reports_links_timeouts_and_writable_slots() {
+    require(&["redis-server", "redis-cli"]);
+    let mut cluster = Cluster::start(3, 1, false);
+    // Otherwise a replica may take over before the last view is read.
+    for node in 0..6 {
+        assert_eq!(cluster.cli(node, &["CONFIG", "SET", "cluster-replica-no-failover", "yes"]).trim(), "OK");
+    }
+    // On a busy machine, nodes suspect each other for a moment.
+    let view = await_that("all nodes are healthy", Duration::from_secs(20), || {
+        let view = AGENT.json(&["store", "redis", "cluster-view"], &cluster.env());
+        let nodes = view["nodes"].as_array().unwrap();
+        let up = nodes.iter().filter(|node| node["role"] == "slave" && node["master_link_status"] == "up").count();
+        let is_healthy = nodes.iter().all(|node| node["cluster_state"] == "ok") && (nodes.len(), up) == (6, 3);
+        if is_healthy && view["writable_slots"] == 16_384 { Ok(view) } else { Err(format!("{view:#}")) }
+    });
+    assert!(view["nodes"].as_array().unwrap().iter().all(|node| node["node_timeout_ms"] == 1000), "{view:#}");
+
+    let replica = (0..6).find(|node| !cluster.is_primary(*node)).unwrap();
+    let primary = (0..6).find(|node| cluster.is_primary(*node)).unwrap();
+    cluster.kill(replica);
+    cluster.kill(primary);
+    let view = AGENT.json(&["store", "redis", "cluster-view"], &cluster.env());
+    assert!(view["writable_slots"].as_u64().unwrap() < 16_384, "{view:#}");
+    assert!(view["nodes"][primary]["error"].as_str().unwrap().contains("cannot be connected to"), "{view:#}");
+}
+
+fn data_loss_on_primary_is_detected() {
+    require(&["redis-server", "redis-cli"]);
+    let mut cluster = Cluster::start(3, 0, false);
+    let workload = AGENT.workload("redis", &cluster.env(), json!({}));
+    workload.await_ok(100, Duration::from_secs(20));
+    cluster.kill(0);
+    cluster.restart(0);
+    workload.await_ok(50, Duration::from_secs(30));
+    let history = workload.verified_history();
+
+    let report = check(&history, NEEDS);
+    // There are no replicas, so no WAIT was satisfied and every write counts as plain.
+    assert_eq!(report.waited.acked, 0);
+    assert!(report.plain.lost >= 100, "{:?} of which lost", report.plain);
+    let share = report.plain.share_lost().unwrap();
+    assert!(share < 0.7, "two shards of three kept theirs, yet {share} is lost");
+    let Conclusion::Found(found) = report.conclude(0.05) else { panic!("no anomaly in {report:?}") };
+    assert!(found.iter().all(|anomaly| matches!(anomaly, Anomaly::Lost { found: None, .. })), "{found:?}");
+}
+
+fn single_server_workload_exits_on_sigterm_with_a_summary() {
+    require(&["redis-server"]);
+    let redis = Single::start();
+    let mut workload = AGENT.workload("redis", &redis.env(), json!({}));
+    workload.await_ok(100, Duration::from_secs(20));
+    let report = check(&workload.verified_history(), Needs { plain: 100, waited: 0 });
+    assert_eq!(report.conclude(0.0), Conclusion::Clean, "{report:?}");
+    assert_eq!(workload.process.terminate(), Some(0));
+    assert!(workload.process.log().lines().any(|line| line.starts_with("{\"summary\":")), "{}", workload.process.log());
+}
+
+fn keys_of_an_earlier_client_are_not_phantoms_but_unknown_keys_are() {
+    require(&["redis-server", "redis-cli"]);
+    let redis = Single::start();
+    let needs = Needs { plain: 20, waited: 0 };
+    let earlier = AGENT.workload("redis", &redis.env(), json!({}));
+    earlier.await_ok(20, Duration::from_secs(20));
+    drop(earlier);
+    let workload = AGENT.workload("redis", &redis.env(), json!({}));
+    workload.await_ok(20, Duration::from_secs(20));
+    let report = check(&workload.verified_history(), needs);
+    assert_eq!(report.conclude(0.0), Conclusion::Clean, "{report:?}");
+
+    let key = format!("gauntlet:{}:0:999999", workload.status()["client"].as_str().unwrap());
+    assert_eq!(redis.cli(&["SET", &key, "v"]).trim(), "OK");
+    let report = check(&workload.verified_history(), needs);
+    assert!(matches!(&report.phantoms[..], [Anomaly::Phantom { .. }]), "{report:?}");
+}
+
+fn unreadable_final_state_is_not_data_loss() {
+    require(&["redis-server"]);
+    let mut redis = Single::start();
+    let workload = AGENT.workload("redis", &redis.env(), json!({"verify_timeout_ms": 1500}));
+    workload.await_ok(50, Duration::from_secs(20));
+    redis.process.kill();
+    let complaint = workload.say("verify").unwrap_err();
+    assert!(complaint.contains("could not be read back"), "{complaint}");
+    let history = gauntlet_histories::history::History::parse(&workload.say("history").unwrap()).unwrap();
+    let report = check(&history, Needs { plain: 10, waited: 0 });
+    assert_eq!(report.plain.lost, 0);
+    assert!(matches!(report.conclude(0.0), Conclusion::Insufficient(_)), "{report:?}");
+    assert!(matches!(report.insufficient[..], [Shortfall::NotReadToEnd { .. }, ..]), "{report:?}");
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        #[slow]
+        failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard,
+        #[slow]
+        thawed_primary_loses_no_confirmed_write,
+        view_reports_links_timeouts_and_writable_slots,
+        data_loss_on_primary_is_detected,
+        single_server_workload_exits_on_sigterm_with_a_summary,
+        keys_of_an_earlier_client_are_not_phantoms_but_unknown_keys_are,
+        unreadable_final_state_is_not_data_loss,
+    ]
+}

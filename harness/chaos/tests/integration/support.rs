@@ -1,0 +1,123 @@
+//! Test helpers: a cluster, pods on it, and connectivity checks.
+
+use gauntlet_chaos::Journal;
+use gauntlet_chaos::fault::FaultContext;
+use gauntlet_cluster::poll::{Pace, poll_with};
+use gauntlet_cluster::progress::Quiet;
+use gauntlet_cluster::provider::ClusterSpec;
+use gauntlet_cluster::traffic::Dialled;
+use gauntlet_cluster::view::View;
+use gauntlet_cluster::{Cluster, Provider};
+use gauntlet_core::Proof;
+use gauntlet_provider_embedded::Embedded;
+use k8s_openapi::api::core::v1::Pod;
+use kube::Api;
+use kube::api::PostParams;
+use live_test::{Failed, Test};
+use serde_json::json;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub type Outcome = Result<(), Failed>;
+
+/// Timeout for operations that are quick on an idle machine.
+pub const DEADLINE: Duration = Duration::from_secs(60);
+
+/// A test with a cluster of its own, which is named by the first word of `name`.
+pub fn cluster_test(
+    module: &str,
+    name: &'static str,
+    test: impl AsyncFnOnce(&FaultContext) -> Outcome + Send + 'static,
+) -> Test {
+    Test::new(module, name, move || {
+        live_test::require_cluster();
+        live_test::require_program("redis-server");
+        tokio::runtime::Runtime::new()?.block_on(on_a_cluster(name, test))
+    })
+}
+
+async fn on_a_cluster(name: &str, test: impl AsyncFnOnce(&FaultContext) -> Outcome) -> Outcome {
+    let folder = tempfile::tempdir()?;
+    // Agents on nodes look for the processes of pods on the machine.
+    let provider =
+        Embedded { state_dir: folder.path().join("state"), host_access: true, ideal: true, ..Embedded::default() };
+    let id = name.split('_').next().unwrap_or(name);
+    let cluster: Arc<dyn Cluster> = provider.launch(ClusterSpec::bare(id, 2)).await.map_err(text)?.into();
+    let fault_context = FaultContext {
+        cluster: cluster.clone(),
+        view: Arc::new(View::of(cluster.access())),
+        journal: Arc::new(Journal::open(&folder.path().join("journal.jsonl")).map_err(text)?),
+        progress: Arc::new(Quiet),
+    };
+    let outcome = test(&fault_context).await;
+    drop(fault_context);
+    cluster.shutdown().await.map_err(text)?;
+    outcome
+}
+
+/// Runs Redis pods on the named nodes; "" means any node.
+pub async fn run_pods(fault_context: &FaultContext, placed: &[(&str, &str)]) -> Outcome {
+    let pods: Api<Pod> = Api::namespaced(fault_context.cluster.access().client.clone(), "default");
+    for (name, node) in placed {
+        let container = json!({"name": "c", "image": "redis:7", "ports": [{"containerPort": 6379}],
+            "readinessProbe": {"tcpSocket": {"port": 6379}, "periodSeconds": 1}});
+        let mut pod =
+            json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": {"containers": [container]}});
+        if !node.is_empty() {
+            pod["spec"]["nodeName"] = (*node).into();
+        }
+        pods.create(&PostParams::default(), &serde_json::from_value(pod)?).await?;
+    }
+    let ready = |pod: &Arc<Pod>| {
+        let conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
+        conditions.into_iter().any(|condition| condition.type_ == "Ready" && condition.status == "True")
+    };
+    let all = fault_context.view.until("the pods", DEADLINE, fault_context.progress.as_ref(), |snapshot| {
+        let test_pods = snapshot.pods.iter().filter(|pod| pod.metadata.namespace.as_deref() == Some("default"));
+        let count = test_pods.filter(|pod| ready(pod)).count();
+        if count == placed.len() { Ok(()) } else { Err(format!("{count} are ready")) }
+    });
+    all.await.map_err(text)
+}
+
+/// Whether a pod reaches another's port.
+pub async fn reaches(fault_context: &FaultContext, from: &str, to: &str) -> Result<bool, Failed> {
+    let pods = fault_context.view.snapshot().pods;
+    let target = pods.iter().find(|pod| pod.metadata.name.as_deref() == Some(to));
+    let address = target.and_then(|pod| pod.status.as_ref()?.pod_ip.clone()).ok_or("the pod has no address")?;
+    let to = std::net::SocketAddr::new(address.parse()?, 6379);
+    let dialled = fault_context
+        .cluster
+        .traffic()
+        .map_err(text)?
+        .dial("default", from, to, Duration::from_secs(2))
+        .await
+        .map_err(text)?;
+    Ok(dialled == Dialled::Open)
+}
+
+/// Waits until a pod reaches another's port: a restarted container may not be listening yet.
+pub async fn reaches_again(fault_context: &FaultContext, from: &str, to: &str) -> Outcome {
+    let look = async || match reaches(fault_context, from, to).await {
+        Ok(false) => Err("no connection"),
+        ended => Ok(ended.map(drop)),
+    };
+    let what = format!("{from} to reach {to} again");
+    poll_with(Pace::Every(Duration::from_millis(100)), &Quiet, &what, DEADLINE, look).await?
+}
+
+pub fn shown(diagnostics: &Proof) -> Outcome {
+    println!("{diagnostics:?}");
+    match diagnostics {
+        Proof::Shown(_) => Ok(()),
+        Proof::Missing(why) => Err(format!("not shown: {why:?}").into()),
+    }
+}
+
+pub fn check(holds: bool, otherwise: impl Into<String>) -> Outcome {
+    if holds { Ok(()) } else { Err(otherwise.into().into()) }
+}
+
+pub fn text(error: gauntlet_core::Error) -> Failed {
+    error.to_string().into()
+}

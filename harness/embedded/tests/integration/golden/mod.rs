@@ -1,0 +1,121 @@
+//! Replays recordings of real kubelets against the nodes of an embedded cluster.
+//!
+//! Every file of `tests/golden` is a test. One fails when an answer differs from the recording, and also when one that is
+//! listed in its `known-differences.yaml` does not, so that the list only shrinks.
+//!
+//! - [`rules`]: what the format means, as pure functions
+//! - [`client`], [`socket`]: requests, watches and WebSockets to the cluster
+//! - [`replay`]: one file from its first step to its clean-up
+//! - [`known`]: files that are not expected to match yet
+
+mod client;
+pub mod known;
+mod replay;
+pub mod rules;
+mod socket;
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use gauntlet_embedded::{Config, Handle, launch};
+use live_test::{Failed, Test};
+use tokio::runtime::Runtime;
+use tokio::sync::Mutex;
+
+use crate::support::kubernetes;
+use client::Client;
+use known::{Known, verdict};
+
+const NODES: u8 = 4;
+const DEADLINE: Duration = Duration::from_secs(60);
+
+/// What the replays share: a cluster, launched when the first of them needs it.
+pub struct Stage {
+    runtime: Runtime,
+    cluster: Mutex<Launched>,
+    known: Known,
+}
+
+/// A failed launch is not retried: all replays get its error.
+type Launched = Option<Result<Cluster, String>>;
+
+struct Cluster {
+    handle: Handle,
+    client: Arc<Client>,
+    _state: tempfile::TempDir,
+}
+
+/// The tests, and the stage that has to be cleared after them.
+pub fn stage() -> Result<(Arc<Stage>, Vec<Test>), Failed> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden");
+    let mut files: Vec<PathBuf> =
+        std::fs::read_dir(&folder)?.map(|entry| entry.map(|entry| entry.path())).collect::<Result<_, _>>()?;
+    files.retain(|file| file.extension().is_some_and(|extension| extension == "json"));
+    files.sort();
+    let names: Vec<String> = files.iter().map(|file| stem(file)).collect();
+    let stage = Arc::new(Stage {
+        runtime: tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?,
+        cluster: Mutex::new(None),
+        known: known::parse(&std::fs::read_to_string(folder.join("known-differences.yaml"))?, &names)?,
+    });
+    let tests = files.into_iter().map(|file| {
+        let stage = stage.clone();
+        Test::new(module_path!(), &stem(&file), move || {
+            live_test::require_cluster();
+            live_test::require_program("redis-server");
+            stage.replay(&file)
+        })
+    });
+    Ok((stage.clone(), tests.collect()))
+}
+
+fn stem(file: &Path) -> String {
+    file.file_stem().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+impl Stage {
+    fn replay(&self, file: &Path) -> Result<(), Failed> {
+        let differences = self.runtime.block_on(async {
+            let client = client(&mut *self.cluster.lock().await).await?;
+            replay::differences(&client, file).await
+        })?;
+        Ok(verdict(&differences, self.known.get(&stem(file)))?)
+    }
+
+    /// Ends the cluster, if there is one.
+    pub fn clear(&self) {
+        self.runtime.block_on(async {
+            if let Some(Ok(cluster)) = self.cluster.lock().await.take()
+                && let Err(error) = cluster.handle.stop(DEADLINE).await
+            {
+                eprintln!("the cluster did not end in order: {error}");
+            }
+        });
+    }
+}
+
+async fn client(cluster: &mut Launched) -> Result<Arc<Client>, Failed> {
+    let launched = match cluster {
+        Some(launched) => launched,
+        None => cluster.insert(Cluster::launch().await.map_err(|error| error.message().unwrap_or("failed").to_owned())),
+    };
+    launched
+        .as_ref()
+        .map(|cluster| cluster.client.clone())
+        .map_err(|error| format!("there is no cluster: {error}").into())
+}
+
+impl Cluster {
+    async fn launch() -> Result<Self, Failed> {
+        let state = tempfile::tempdir()?;
+        let config = Config {
+            state_dir: state.path().to_owned(),
+            kubernetes: kubernetes::programs(),
+            ..Config::new("golden", NODES)
+        };
+        let handle = launch(config, DEADLINE).await?;
+        let client = Arc::new(Client::from_kubeconfig(handle.kubeconfig())?);
+        Ok(Self { handle, client, _state: state })
+    }
+}

@@ -1,0 +1,516 @@
+//! Clusters start and stop, cleanly or not, and leave nothing behind: needs root, `runc` and `nft`.
+
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use crate::support::host::{Host, eventually};
+use crate::support::{self, DEADLINE, Sandbox, pods};
+use embedded_network::address::{DNS_SERVICE, KUBERNETES_SERVICE};
+use embedded_network::netns::NetNs;
+use gauntlet_embedded::admin::Client;
+use gauntlet_embedded::{ClusterStatus, Config, Error, Handle, clean, clean_dead, launch, list, stop};
+use live_test::ordinary_user::{FIRST_SUBORDINATE, OrdinaryUser};
+use live_test::{Failed, Test};
+use nix::sys::signal::Signal::{self, SIGKILL, SIGTERM};
+use nix::unistd::Pid;
+
+type Outcome = Result<(), Failed>;
+
+/// Does the work of the ordinary user and exits, if this program was started for that.
+pub fn dispatch() {
+    if std::env::args().nth(1).as_deref() == Some(AS_USER) {
+        let runtime = tokio::runtime::Runtime::new().expect("a runtime");
+        if let Err(failed) = runtime.block_on(as_ordinary_user()) {
+            eprintln!("{}", failed.message().unwrap_or_default());
+            std::process::exit(1);
+        }
+        std::process::exit(0);
+    }
+}
+
+pub fn tests() -> Vec<Test> {
+    vec![
+        cluster_test("stopping_leaves_nothing", stopping_leaves_nothing),
+        cluster_test("nodes_accept_pods_when_the_launch_returns", nodes_accept_pods_when_the_launch_returns),
+        cluster_test("the_api_and_dns_answer_inside_the_cluster", the_api_and_dns_answer_inside_the_cluster),
+        cluster_test(
+            "a_privileged_pod_reaches_nothing_of_the_machine",
+            a_privileged_pod_reaches_nothing_of_the_machine,
+        ),
+        cluster_test("scripts_for_busybox_run", scripts_for_busybox_run),
+        cluster_test("sigterm_ends_a_cluster_in_order", sigterm_ends_a_cluster_in_order),
+        cluster_test("the_end_of_the_launcher_ends_the_cluster", the_end_of_the_launcher_ends_the_cluster),
+        cluster_test("a_launch_given_up_at_any_moment_leaves_nothing", a_launch_given_up_at_any_moment_leaves_nothing),
+        cluster_test("a_killed_server_is_cleaned_up_after", a_killed_server_is_cleaned_up_after),
+        cluster_test("the_death_of_a_program_ends_the_cluster_with_its_name", the_death_of_a_program_ends_the_cluster),
+        cluster_test(
+            "a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned",
+            a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned,
+        ),
+        cluster_test("a_program_that_does_not_start_is_quoted", a_program_that_does_not_start_is_quoted),
+        cluster_test("a_server_without_supervisor_ends", a_server_without_supervisor_ends),
+        cluster_test("clean_removes_what_a_killed_cluster_left", clean_removes_what_a_killed_cluster_left),
+        cluster_test("nodes_that_stand_still_keep_nothing_alive", nodes_that_stand_still_keep_nothing_alive),
+        cluster_test("a_dead_cluster_makes_room_for_its_successor", a_dead_cluster_makes_room_for_its_successor),
+        cluster_test("a_detached_cluster_outlives_its_launcher", a_detached_cluster_outlives_its_launcher),
+        cluster_test("two_clusters_do_not_disturb_each_other", two_clusters_do_not_disturb_each_other).busy(),
+        cluster_test("of_two_racing_starts_one_wins", of_two_racing_starts_one_wins),
+        cluster_test("a_running_cluster_is_not_cleaned", a_running_cluster_is_not_cleaned),
+        cluster_test("a_taken_port_is_refused", a_taken_port_is_refused),
+        cluster_test("a_full_disk_is_refused", a_full_disk_is_refused),
+        cluster_test("an_unusable_state_directory_is_refused", an_unusable_state_directory_is_refused),
+        cluster_test(
+            "the_control_plane_has_more_cpu_weight_than_pods",
+            the_control_plane_has_more_cpu_weight_than_pods,
+        ),
+        cluster_test("root_in_a_pod_is_unprivileged_on_the_host", root_in_a_pod_is_unprivileged_on_the_host),
+        cluster_test("an_ordinary_user_has_clusters_that_own_nothing", an_ordinary_user_has_clusters_that_own_nothing)
+            .busy(),
+        cluster_test("a_wrong_configuration_is_refused", a_wrong_configuration_is_refused),
+    ]
+}
+
+fn cluster_test<F: Future<Output = Outcome> + 'static>(name: &str, test: fn() -> F) -> Test {
+    Test::new(module_path!(), name, move || {
+        live_test::require_cluster();
+        live_test::require_program("redis-server");
+        live_test::require_program("ip");
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        runtime.block_on(test())
+    })
+}
+
+fn send(signal: Signal, pid: i32) -> Outcome {
+    Ok(nix::sys::signal::kill(Pid::from_raw(pid), signal)?)
+}
+
+fn supervisor(cluster: &Handle) -> Result<i32, Failed> {
+    Ok(cluster.supervisor().ok_or("the supervisor is gone")?.cast_signed())
+}
+
+/// Starts a cluster and pods in it.
+async fn launch_busy(sandbox: &Sandbox) -> Result<Handle, Failed> {
+    let cluster = launch(sandbox.config("a"), DEADLINE).await?;
+    let idle = Host::look(sandbox);
+    pods::run(cluster.kubeconfig(), &["pause", "redis"]).await?;
+    let busy = Host::look(sandbox);
+    // Without this, tests that look for what is left could be looking at nothing. Programs that only ran to set up the
+    // network may have been seen before.
+    let started = busy.processes.difference(&idle.processes).count();
+    if started < 2 || busy.cgroups.is_empty() || busy.files.is_empty() {
+        return Err(format!("pods run, but nothing is seen of them: {idle:?}, then {busy:?}").into());
+    }
+    Ok(cluster)
+}
+
+async fn stopping_leaves_nothing() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let before = Host::look(&sandbox);
+    let cluster = launch_busy(&sandbox).await?;
+    Host::look(&sandbox).same_network_as(&before)?;
+    cluster.stop(DEADLINE).await?;
+    Host::look(&sandbox).same_as(&before)
+}
+
+async fn nodes_accept_pods_when_the_launch_returns() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let cluster = launch(Config { nodes: Config::new("a", 9).nodes, ..sandbox.config("a") }, DEADLINE).await?;
+    let list = support::client::Client::new(cluster.kubeconfig()).await?.get("/api/v1/nodes").await?;
+    cluster.stop(DEADLINE).await?;
+    let nodes = list["items"].as_array().into_iter().flatten();
+    let untainted = nodes.filter(|node| node["spec"]["taints"].as_array().is_none_or(Vec::is_empty)).count();
+    if untainted == 9 { Ok(()) } else { Err(format!("{untainted} of 9 nodes accept pods").into()) }
+}
+
+async fn the_api_and_dns_answer_inside_the_cluster() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let cluster = launch(sandbox.config("a"), DEADLINE).await?;
+    // The namespace is mounted where only the server and its children see it.
+    let mounted = sandbox.config("a").paths().network().join("cluster");
+    let seen = PathBuf::from(format!("/proc/{}/root{}", cluster.info().pid, mounted.display()));
+    let namespace = NetNs::open(&seen)?;
+    // The rules of Services follow the API a moment after it is ready.
+    for service in [(KUBERNETES_SERVICE, 443), (DNS_SERVICE, 53)] {
+        let start = Instant::now();
+        while let Err(error) = namespace.connect(service.into()).await {
+            if start.elapsed() > DEADLINE {
+                return Err(format!("{service:?} is not reached: {error}").into());
+            }
+        }
+    }
+    // Pods on the host's network see these too. Nothing else listens, so that no pod reaches etcd.
+    let table = namespace.run(|| Ok(std::fs::read_to_string("/proc/thread-self/net/tcp"))).await??;
+    let listening = table.lines().map(|line| line.split_whitespace().collect::<Vec<_>>()).filter(|row| row[3] == "0A");
+    let ports = listening.filter_map(|row| u16::from_str_radix(row[1].rsplit(':').next()?, 16).ok());
+    let outside: Vec<u16> = cluster.info().outside.iter().flat_map(|host| host.tcp.clone()).collect();
+    let others: Vec<u16> = ports.filter(|port| ![53, 6443, 10250].contains(port) && !outside.contains(port)).collect();
+    cluster.stop(DEADLINE).await?;
+    if others.is_empty() { Ok(()) } else { Err(format!("something listens on {others:?}").into()) }
+}
+
+async fn a_privileged_pod_reaches_nothing_of_the_machine() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let cluster = launch(sandbox.config("a"), DEADLINE).await?;
+    let printed = pods::finish(
+        cluster.kubeconfig(),
+        "test -e /host/etc/passwd && echo files; ln -s /etc /settings/..2 2>/dev/null && echo links; \
+         mount -t tmpfs none /mnt 2>/dev/null && echo mounts; cat /settings/text",
+    )
+    .await?;
+    cluster.stop(DEADLINE).await?;
+    if printed == "first" { Ok(()) } else { Err(format!("the pod printed {printed:?}").into()) }
+}
+
+async fn scripts_for_busybox_run() -> Outcome {
+    live_test::require_program("busybox");
+    let sandbox = Sandbox::new()?;
+    let cluster = launch(sandbox.config("a"), DEADLINE).await?;
+    let setting = || std::fs::read_to_string("/proc/sys/vm/max_map_count");
+    let before = setting()?;
+    let script = r#"set -e -o pipefail; word=shell; [[ $word == sh* ]]; echo -e "${word:0:2}"; /bin/ash -c 'usleep 1'
+        for command in $(busybox --list); do command -v "$command" > /dev/null || echo "no $command"; done
+        sysctl -w vm.no_such_key=1 2> /dev/null && echo "any key"
+        sysctl -w vm.max_map_count=262145 2> /dev/null"#;
+    let printed = pods::finish(cluster.kubeconfig(), script).await?;
+    cluster.stop(DEADLINE).await?;
+    let is_right = printed == "sh\nvm.max_map_count = 262145\n" && setting()? == before;
+    if is_right { Ok(()) } else { Err(format!("the pod printed {printed:?}").into()) }
+}
+
+async fn sigterm_ends_a_cluster_in_order() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let before = Host::look(&sandbox);
+    let cluster = launch_busy(&sandbox).await?;
+    send(SIGTERM, supervisor(&cluster)?)?;
+    cluster.ended().await?;
+    Host::look(&sandbox).same_as(&before)
+}
+
+async fn the_end_of_the_launcher_ends_the_cluster() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let before = Host::look(&sandbox);
+    let cluster = launch_busy(&sandbox).await?;
+    // As when the launcher exits: the pipes close, and nothing waits for the cluster.
+    drop(cluster);
+    eventually("everything is gone", || Host::look(&sandbox).same_as(&before)).await
+}
+
+async fn a_launch_given_up_at_any_moment_leaves_nothing() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let before = Host::look(&sandbox);
+    for moment in [0, 2, 4, 8, 16, 32, 64, 128, 512].map(Duration::from_millis) {
+        // Either way the handle, or what was to become one, is dropped.
+        drop(tokio::time::timeout(moment, launch(sandbox.config("a"), DEADLINE)).await);
+        eventually("everything is gone", || Host::look(&sandbox).same_as(&before)).await?;
+    }
+    Ok(())
+}
+
+async fn a_killed_server_is_cleaned_up_after() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let before = Host::look(&sandbox);
+    let cluster = launch_busy(&sandbox).await?;
+    send(SIGKILL, cluster.info().pid)?;
+    let error = cluster.ended().await.err();
+    if !matches!(&error, Some(Error::Died { how, .. }) if how.contains("signal 9")) {
+        return Err(format!("the death was reported as {error:?}").into());
+    }
+    Host::look(&sandbox).same_as(&before)
+}
+
+async fn the_death_of_a_program_ends_the_cluster() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let before = Host::look(&sandbox);
+    let cluster = launch(sandbox.config("a"), DEADLINE).await?;
+    kill_scheduler(&sandbox)?;
+    match cluster.ended().await {
+        Err(Error::Died { what, last_words, .. }) if what == "kube-scheduler" && !last_words.is_empty() => {}
+        other => return Err(format!("the death was reported as {other:?}").into()),
+    }
+    Host::look(&sandbox).same_as(&before)
+}
+
+fn kill_scheduler(sandbox: &Sandbox) -> Outcome {
+    let name = |pid: &i32| std::fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
+    let scheduler = Host::look(sandbox).processes.into_iter().find(|pid| name(pid).starts_with("kube-scheduler"));
+    send(SIGKILL, scheduler.ok_or("no scheduler runs")?)
+}
+
+async fn a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let before = Host::look(&sandbox);
+    drop(launch(Config { detached: true, ..sandbox.config("a") }, DEADLINE).await?);
+    kill_scheduler(&sandbox)?;
+    eventually("it is listed as dead, with the cause", || match &list(&sandbox.state_dir())?[..] {
+        [it] if it.status == ClusterStatus::Dead && std::fs::read_to_string(&it.log)?.contains("kube-scheduler") => {
+            Ok(())
+        }
+        listed => Err(format!("{listed:?}").into()),
+    })
+    .await?;
+    clean_dead(&sandbox.state_dir());
+    eventually("everything is gone", || Host::look(&sandbox).same_as(&before)).await
+}
+
+async fn a_program_that_does_not_start_is_quoted() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let (before, mut config) = (Host::look(&sandbox), sandbox.config("a"));
+    // It knows none of the API server's flags.
+    config.kubernetes.api_server = config.kubernetes.scheduler.clone();
+    match launch(config, DEADLINE).await {
+        Err(error) if ["kube-apiserver exited", "unknown flag"].iter().all(|it| error.to_string().contains(it)) => {}
+        other => return Err(format!("the launch ended with {:?}", other.err()).into()),
+    }
+    Host::look(&sandbox).same_as(&before)
+}
+
+async fn a_server_without_supervisor_ends() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let before = Host::look(&sandbox);
+    let cluster = launch_busy(&sandbox).await?;
+    send(SIGKILL, supervisor(&cluster)?)?;
+    eventually("no process is left", || Host::look(&sandbox).same_processes_as(&before)).await?;
+    clean(&sandbox.state_dir(), "a")?;
+    Host::look(&sandbox).same_as(&before)
+}
+
+async fn clean_removes_what_a_killed_cluster_left() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let before = Host::look(&sandbox);
+    kill_all(launch_busy(&sandbox).await?).await?;
+    let listed = list(&sandbox.state_dir())?;
+    if listed.iter().map(|cluster| &cluster.status).ne([&ClusterStatus::Dead]) {
+        return Err(format!("a killed cluster is listed as {listed:?}").into());
+    }
+    let (cleaned, errors) = clean_dead(&sandbox.state_dir());
+    if cleaned != ["a"] || !errors.is_empty() {
+        return Err(format!("cleaned {cleaned:?} with {errors:?}").into());
+    }
+    Host::look(&sandbox).same_as(&before)
+}
+
+/// Frozen processes end with their cluster, however that ends.
+async fn nodes_that_stand_still_keep_nothing_alive() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let before = Host::look(&sandbox);
+    for ending in ["in order", "killed server", "killed at once"] {
+        let cluster = launch_busy(&sandbox).await?;
+        for node in &cluster.info().nodes {
+            Client::new(cluster.admin_socket()).freeze_node(node).await?;
+        }
+        match ending {
+            "in order" => cluster.stop(DEADLINE).await?,
+            "killed server" => {
+                send(SIGKILL, cluster.info().pid)?;
+                drop(tokio::time::timeout(DEADLINE, cluster.ended()).await?);
+            }
+            _ => {
+                kill_all(cluster).await?;
+                clean(&sandbox.state_dir(), "a")?;
+            }
+        }
+        Host::look(&sandbox)
+            .same_as(&before)
+            .map_err(|failed| format!("{ending}: {}", failed.message().unwrap_or_default()))?;
+    }
+    Ok(())
+}
+
+/// Kills supervisor and server at once, and waits until the supervisor is dead.
+async fn kill_all(cluster: Handle) -> Outcome {
+    send(SIGKILL, supervisor(&cluster)?)?;
+    // It may have ended with its supervisor.
+    let _ = send(SIGKILL, cluster.info().pid);
+    match cluster.ended().await {
+        Err(Error::Died { .. }) => Ok(()),
+        other => Err(format!("a killed cluster ended with {other:?}").into()),
+    }
+}
+
+async fn a_dead_cluster_makes_room_for_its_successor() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let before = Host::look(&sandbox);
+    kill_all(launch_busy(&sandbox).await?).await?;
+    let cluster = launch(sandbox.config("a"), DEADLINE).await?;
+    cluster.stop(DEADLINE).await?;
+    Host::look(&sandbox).same_as(&before)
+}
+
+async fn a_detached_cluster_outlives_its_launcher() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let before = Host::look(&sandbox);
+    let cluster = launch(Config { detached: true, ..sandbox.config("a") }, DEADLINE).await?;
+    let info = cluster.info().clone();
+    drop(cluster);
+    let listed = list(&sandbox.state_dir())?;
+    if listed.iter().map(|cluster| &cluster.status).ne([&ClusterStatus::Running(Some(info.clone()))]) {
+        return Err(format!("a detached cluster is listed as {listed:?}").into());
+    }
+    let reply = Client::new(&info.admin_socket).info().await?;
+    if reply != info {
+        return Err(format!("the cluster says {reply:?} of itself, not {info:?}").into());
+    }
+    stop(&sandbox.state_dir(), "a", DEADLINE).await?;
+    // The supervisor exits just after it has removed the cluster's directory.
+    eventually("everything is gone", || Host::look(&sandbox).same_as(&before)).await
+}
+
+async fn two_clusters_do_not_disturb_each_other() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let (a, b) = tokio::join!(launch(sandbox.config("a"), DEADLINE), launch(sandbox.config("b"), DEADLINE));
+    let (a, b) = (a?, b?);
+    a.stop(DEADLINE).await?;
+    Client::new(b.admin_socket()).info().await?;
+    Ok(b.stop(DEADLINE).await?)
+}
+
+async fn of_two_racing_starts_one_wins() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let before = Host::look(&sandbox);
+    let (a, b) = tokio::join!(launch(sandbox.config("a"), DEADLINE), launch(sandbox.config("a"), DEADLINE));
+    let (winner, loser) = match (a, b) {
+        (Ok(winner), Err(loser)) | (Err(loser), Ok(winner)) => (winner, loser),
+        (Ok(_), Ok(_)) => return Err("both won".into()),
+        (Err(a), Err(b)) => return Err(format!("both lost: {a}; {b}").into()),
+    };
+    if loser != (Error::Running { id: "a".into() }) {
+        return Err(format!("the losing launch failed with {loser}").into());
+    }
+    Client::new(winner.admin_socket()).info().await?;
+    winner.stop(DEADLINE).await?;
+    Host::look(&sandbox).same_as(&before)
+}
+
+async fn a_running_cluster_is_not_cleaned() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let cluster = launch(sandbox.config("a"), DEADLINE).await?;
+    if clean(&sandbox.state_dir(), "a") != Err(Error::Running { id: "a".into() }) {
+        return Err("a running cluster could be cleaned".into());
+    }
+    let (cleaned, errors) = clean_dead(&sandbox.state_dir());
+    if !cleaned.is_empty() || !errors.is_empty() {
+        return Err(format!("cleaned {cleaned:?} with {errors:?}").into());
+    }
+    cluster.stop(DEADLINE).await?;
+    match clean(&sandbox.state_dir(), "a") {
+        Err(Error::Unknown { .. }) => Ok(()),
+        other => Err(format!("a stopped cluster is still known: {other:?}").into()),
+    }
+}
+
+/// Expects a refusal that `matches`, names a remedy, and leaves nothing.
+async fn refused(sandbox: &Sandbox, config: Config, matches: fn(&Error) -> bool) -> Outcome {
+    let before = Host::look(sandbox);
+    match launch(config, DEADLINE).await {
+        Err(error) if matches(&error) && error.remedy().is_some() => Host::look(sandbox).same_as(&before),
+        Err(error) => Err(format!("refused with {error} (remedy: {:?})", error.remedy()).into()),
+        Ok(_) => Err("it was not refused".into()),
+    }
+}
+
+async fn a_taken_port_is_refused() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let taken = std::net::TcpListener::bind("127.0.0.1:0")?;
+    let config = Config { port: taken.local_addr()?.port(), ..sandbox.config("a") };
+    refused(&sandbox, config, |error| matches!(error, Error::Port { .. })).await
+}
+
+async fn a_full_disk_is_refused() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let disk = sandbox.small_disk()?;
+    let config = Config { state_dir: disk.path().to_owned(), ..sandbox.config("a") };
+    refused(&sandbox, config, |error| matches!(error, Error::DiskFull { free_mib, .. } if *free_mib < 10)).await
+}
+
+async fn an_unusable_state_directory_is_refused() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let config = Config { state_dir: "/proc/gauntlet".into(), ..sandbox.config("a") };
+    refused(&sandbox, config, |error| matches!(error, Error::StateDir { .. })).await
+}
+
+async fn a_wrong_configuration_is_refused() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    match launch(sandbox.config("not/an/id"), DEADLINE).await {
+        Err(Error::InvalidConfig { what }) if what.contains("not/an/id") => Ok(()),
+        Err(other) => Err(format!("refused with {other}").into()),
+        Ok(_) => Err("it was not refused".into()),
+    }
+}
+
+async fn the_control_plane_has_more_cpu_weight_than_pods() -> Outcome {
+    let (first, unified) = ("/sys/fs/cgroup/cpu", "/sys/fs/cgroup");
+    let read = |path: String| std::fs::read_to_string(path).unwrap_or_default();
+    let is_unified = read(format!("{unified}/cgroup.controllers")).split_whitespace().any(|name| name == "cpu");
+    live_test::require(is_unified || !read(format!("{first}/cpu.shares")).is_empty(), "needs the cpu controller");
+    let (mount, file, expected) =
+        if is_unified { (unified, "cpu.weight", "800") } else { (first, "cpu.shares", "8192") };
+    let sandbox = Sandbox::new()?;
+    let cluster = launch(sandbox.config("a"), DEADLINE).await?;
+    let [members, weight] = ["cgroup.procs", file].map(|file| read(format!("{mount}/gauntlet/supervisors/{file}")));
+    let is_member = members.lines().any(|pid| pid == cluster.info().pid.to_string());
+    cluster.stop(DEADLINE).await?;
+    if is_member && weight.trim() == expected {
+        return Ok(());
+    }
+    Err(format!("the group has the weight {weight:?} and the processes {members:?}").into())
+}
+
+async fn root_in_a_pod_is_unprivileged_on_the_host() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    for (host_access, expected) in [(false, "0 2147483648 2147483647"), (true, "0 0 4294967295")] {
+        let cluster = launch(Config { host_access, ..sandbox.config("a") }, DEADLINE).await?;
+        let map = pods::finish(cluster.kubeconfig(), "cat /proc/self/uid_map").await?;
+        cluster.stop(DEADLINE).await?;
+        if map.split_whitespace().collect::<Vec<_>>().join(" ") != expected {
+            return Err(format!("with host_access: {host_access} its ids are {map:?}").into());
+        }
+    }
+    Ok(())
+}
+
+/// The argument that reruns this program as an ordinary user: it prints a root pod's uid map, then cleans up a killed
+/// cluster.
+const AS_USER: &str = "as-ordinary-user";
+
+async fn an_ordinary_user_has_clusters_that_own_nothing() -> Outcome {
+    live_test::require_program("newuidmap");
+    let sandbox = Sandbox::new()?;
+    // Into root's cache, which the user reads.
+    support::kubernetes::programs();
+    let user = OrdinaryUser::at_home_in(&sandbox.state_dir())?;
+    let mut command = user.command(&std::env::current_exe()?)?;
+    let output = command.arg(AS_USER).env("GAUNTLET_STATE_DIR", user.home().join("state")).output()?;
+    let printed = String::from_utf8_lossy(&output.stdout);
+    let expected = format!("0 {FIRST_SUBORDINATE} 65536");
+    if output.status.success() && printed.split_whitespace().collect::<Vec<_>>().join(" ") == expected {
+        return Ok(());
+    }
+    Err(format!("it printed {printed:?} and {:?}", String::from_utf8_lossy(&output.stderr)).into())
+}
+
+async fn as_ordinary_user() -> Outcome {
+    let state_dir = gauntlet_embedded::default_state_dir();
+    let config =
+        Config { state_dir: state_dir.clone(), kubernetes: support::kubernetes::programs(), ..Config::new("a", 1) };
+    let cluster = launch(config.clone(), DEADLINE).await?;
+    println!("{}", pods::finish(cluster.kubeconfig(), "cat /proc/self/uid_map").await?);
+    pods::run(cluster.kubeconfig(), &["redis"]).await?;
+    let further = Config { ids: vec![1_000_650_000], id: "b".into(), ..config.clone() };
+    let other = launch(further, DEADLINE).await?;
+    let script = "touch /tmp/a && chown 1000650000:1000650000 /tmp/a && stat -c %u:%g /tmp/a";
+    let owner = pods::finish(other.kubeconfig(), script).await?;
+    other.stop(DEADLINE).await?;
+    if owner.trim() != "1000650000:1000650000" {
+        return Err(format!("a file given to 1000650000 belongs to {owner:?}").into());
+    }
+    let admin = Client::new(cluster.admin_socket());
+    admin.freeze_node("node-1").await?;
+    admin.return_node("node-1").await?;
+    kill_all(cluster).await?;
+    clean(&state_dir, "a")?;
+    launch(config, DEADLINE).await?.stop(DEADLINE).await?;
+    match list(&state_dir)?.is_empty() {
+        true => Ok(()),
+        false => Err("something is left".into()),
+    }
+}

@@ -1,0 +1,101 @@
+//! The list of a program's tests, and how they share the machine.
+
+use std::process::ExitCode;
+
+use crate::{Arguments, Failed, Trial, clusters, trial};
+
+/// Lists functions of the current module as tests. An attribute names a method of [`Test`]: `#[slow]`, `#[busy]` or
+/// `#[alone]`.
+#[macro_export]
+macro_rules! tests {
+    ($($(#[$property:ident])* $test:ident),* $(,)?) => {
+        vec![$($crate::Test::from_function(module_path!(), stringify!($test), $test)$(.$property())*),*]
+    };
+}
+
+/// A test. It holds one of the machine's [slots](clusters) while it runs, and must not reserve another.
+#[must_use]
+pub struct Test {
+    name: String,
+    body: Box<dyn FnOnce() -> Result<(), Failed> + Send>,
+    is_slow: bool,
+    slots: usize,
+}
+
+impl Test {
+    /// A test that is named as Rust's own harness would name it. `module` is the caller's `module_path!()`.
+    pub fn new(module: &str, name: &str, body: impl FnOnce() -> Result<(), Failed> + Send + 'static) -> Self {
+        let path: Vec<&str> = module.split("::").skip(1).chain([name]).collect();
+        Self { name: path.join("::"), body: Box::new(body), is_slow: false, slots: 1 }
+    }
+
+    /// Like [`Test::new`], for a function that fails by a panic.
+    pub fn from_function(module: &str, name: &str, function: fn()) -> Self {
+        Self::new(module, name, move || {
+            function();
+            Ok(())
+        })
+    }
+
+    /// Runs only with `--ignored` or `--include-ignored`.
+    pub fn slow(self) -> Self {
+        Self { is_slow: true, ..self }
+    }
+
+    /// Takes the slots of a whole processor: the test computes, measures time, or starts two clusters.
+    pub fn busy(self) -> Self {
+        Self { slots: clusters::SLOTS_PER_PROCESSOR, ..self }
+    }
+
+    /// Runs while no other test of its program does.
+    pub fn alone(self) -> Self {
+        Self { slots: clusters::total(), ..self }
+    }
+}
+
+impl From<Test> for Trial {
+    fn from(test: Test) -> Self {
+        let body = move || {
+            let _slots = clusters::reserve(test.slots);
+            (test.body)()
+        };
+        trial(test.name, body).with_ignored_flag(test.is_slow)
+    }
+}
+
+/// The tests of several modules as one list.
+pub fn concat(modules: impl IntoIterator<Item = Vec<Test>>) -> Vec<Test> {
+    modules.into_iter().flatten().collect()
+}
+
+/// The command-line arguments, with a default of one test thread for each slot.
+pub fn waiting_arguments() -> Arguments {
+    let mut arguments = Arguments::from_args();
+    arguments.test_threads.get_or_insert(clusters::total());
+    arguments
+}
+
+/// Runs the tests of these modules that the command line selects. They start in the order of the lists.
+pub fn run(modules: impl IntoIterator<Item = Vec<Test>>) -> ExitCode {
+    let trials = modules.into_iter().flatten().map(Trial::from).collect();
+    libtest_mimic::run(&waiting_arguments(), trials).exit_code()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tests_have_the_path_of_their_module_and_slow_ones_are_listed_as_ignored() {
+        fn short() {}
+        fn long() {}
+        let tests = tests![
+            short,
+            #[slow]
+            long
+        ];
+        let trials: Vec<Trial> = tests.into_iter().map(Trial::from).collect();
+        let listed: Vec<_> = trials.iter().map(|trial| (trial.name(), trial.has_ignored_flag())).collect();
+        assert_eq!(listed, [("list::tests::short", false), ("list::tests::long", true)]);
+    }
+}

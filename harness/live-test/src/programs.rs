@@ -1,0 +1,70 @@
+//! Installs the programs that tests need from Debian's packages.
+//!
+//! This does not use `gauntlet-programs`, so that the tests of the embedded nodes are not rebuilt with the harness.
+
+use std::fs::File;
+use std::io;
+use std::path::PathBuf;
+use std::process::Command;
+
+/// The programs that tests may install, each with its package.
+const PACKAGES: &[(&str, &str)] = &[
+    ("busybox", "busybox-static"),
+    ("chromium", "chromium"),
+    ("curl", "curl"),
+    ("git", "git"),
+    ("ip", "iproute2"),
+    ("nats-server", "nats-server"),
+    ("newuidmap", "uidmap"),
+    ("nft", "nftables"),
+    ("patch", "patch"),
+    ("pg_ctlcluster", "postgresql"),
+    ("pip3", "python3-pip"),
+    ("redis-server", "redis-server"),
+    ("runc", "runc"),
+];
+
+/// Runs of Gauntlet hold the same lock while they install.
+const LOCK: &str = "/run/lock/gauntlet-apt";
+
+/// Installs the package `$1` without starting its services. `gauntlet clean` recognises the policy by its comment.
+const INSTALL: &str = r#"
+policy=/usr/sbin/policy-rc.d
+if [ ! -e $policy ]; then
+  trap 'rm -f $policy' EXIT
+  printf '%s\n' '#!/bin/sh' '# made by gauntlet while it installs packages' 'exit 101' > $policy
+  chmod 755 $policy
+fi
+apt-get update
+DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends -o DPkg::Lock::Timeout=600 "$1""#;
+
+/// Installs a program unless the machine has it.
+///
+/// # Errors
+/// [`io::ErrorKind::Unsupported`] if it is missing and cannot be installed here; another kind if the installation fails.
+pub fn ensure(name: &str) -> io::Result<()> {
+    let can_install = rustix::process::geteuid().is_root() && is_installed("apt-get");
+    match PACKAGES.iter().find(|(program, _)| *program == name) {
+        Some((_, package)) if can_install => install_if_missing(name, package),
+        _ if is_installed(name) => Ok(()),
+        _ => Err(io::Error::new(io::ErrorKind::Unsupported, format!("needs {name}"))),
+    }
+}
+
+fn install_if_missing(name: &str, package: &str) -> io::Result<()> {
+    // Look only under the lock: a program's file appears before its installation is complete.
+    let lock = File::create(LOCK)?;
+    lock.lock()?;
+    if is_installed(name) {
+        return Ok(());
+    }
+    let output = Command::new("sh").args(["-euc", INSTALL, "sh", package]).output()?;
+    if output.status.success() { Ok(()) } else { Err(io::Error::other(String::from_utf8_lossy(&output.stderr))) }
+}
+
+fn is_installed(name: &str) -> bool {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    // Servers are installed in sbin folders, which an ordinary user's `PATH` may lack.
+    let mut folders = std::env::split_paths(&path).chain(["/usr/local/sbin", "/usr/sbin", "/sbin"].map(PathBuf::from));
+    folders.any(|folder| folder.join(name).is_file())
+}

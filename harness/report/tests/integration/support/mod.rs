@@ -1,0 +1,4 @@
+//! Programs that tests of reports need.
+
+pub mod browser;
+pub mod python;

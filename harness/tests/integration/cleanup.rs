@@ -1,0 +1,183 @@
+//! A run that is interrupted cleans up and still reports; one that is killed leaves nothing that `gauntlet clean` does
+//! not remove. Tried at several moments.
+
+use crate::support::{self, Place, host};
+use std::process::{Child, Command};
+
+/// Moments of a run, by the line that announces them. At the last one a fault is open.
+const MOMENTS: [&str; 5] = [
+    "bring up the cluster",
+    "create the prerequisites",
+    "apply the overlay",
+    "wait for the steady state",
+    "[drain.nodes] took effect",
+];
+
+/// A run of a small system, which starts quickly.
+const SMALL_RUN: [&str; 4] = ["run", "guestbook", "--only", "drain.nodes"];
+
+/// Time within which a server exits by itself if its launcher died before the cluster was recorded.
+const SELF_END: std::time::Duration = std::time::Duration::from_secs(10);
+
+/// Time within which an interrupted run starts to clean up. Only a cluster launch is completed first.
+const NOTICED_WITHIN_MS: u64 = 5_000;
+
+/// Time within which a run reports that its cluster has died. It sees a connection close, without polling, and its
+/// events are timestamped.
+const REPORTED_WITHIN_MS: u64 = 5_000;
+
+/// Starts a run and waits until it announces `moment`. Returns the run's id and process.
+fn run_until(place: &Place, moment: &str) -> (String, Child) {
+    support::run_until(place.command(&SMALL_RUN), moment)
+}
+
+fn signal(child: &Child, signal: nix::sys::signal::Signal) {
+    let pid = nix::unistd::Pid::from_raw(i32::try_from(child.id()).expect("a process id"));
+    nix::sys::signal::kill(pid, signal).expect("the run can be signalled");
+}
+
+fn now_ms() -> u64 {
+    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).expect("it is after 1970");
+    u64::try_from(now.as_millis()).expect("milliseconds fit")
+}
+
+/// The time of the first event whose line contains all of `says`.
+fn event_time(events: &str, says: &[&str]) -> Option<u64> {
+    let line = events.lines().find(|line| says.iter().all(|part| line.contains(part)))?;
+    serde_json::from_str::<serde_json::Value>(line).ok()?["at_ms"].as_u64()
+}
+
+/// A run whose cluster's server, or that server's supervisor, is killed while it waits.
+fn a_run_whose_cluster_dies(is_supervisor: bool) {
+    live_test::require_root();
+    let place = Place::new();
+    let (run, mut child) = run_until(&place, "wait for the steady state");
+    let cluster = std::fs::read_dir(place.path("state/clusters")).expect("clusters").flatten().next().expect("one");
+    let info = std::fs::read_to_string(cluster.path().join("cluster.json")).expect("the cluster is ready");
+    let info: serde_json::Value = serde_json::from_str(&info).expect("JSON");
+    let server = info["pid"].as_i64().expect("the process of the server");
+    let status = std::fs::read_to_string(format!("/proc/{server}/status")).expect("the server runs");
+    let parent = status.lines().find_map(|line| line.strip_prefix("PPid:")).expect("a parent").trim();
+    let pid = if is_supervisor { parent.parse().expect("a number") } else { i32::try_from(server).expect("an id") };
+    let killed_ms = now_ms();
+    nix::sys::signal::kill(nix::unistd::Pid::from_raw(pid), nix::sys::signal::Signal::SIGKILL).expect("it is killed");
+    let status = child.wait().expect("the run ends");
+    assert_eq!(status.code(), Some(3), "nothing is known of the system");
+    let events = std::fs::read_to_string(place.path("reports").join(&run).join("events.jsonl")).expect("events");
+    let reported_ms = event_time(&events, &["the server of the embedded cluster has exited"]).expect("it is reported");
+    assert!(reported_ms <= killed_ms + REPORTED_WITHIN_MS, "reported after {} ms", reported_ms - killed_ms);
+    assert!(!events.contains(r#""outcome":"broken""#), "no promise was broken:\n{events}");
+    let left = host::leftovers_after(&place.path("state"), &run, SELF_END);
+    assert!(left.is_empty(), "this was left:\n{}", left.join("\n"));
+}
+
+fn a_run_whose_server_dies_says_so_at_once_and_ends() {
+    a_run_whose_cluster_dies(false);
+}
+
+fn a_run_whose_supervisor_dies_says_so_at_once_and_ends() {
+    a_run_whose_cluster_dies(true);
+}
+
+fn a_run_whose_program_is_removed_breaks_no_promise() {
+    live_test::require_root();
+    let place = Place::new();
+    let (usual, copy) = (place.command(&SMALL_RUN), place.path("gauntlet"));
+    // Written by another process: a file that any thread has open for writing cannot be started.
+    assert!(Command::new("cp").arg(usual.get_program()).arg(&copy).status().expect("cp runs").success());
+    let mut command = Command::new(&copy);
+    command.args(usual.get_args()).envs(usual.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    command.current_dir(place.path("."));
+    let (run, mut child) = support::run_until(command, "wait for the steady state");
+    std::fs::remove_file(&copy).expect("the copy is removed");
+    assert_eq!(child.wait().expect("the run ends").code(), Some(3), "nothing is known of the system");
+    let events = std::fs::read_to_string(place.path("reports").join(&run).join("events.jsonl")).expect("events");
+    assert!(events.contains("replaced or removed during the run"), "{events}");
+    assert!(!events.contains(r#""outcome":"broken""#), "no promise was broken:\n{events}");
+    let left = host::leftovers_after(&place.path("state"), &run, SELF_END);
+    assert!(left.is_empty(), "this was left:\n{}", left.join("\n"));
+}
+
+fn an_interrupted_run_cleans_up_and_reports() {
+    live_test::require_root();
+    let network = host::network();
+    for moment in MOMENTS {
+        let place = Place::new();
+        let (run, mut child) = run_until(&place, moment);
+        let interrupted_ms = now_ms();
+        signal(&child, nix::sys::signal::Signal::SIGINT);
+        let status = child.wait().expect("the run ends");
+        assert_eq!(status.code(), Some(130), "at `{moment}`");
+        let report = place.path("reports").join(&run);
+        let junit = std::fs::read_to_string(report.join("junit.xml")).expect("a JUnit report");
+        assert!(junit.contains("<testcase"), "at `{moment}`:\n{junit}");
+        let events = std::fs::read_to_string(report.join("events.jsonl")).expect("events");
+        assert!(events.contains(r#""event":"interrupted""#), "at `{moment}`:\n{events}");
+        if moment != "bring up the cluster" {
+            let is_starting = !moment.starts_with('[');
+            let stage = if is_starting { r#""stage":"diagnostics""# } else { r#""stage":"cleanup""# };
+            let cleaning_ms = event_time(&events, &["stage-started", stage]).expect("it cleans up");
+            let summary = report.join("diagnostics/setup-drain.nodes/summary.txt");
+            assert_eq!(summary.exists(), is_starting, "at `{moment}`: an interrupted start keeps its diagnostics");
+            assert!(cleaning_ms <= interrupted_ms + NOTICED_WITHIN_MS, "at `{moment}` it went on:\n{events}");
+        }
+        let left = host::leftovers(&place.path("state"), &run);
+        assert!(left.is_empty(), "at `{moment}` this was left:\n{}", left.join("\n"));
+    }
+    assert_eq!(host::network(), network, "the machine's own network changed");
+}
+
+/// Kills a run at a moment, and asserts that `gauntlet clean` removes all of it.
+fn kill_and_clean(arguments: &[&str], moment: &str) {
+    live_test::require_root();
+    let (network, place) = (host::network(), Place::new());
+    let (run, mut child) = support::run_until(place.command(arguments), moment);
+    signal(&child, nix::sys::signal::Signal::SIGKILL);
+    child.wait().expect("the run ends");
+    let cleaned = place.gauntlet(&["clean"]);
+    assert_eq!(cleaned.code, 0, "at `{moment}`: {}{}", cleaned.stdout, cleaned.stderr);
+    let left = host::leftovers_after(&place.path("state"), &run, SELF_END);
+    assert!(left.is_empty(), "at `{moment}` this was left:\n{}", left.join("\n"));
+    let again = place.gauntlet(&["clean"]);
+    assert_eq!((again.code, again.stdout.as_str()), (0, "nothing to clean\n"), "at `{moment}`");
+    assert_eq!(host::network(), network, "the machine's own network changed");
+}
+
+fn after_a_kill_clean_removes_everything() {
+    for moment in MOMENTS {
+        kill_and_clean(&SMALL_RUN, moment);
+    }
+}
+
+fn after_a_kill_clean_removes_a_paused_container() {
+    kill_and_clean(&["run", "cordum", "--only", "redis.failover"], "[redis.failover] took effect");
+}
+
+fn two_runs_at_once_do_not_disturb_each_other() {
+    live_test::require_root();
+    let (one, other) = (Place::new(), Place::new());
+    let (first, mut first_child) = run_until(&one, "wait for the steady state");
+    let (second, mut second_child) = run_until(&other, "wait for the steady state");
+    signal(&first_child, nix::sys::signal::Signal::SIGINT);
+    assert_eq!(first_child.wait().expect("the run ends").code(), Some(130));
+    assert!(second_child.try_wait().expect("the run can be asked").is_none(), "the other run ended too");
+    signal(&second_child, nix::sys::signal::Signal::SIGINT);
+    assert_eq!(second_child.wait().expect("the run ends").code(), Some(130));
+    assert!(host::leftovers(&one.path("state"), &first).is_empty());
+    assert!(host::leftovers(&other.path("state"), &second).is_empty());
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    let tests = live_test::tests![
+        an_interrupted_run_cleans_up_and_reports,
+        after_a_kill_clean_removes_everything,
+        #[slow]
+        after_a_kill_clean_removes_a_paused_container,
+        a_run_whose_server_dies_says_so_at_once_and_ends,
+        a_run_whose_supervisor_dies_says_so_at_once_and_ends,
+        a_run_whose_program_is_removed_breaks_no_promise,
+        two_runs_at_once_do_not_disturb_each_other,
+    ];
+    // They have limits on the time in which a run reacts.
+    tests.into_iter().map(live_test::Test::busy).collect()
+}

@@ -1,0 +1,146 @@
+//! Runs that are killed or interrupted.
+
+use super::machine::{Machine, NOWHERE, SHOWS_WITHIN};
+use crate::support;
+use crate::support::elsewhere::Elsewhere;
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use std::fs::File;
+use std::process::{Child, Stdio};
+use std::time::Instant;
+
+fn nodes_that_are_not_ready_hold_the_run_up_and_a_killed_run_is_cleaned_up() {
+    let cluster = Elsewhere::start();
+    let machine = Machine::new(&cluster.kubeconfig);
+    // The cluster has fewer nodes than are asked for, though `kind create` has succeeded.
+    let mut run = machine.run_command(&["--nodes", "9", "--verbose"], &[]);
+    let log = machine.place.path("log");
+    let mut run = run.stdout(Stdio::null()).stderr(File::create(&log).unwrap()).spawn().expect("the program starts");
+    let is_logged =
+        |joined: usize| std::fs::read_to_string(&log).unwrap().contains(&format!("{joined} of 10 nodes have"));
+    let there = cluster.names("nodes").len();
+    // A run that logs each joining node is still waiting.
+    for joined in there..10 {
+        machine.await_that(&format!("{joined} nodes are seen"), || is_logged(joined));
+        assert!(!machine.was_called("kind load"), "nodes are missing, yet it went on: {:?}", machine.calls());
+        cluster.join(&format!("late-{joined}"));
+    }
+    machine.await_call("kind load");
+    run.kill().expect("the run can be killed");
+    run.wait().expect("the run ends");
+    assert!(!machine.left().is_empty());
+    let cleaned = machine.clean();
+    assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
+    assert!(cleaned.stdout.contains("removed cluster"), "{}", cleaned.stdout);
+    machine.assert_nothing_is_left();
+    assert_eq!(machine.clean().stdout, "nothing to clean\n");
+}
+
+fn clean_terminates_kind_create_of_a_killed_run() {
+    let machine = Machine::new(NOWHERE);
+    let mut run = machine.start(&[], &[("FAKE_HANG", "1")]);
+    let creating = machine.await_creating();
+    run.kill().expect("the run can be killed");
+    run.wait().expect("the run ends");
+    // Cleanup would wait for `kind create` unless it terminates that process.
+    let began = Instant::now();
+    let cleaned = machine.clean();
+    assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
+    assert!(began.elapsed() < SHOWS_WITHIN);
+    machine.await_that("kind to exit", || !creating.exists());
+    machine.assert_nothing_is_left();
+}
+
+fn an_interrupt_cancels_kind_create_at_once() {
+    let machine = Machine::new(NOWHERE);
+    let mut run = machine.start(&[], &[("FAKE_HANG", "1")]);
+    let creating = machine.await_creating();
+    // Signal only the run; on a terminal kind would receive it too.
+    interrupt(&run);
+    let began = Instant::now();
+    assert_eq!(run.wait().expect("the run ends").code(), Some(130));
+    // The fake program hangs for ten minutes.
+    assert!(began.elapsed() < SHOWS_WITHIN, "{:?}", began.elapsed());
+    machine.await_that("kind to exit", || !creating.exists());
+    machine.assert_nothing_is_left();
+}
+
+fn late_nodes_are_removed_after_an_interrupt() {
+    // The caller either waits until the node is created, or hangs and is terminated first.
+    for late in ["waits", "hangs"] {
+        let machine = Machine::new(NOWHERE);
+        let mut run = machine.start(&[], &[("FAKE_LATE", late)]);
+        machine.await_creating();
+        interrupt(&run);
+        assert_eq!(run.wait().expect("the run ends").code(), Some(130), "{late}");
+        machine.await_that("the engine to make a node", || machine.place.path("fake/made").exists());
+        machine.assert_nothing_is_left();
+    }
+}
+
+fn late_nodes_are_removed_after_kind_fails() {
+    let machine = Machine::new(NOWHERE);
+    let ended = machine.run(&[], &[("FAKE_LATE", "fails")]);
+    assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);
+    assert!(ended.stdout.contains("no luck with another node"), "{}", ended.stdout);
+    machine.await_that("the engine to make a node", || machine.place.path("fake/made").exists());
+    machine.assert_nothing_is_left();
+}
+
+fn clean_removes_late_nodes_of_a_killed_run() {
+    let machine = Machine::new(NOWHERE);
+    let mut run = machine.start(&[], &[("FAKE_LATE", "waits")]);
+    machine.await_creating();
+    run.kill().expect("the run can be killed");
+    run.wait().expect("the run ends");
+    let cleaned = machine.clean();
+    assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
+    machine.await_that("the engine to make a node", || machine.place.path("fake/made").exists());
+    machine.assert_nothing_is_left();
+}
+
+fn an_interrupt_cancels_any_step_at_once() {
+    let cluster = Elsewhere::start();
+    for step in ["docker build", "docker image save", "kind load"] {
+        let machine = Machine::new(&cluster.kubeconfig);
+        let mut run = machine.start(&[], &[("FAKE_HANG_AT", step)]);
+        machine.await_call(step);
+        interrupt(&run);
+        let began = Instant::now();
+        assert_eq!(run.wait().expect("the run ends").code(), Some(130), "{step}");
+        // The fake program hangs for ten minutes.
+        assert!(began.elapsed() < SHOWS_WITHIN, "{step}: {:?}", began.elapsed());
+        machine.assert_nothing_is_left();
+    }
+}
+
+fn an_interrupted_run_deletes_its_cluster() {
+    let cluster = Elsewhere::start();
+    let machine = Machine::new(&cluster.kubeconfig);
+    let command = machine.run_command(&[], &[]);
+    let (_, mut run) = support::run_until(command, "wait for the steady state");
+    interrupt(&run);
+    assert_eq!(run.wait().expect("the run ends").code(), Some(130));
+    assert!(machine.was_called("kind delete cluster --name gauntlet-"), "{:?}", machine.calls());
+    machine.assert_nothing_is_left();
+}
+
+fn interrupt(run: &Child) {
+    let process = Pid::from_raw(i32::try_from(run.id()).expect("a process id"));
+    kill(process, Signal::SIGINT).expect("the run can be signalled");
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        #[slow]
+        nodes_that_are_not_ready_hold_the_run_up_and_a_killed_run_is_cleaned_up,
+        clean_terminates_kind_create_of_a_killed_run,
+        an_interrupt_cancels_kind_create_at_once,
+        late_nodes_are_removed_after_an_interrupt,
+        late_nodes_are_removed_after_kind_fails,
+        clean_removes_late_nodes_of_a_killed_run,
+        #[slow]
+        an_interrupt_cancels_any_step_at_once,
+        an_interrupted_run_deletes_its_cluster,
+    ]
+}

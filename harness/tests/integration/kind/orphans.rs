@@ -1,0 +1,92 @@
+//! Clusters that exist in Docker but are not recorded.
+
+use super::machine::{Machine, NOWHERE};
+use gauntlet_chaos::cordon::NodeCordoned;
+use gauntlet_core::RunId;
+use gauntlet_engine::folder::RunRecord;
+
+/// A cluster id that belongs to no run on this machine.
+const STRANGE: &str = "20260101-000000-abcd-1-1";
+
+fn clusters_without_a_record_are_deleted_only_with_yes() {
+    let machine = Machine::new(NOWHERE);
+    let (strange, mine) = (format!("gauntlet-{STRANGE}"), "gauntlet-mine");
+    machine.has_cluster(&strange);
+    machine.has_cluster(mine);
+    for arguments in [&["clean"][..], &["clean", "--cluster", "kind"]] {
+        let cleaned = machine.gauntlet(arguments);
+        assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
+        assert!(cleaned.stdout.contains(&format!("unrecorded kind cluster: {STRANGE}")), "{}", cleaned.stdout);
+        assert!(cleaned.stdout.contains("gauntlet clean --cluster kind --yes"), "{}", cleaned.stdout);
+        assert!(machine.lists_cluster(&strange), "{:?}", machine.calls());
+    }
+    let cleaned = machine.gauntlet(&["clean", "--cluster", "kind", "--yes"]);
+    assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
+    assert!(!machine.lists_cluster(&strange), "{:?}", machine.calls());
+    // No run created this cluster.
+    assert!(machine.lists_cluster(mine), "{:?}", machine.calls());
+    assert_eq!(machine.gauntlet(&["clean", "--cluster", "kind"]).stdout, "nothing to clean\n");
+}
+
+fn unrecorded_clusters_of_local_dead_runs_are_deleted() {
+    let machine = Machine::new(NOWHERE);
+    let run = RunId::new(0, 1);
+    let (id, kept) = (format!("{run}-1-1"), RunId::new(0, 2));
+    let (name, kept_name) = (format!("gauntlet-{id}"), format!("gauntlet-{kept}-1-1"));
+    let state = machine.place.path("state");
+    drop(RunRecord::create(&state, &run, "kind", false).expect("a record"));
+    drop(RunRecord::create(&state, &kept, "kind", true).expect("a record"));
+    machine.has_cluster(&name);
+    machine.has_cluster(&kept_name);
+    let cleaned = machine.clean();
+    assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
+    assert!(cleaned.stdout.contains(&format!("removed cluster {id}")), "{}", cleaned.stdout);
+    assert!(!machine.lists_cluster(&name), "{:?}", machine.calls());
+    assert!(machine.lists_cluster(&kept_name), "what was to be kept: {:?}", machine.calls());
+    assert!(machine.gauntlet(&["cluster", "list"]).stdout.contains(&format!("{kept}-1-1")));
+}
+
+fn clean_reports_a_damaged_journal_and_does_the_rest() {
+    let machine = Machine::new(NOWHERE);
+    let (run, state) = (RunId::new(0, 1), machine.place.path("state"));
+    let (id, name) = (format!("{run}-1-1"), format!("gauntlet-{run}-1-1"));
+    let record = RunRecord::create(&state, &run, "kind", false).expect("a record");
+    let cordon = NodeCordoned { node: "node-1".to_owned() };
+    record.journal().expect("a journal").begin(&id, &cordon).expect("it is on record");
+    drop(record);
+    machine.has_cluster(&name);
+    let journal = state.join("runs").join(run.as_str()).join("journal.jsonl");
+    let read = || std::fs::read_to_string(&journal).expect("the journal is there");
+    std::fs::write(&journal, format!("damaged\n{}", read())).expect("it can be written");
+
+    let cleaned = machine.clean();
+    assert_eq!(cleaned.code, 3, "{}{}", cleaned.stdout, cleaned.stderr);
+    for expected in ["line 1 of the fault journal", "journal.jsonl", "delete the line"] {
+        assert_eq!(cleaned.stderr.matches(expected).count(), 1, "{expected}: {}", cleaned.stderr);
+    }
+    assert!(!machine.lists_cluster(&name), "{:?}", machine.calls());
+    assert!(read().contains("healed"), "{}", read());
+
+    std::fs::write(&journal, read().replace("damaged\n", "")).expect("it can be written");
+    assert_eq!(machine.clean().code, 0);
+    assert!(!journal.exists());
+}
+
+fn a_docker_failure_is_reported_only_with_cluster_kind() {
+    let machine = Machine::new(NOWHERE);
+    let fails = [("FAKE_FAIL", "docker ps")];
+    assert_eq!(machine.clean_with(&fails).stdout, "nothing to clean\n");
+    let command = machine.command(&["clean", "--cluster", "kind"], &fails).output();
+    let cleaned = crate::support::ended(command.expect("the program starts"));
+    assert_eq!(cleaned.code, 3, "{}{}", cleaned.stdout, cleaned.stderr);
+    assert!(cleaned.stderr.contains("no luck with docker ps"), "{}", cleaned.stderr);
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        clusters_without_a_record_are_deleted_only_with_yes,
+        unrecorded_clusters_of_local_dead_runs_are_deleted,
+        clean_reports_a_damaged_journal_and_does_the_rest,
+        a_docker_failure_is_reported_only_with_cluster_kind,
+    ]
+}

@@ -1,0 +1,121 @@
+//! Failed launch steps are reported and leave nothing behind.
+
+use super::machine::{Machine, NOWHERE};
+use crate::support::elsewhere::Elsewhere;
+
+fn a_failed_step_is_reported_and_nothing_is_left() {
+    for step in ["docker build", "kind create cluster"] {
+        let machine = Machine::new(NOWHERE);
+        let ended = machine.run(&[], &[("FAKE_FAIL", step)]);
+        assert_eq!(ended.code, 3, "{step}: {}{}", ended.stdout, ended.stderr);
+        assert!(ended.stdout.contains(&format!("no luck with {step}")), "{step}: {}", ended.stdout);
+        assert!(machine.was_called("kind delete cluster --name gauntlet-"), "{step}: {:?}", machine.calls());
+        machine.assert_nothing_is_left();
+    }
+}
+
+fn an_invalid_kubeconfig_is_reported_and_nothing_is_left() {
+    let folder = tempfile::tempdir().unwrap();
+    let kubeconfig = folder.path().join("kubeconfig").display().to_string();
+    std::fs::write(&kubeconfig, "no: [kubeconfig").unwrap();
+    let machine = Machine::new(&kubeconfig);
+    let ended = machine.run(&[], &[]);
+    assert_ne!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
+    assert!(ended.stdout.contains("the kubeconfig"), "{}", ended.stdout);
+    assert!(machine.was_called("kind create"), "{:?}", machine.calls());
+    machine.assert_nothing_is_left();
+}
+
+fn a_failed_deletion_is_reported_and_retried_by_clean() {
+    for step in ["docker ps", "docker image ls", "docker image rm"] {
+        // Nothing can be created here either, so the cluster is deleted at once.
+        let machine = Machine::new(NOWHERE);
+        let ended = machine.run(&[], &[("FAKE_FAIL", step)]);
+        assert_eq!(ended.code, 3, "{step}: {}{}", ended.stdout, ended.stderr);
+        let output = format!("{}{}", ended.stdout, ended.stderr);
+        for expected in ["cannot delete the cluster gauntlet-", &format!("no luck with {step}"), "gauntlet clean"] {
+            assert!(output.contains(expected), "{step}: {expected}: {output}");
+        }
+        assert!(!machine.left().is_empty(), "{step}: the cluster is forgotten");
+        let cleaned = machine.clean();
+        assert_eq!(cleaned.code, 0, "{step}: {}{}", cleaned.stdout, cleaned.stderr);
+        machine.assert_nothing_is_left();
+    }
+}
+
+fn node_and_agent_timeouts_are_reported_and_nothing_is_left() {
+    let cluster = Elsewhere::start();
+    for (more, expected) in [
+        (&["--nodes", "9", "--ready-within", "3s"][..], "waited 3s for the nodes of gauntlet-"),
+        // The agent's image cannot be pulled.
+        (
+            &["--agent-image", "example.com/no-agent:1", "--ready-within", "15s"],
+            "cannot deploy the node agents: waited 15s for the agents on the nodes to run",
+        ),
+    ] {
+        let machine = Machine::new(&cluster.kubeconfig);
+        let ended = machine.run(more, &[]);
+        assert_eq!(ended.code, 3, "{more:?}: {}{}", ended.stdout, ended.stderr);
+        assert!(ended.stdout.contains(expected), "{more:?}: {}", ended.stdout);
+        assert!(ended.stdout.contains(" of 10 nodes have joined") || !more.contains(&"9"), "{}", ended.stdout);
+        assert!(machine.was_called("kind delete cluster --name gauntlet-"), "{more:?}: {:?}", machine.calls());
+        machine.assert_nothing_is_left();
+    }
+}
+
+fn deletion_falls_back_to_labels_and_reports_stuck_containers() {
+    let machine = Machine::new(NOWHERE);
+    let ended = machine.run(&[], &[("FAKE_FAIL", "kind delete")]);
+    assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);
+    assert!(ended.stdout.contains(NOWHERE), "the run ends for want of a kubeconfig: {}", ended.stdout);
+    assert!(machine.was_called("docker rm --force --volumes gauntlet-"), "{:?}", machine.calls());
+    machine.assert_nothing_is_left();
+
+    // Now neither can, and a later clean-up succeeds.
+    let ended = machine.run(&[], &[("FAKE_FAIL", "kind delete"), ("FAKE_STUCK", "1")]);
+    assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);
+    let output = format!("{}{}", ended.stdout, ended.stderr);
+    for expected in [
+        "cannot delete the cluster gauntlet-",
+        "containers are left after 30s: gauntlet-",
+        "remove them with `docker rm --force --volumes gauntlet-",
+    ] {
+        assert!(output.contains(expected), "{expected}: {output}");
+    }
+    assert!(!machine.left().is_empty());
+    let cleaned = machine.clean();
+    assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
+    machine.assert_nothing_is_left();
+}
+
+fn image_load_failures_are_reported_and_nothing_is_left() {
+    let cluster = Elsewhere::start();
+    for (step, of) in [
+        // The user's archives, which are loaded first, and those exported from the engine.
+        ("kind load image-archive more.tar", ""),
+        ("kind load image-archive /", "cannot load gauntlet.invalid/gauntlet/agent:"),
+        ("docker image save", "cannot load gauntlet.invalid/gauntlet/agent:"),
+    ] {
+        let machine = Machine::new(&cluster.kubeconfig);
+        std::fs::write(machine.place.path("more.tar"), "more").unwrap();
+        let ended = machine.run(&["--image-archive", "more.tar"], &[("FAKE_FAIL", step)]);
+        assert_eq!(ended.code, 3, "{step}: {}{}", ended.stdout, ended.stderr);
+        assert!(ended.stdout.contains(&format!("no luck with {step}")), "{step}: {}", ended.stdout);
+        assert!(ended.stdout.contains(of), "{step}: {}", ended.stdout);
+        assert!(machine.was_called("kind delete cluster --name gauntlet-"), "{step}: {:?}", machine.calls());
+        machine.assert_nothing_is_left();
+    }
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        a_failed_step_is_reported_and_nothing_is_left,
+        an_invalid_kubeconfig_is_reported_and_nothing_is_left,
+        a_failed_deletion_is_reported_and_retried_by_clean,
+        #[slow]
+        node_and_agent_timeouts_are_reported_and_nothing_is_left,
+        #[slow]
+        deletion_falls_back_to_labels_and_reports_stuck_containers,
+        image_load_failures_are_reported_and_nothing_is_left,
+    ]
+}

@@ -1,0 +1,161 @@
+//! A run on a cluster that exists already and has other users. The embedded Kubernetes is just another cluster here,
+//! reached by a context of its kubeconfig.
+
+use crate::support;
+use crate::support::elsewhere::{CLUSTER, Elsewhere};
+use live_test::ordinary_user::OrdinaryUser;
+use std::process::Command;
+
+fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up() {
+    let cluster = Elsewhere::start();
+    let kinds = cluster.names("crd");
+    let namespaces = cluster.names("namespaces");
+
+    let refused = cluster.run("run", &["--only", "redis.failover"]);
+    assert_eq!(refused.code, 2, "{}", refused.stderr);
+    assert!(refused.stderr.contains("create   namespaces cordum"), "the plan is shown: {}", refused.stderr);
+    assert!(refused.stderr.contains("hint: add --yes"), "{}", refused.stderr);
+
+    let objects = |plan: &str| {
+        let count = plan.split_once(" objects: ").and_then(|(before, _)| before.rsplit(' ').next()?.parse().ok());
+        count.unwrap_or_else(|| panic!("the plan counts no objects: {plan}"))
+    };
+    let alone: usize = objects(&refused.stderr);
+    let upgrade = cluster.run("run", &["--from", "base", "--only", "release.upgrade"]);
+    let migration = cluster.run("run", &["--from", "base", "--only", "release.migrate"]);
+    assert!(alone < objects(&upgrade.stderr), "the previous release: {}", upgrade.stderr);
+    assert!(objects(&upgrade.stderr) < objects(&migration.stderr), "the steps: {}", migration.stderr);
+
+    cluster.kubectl(&["create", "namespace", "cordum"]);
+    cluster.kubectl(&["-n", "cordum", "create", "configmap", "precious"]);
+    let refused = cluster.run("run", &["--yes", "--only", "redis.failover"]);
+    assert_eq!(refused.code, 2, "{}{}", refused.stdout, refused.stderr);
+    assert!(refused.stdout.contains("cordum (not created by Gauntlet)"), "{}", refused.stdout);
+    cluster.run("clean", &["--yes"]);
+    cluster.kubectl(&["-n", "cordum", "get", "configmap", "precious"]);
+    cluster.kubectl(&["delete", "namespace", "cordum"]);
+    assert_eq!(cluster.names("namespaces"), namespaces, "a refused run left something");
+
+    // The API has no verb for this scenario's fault, so it is skipped, but everything is deployed before.
+    let skipped = cluster.run("run", &["gorax", "--yes", "--only", "worker.loss"]);
+    assert_eq!(skipped.code, 3, "a run that judged nothing: {}{}", skipped.stdout, skipped.stderr);
+    assert!(skipped.stdout.contains("do not support hold-container"), "{}", skipped.stdout);
+    assert_eq!(cluster.names("namespaces"), namespaces, "the run left a namespace");
+    assert_eq!(cluster.names("crd"), kinds, "the run left kinds");
+}
+
+fn without_an_image_for_the_agent_nothing_is_created() {
+    let cluster = Elsewhere::start();
+    let namespaces = cluster.names("namespaces");
+    let which = ["--cluster", "kubeconfig", "--context", CLUSTER, "--kubeconfig", &cluster.kubeconfig];
+    let refused = cluster.place.gauntlet(&[&["run", "guestbook", "--yes"], &which[..]].concat());
+    assert_eq!(refused.code, 2, "{}{}", refused.stdout, refused.stderr);
+    assert!(refused.stderr.contains("gauntlet agent-image REGISTRY/"), "{}", refused.stderr);
+    assert_eq!(cluster.names("namespaces"), namespaces);
+}
+
+fn orphans_of_a_killed_run_are_found_by_label() {
+    let cluster = Elsewhere::start();
+    let namespaces = cluster.names("namespaces");
+    let (_, mut child) =
+        support::run_until(cluster.gauntlet("run", &["guestbook", "--yes"]), "wait for the steady state");
+    child.kill().expect("the run can be killed");
+    child.wait().expect("the run ends");
+
+    let refused = cluster.run("clean", &[]);
+    assert_eq!(refused.code, 2, "not confirmed: {}{}", refused.stdout, refused.stderr);
+    let cleaned = cluster.run("clean", &["--yes"]);
+    assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
+    assert!(cleaned.stdout.contains("removed namespace guestbook"), "{}", cleaned.stdout);
+    assert_eq!(cluster.names("namespaces"), namespaces);
+    let again = cluster.run("clean", &[]);
+    assert_eq!((again.code, again.stdout.as_str()), (0, "nothing to clean\n"));
+}
+
+fn other_users_do_not_list_running_clusters_as_dead() {
+    let cluster = Elsewhere::start();
+    let user = OrdinaryUser::at_home_in(&cluster.place.path("home")).expect("a home");
+    let mut list = user.command(env!("CARGO_BIN_EXE_gauntlet").as_ref()).expect("a copy of the program");
+    list.args(["cluster", "list"]).env("GAUNTLET_STATE_DIR", cluster.place.path("state"));
+    let listed = support::ended(list.output().expect("the program starts"));
+    assert_eq!(listed.code, 0, "{}{}", listed.stdout, listed.stderr);
+    assert!(listed.stdout.contains("elsewhere") && !listed.stdout.contains("dead  "), "{}", listed.stdout);
+}
+
+/// Has its own ServiceAccount, since the namespace's default one may be created a moment later.
+const LIST: &str = "apiVersion: v1
+kind: List
+items:
+  - {apiVersion: v1, kind: ServiceAccount, metadata: {name: tool}}
+  - apiVersion: v1
+    kind: Pod
+    metadata: {name: tool}
+    spec:
+      serviceAccountName: tool
+      containers: [{name: tool, image: busybox, command: [sleep, infinity]}]
+";
+
+fn kubectl_applies_lists_and_talks_to_containers_over_pipes_and_terminals() {
+    let cluster = Elsewhere::start();
+    let applied = cluster.kubectl_reading(LIST, &["apply", "--filename", "-"]);
+    assert_eq!(applied, "serviceaccount/tool created\npod/tool created\n");
+    cluster.kubectl(&["wait", "--for=condition=Ready", "pod/tool", "--timeout=60s"]);
+
+    let run = ["run", "cat", "--image=busybox", "--restart=Never", "--stdin", "--quiet", "--", "cat"];
+    let output = cluster.kubectl_reading("from a pipe\n", &run);
+    assert!(output.contains("from a pipe\n"), "{output}");
+
+    // It gives kubectl a terminal, which this test may not have.
+    live_test::require_program("script");
+    let kubectl = cluster.kubectl.display();
+    let exec = format!("{kubectl} --kubeconfig {} exec --stdin --tty tool -- tty", cluster.kubeconfig);
+    let mut script = Command::new("script");
+    script.args(["--quiet", "--return", "--command", &exec, "/dev/null"]);
+    let ended = support::ended(script.output().expect("script starts"));
+    assert!(ended.code == 0 && ended.stdout.contains("/dev/pts/"), "{}{}", ended.stdout, ended.stderr);
+}
+
+/// The missing permissions listed in the output.
+fn gaps(output: &str) -> Vec<&str> {
+    let after = output.split("the cluster does not allow you to:\n").nth(1).unwrap_or_default();
+    after.lines().map_while(|line| line.strip_prefix("  ")).collect()
+}
+
+fn the_listed_permissions_suffice_and_a_missing_one_skips_only_its_scenarios() {
+    let cluster = Elsewhere::start();
+    let restricted_user = cluster.restricted_user("restricted");
+    let chosen = ["nexus", "--yes", "--allow-node-faults", "--only", "network.matrix,drain.quorum"];
+
+    let refused = support::ended(restricted_user.gauntlet("run", &chosen).output().expect("the program starts"));
+    assert_eq!(refused.code, 2, "{}", refused.stderr);
+    let gaps = gaps(&refused.stderr);
+    assert!(gaps.contains(&"create pods/eviction, only for drain-nodes"), "{gaps:#?}");
+    assert!(gaps.contains(&"list, watch daemonsets (apps)"), "no scenario needs an agent on the nodes: {gaps:#?}");
+
+    let listed = gaps.iter().filter(|gap| !gap.contains("pods/eviction"));
+    restricted_user.allow(listed.map(|gap| gap.split(", only for").next().unwrap_or(gap)));
+    let mut run = restricted_user.gauntlet("run", &chosen);
+    let ran = support::ended(
+        run.env("RUST_LOG", "gauntlet_cluster::access::retry=debug").output().expect("the program starts"),
+    );
+    assert_eq!(ran.code, 0, "{}{}", ran.stdout, ran.stderr);
+    assert!(ran.stdout.contains("1 passed (manifests only), 1 skipped"), "{}", ran.stdout);
+    let why = "drain-nodes (the cluster does not allow you to: create pods/eviction)";
+    assert!(ran.stdout.contains(why), "{}", ran.stdout);
+    // Cleanup lists objects of every kind; a kind that may not be listed was not created either.
+    let before = ran.stderr.split("clean up:").next().unwrap_or_default();
+    assert!(!before.contains("not allowed"), "something was done that was not listed: {before}");
+    assert!(ran.stderr.contains("not allowed"), "forbidden requests are not logged: {}", ran.stderr);
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up,
+        without_an_image_for_the_agent_nothing_is_created,
+        #[slow]
+        the_listed_permissions_suffice_and_a_missing_one_skips_only_its_scenarios,
+        orphans_of_a_killed_run_are_found_by_label,
+        other_users_do_not_list_running_clusters_as_dead,
+        kubectl_applies_lists_and_talks_to_containers_over_pipes_and_terminals,
+    ]
+}

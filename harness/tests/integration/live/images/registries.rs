@@ -1,0 +1,170 @@
+//! Pulls from registries: by every kind of name and login, and from ones that misbehave.
+
+use super::build::{ARCHITECTURE, INDEX, Image, MANIFEST, descriptor, digest};
+use super::servers::Registry;
+use super::{assert_says, layers, only_getting, run};
+use crate::support::{Ended, Place};
+use serde_json::json;
+use std::io::Write;
+use std::os::unix::fs::PermissionsExt;
+
+const PASSWORD: &str = "correct-horse-41";
+
+/// The user `ann` with that password: in a file of the registry, and in a request.
+const HTPASSWD: &str = "ann:$2y$04$abcdefghijklmnopqrstuuRehCozjqA11xHg4GZgFSKzqZyjZdMRS\n";
+const BASIC: &str = "YW5uOmNvcnJlY3QtaG9yc2UtNDE=";
+
+/// A registry with the image `shop/web:1`.
+fn filled(place: &Place) -> (Registry, Image) {
+    let (registry, image) = (Registry::start(place, |_| {}), Image::of_data("web", 256));
+    registry.push("1", &image);
+    (registry, image)
+}
+
+/// Gets `HOST/shop/web` with this tag or digest, by plain HTTP.
+fn pull(place: &Place, host: &str, version: &str) -> Ended {
+    run(place, &only_getting(&format!("{host}/shop/web{version}")), &["--pull", "always", "--insecure-registry", host])
+}
+
+fn configure_docker(place: &Place, config: serde_json::Value) {
+    std::fs::create_dir_all(place.path("docker")).unwrap();
+    std::fs::write(place.path("docker/config.json"), config.to_string()).unwrap();
+}
+
+fn an_image_is_pulled_by_tag_by_digest_for_this_platform_and_from_a_mirror() {
+    let place = Place::new();
+    let ((registry, image), other) = (filled(&place), Image::of_data("other", 1));
+    let (host, pulled) = (&registry.host, format!("{} from the registry {}", image.digest(), registry.host));
+    assert_says(&pull(&place, host, ":1"), 3, &[&pulled]);
+    assert_says(&pull(&place, host, &format!("@{}", image.digest())), 3, &[&pulled]);
+
+    registry.push("other", &other);
+    let manifests = [(&other, "s390x"), (&image, ARCHITECTURE)].map(|(image, architecture)| {
+        let mut entry = descriptor(MANIFEST, &image.manifest);
+        entry["platform"] = json!({"os": "linux", "architecture": architecture});
+        entry
+    });
+    let index = json!({"schemaVersion": 2, "mediaType": INDEX, "manifests": manifests}).to_string();
+    registry.put("all", INDEX, index.as_bytes(), &[]);
+    assert_says(&pull(&place, host, ":all"), 3, &[&format!("{} from the registry", digest(index.as_bytes()))]);
+    assert_eq!(layers(&place), 1, "the other platform is not pulled");
+
+    let mirror = format!("127.0.0.1:1={host}");
+    let options = ["--pull", "always", "--insecure-registry", host, "--registry-mirror", &mirror];
+    assert_says(&run(&place, &only_getting("127.0.0.1:1/shop/web:1"), &options), 3, &[&pulled]);
+}
+
+fn a_tag_that_does_not_exist_fails_with_the_words_of_the_registry() {
+    let place = Place::new();
+    let (registry, _) = filled(&place);
+    assert_says(&pull(&place, &registry.host, ":2"), 1, &["web does not start", "says: manifest unknown"]);
+}
+
+fn a_password_comes_from_a_pull_secret_or_from_docker_and_reaches_no_report() {
+    let place = Place::new();
+    filled(&place);
+    std::fs::write(place.path("htpasswd"), HTPASSWD).unwrap();
+    let auth = json!({"htpasswd": {"realm": "shop", "path": place.path("htpasswd")}});
+    let registry = Registry::start(&place, |config| config["auth"] = auth);
+    let (host, pulled) = (registry.host.as_str(), format!("from the registry {}", registry.host));
+    assert_says(&pull(&place, host, ":1"), 3, &["wants a login", "docker login", "--stand-ins"]);
+
+    let (mut objects, login) = (only_getting(&format!("{host}/shop/web:1")), json!({"auths": {host: {"auth": BASIC}}}));
+    objects[0]["spec"]["template"]["spec"]["imagePullSecrets"] = json!([{"name": "login"}]);
+    objects.push(json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "login"},
+        "type": "kubernetes.io/dockerconfigjson", "stringData": {".dockerconfigjson": login.to_string()}}));
+    assert_says(&run(&place, &objects, &["--pull", "always", "--insecure-registry", host]), 3, &[&pulled]);
+
+    configure_docker(&place, json!({"auths": {host: {"username": "ann", "password": "wrong"}}}));
+    assert_says(&pull(&place, host, ":1"), 3, &["refuses the credentials"]);
+    configure_docker(&place, login);
+    assert_says(&pull(&place, host, ":1"), 3, &[&pulled]);
+
+    let helper = place.path("docker-credential-shop");
+    let script = format!("#!/bin/sh\nread -r host\necho '{}'\n", json!({"Username": "ann", "Secret": PASSWORD}));
+    std::fs::write(&helper, script).unwrap();
+    std::fs::set_permissions(&helper, std::fs::Permissions::from_mode(0o755)).unwrap();
+    configure_docker(&place, json!({"credHelpers": {host: "shop"}}));
+    let objects = only_getting(&format!("{host}/shop/web:1"));
+    let mut command = super::start(&place, &objects, &["--pull", "always", "--insecure-registry", host]);
+    command.env("PATH", format!("{}:{}", place.folder.path().display(), std::env::var("PATH").unwrap()));
+    assert_says(&crate::support::ended(command.output().unwrap()), 3, &[&pulled]);
+
+    let mut search = std::process::Command::new("grep");
+    let found = search.args(["-rlF", "-e", PASSWORD, "-e", BASIC]).arg(place.path("reports")).output().unwrap();
+    assert_eq!(found.status.code(), Some(1), "{}", String::from_utf8_lossy(&found.stdout));
+}
+
+fn a_token_is_fetched_from_the_service_that_the_registry_names() {
+    let place = Place::new();
+    let (registry, _) = filled(&place);
+    let host = registry.front(|head, response, client| {
+        let realm = format!("Bearer realm=\"http://{}/token\",service=\"shop\"", client.local_addr().unwrap());
+        let _ = match head {
+            _ if head.contains("Bearer granted") => client.write_all(&response),
+            _ if head.starts_with("GET /token") && head.contains(BASIC) => {
+                write!(client, "HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n{}", json!({"token": "granted"}))
+            }
+            _ => write!(client, "HTTP/1.1 401 Unauthorized\r\nconnection: close\r\nwww-authenticate: {realm}\r\n\r\n"),
+        };
+    });
+    assert_says(&pull(&place, &host, ":1"), 3, &["its token service gave no token"]);
+    configure_docker(&place, json!({"auths": {&host: {"auth": BASIC}}}));
+    assert_says(&pull(&place, &host, ":1"), 3, &[&format!("from the registry {host}")]);
+}
+
+fn a_private_authority_and_plain_http_are_used_only_where_they_are_allowed() {
+    let place = Place::new();
+    let (plain, _) = filled(&place);
+    let certified = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
+    std::fs::write(place.path("ca.pem"), certified.cert.pem()).unwrap();
+    std::fs::write(place.path("key.pem"), certified.signing_key.serialize_pem()).unwrap();
+    let tls = json!({"certificate": place.path("ca.pem"), "key": place.path("key.pem")});
+    let private = Registry::start(&place, |config| config["http"]["tls"] = tls);
+    for (host, options, says) in [
+        (&plain.host, &[][..], "does not speak TLS"),
+        (&private.host, &[], "certificate"),
+        (&private.host, &["--registry-ca", "ca.pem"], "from the registry"),
+    ] {
+        let options = [&["--pull", "always"], options].concat();
+        assert_says(&run(&place, &only_getting(&format!("{host}/shop/web:1")), &options), 3, &[says]);
+    }
+}
+
+fn a_download_that_breaks_off_or_lies_leaves_nothing_and_a_slow_one_shows_progress() {
+    let place = Place::new();
+    let (registry, image) = filled(&place);
+    let (layer, middle) = (digest(&image.blobs[1]), image.blobs[1].len() / 2);
+    let front = |change: fn(&mut Vec<u8>, usize, &mut std::net::TcpStream)| {
+        let layer = layer.clone();
+        registry.front(move |head, mut response, client| {
+            if head.contains(&layer) {
+                change(&mut response, middle, client);
+            }
+            let _ = client.write_all(&response);
+        })
+    };
+    for host in
+        [front(|response, middle, _| response.truncate(middle)), front(|response, middle, _| response[middle] ^= 1)]
+    {
+        assert_says(&pull(&place, &host, ":1"), 3, &[&format!("web:1: not run: layer {layer}")]);
+        assert_eq!(layers(&place), 0);
+    }
+    let slow = front(|response, middle, client| {
+        let _ = client.write_all(response.drain(..middle).as_slice());
+        // The fault: longer than the interval of progress.
+        std::thread::sleep(std::time::Duration::from_secs(7));
+    });
+    assert_says(&pull(&place, &slow, ":1"), 3, &["getting images: 0.1 of 0.3 MB", "from the registry"]);
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        an_image_is_pulled_by_tag_by_digest_for_this_platform_and_from_a_mirror,
+        a_tag_that_does_not_exist_fails_with_the_words_of_the_registry,
+        a_password_comes_from_a_pull_secret_or_from_docker_and_reaches_no_report,
+        a_token_is_fetched_from_the_service_that_the_registry_names,
+        a_private_authority_and_plain_http_are_used_only_where_they_are_allowed,
+        a_download_that_breaks_off_or_lies_leaves_nothing_and_a_slow_one_shows_progress,
+    ]
+}

@@ -1,0 +1,66 @@
+//! A program that did not run is not green.
+
+use super::build::{Image, Layer};
+use super::{assert_says, deployment, run};
+use crate::support::Place;
+use serde_json::json;
+use std::io::Write;
+
+/// A place with the archive `layout`, whose image `shop/web:1` runs this script.
+fn with_script(script: &str) -> Place {
+    live_test::require_root();
+    let place = Place::new();
+    Image::of(&[Layer::busybox()], json!({"Cmd": ["sh", "-ec", script]})).save("shop/web:1", &place.path("layout"));
+    place
+}
+
+fn an_image_that_crashes_fails_with_its_log() {
+    let place = with_script("echo no table of prices; exit 3");
+    let web = deployment("web", json!({"image": "shop/web:released"}));
+    let ended = run(&place, &[web], &["--image-archive", "layout", "--image", "shop/web=shop/web:1"]);
+    assert_says(&ended, 1, &["exit code 3", "no table of prices", ",images="]);
+}
+
+fn an_image_that_exceeds_its_memory_limit_fails_with_that_cause() {
+    let place = with_script("nc metrics.shop.example 1 || true; text=x; while true; do text=$text$text; done");
+    let web = deployment("web", json!({"image": "shop/web:1", "resources": {"limits": {"memory": "32Mi"}}}));
+    assert_says(&run(&place, &[web], &["--image-archive", "layout"]), 1, &["OOMKilled"]);
+}
+
+fn an_image_that_cannot_be_had_is_inconclusive() {
+    live_test::require_root();
+    let container = json!({"name": "report", "image": "127.0.0.1:1/shop/web:1"});
+    let job = json!({"spec": {"template": {"spec": {"restartPolicy": "Never", "containers": [container]}}}});
+    let scheduled = json!({"apiVersion": "batch/v1", "kind": "CronJob", "metadata": {"name": "report"},
+        "spec": {"schedule": "@daily", "jobTemplate": job}});
+    assert_says(&run(&Place::new(), &[scheduled], &[]), 3, &["cannot run the image"]);
+    let web = [deployment("web", container)];
+    for (pull, why) in [("never", "no registry may be asked"), ("missing", "cannot be reached")] {
+        assert_says(&run(&Place::new(), &web, &["--pull", pull]), 3, &[why, "--image-archive", "--stand-ins"]);
+    }
+}
+
+fn a_program_that_needs_a_host_outside_is_inconclusive_until_it_may_reach_it() {
+    let place = with_script("nc login.shop.example 7000 | grep welcome; exec httpd -f -p 8080");
+    let web = [deployment("web", json!({"image": "shop/web:1"}))];
+    let says = ["looked for login.shop.example, which is outside of the cluster", "--allow-host"];
+    assert_says(&run(&place, &web, &["--image-archive", "layout"]), 3, &says);
+
+    let closed = ["--image-archive", "layout", "--allow-host", "login.shop.example:7000=127.0.0.1:1"];
+    assert_says(&run(&place, &web, &closed), 3, &says);
+
+    let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let allowed = format!("login.shop.example:7000={}", server.local_addr().unwrap());
+    std::thread::spawn(move || server.incoming().flatten().try_for_each(|mut client| writeln!(client, "welcome")));
+    assert_says(&run(&place, &web, &["--image-archive", "layout", "--allow-host", &allowed]), 0, &["1 passed"]);
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        an_image_that_crashes_fails_with_its_log,
+        an_image_that_exceeds_its_memory_limit_fails_with_that_cause,
+        an_image_that_cannot_be_had_is_inconclusive,
+        #[slow]
+        a_program_that_needs_a_host_outside_is_inconclusive_until_it_may_reach_it,
+    ]
+}

@@ -1,0 +1,208 @@
+//! `gauntlet init`: proposes a contract from manifests. Its promises decide no verdict until they are confirmed.
+
+use crate::support::{Ended, Place};
+use std::path::Path;
+
+/// A shop of two services, of which only the front may reach the store.
+const SHOP: &str = r#"
+{apiVersion: v1, kind: Namespace, metadata: {name: shop}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: front, namespace: shop}
+spec:
+  selector: {matchLabels: {app: front}}
+  template:
+    metadata: {labels: {app: front}}
+    spec: {containers: [{name: front, image: "shop/front:1", ports: [{containerPort: 8080}]}]}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: orders, namespace: shop}
+spec:
+  selector: {matchLabels: {app: orders}}
+  template:
+    metadata: {labels: {app: orders}}
+    spec: {containers: [{name: orders, image: "shop/orders:1", ports: [{containerPort: 9000}]}]}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: orders, namespace: shop}
+spec:
+  podSelector: {matchLabels: {app: orders}}
+  policyTypes: [Ingress]
+  ingress:
+    - from: [{podSelector: {matchLabels: {app: front}}}]
+      ports: [{port: 9000}]
+"#;
+
+fn write(path: &Path, text: &str) {
+    std::fs::create_dir_all(path.parent().expect("a folder")).expect("the folder can be made");
+    std::fs::write(path, text).expect("the file can be written");
+}
+
+/// Asserts exit code 2, these messages on stderr, and that nothing was written.
+fn assert_refused(place: &Place, ended: &Ended, says: &[&str]) {
+    assert_eq!(ended.code, 2, "{}{}", ended.stdout, ended.stderr);
+    for expected in says {
+        assert!(ended.stderr.contains(expected), "{expected:?} is not in stderr:\n{}", ended.stderr);
+    }
+    assert!(!place.path("gauntlet").exists(), "something was written");
+}
+
+fn unreadable_manifests_are_invalid_input_and_nothing_is_written() {
+    let place = Place::new();
+    write(&place.path("idle/all.yaml"), "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}\n");
+    write(&place.path("odd/all.yaml"), "a: [\n");
+    write(
+        &place.path("raw/web.yaml"),
+        "apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: {{ .Release.Name }}\n",
+    );
+    write(&place.path("tree/live/kustomization.yaml"), "resources: []\n");
+    write(&place.path("nameless.yaml"), "{apiVersion: apps/v1, kind: Deployment, metadata: {generateName: a-}}\n");
+    std::fs::create_dir(place.path("empty")).expect("a folder");
+    for (from, says) in [
+        ("nowhere", ["cannot read nowhere", "hint: name a folder with a kustomization.yaml"]),
+        ("empty", ["has no kustomization.yaml and no manifests", "hint: name the folder of an overlay"]),
+        ("idle", ["idle has 1 objects and no workload among them", "hint: a contract describes Deployments"]),
+        ("odd", ["all.yaml:", "error: "]),
+        ("raw", ["web.yaml:", "hint: Helm templates are rendered with their whole chart: name its folder"]),
+        ("tree", ["tree contains overlays, but is not one itself", "hint: name one of them: "]),
+        ("nameless.yaml", ["no workload among them", "hint: 1 of them have no `metadata.name`"]),
+    ] {
+        assert_refused(&place, &place.gauntlet(&["init", from]), &says);
+    }
+}
+
+fn a_kustomization_that_does_not_render_is_invalid_input() {
+    let place = Place::new();
+    write(&place.path("broken/kustomization.yaml"), "resources: [nowhere.yaml]\n");
+    assert_refused(&place, &place.gauntlet(&["init", "broken"]), &["does not render", "nowhere.yaml", "hint: see it"]);
+}
+
+fn an_existing_contract_is_replaced_only_with_force() {
+    let place = Place::new();
+    write(&place.path("shop.yaml"), SHOP);
+    let contract = place.path("gauntlet/system.yaml");
+    write(&contract, "confirmed: long ago\n");
+    let ended = place.gauntlet(&["init", "shop.yaml"]);
+    assert_eq!(ended.code, 2, "{}", ended.stderr);
+    assert!(ended.stderr.contains("system.yaml exists already, and nothing was written"), "{}", ended.stderr);
+    assert_eq!(std::fs::read_to_string(&contract).unwrap(), "confirmed: long ago\n");
+
+    let ended = place.gauntlet(&["init", "shop.yaml", "--into", "shop.yaml/there"]);
+    assert_eq!(ended.code, 2, "{}", ended.stderr);
+    assert!(ended.stderr.contains("is a file, so nothing can be put into"), "{}", ended.stderr);
+
+    assert_eq!(place.gauntlet(&["init", "shop.yaml", "--force"]).code, 0);
+    assert!(std::fs::read_to_string(&contract).unwrap().contains("name: shop\n"));
+    assert!(place.path("gauntlet/system.schema.json").is_file());
+
+    std::fs::remove_file(&contract).unwrap();
+    assert_eq!(place.gauntlet(&["init", "shop.yaml"]).code, 0, "the schema alone needs no --force");
+}
+
+fn an_overlay_is_referred_to() {
+    let place = Place::new();
+    write(&place.path("deploy/base/shop.yaml"), SHOP);
+    let base = "resources: [shop.yaml]\nconfigMapGenerator: [{name: made, namespace: shop, literals: [a=b]}]\n";
+    write(&place.path("deploy/base/kustomization.yaml"), base);
+    write(&place.path("deploy/live/kustomization.yaml"), "resources: [../base]\nnamePrefix: live-\n");
+    let ended = place.gauntlet(&["init", "deploy/live", "--into", "here/system"]);
+    assert_eq!(ended.code, 0, "{}", ended.stderr);
+    let text = std::fs::read_to_string(place.path("here/system/system.yaml")).unwrap();
+    for expected in
+        ["overlays: {live: {path: \"../../deploy/live\", default: true}}", "  - {name: live-front, kind: Deployment,"]
+    {
+        assert!(text.contains(expected), "{expected} is not in\n{text}");
+    }
+    let listed = place.gauntlet(&["list", "--system", "here/system"]);
+    assert_eq!(listed.code, 0, "{}", listed.stderr);
+}
+
+fn a_folder_of_manifests_gets_a_kustomization_that_refers_to_them() {
+    let place = Place::new();
+    write(&place.path("manifests/shop/templates/shop.yaml"), SHOP);
+    write(
+        &place.path("manifests/shop/more.yaml"),
+        "{apiVersion: v1, kind: List, items: [{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}]}\n",
+    );
+    write(&place.path("manifests/.cache/old.yaml"), "a: [\n");
+    let ended = place.gauntlet(&["init", "manifests"]);
+    assert_eq!(ended.code, 0, "{}", ended.stderr);
+    let text = std::fs::read_to_string(place.path("gauntlet/deploy/manifests/kustomization.yaml")).unwrap();
+    let files =
+        ["shop/more.yaml", "shop/templates/shop.yaml"].map(|file| format!("  - \"../../../manifests/{file}\"\n"));
+    assert_eq!(text, format!("resources:\n{}", files.concat()));
+}
+
+fn accept_requires_an_existing_proposal() {
+    let place = Place::new();
+    write(&place.path("good/shop.yaml"), SHOP);
+    let early = place.gauntlet(&["init", "good", "--into", "con", "--accept"]);
+    assert_eq!(early.code, 2, "{}", early.stderr);
+    assert!(early.stderr.contains("--accept confirms a proposal that you have read"), "{}", early.stderr);
+    assert!(early.stderr.contains("gauntlet init --accept con"), "{}", early.stderr);
+    assert!(!place.path("con").exists(), "something was written");
+
+    assert_eq!(place.gauntlet(&["init", "good", "--into", "con"]).code, 0);
+    let accepted = place.gauntlet(&["init", "--accept", "con"]);
+    assert_eq!(accepted.code, 0, "{}", accepted.stderr);
+    let text = std::fs::read_to_string(place.path("con/system.yaml")).unwrap();
+    assert!(!text.contains("unconfirmed: true"), "{text}");
+}
+
+fn matrix(place: &Place) -> Ended {
+    place.gauntlet(&["run", "./gauntlet", "--nodes", "2", "--stand-ins", "--only", "network.matrix"])
+}
+
+fn a_broken_unconfirmed_promise_fails_only_once_confirmed() {
+    live_test::require_root();
+    let place = Place::new();
+    let (manifests, contract) = (place.path("shop.yaml"), place.path("gauntlet/system.yaml"));
+    write(&manifests, SHOP);
+    assert_eq!(place.gauntlet(&["init", "shop.yaml"]).code, 0);
+    let open = SHOP.replace("from: [{podSelector: {matchLabels: {app: front}}}]", "from: []");
+    assert_ne!(open, SHOP);
+    write(&manifests, &open);
+
+    let unconfirmed = matrix(&place);
+    assert_eq!(unconfirmed.code, 3, "{}{}", unconfirmed.stdout, unconfirmed.stderr);
+    for expected in [
+        "network.matrix  inconclusive",
+        "no person has confirmed any of the promises that were checked",
+        "unconfirmed, looks broken: ",
+        "1 of 1 promises are unconfirmed and affect no verdict: network",
+        "stand-ins ran for these images: shop/front",
+    ] {
+        assert!(unconfirmed.stdout.contains(expected), "{expected} is not in\n{}", unconfirmed.stdout);
+    }
+    for never in ["passed", "failed"] {
+        assert!(!unconfirmed.stdout.contains(never), "{never}: {}", unconfirmed.stdout);
+    }
+    assert!(!unconfirmed.stderr.contains("BROKEN"), "{}", unconfirmed.stderr);
+
+    let text = std::fs::read_to_string(&contract).unwrap();
+    write(&contract, &text.replace("unconfirmed: true", "unconfirmed: false"));
+    let confirmed = matrix(&place);
+    assert_eq!(confirmed.code, 1, "{}{}", confirmed.stdout, confirmed.stderr);
+    assert!(confirmed.stdout.contains("network.matrix  failed"), "{}", confirmed.stdout);
+    assert!(confirmed.stderr.contains("BROKEN"), "{}", confirmed.stderr);
+
+    write(&manifests, SHOP);
+    let healthy = matrix(&place);
+    assert_eq!(healthy.code, 0, "{}{}", healthy.stdout, healthy.stderr);
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        #[slow]
+        a_broken_unconfirmed_promise_fails_only_once_confirmed,
+        unreadable_manifests_are_invalid_input_and_nothing_is_written,
+        a_kustomization_that_does_not_render_is_invalid_input,
+        an_existing_contract_is_replaced_only_with_force,
+        an_overlay_is_referred_to,
+        accept_requires_an_existing_proposal,
+        a_folder_of_manifests_gets_a_kustomization_that_refers_to_them,
+    ]
+}

@@ -1,0 +1,382 @@
+//! A deployment without a contract ends with a verdict, from one command.
+
+use crate::support::{self, Ended, Place};
+use std::io::Write;
+use std::process::Stdio;
+
+/// A shop with a Secret of its own, and settings that exist or do not.
+fn shop(settings: &str) -> String {
+    format!(
+        "apiVersion: apps/v1
+kind: Deployment
+metadata: {{name: web, namespace: shop}}
+spec:
+  replicas: 2
+  selector: {{matchLabels: {{app: web}}}}
+  template:
+    metadata: {{labels: {{app: web}}}}
+    spec:
+      containers:
+        - name: web
+          image: example.com/shop/web:1
+          ports: [{{name: http, containerPort: 3000}}]
+          readinessProbe: {{httpGet: {{path: /health, port: http}}, periodSeconds: 1}}
+          lifecycle: {{preStop: {{sleep: {{seconds: 2}}}}}}
+          env: [{{name: TOKEN, valueFrom: {{secretKeyRef: {{name: web, key: token}}}}}}]
+          envFrom: [{{configMapRef: {{name: {settings}}}}}]
+---
+{{apiVersion: v1, kind: ConfigMap, metadata: {{name: settings, namespace: shop}}, data: {{currency: EUR}}}}
+---
+{{apiVersion: v1, kind: Service, metadata: {{name: web, namespace: shop}}, spec: {{selector: {{app: web}}, ports: [{{port: 80, targetPort: http}}]}}}}
+"
+    )
+}
+
+fn ended(place: &Place, manifests: &str, only: &str) -> Ended {
+    std::fs::write(place.path("shop.yaml"), manifests).expect("the manifests can be written");
+    place.gauntlet(&["run", "shop.yaml", "--nodes", "2", "--stand-ins", "--only", only])
+}
+
+fn assert_says(ended: &Ended, code: i32, says: &[&str]) {
+    let output = format!("{}{}", ended.stdout, ended.stderr);
+    assert_eq!(ended.code, code, "{output}");
+    for expected in says {
+        assert!(output.contains(expected), "{expected:?} is not in the output:\n{output}");
+    }
+}
+
+fn a_healthy_deployment_passes_and_generated_secrets_are_reported() {
+    live_test::require_root();
+    let ended = ended(&Place::new(), &shop("settings"), "deployment.ready,release.restart");
+    let says = ["2 passed (manifests only)", "random values or certificates: shop/web", "example.com/shop/web"];
+    assert_says(&ended, 0, &says);
+}
+
+/// Nothing listens in its pods.
+const MUTE: &str = "---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: mute, namespace: shop}
+spec:
+  replicas: 2
+  selector: {matchLabels: {app: mute}}
+  template:
+    metadata: {labels: {app: mute}}
+    spec: {containers: [{name: mute, image: busybox, command: [sleep, 1d]}]}
+---
+{apiVersion: v1, kind: Service, metadata: {name: mute, namespace: shop}, spec: {selector: {app: mute}, ports: [{port: 80}]}}
+";
+
+fn a_service_that_does_not_answer_keeps_no_other_from_being_judged() {
+    live_test::require_root();
+    let ended = ended(&Place::new(), &format!("{}{MUTE}", shop("settings")), "release.restart");
+    assert_says(&ended, 1, &["mute", "held: no more requests to web fail than allowed during the rolling restart"]);
+}
+
+/// The worker exits until the name of the database resolves, and first asks before the database runs.
+const TOO_EARLY: &str = "apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: db, namespace: shop}
+spec:
+  serviceName: db
+  selector: {matchLabels: {app: db}}
+  template:
+    metadata: {labels: {app: db}}
+    spec:
+      initContainers: [{name: recover, image: busybox, command: [sleep, '4']}]
+      containers: [{name: db, image: busybox, command: [sleep, 1d]}]
+---
+{apiVersion: v1, kind: Service, metadata: {name: db, namespace: shop}, spec: {clusterIP: None, selector: {app: db}}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: worker, namespace: shop}
+spec:
+  selector: {matchLabels: {app: worker}}
+  template:
+    metadata: {labels: {app: worker}}
+    spec:
+      initContainers: [{name: find-db, image: busybox, command: [nslookup, db-0.db.shop.svc.cluster.local]}]
+      containers: [{name: worker, image: busybox, command: [sleep, 1d]}]
+";
+
+fn a_pod_that_exits_until_a_cached_nxdomain_expires_has_started() {
+    live_test::require_root();
+    let place = Place::new();
+    std::fs::write(place.path("shop.yaml"), TOO_EARLY).expect("the manifests can be written");
+    let ended = place.gauntlet(&["run", "shop.yaml", "--dns-ttl", "30", "--smoke"]);
+    assert_says(&ended, 0, &["2 passed"]);
+}
+
+fn a_dangling_reference_fails_the_deployment() {
+    live_test::require_root();
+    let ended = ended(&Place::new(), &shop("setings"), "deployment.ready");
+    assert_says(&ended, 1, &["web does not start: ConfigMap setings does not exist", "kubernetes.starts"]);
+}
+
+fn manifests_are_taken_from_standard_input() {
+    let place = Place::new();
+    let mut command = place.command(&["run", "-", "--only", "deployment.manifests"]);
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut child = command.spawn().expect("the program starts");
+    let mut input = child.stdin.take().expect("standard input is piped");
+    input.write_all(shop("settings").as_bytes()).expect("the program reads");
+    drop(input);
+    assert_says(&support::ended(child.wait_with_output().expect("the program ends")), 0, &["1 passed"]);
+}
+
+fn a_chart_is_rendered_with_the_values_that_are_given() {
+    live_test::require_root();
+    let place = Place::new();
+    let write = |path: &str, text: &str| std::fs::write(place.path(path), text).expect("the file can be written");
+    std::fs::create_dir_all(place.path("chart/templates")).expect("the folder can be made");
+    write("chart/Chart.yaml", "apiVersion: v2\nname: shop\nversion: 1.0.0\n");
+    write("chart/templates/all.yaml", &shop("{{ .Values.settings }}"));
+    write("chart/values.yaml", "settings: elsewhere\n");
+    write("live.yaml", "settings: settings\n");
+    let ended = place.gauntlet(&["run", "chart", "--values", "live.yaml", "--nodes", "1", "--stand-ins", "--smoke"]);
+    assert_says(&ended, 0, &["2 passed (manifests only)"]);
+    let ended = place.gauntlet(&["lint", "chart"]);
+    assert_says(&ended, 1, &["chart/templates/all.yaml", "its pods need ConfigMap elsewhere, which is missing"]);
+}
+
+fn a_mistake_is_reported_at_its_source_line() {
+    let place = Place::new();
+    for folder in ["base", "production"] {
+        std::fs::create_dir(place.path(folder)).expect("the folder can be made");
+    }
+    let write = |path: &str, text: &str| std::fs::write(place.path(path), text).expect("the file can be written");
+    write("base/kustomization.yaml", "resources: [shop.yaml]\n");
+    write("production/kustomization.yaml", "resources: [../base]\npatches:\n  - path: port.yaml\n");
+    write(
+        "production/port.yaml",
+        "apiVersion: v1\nkind: Service\nmetadata: {name: web, namespace: shop}\nspec: {ports: [{port: 80, targetPort: htp}]}\n",
+    );
+    write("base/shop.yaml", &shop("setings"));
+    let of_patch = "production/port.yaml:3: Service shop/web: no container of its pods has a port named htp";
+    assert_says(&place.gauntlet(&["lint", "production"]), 1, &[of_patch, "base/shop.yaml:3: Deployment shop/web"]);
+}
+
+fn objects_without_a_namespace_get_the_given_one() {
+    let place = Place::new();
+    let mixed = shop("settings").replace("name: web, namespace: shop", "name: web");
+    std::fs::write(place.path("shop.yaml"), mixed).expect("the manifests can be written");
+    let says = ["its pods need ConfigMap settings, which is in namespace shop", "hint: `--namespace shop` puts"];
+    assert_says(&place.gauntlet(&["lint", "shop.yaml"]), 1, &says);
+    assert_says(&place.gauntlet(&["lint", "shop.yaml", "-n", "shop"]), 0, &["3 objects, no mistakes"]);
+}
+
+fn an_upgrade_is_judged_against_the_previous_release() {
+    live_test::require_root();
+    let place = Place::new();
+    let old = shop("settings");
+    let job = |word: &str| {
+        format!(
+            "---\n{{apiVersion: batch/v1, kind: Job, metadata: {{name: migrate, namespace: shop}}, spec: {{template: \
+             {{spec: {{restartPolicy: Never, containers: [{{name: m, image: busybox, command: [echo, {word}]}}]}}}}}}}}\n"
+        )
+    };
+    std::fs::write(place.path("old.yaml"), format!("{old}{}", job("one"))).expect("it can be written");
+    let upgrade = |new: &str, code: i32, says: &[&str]| {
+        std::fs::write(place.path("new.yaml"), new).expect("it can be written");
+        let only = ["--from", "old.yaml", "--nodes", "2", "--stand-ins", "--only", "release.upgrade"];
+        assert_says(&place.gauntlet(&[&["run", "new.yaml"], &only[..]].concat()), code, says);
+    };
+    upgrade(&old.replace("web:1", "web:2"), 0, &["1 passed (manifests only)"]);
+    // The Deployment with the old name is not pruned, and its pods have the same labels.
+    let renamed = old.replace(
+        "metadata: {name: web, namespace: shop}\nspec:\n  replicas",
+        "metadata: {name: shop, namespace: shop}\nspec:\n  replicas",
+    );
+    upgrade(&renamed, 1, &["web by Deployment web", "kubernetes.upgrades"]);
+    upgrade(&format!("{old}{}", job("two")), 1, &["Job shop/migrate", "immutable"]);
+    upgrade(&old, 3, &["the release changes no workload"]);
+}
+
+fn an_upgrade_recreates_chart_hooks() {
+    live_test::require_root();
+    let place = Place::new();
+    for (chart, tag) in [("old", "web:1"), ("new", "web:2")] {
+        let hook = format!(
+            "---\n{{apiVersion: batch/v1, kind: Job, metadata: {{name: migrate, namespace: shop, annotations: \
+             {{helm.sh/hook: 'pre-install,pre-upgrade'}}}}, spec: {{template: {{spec: {{restartPolicy: Never, \
+             containers: [{{name: m, image: busybox, command: [echo, '{tag}']}}]}}}}}}}}\n"
+        );
+        std::fs::create_dir_all(place.path(chart).join("templates")).expect("the folder can be made");
+        let write =
+            |file: &str, text: &str| std::fs::write(place.path(chart).join(file), text).expect("it can be written");
+        write("Chart.yaml", "apiVersion: v2\nname: shop\nversion: 1.0.0\n");
+        write("templates/all.yaml", &format!("{}{hook}", shop("settings").replace("web:1", tag)));
+    }
+    let only = ["--nodes", "2", "--stand-ins", "--only", "release.upgrade"];
+    let ended = place.gauntlet(&[&["run", "new", "--from", "old"], &only[..]].concat());
+    assert_says(&ended, 0, &["1 passed (manifests only)"]);
+}
+
+fn a_failed_test_of_a_dependency_is_named_with_its_log_and_without_its_secret() {
+    const OBJECTS: &str = "
+{apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {word: 'planted{{ randAlpha 12 }}'}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: login, annotations: {helm.sh/hook: test, helm.sh/hook-delete-policy: hook-failed}}
+spec:
+  restartPolicy: Never
+  containers: [{name: c, image: busybox, envFrom: [secretRef: {name: db}], command: [sh, -c, 'echo no login with $word; exit 1']}]
+";
+    live_test::require_root();
+    let place = Place::new();
+    for folder in ["shop", "db/templates"] {
+        std::fs::create_dir_all(place.path(folder)).expect("the folder can be made");
+    }
+    let write = |file: &str, text: &str| std::fs::write(place.path(file), text).expect("it can be written");
+    let dependency = "{name: db, version: 1.0.0, repository: 'file://../db'}";
+    write("shop/Chart.yaml", &format!("apiVersion: v2\nname: shop\nversion: 1.0.0\ndependencies: [{dependency}]\n"));
+    write("db/Chart.yaml", "apiVersion: v2\nname: db\nversion: 1.0.0\n");
+    write("db/templates/all.yaml", OBJECTS);
+    let ended = place.gauntlet(&["run", "shop", "--nodes", "1", "--only", "release.helm"]);
+    assert_says(&ended, 1, &["the hook Pod login (test)", "no login with REDACTED"]);
+    assert!(!place.path("shop/charts").exists());
+}
+
+fn a_known_failure_fails_the_run_until_it_is_accepted() {
+    let place = Place::new();
+    let budget = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web, namespace: shop}, \
+                  spec: {maxUnavailable: 0, selector: {matchLabels: {app: web}}}}\n";
+    std::fs::write(place.path("shop.yaml"), format!("{}{budget}", shop("settings"))).expect("it can be written");
+    let run = ["run", "shop.yaml", "--only", "deployment.manifests"];
+    assert_says(&place.gauntlet(&run), 1, &["1 failed", "kubernetes.drains"]);
+    let accepted = place.gauntlet(&[&run[..], &["--accept", "kubernetes.drains=drained by hand"]].concat());
+    assert_says(&accepted, 0, &["1 passed", "accepted failure", "): drained by hand"]);
+    // Accepting a different promise has no effect.
+    let other = place.gauntlet(&[&run[..], &["--accept", "kubernetes.starts=drained by hand"]].concat());
+    assert_says(&other, 1, &["1 failed"]);
+}
+
+fn warnings_of_the_api_are_reported_with_their_objects() {
+    live_test::require_root();
+    let manifests = shop("settings").replace("spec: {selector:", "spec: {internalTrafficPolicy: Local, selector:");
+    let old = "---\n{apiVersion: v1, kind: Endpoints, metadata: {name: old, namespace: shop}}\n";
+    let manifests = format!("{manifests}\n{old}");
+    let says = [
+        "ignores internalTrafficPolicy: Local (Service shop/web)",
+        "API warning: v1 Endpoints is deprecated",
+        "(Endpoints shop/old)",
+    ];
+    assert_says(&ended(&Place::new(), &manifests, "release.restart"), 0, &says);
+}
+
+fn a_misspelt_official_image_gets_no_stand_in() {
+    live_test::require_root();
+    let manifests = shop("settings").replace("example.com/shop/web:1", "ngnix:1.27");
+    assert_says(&ended(&Place::new(), &manifests, "deployment.ready"), 3, &["image ngnix:1.27", "did you mean nginx?"]);
+}
+
+/// A job that succeeds if its script does, in that image, with the host path `/host` on the folder.
+fn job(image: &str, script: &str, folder: &std::path::Path) -> String {
+    let container = serde_json::json!({
+        "name": "look", "image": image, "command": ["sh", "-ec", script],
+        "volumeMounts": [{"name": "host", "mountPath": "/host"}],
+    });
+    let volume = serde_json::json!({"name": "host", "hostPath": {"path": folder, "type": "DirectoryOrCreate"}});
+    let pod = serde_json::json!({"restartPolicy": "Never", "containers": [container], "volumes": [volume]});
+    let name = image.replace(['/', ':'], "-");
+    let spec = serde_json::json!({"backoffLimit": 0, "template": {"spec": pod}});
+    format!("---\n{{apiVersion: batch/v1, kind: Job, metadata: {{name: {name}}}, spec: {spec}}}\n")
+}
+
+fn pods_write_to_this_machine_only_where_that_is_allowed() {
+    live_test::require_root();
+    for (more, is_written) in [(None, false), (Some("--allow-host-access"), true)] {
+        let place = Place::new();
+        let folder = place.path("of-the-machine");
+        std::fs::create_dir(&folder).expect("a folder can be made");
+        std::fs::write(place.path("job.yaml"), job("busybox", "touch /host/written", &folder)).expect("a file");
+        let arguments = ["run", "job.yaml", "--only", "deployment.ready"].into_iter().chain(more);
+        assert_says(&place.gauntlet(&arguments.collect::<Vec<&str>>()), 0, &["1 passed"]);
+        assert_eq!(folder.join("written").exists(), is_written, "{more:?}");
+    }
+}
+
+fn images_of_tools_have_what_scripts_use() {
+    live_test::require_root();
+    let place = Place::new();
+    let cron = "echo '* * * * * true' >> /etc/crontabs/root; crontab -l | grep true; timeout 1 /usr/sbin/crond -f -d 8 || [ $? = 124 ]";
+    let jobs = [
+        ("alpine", format!("cat /etc/alpine-release; /sbin/apk update; {cron}")),
+        ("redis:7-alpine", "/bin/ash -c true; command -v nc; command -v wget".to_owned()),
+    ];
+    let jobs = jobs.map(|(image, script)| job(image, &script, &place.path("unused")));
+    assert_says(&ended(&place, &jobs.concat(), "deployment.ready"), 0, &["1 passed"]);
+}
+
+/// A job that prints a byte that is not UTF-8 and fails, with these further fields of its container.
+fn failing_job(fields: &str) -> String {
+    let command = r#"[sh, -c, "printf 'a\\377b\\n'; echo last words; exit 1"]"#;
+    let pod =
+        format!("{{restartPolicy: Never, containers: [{{name: main, image: busybox, command: {command}, {fields}}}]}}");
+    format!(
+        "{{apiVersion: batch/v1, kind: Job, metadata: {{name: init}}, spec: {{backoffLimit: 0, template: {{spec: {pod}}}}}}}"
+    )
+}
+
+fn a_failure_to_start_is_reported_under_deployment_ready_whichever_scenario_was_selected() {
+    live_test::require_root();
+    let ended = ended(&Place::new(), &format!("{}---\n{}", shop("settings"), failing_job("")), "release.restart");
+    assert_says(&ended, 1, &["[deployment.ready] failed", "last words"]);
+    assert!(!ended.stderr.contains("[release.restart] failed"), "{}", ended.stderr);
+}
+
+fn a_failure_with_an_invented_value_names_it_and_is_inconclusive() {
+    live_test::require_root();
+    let job = failing_job("env: [{name: LICENSE, valueFrom: {secretKeyRef: {name: vendor, key: license}}}]");
+    assert_says(&ended(&Place::new(), &job, "deployment.ready"), 3, &["Gauntlet invented", "vendor/license"]);
+}
+
+fn scenarios_without_a_cluster_need_no_programs() {
+    let place = Place::new();
+    let pod = "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: 'patroni:3'}]}}";
+    std::fs::write(place.path("pod.yaml"), pod).expect("the manifest can be written");
+    let mut command = place.command(&["run", "pod.yaml", "--only", "deployment.manifests", "--no-install"]);
+    // An API server validates the manifests. The run gets the control plane, and nothing else of this machine.
+    let programs = place.path("programs");
+    std::fs::create_dir(&programs).expect("the folder can be made");
+    for (name, path) in support::releases::control_plane() {
+        std::os::unix::fs::symlink(path, programs.join(name)).expect("the link can be made");
+    }
+    command.env("GAUNTLET_PROGRAMS", programs).env("GAUNTLET_CACHE_DIR", place.path("empty"));
+    let output = command.env("PATH", "/nowhere").output().expect("the program starts");
+    assert_says(&support::ended(output), 0, &["1 passed"]);
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        #[slow]
+        an_upgrade_is_judged_against_the_previous_release,
+        a_healthy_deployment_passes_and_generated_secrets_are_reported,
+        pods_write_to_this_machine_only_where_that_is_allowed,
+        #[slow]
+        a_pod_that_exits_until_a_cached_nxdomain_expires_has_started,
+        #[slow]
+        an_upgrade_recreates_chart_hooks,
+        #[slow]
+        a_failed_test_of_a_dependency_is_named_with_its_log_and_without_its_secret,
+        a_known_failure_fails_the_run_until_it_is_accepted,
+        a_mistake_is_reported_at_its_source_line,
+        objects_without_a_namespace_get_the_given_one,
+        #[slow]
+        a_chart_is_rendered_with_the_values_that_are_given,
+        a_dangling_reference_fails_the_deployment,
+        #[slow]
+        a_service_that_does_not_answer_keeps_no_other_from_being_judged,
+        #[slow]
+        warnings_of_the_api_are_reported_with_their_objects,
+        a_failure_to_start_is_reported_under_deployment_ready_whichever_scenario_was_selected,
+        a_failure_with_an_invented_value_names_it_and_is_inconclusive,
+        scenarios_without_a_cluster_need_no_programs,
+        a_misspelt_official_image_gets_no_stand_in,
+        #[slow]
+        images_of_tools_have_what_scripts_use,
+        manifests_are_taken_from_standard_input,
+    ]
+}

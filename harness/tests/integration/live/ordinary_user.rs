@@ -1,0 +1,69 @@
+//! Non-root users get a verdict too.
+
+use crate::support::host::leftovers_after;
+use crate::support::{Ended, Place, ended, releases};
+use live_test::ordinary_user::OrdinaryUser;
+
+const POD: &str = "apiVersion: v1
+kind: Pod
+metadata: {name: tool}
+spec:
+  containers:
+    - {name: tool, image: busybox, command: [sleep, infinity], resources: {limits: {memory: 64Mi}}}
+";
+
+/// The scenarios that demand most of a cluster: policies, held containers, cut connections, drains, lost volumes and
+/// restores.
+const DEMANDING: [&str; 9] = [
+    "network.matrix",
+    "redis.failover",
+    "drain.quorum",
+    "nats.peer-loss",
+    "nats.quorum-loss",
+    "nats.partition",
+    "backup.redis",
+    "backup.nats",
+    "backup.faulty",
+];
+
+/// Runs Gauntlet as `user` and asserts that the run passes and leaves nothing but its report.
+fn passed(user: &OrdinaryUser, arguments: &[&str]) -> Ended {
+    let mut command = user.command(env!("CARGO_BIN_EXE_gauntlet").as_ref()).expect("a copy of the program");
+    let state = user.home().join("state");
+    command.arg("run").args(arguments).env("GAUNTLET_STATE_DIR", &state).env("CI", "1").env("GAUNTLET_PULL", "never");
+    // Bundled systems are unpacked there.
+    command.env("XDG_CACHE_HOME", user.home().join("cache"));
+    let ended = ended(command.output().expect("the program starts"));
+    assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
+    let left = leftovers_after(&state, "no-run", std::time::Duration::from_secs(10));
+    assert!(left.is_empty(), "{left:?}");
+    ended
+}
+
+fn an_ordinary_user_gets_a_verdict() {
+    releases::install_for_ordinary_users();
+    let place = Place::new();
+    let user = OrdinaryUser::at_home_in(&place.path("home")).expect("a home");
+    std::fs::write(user.home().join("pod.yaml"), POD).expect("the manifest can be written");
+    passed(&user, &["pod.yaml", "--smoke", "--nodes", "1"]);
+}
+
+fn an_ordinary_user_gets_the_verdicts_of_demanding_scenarios() {
+    releases::install_for_ordinary_users();
+    let place = Place::new();
+    // Only root can install the system's programs. This run installs them.
+    let prepared = place.gauntlet(&["run", "cordum", "--only", "deployment.ready"]);
+    assert_eq!(prepared.code, 0, "{}{}", prepared.stdout, prepared.stderr);
+    let user = OrdinaryUser::at_home_in(&place.path("home")).expect("a home");
+    let ended = passed(&user, &["cordum", "--exact", "--only", &DEMANDING.join(",")]);
+    assert!(ended.stdout.contains(&format!("{} passed", DEMANDING.len())), "{}", ended.stdout);
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        #[slow]
+        #[alone]
+        an_ordinary_user_gets_the_verdicts_of_demanding_scenarios,
+        an_ordinary_user_gets_a_verdict,
+    ]
+}

@@ -1,0 +1,53 @@
+//! External clients that connect through an Ingress and a Gateway, on an embedded cluster where nginx stands in for the
+//! controller.
+
+use crate::support::{Ended, Place};
+use std::path::Path;
+
+fn ready(overlay: &str) -> Ended {
+    live_test::require_root();
+    live_test::require_program("curl");
+    let system = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/outside");
+    let system = system.to_str().expect("the path is UTF-8");
+    Place::new().gauntlet(&["run", system, "--overlay", overlay, "--smoke"])
+}
+
+fn clients_are_answered_over_every_protocol() {
+    // Beside the other tests of this program, its many TLS clients cannot keep their rate, and the run is inconclusive.
+    let ended = ready("only");
+    assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
+    // Without an address no request would have been sent.
+    assert!(!ended.stdout.contains("not judged: the endpoint"), "{}", ended.stdout);
+}
+
+fn another_certificate_than_that_of_the_ingress_is_found() {
+    let ended = ready("other-certificate");
+    assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
+    assert!(ended.stdout.contains("the certificate is not that of the Secret"), "{}", ended.stdout);
+}
+
+fn a_route_that_its_controller_refuses_is_found_though_a_proxy_answers() {
+    let ended = ready("refused-route");
+    assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
+    assert!(ended.stdout.contains("HTTPRoute outside/cart is not accepted"), "{}", ended.stdout);
+}
+
+fn a_promise_with_endpoints_that_have_no_address_is_partly_judged() {
+    let ended = ready("no-address");
+    assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
+    assert!(ended.stdout.contains("partly judged: outside"), "{}", ended.stdout);
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        #[slow]
+        #[alone]
+        clients_are_answered_over_every_protocol,
+        #[slow]
+        another_certificate_than_that_of_the_ingress_is_found,
+        #[slow]
+        a_promise_with_endpoints_that_have_no_address_is_partly_judged,
+        #[slow]
+        a_route_that_its_controller_refuses_is_found_though_a_proxy_answers,
+    ]
+}

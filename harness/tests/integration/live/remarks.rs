@@ -1,0 +1,78 @@
+//! Remarks that a run prints about the manifests before it starts a cluster.
+
+use crate::support::Place;
+
+fn mismatches_with_contract_or_cluster_are_reported_before_a_cluster_starts() {
+    // The run looks for the programs of the system first, and installs them.
+    live_test::require_root();
+    let place = Place::new();
+    let system = place.system(|text| {
+        let changed = text.replacen("replicasIn: {production: 2}", "replicasIn: {production: 3}", 1);
+        assert_ne!(changed, text, "the contract has other replicas by now");
+        changed
+    });
+    let base = system.join("deploy/k8s/base.yaml");
+    let extension = "\n---\napiVersion: apiregistration.k8s.io/v1\nkind: APIService\nmetadata: {name: v1.example.com, annotations: {cert-manager.io/inject-ca-from: a/b}}\n\
+                     spec: {service: {namespace: a, name: b}, group: example.com, version: v1, groupPriorityMinimum: 1, versionPriority: 1}\n";
+    let text = std::fs::read_to_string(&base).expect("the base is there");
+    std::fs::write(&base, text + extension).expect("the base can be written");
+    let system = system.to_str().expect("a temporary path is text");
+    // The manifests alone decide this scenario.
+    let ended = place.gauntlet(&["run", "--system", system, "--only", "deployment.conformance"]);
+    assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
+    for expected in [
+        "the overlay does not match the contract: cordum-safety-kernel (replicas: 2, promised 3)",
+        "omitted because nothing on this cluster serves them: 1 APIService",
+    ] {
+        assert!(ended.stderr.contains(expected), "{expected:?} is not in stderr:\n{}", ended.stderr);
+    }
+    assert!(!ended.stderr.contains("bring up the cluster"), "{}", ended.stderr);
+}
+
+fn a_contract_without_promises_is_compared_with_the_manifests_too() {
+    live_test::require_root();
+    let place = Place::new();
+    let web = |replicas: u32| {
+        format!(
+            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web, namespace: shop}}, spec: {{replicas: {replicas}, \
+             selector: {{matchLabels: {{app: web}}}}, template: {{metadata: {{labels: {{app: web}}}}, \
+             spec: {{containers: [{{name: web, image: example.com/web:1}}]}}}}}}}}\n"
+        )
+    };
+    std::fs::write(place.path("shop.yaml"), web(3)).expect("the manifests can be written");
+    for command in [&["init", "shop.yaml"][..], &["init", "--accept", "gauntlet"]] {
+        let ended = place.gauntlet(command);
+        assert_eq!(ended.code, 0, "{}", ended.stderr);
+    }
+    std::fs::write(place.path("shop.yaml"), web(2)).expect("the manifests can be written");
+    let ended = place.gauntlet(&["run", "./gauntlet", "--only", "deployment.ready"]);
+    assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
+    assert!(ended.stderr.contains("web (replicas: 2, promised 3)"), "{}", ended.stderr);
+    assert!(!ended.stderr.contains("bring up the cluster"), "{}", ended.stderr);
+}
+
+fn an_omitted_field_has_the_default_of_the_api_server() {
+    live_test::require_root();
+    let place = Place::new();
+    let service =
+        "{apiVersion: v1, kind: Service, metadata: {name: web, namespace: shop}, spec: {ports: [{port: 80}]}}";
+    std::fs::write(place.path("shop.yaml"), service).expect("the manifests can be written");
+    for (affinity, code) in [("None", 0), ("ClientIP", 1)] {
+        let contract = format!(
+            "name: shop\noverlays: {{base: {{path: shop.yaml}}}}\npromises: [{{id: affinity, says: As stated}}]\n\
+             objects: [{{kind: Service, has: {{spec: {{sessionAffinity: {affinity}}}}}, promise: affinity}}]\n"
+        );
+        std::fs::write(place.path("system.yaml"), contract).expect("the contract can be written");
+        let ended = place.gauntlet(&["run", ".", "--only", "deployment.conformance"]);
+        assert_eq!(ended.code, code, "{}{}", ended.stdout, ended.stderr);
+    }
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        mismatches_with_contract_or_cluster_are_reported_before_a_cluster_starts,
+        #[slow]
+        an_omitted_field_has_the_default_of_the_api_server,
+        a_contract_without_promises_is_compared_with_the_manifests_too,
+    ]
+}

@@ -1,0 +1,144 @@
+//! Setups that cannot succeed: one clear error, the right exit code, a report with the error, and nothing left behind.
+
+use crate::support::{self, Ended, Place};
+use std::path::Path;
+
+fn assert_failed(place: &Place, ended: &Ended, code: i32, says: &[&str]) {
+    assert_eq!(ended.code, code, "{}{}", ended.stdout, ended.stderr);
+    for expected in says {
+        assert!(ended.stderr.contains(expected), "{expected:?} is not in stderr:\n{}", ended.stderr);
+    }
+    let clusters = std::fs::read_dir(place.path("state/clusters")).map_or(0, Iterator::count);
+    assert_eq!(clusters, 0, "a cluster was left");
+}
+
+/// Asserts that the JUnit file of the only run contains `element` and the first message.
+fn assert_reported(place: &Place, element: &str, says: &[&str]) {
+    let run = std::fs::read_dir(place.path("reports")).expect("reports").flatten().next().expect("a run");
+    let junit = std::fs::read_to_string(run.path().join("junit.xml")).expect("a JUnit report");
+    for expected in [element, says[0]] {
+        assert!(junit.contains(expected), "{expected:?} is not in\n{junit}");
+    }
+}
+
+fn run(place: &Place, system: &Path) -> Ended {
+    place.gauntlet(&["run", "--system", system.to_str().expect("a temporary path is text")])
+}
+
+fn append(file: &Path, text: &str) {
+    let before = std::fs::read_to_string(file).expect("the file is there");
+    std::fs::write(file, before + text).expect("the file can be written");
+}
+
+fn an_overlay_that_does_not_render_is_invalid_input() {
+    live_test::require_root();
+    let place = Place::new();
+    let system = place.copy_of("guestbook");
+    append(&system.join("deploy/production/kustomization.yaml"), "  - name: ]\n");
+    let ended = run(&place, &system);
+    assert_failed(&place, &ended, 2, &["does not render"]);
+    assert_reported(&place, "<error", &["does not render"]);
+}
+
+fn a_deployment_with_a_manifest_that_the_api_refuses_has_failed() {
+    live_test::require_root();
+    let place = Place::new();
+    let system = place.copy_of("guestbook");
+    let broken =
+        "\n---\napiVersion: v1\nkind: Service\nmetadata:\n  name: broken\nspec:\n  ports:\n    - port: 99999\n";
+    append(&system.join("deploy/tutorial/frontend.yaml"), broken);
+    let ended = run(&place, &system);
+    let says = ["the API accepts every object", "Service guestbook/broken", "99999"];
+    assert_failed(&place, &ended, 1, &says);
+    assert_reported(&place, "<failure", &["Service guestbook/broken"]);
+}
+
+fn an_image_missing_from_the_embedded_cluster_is_an_error_not_a_failure() {
+    live_test::require_root();
+    let place = Place::new();
+    let system = place.copy_of("guestbook");
+    let frontend = system.join("deploy/tutorial/frontend.yaml");
+    let text = std::fs::read_to_string(&frontend).expect("the manifest is there");
+    std::fs::write(&frontend, text.replace("/gb-frontend:", "/missing-image:")).unwrap();
+    let system = system.to_str().expect("a temporary path is text");
+    let ended = place.gauntlet(&["run", "--system", system, "--only", "deployment.ready"]);
+    let says = ["cannot run the image", "/missing-image:", "--image-archive"];
+    assert_failed(&place, &ended, 3, &says);
+    assert_reported(&place, "<error", &["cannot run the image"]);
+}
+
+fn a_failure_to_start_names_the_policy_the_port_the_name_and_the_request() {
+    live_test::require_root();
+    let place = Place::new();
+    std::fs::write(place.path("shop.yaml"), include_str!("connections.yaml")).unwrap();
+    let says = [
+        "dropped by the ingress rules of NetworkPolicy cart",
+        "port 81 of Service cart",
+        "the name baskets, which does not resolve",
+        "denied its request to list pods in namespace shop",
+    ];
+    assert_failed(&place, &place.gauntlet(&["run", "shop.yaml", "--only", "deployment.ready"]), 1, &says);
+}
+
+fn a_port_in_use_is_invalid_input() {
+    live_test::require_root();
+    let taken = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let port = taken.local_addr().expect("an address").port().to_string();
+    let place = Place::new();
+    let ended = place.gauntlet(&["cluster", "up", "--port", &port]);
+    assert_failed(&place, &ended, 2, &[&format!("port {port}"), "hint:"]);
+}
+
+fn a_user_without_subordinate_ids_gets_a_hint() {
+    use std::os::unix::fs::PermissionsExt;
+    use std::os::unix::process::CommandExt;
+    // A missing program would be reported first.
+    support::releases::install_for_ordinary_users();
+    let place = Place::new();
+    std::fs::set_permissions(place.folder.path(), std::fs::Permissions::from_mode(0o777)).expect("permissions");
+    // Other users may have no access to the build folder.
+    let program = place.path("gauntlet");
+    live_test::ordinary_user::copy_program(env!("CARGO_BIN_EXE_gauntlet").as_ref(), &program).expect("a copy");
+    let pod = "{apiVersion: v1, kind: Pod, metadata: {name: tool}, spec: {containers: [{name: tool, image: busybox}]}}";
+    std::fs::write(place.path("pod.yaml"), pod).expect("the manifest can be written");
+    let mut command = std::process::Command::new(program);
+    command.args(["run", "pod.yaml"]).current_dir(place.folder.path()).uid(65534).gid(65534);
+    command.env("GAUNTLET_STATE_DIR", place.path("state"));
+    let ended = support::ended(command.output().expect("the program starts"));
+    assert_failed(&place, &ended, 2, &["cannot have an embedded cluster", "hint: run it as root"]);
+}
+
+fn an_unwritable_report_folder_is_invalid_input() {
+    live_test::require_root();
+    let place = Place::new();
+    let ended = place.gauntlet(&["run", "--report", "/proc/nowhere"]);
+    assert_failed(&place, &ended, 2, &["cannot create the report folder /proc/nowhere", "hint: choose another folder"]);
+}
+
+fn a_full_disk_is_reported() {
+    live_test::require_root();
+    let place = Place::new();
+    let small = place.path("state");
+    std::fs::create_dir(&small).expect("a folder");
+    let mount = |arguments: &[&str]| std::process::Command::new("mount").args(arguments).arg(&small).status();
+    assert!(mount(&["-t", "tmpfs", "-o", "size=1m", "none"]).expect("mount runs").success());
+    let ended = place.gauntlet(&["run"]);
+    let unmounted = std::process::Command::new("umount").arg(&small).status();
+    assert!(unmounted.expect("umount runs").success());
+    assert_eq!(ended.code, 3, "{}", ended.stderr);
+    assert!(ended.stderr.contains("the disk of") && ended.stderr.contains("hint: free some space"), "{}", ended.stderr);
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        #[slow]
+        a_failure_to_start_names_the_policy_the_port_the_name_and_the_request,
+        an_overlay_that_does_not_render_is_invalid_input,
+        a_deployment_with_a_manifest_that_the_api_refuses_has_failed,
+        an_image_missing_from_the_embedded_cluster_is_an_error_not_a_failure,
+        a_port_in_use_is_invalid_input,
+        a_user_without_subordinate_ids_gets_a_hint,
+        an_unwritable_report_folder_is_invalid_input,
+        a_full_disk_is_reported,
+    ]
+}

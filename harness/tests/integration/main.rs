@@ -1,0 +1,36 @@
+//! Tests of the `gauntlet` binary, and of the conventions of the repository. The longest come first.
+
+mod agent_image;
+mod bad_input;
+mod baseline;
+mod cleanup;
+mod defects;
+mod diff;
+mod installed;
+mod kind;
+mod live;
+mod manifests;
+mod programs;
+mod recheck;
+mod support;
+mod tidy;
+mod workflows;
+
+fn main() -> std::process::ExitCode {
+    live_test::run([
+        cleanup::tests(),
+        live::tests(),
+        kind::tests(),
+        programs::tests(),
+        agent_image::tests(),
+        defects::tests(),
+        manifests::tests(),
+        bad_input::tests(),
+        baseline::tests(),
+        diff::tests(),
+        installed::tests(),
+        recheck::tests(),
+        workflows::tests(),
+        tidy::tests(),
+    ])
+}

@@ -1,0 +1,106 @@
+//! What `lint`, `init` and `deployment.manifests` make of manifests, without a cluster.
+
+use crate::support::Place;
+
+const WEB: &str = "apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: 2
+  selector: {matchLabels: {app: web}}
+  template:
+    metadata: {labels: {app: web}}
+    spec: {containers: [{name: web, image: 'shop/web:1'}]}
+";
+
+const OFF: &str = "--load-restrictor LoadRestrictionsNone";
+const ONLY: &str = "--only deployment.manifests";
+
+fn place(files: &[(&str, &str)]) -> Place {
+    let place = Place::new();
+    for (name, text) in files {
+        std::fs::create_dir_all(place.path(name).parent().unwrap()).unwrap();
+        std::fs::write(place.path(name), text).unwrap();
+    }
+    place
+}
+
+/// Asserts the exit code and a part of the output, and returns the output.
+#[track_caller]
+fn ends(place: &Place, command: &str, code: i32, says: &str) -> String {
+    let ended = place.gauntlet(&command.split(' ').collect::<Vec<&str>>());
+    let output = ended.stdout + &ended.stderr;
+    assert!(ended.code == code && output.contains(says), "`{command}` ended with {}:\n{output}", ended.code);
+    output
+}
+
+fn a_kustomization_reads_outside_of_its_folder_only_where_that_is_allowed() {
+    let place = place(&[("web.yaml", WEB), ("live/kustomization.yaml", "# live\nresources: [../web.yaml]")]);
+    ends(&place, "lint live", 1, "live/kustomization.yaml:2: Kustomization: it reads ../web.yaml, outside");
+    for command in ["init live", "run live", "run web.yaml --from live --list"] {
+        ends(&place, command, 2, "outside of its folder");
+    }
+    ends(&place, &format!("lint live {OFF}"), 0, "no mistakes");
+    ends(&place, &format!("run web.yaml --from live {OFF} --list"), 0, "deployment.manifests");
+    ends(&place, &format!("init live {OFF}"), 0, "wrote");
+    ends(&place, &format!("run gauntlet {ONLY}"), 0, "1 passed");
+}
+
+fn a_mutant_has_the_load_restrictor_of_its_overlay_or_its_own() {
+    let resources = "resources: [../../../../web.yaml]";
+    let own =
+        format!("metadata: {{annotations: {{gauntlet.test/load-restrictor: LoadRestrictionsNone}}}}\n{resources}");
+    let [plain, annotated] = ["plain", "own"].map(|name| format!("gauntlet/mutants/a.b/{name}/kustomization.yaml"));
+    let place = place(&[("web.yaml", WEB), (&plain, resources), (&annotated, &own)]);
+    ends(&place, "init web.yaml", 0, "wrote");
+    ends(&place, &format!("run gauntlet --mutant a.b/plain {ONLY}"), 2, "outside of its folder");
+    ends(&place, &format!("run gauntlet --mutant a.b/plain {OFF} {ONLY}"), 0, "1 passed");
+    ends(&place, &format!("run gauntlet --mutant a.b/own {ONLY}"), 0, "1 passed");
+}
+
+fn the_contract_that_is_proposed_for_a_folder_of_manifests_renders() {
+    let place = place(&[("all/web.yaml", WEB)]);
+    ends(&place, "init all", 0, "wrote");
+    ends(&place, &format!("run gauntlet {ONLY}"), 0, "1 passed");
+}
+
+fn the_load_restrictor_is_invalid_input_without_a_kustomization() {
+    let place = place(&[("all/web.yaml", WEB)]);
+    for command in ["lint all", "init all", "run all", "run all/web.yaml", "run cordum --overlay base"] {
+        ends(&place, &format!("{command} {OFF}"), 2, "--load-restrictor is for kustomizations");
+    }
+}
+
+fn lint_and_the_scenario_have_the_same_result() {
+    let budget = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: db}, spec: ";
+    let operated =
+        "{selector: {matchLabels: {app: db}}}}\n---\n{apiVersion: a.example/v1, kind: Store, metadata: {name: db}}";
+    for (text, code, says) in [
+        (WEB.replace("image:", "readinesProbe: {}, image:"), 1, "readinesProbe"),
+        (format!("{WEB}{budget}{{minAvailable: '9999999999999999999%'}}}}"), 1, "must not be greater than 100%"),
+        (format!("{WEB}{budget}{operated}"), 0, "it selects no pods, unless the operator of Store db supplies that"),
+    ] {
+        let place = place(&[("web.yaml", &text)]);
+        ends(&place, "lint web.yaml", code, says);
+        ends(&place, &format!("run web.yaml {ONLY}"), code, says);
+    }
+}
+
+fn control_characters_of_the_input_are_escaped() {
+    let named = WEB.replace("{name: web}", r#"{name: "a\e[2Jb"}"#);
+    let place = place(&[("web.yaml", &named), ("system/system.yaml", r#""a\e[2Jb": 1"#)]);
+    for (command, code) in [("lint web.yaml", 1), (&format!("run web.yaml {ONLY}"), 1), ("run system", 2)] {
+        assert!(!ends(&place, command, code, r"a\u001b[2Jb").contains('\u{1b}'), "{command}");
+    }
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        a_kustomization_reads_outside_of_its_folder_only_where_that_is_allowed,
+        a_mutant_has_the_load_restrictor_of_its_overlay_or_its_own,
+        the_contract_that_is_proposed_for_a_folder_of_manifests_renders,
+        the_load_restrictor_is_invalid_input_without_a_kustomization,
+        lint_and_the_scenario_have_the_same_result,
+        control_characters_of_the_input_are_escaped,
+    ]
+}

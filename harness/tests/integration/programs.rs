@@ -1,0 +1,101 @@
+//! Defects of a program. Each patch in `tests/programs/defects` plants one in the README's example, and names the check that must find it.
+
+use crate::support::{Ended, Place, ended};
+use live_test::Test;
+use serde_json::Value;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// Those that find the defects, and one that stops a node.
+const SCENARIOS: &str = "dependency,dns.outage,disk.full,pod.kill,release.restart,node.loss";
+
+const SEEDS: [&str; 5] = ["1", "2", "3", "4", "5"];
+
+fn in_harness(path: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
+}
+
+/// An image of the example, which is removed when this is dropped.
+struct Image(String);
+
+impl Image {
+    fn build(place: &Place, tag: &str, patch: Option<&Path>) -> Self {
+        let folder = place.path("example");
+        let run = |command: &mut Command| {
+            let output = command.output().expect("the program starts");
+            assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
+        };
+        run(Command::new("cp").arg("-r").arg(in_harness("../docs/example")).arg(&folder));
+        if let Some(patch) = patch {
+            run(Command::new("patch").args(["--strip=1", "--input"]).arg(patch).current_dir(&folder));
+        }
+        let (compile, name) =
+            ("--edition 2024 -C target-feature=+crt-static -o visits main.rs", format!("visits:{tag}"));
+        run(Command::new("rustc").args(compile.split(' ')).current_dir(&folder));
+        run(Command::new("docker").args(["build", "--tag", &name]).arg(&folder));
+        Self(name)
+    }
+}
+
+impl Drop for Image {
+    fn drop(&mut self) {
+        let _ = Command::new("docker").args(["rmi", &self.0]).output();
+    }
+}
+
+/// Returns how the run has ended, and the ids of its broken checks.
+fn run(tag: &str, patch: Option<&Path>, arguments: &[&str]) -> (Ended, Vec<String>) {
+    live_test::require_root();
+    live_test::require_program("docker");
+    live_test::require_program("patch");
+    let place = Place::new();
+    let image = Image::build(&place, tag, patch);
+    let mut command = place.command(&["run", "--image", &format!("visits={}", image.0)]);
+    command.arg(in_harness("tests/programs")).args(arguments).arg("--report").arg(place.path("reports"));
+    let ended = ended(command.output().expect("the program starts"));
+    (ended, broken_checks(&place.path("reports")))
+}
+
+fn broken_checks(reports: &Path) -> Vec<String> {
+    let runs = std::fs::read_dir(reports).into_iter().flatten().flatten();
+    let events: String = runs.filter_map(|run| std::fs::read_to_string(run.path().join("events.jsonl")).ok()).collect();
+    let events: Vec<Value> = events.lines().map(|line| serde_json::from_str(line).expect("an event")).collect();
+    let checks = events.iter().filter_map(|event| event["observations"]["checks"].as_array()).flatten();
+    checks
+        .filter(|check| check["outcome"] == "broken")
+        .filter_map(|check| check["id"].as_str())
+        .map(str::to_owned)
+        .collect()
+}
+
+fn planted(patch: PathBuf) -> Test {
+    let text = std::fs::read_to_string(&patch).expect("the patch is readable");
+    let field =
+        |name| text.lines().find_map(|line| line.strip_prefix(name)).expect("the patch has its header").to_owned();
+    let (check, overlay) = (field("Check: "), field("Overlay: "));
+    let name = patch.file_stem().expect("it has a name").to_string_lossy().into_owned();
+    Test::new(module_path!(), &format!("{name} is found by {check}"), move || {
+        let (scenario, _) = check.split_once('/').expect("the id of a check begins with its scenario");
+        let (Ended { code, stdout, stderr }, broken) =
+            run(&name, Some(&patch), &["--overlay", &overlay, "--only", scenario]);
+        assert!(code == 1 && broken.contains(&check), "exit code {code}, broken: {broken:?}\n{stdout}{stderr}");
+        Ok(())
+    })
+}
+
+fn correct(seed: &'static str) -> Test {
+    Test::new(module_path!(), &format!("the correct service passes with seed {seed}"), move || {
+        let (Ended { code, stdout, stderr }, _) =
+            run(&format!("correct-{seed}"), None, &["--seed", seed, "--only", SCENARIOS]);
+        assert_eq!(code, 0, "{stdout}{stderr}");
+        Ok(())
+    })
+}
+
+/// They run alone, since Docker's builds change the network of the machine, which other tests watch.
+pub fn tests() -> Vec<Test> {
+    let entries = std::fs::read_dir(in_harness("tests/programs/defects")).expect("the folder is there");
+    let mut patches: Vec<PathBuf> = entries.map(|entry| entry.expect("the folder is readable").path()).collect();
+    patches.sort();
+    patches.into_iter().map(planted).chain(SEEDS.map(correct)).map(|test| test.slow().alone()).collect()
+}

@@ -1,0 +1,28 @@
+//! Programs that a run fetches, for tests that use them directly or start a run that cannot fetch them.
+
+use gauntlet_programs::{Finder, Found, Kubernetes, Release, releases};
+use std::path::PathBuf;
+
+#[tokio::main(flavor = "current_thread")]
+async fn fetch(release: &Release) -> Found {
+    Finder::default().ensure(release, false).await.unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// A kubectl that can render kustomizations.
+pub fn kubectl() -> PathBuf {
+    fetch(&releases::kubectl())["kubectl"].clone()
+}
+
+/// The default version of Kubernetes, and etcd.
+pub fn control_plane() -> Found {
+    let mut programs = fetch(&releases::kubernetes(Kubernetes::default()));
+    programs.extend(fetch(&releases::etcd()));
+    programs
+}
+
+/// Installs what an ordinary user needs for an embedded cluster. Such a user reads root's cache.
+pub fn install_for_ordinary_users() {
+    live_test::require_cluster();
+    live_test::require_program("newuidmap");
+    control_plane();
+}

@@ -1,0 +1,271 @@
+//! Repository conventions that a test can check: allowed dependencies between crates, and a doc comment on every
+//! module. [`dependencies`] checks third-party crates, [`documents`] the form of the documentation,
+//! [`cycles`] imports between modules.
+
+mod cycles;
+mod dependencies;
+mod documents;
+mod scenario_pages;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
+}
+
+/// Names of our own crates that a manifest, or a part of it, depends on.
+fn own_dependencies(manifest: &str) -> Vec<String> {
+    let is_own = |name: &&str| {
+        let is_listed = ["gauntlet", "scenarios", "test-servers"].contains(name);
+        is_listed
+            || ["gauntlet-", "embedded-"].iter().any(|start| name.starts_with(start))
+            || name.ends_with("-standins")
+    };
+    let names = manifest.lines().filter_map(|line| line.split(['.', ' ', '=']).next());
+    names.filter(is_own).map(str::to_owned).collect()
+}
+
+fn manifest(crate_folder: &str) -> String {
+    let path = root().join(crate_folder).join("Cargo.toml");
+    std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
+fn crates_depend_only_on_what_the_architecture_allows() {
+    let allowed: BTreeMap<&str, &[&str]> = BTreeMap::from([
+        // Network faults are the same data everywhere; that crate is pure and depends on no workspace crate.
+        ("harness/embedded/traffic", &[][..]),
+        ("harness/core", &[]),
+        ("harness/report", &["gauntlet-core"]),
+        ("harness/systems", &["gauntlet-core"]),
+        ("harness/programs", &["gauntlet-core"]),
+        ("harness/cluster", &["gauntlet-core", "gauntlet-programs", "embedded-traffic"]),
+        ("harness/providers/kind", &["gauntlet-core", "gauntlet-cluster"]),
+        ("harness/providers/kubeconfig", &["gauntlet-core", "gauntlet-cluster"]),
+        (
+            "harness/providers/embedded",
+            &["gauntlet-core", "gauntlet-cluster", "gauntlet-embedded", "gauntlet-programs"],
+        ),
+        ("harness/chaos", &["gauntlet-core", "gauntlet-cluster"]),
+        ("harness/engine", &["gauntlet-core", "gauntlet-cluster", "gauntlet-chaos"]),
+        ("harness/agent", &["gauntlet-core", "embedded-traffic"]),
+        ("scenarios", &["gauntlet-core", "gauntlet-cluster", "gauntlet-chaos", "gauntlet-engine"]),
+        (
+            "scenarios/standins",
+            &[
+                "gauntlet-agent",
+                "cordum-standins",
+                "gorax-standins",
+                "kosmos-standins",
+                "nexus-standins",
+                "volundr-standins",
+            ],
+        ),
+        ("scenarios/systems/cordum/standins", &["gauntlet-agent"]),
+        ("scenarios/systems/gorax/standins", &["gauntlet-agent"]),
+        ("scenarios/systems/kosmos/standins", &["gauntlet-agent"]),
+        ("scenarios/systems/nexus/standins", &["gauntlet-agent"]),
+        ("scenarios/systems/volundr/standins", &["gauntlet-agent"]),
+    ]);
+    for (folder, allowed) in allowed {
+        let manifest = manifest(folder);
+        let (building, testing) = manifest.split_once("[dev-dependencies]").unwrap_or((&manifest, ""));
+        for dependency in own_dependencies(building) {
+            assert!(allowed.contains(&dependency.as_str()), "{folder} must not depend on {dependency}");
+        }
+        // A crate's test binary may act as the embedded cluster, the agent and the stand-ins, and may format findings
+        // as reports do.
+        for dependency in own_dependencies(testing) {
+            let for_tests = [
+                "bundled-standins",
+                "gauntlet-agent",
+                "gauntlet-core",
+                "gauntlet-provider-embedded",
+                "gauntlet-provider-kind",
+                "gauntlet-provider-kubeconfig",
+                "gauntlet-report",
+                "gauntlet-systems",
+                "test-servers",
+            ];
+            let is_allowed = allowed.contains(&dependency.as_str()) || for_tests.contains(&dependency.as_str());
+            assert!(is_allowed, "{folder} must not depend on {dependency} in its tests");
+        }
+    }
+}
+
+/// Other crates see a provider through its traits, so a change to one rebuilds only the binary.
+fn only_the_binary_and_tests_depend_on_providers() {
+    let workspace = manifest(".");
+    let (_, members) = workspace.split_once("\nmembers = [").expect("the workspace has members");
+    let (members, _) = members.split_once(']').expect("the list ends");
+    let knows_provider = |folder: &&str| {
+        let manifest = manifest(folder);
+        let mut tables = manifest.split("\n[").filter(|table| !table.starts_with("dev-dependencies]"));
+        tables.any(|table| own_dependencies(table).iter().any(|name| name.starts_with("gauntlet-provider-")))
+    };
+    let knowing: Vec<&str> = members.split('"').skip(1).step_by(2).filter(knows_provider).collect();
+    assert_eq!(knowing, ["harness"]);
+}
+
+fn the_embedded_kubernetes_knows_nothing_of_the_harness() {
+    let embedded = root().join("harness/embedded");
+    let parts = std::fs::read_dir(&embedded).unwrap().flatten().map(|entry| entry.path());
+    let manifests =
+        parts.chain([embedded.clone()]).map(|folder| folder.join("Cargo.toml")).filter(|path| path.is_file());
+    for path in manifests {
+        let text = std::fs::read_to_string(&path).unwrap();
+        // Its tests need the programs of Kubernetes.
+        let (building, testing) = text.split_once("[dev-dependencies]").unwrap_or((&text, ""));
+        let of_tests = own_dependencies(testing).into_iter().filter(|name| name != "gauntlet-programs");
+        for dependency in own_dependencies(building).into_iter().chain(of_tests) {
+            let is_embedded = dependency.starts_with("embedded-") || dependency == "gauntlet-embedded";
+            assert!(is_embedded, "{} must not depend on {dependency}", path.display());
+        }
+    }
+}
+
+fn core_does_no_input_or_output() {
+    for folder in ["harness/core", "harness/embedded/traffic"] {
+        let manifest = manifest(folder);
+        for forbidden in ["tokio", "kube", "k8s-openapi", "reqwest", "nix"] {
+            let depends = manifest.lines().any(|line| line.split(['.', ' ', '=']).next() == Some(forbidden));
+            assert!(!depends, "{folder} must not depend on {forbidden}");
+        }
+    }
+}
+
+/// A source file without its module of tests, in lowercase. Tests may use the bundled systems and the providers.
+fn code_of(file: &Path) -> String {
+    let text = std::fs::read_to_string(file).unwrap();
+    text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default().to_lowercase()
+}
+
+fn scenarios_name_no_provider() {
+    let files = rust_files(&root().join("scenarios/src"));
+    assert!(!files.is_empty());
+    for file in files {
+        let code = code_of(&file);
+        for name in ["kubeconfig", "provider::"] {
+            assert!(!code.contains(name), "{} says `{name}`", file.display());
+        }
+    }
+}
+
+fn harness_and_scenarios_name_no_system() {
+    // The names of the other bundled systems are ordinary words.
+    const SYSTEMS: [&str; 5] = ["cordum", "gorax", "kosmos", "nexus", "volundr"];
+    let root = root();
+    let files: Vec<PathBuf> =
+        ["harness", "scenarios/src"].iter().flat_map(|folder| rust_files(&root.join(folder))).collect();
+    assert!(files.len() > 50, "the sources were not found");
+    for file in files {
+        let path = file.strip_prefix(&root).unwrap().display().to_string();
+        if path.contains("/tests/") || path.ends_with("tests.rs") {
+            continue;
+        }
+        for line in code_of(&file).lines() {
+            assert!(!SYSTEMS.iter().any(|name| line.contains(name)), "{path} names a system: {line}");
+        }
+    }
+}
+
+fn only_the_modules_that_escape_control_characters_print() {
+    const PRINTING: [&str; 1] = ["report/src/terminal/mod.rs"];
+    let crates = ["harness", "harness/chaos", "harness/cluster", "harness/core", "harness/engine", "harness/report"];
+    let providers = ["harness/providers/embedded", "harness/providers/kind", "harness/providers/kubeconfig"];
+    let folders = crates.into_iter().chain(providers).chain(["harness/programs", "scenarios"]);
+    for file in folders.flat_map(|folder| rust_files(&root().join(folder).join("src"))) {
+        let prints = ["print!(", "println!("].iter().any(|call| code_of(&file).contains(call));
+        let is_allowed = PRINTING.iter().any(|allowed| file.ends_with(allowed));
+        assert!(!prints || is_allowed, "{} prints: use `console::say` or `notice::notice`", file.display());
+    }
+}
+
+/// The engine needs these functions of `gauntlet-chaos`, so visibility cannot keep them from scenarios.
+fn scenarios_leave_injecting_and_healing_to_the_engine() {
+    let files = rust_files(&root().join("scenarios/src"));
+    assert!(!files.is_empty());
+    for file in files {
+        let text = std::fs::read_to_string(&file).unwrap();
+        for call in ["inject(", "heal(", "heal_all("] {
+            assert!(!text.contains(call), "{} calls `{call})`: use `ScenarioContext::with_fault`", file.display());
+        }
+    }
+}
+
+fn every_module_has_a_doc_comment() {
+    let files: Vec<PathBuf> =
+        ["harness", "scenarios"].iter().flat_map(|folder| rust_files(&root().join(folder))).collect();
+    assert!(files.len() > 50, "the sources were not found");
+    let silent: Vec<String> = files
+        .iter()
+        .filter(|file| {
+            let text = std::fs::read_to_string(file).unwrap();
+            let first = text.lines().next().unwrap_or_default();
+            // A line that only repeats the crate's name says nothing.
+            !first.starts_with("//! ") || first.split_whitespace().count() < 3
+        })
+        .map(|file| file.display().to_string())
+        .collect();
+    assert!(silent.is_empty(), "no `//!` with a sentence at the top of:\n{}", silent.join("\n"));
+}
+
+/// Without Rust's own harness, the compiler drops such a function without a warning.
+fn programs_that_list_their_tests_have_no_test_attribute() {
+    let mut files = rust_files(&root().join("harness"));
+    files.retain(|file| file.ancestors().any(|folder| folder.ends_with("tests/integration")));
+    assert!(!files.is_empty(), "the tests were not found");
+    let is_attribute = |line: &str| ["#[test]", "#[tokio::test"].iter().any(|start| line.trim().starts_with(start));
+    files.retain(|file| std::fs::read_to_string(file).unwrap().lines().any(is_attribute));
+    assert!(files.is_empty(), "these tests never run; list them in their module's `tests()`: {files:#?}");
+}
+
+/// All Rust sources below a folder, without what was built.
+fn rust_files(folder: &Path) -> Vec<PathBuf> {
+    let mut files = Vec::new();
+    let mut folders = vec![folder.to_owned()];
+    while let Some(folder) = folders.pop() {
+        for entry in std::fs::read_dir(&folder).unwrap().flatten() {
+            let path = entry.path();
+            if path.is_dir() && !path.ends_with("target") {
+                folders.push(path);
+            } else if path.extension().is_some_and(|extension| extension == "rs") {
+                files.push(path);
+            }
+        }
+    }
+    files
+}
+
+fn every_code_of_a_finding_is_declared_once() {
+    let mut codes: BTreeMap<String, Vec<PathBuf>> = BTreeMap::new();
+    for file in ["harness", "scenarios"].iter().flat_map(|folder| rust_files(&root().join(folder))) {
+        let text = std::fs::read_to_string(&file).unwrap();
+        for block in text.split("\nfindings! {\n").skip(1).filter_map(|rest| rest.split("\n}\n").next()) {
+            let quoted = block.split(" = \"").skip(1).filter_map(|rest| rest.split_once('"'));
+            for (code, _) in quoted.filter(|(_, rest)| rest.trim_start().starts_with("=>")) {
+                codes.entry(code.to_owned()).or_default().push(file.clone());
+            }
+        }
+    }
+    assert!(codes.contains_key("timed-out"), "no declaration was found");
+    codes.retain(|_, files| files.len() > 1);
+    assert!(codes.is_empty(), "declared more than once: {codes:?}");
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    let own = live_test::tests![
+        crates_depend_only_on_what_the_architecture_allows,
+        only_the_binary_and_tests_depend_on_providers,
+        the_embedded_kubernetes_knows_nothing_of_the_harness,
+        core_does_no_input_or_output,
+        scenarios_name_no_provider,
+        harness_and_scenarios_name_no_system,
+        only_the_modules_that_escape_control_characters_print,
+        scenarios_leave_injecting_and_healing_to_the_engine,
+        every_module_has_a_doc_comment,
+        programs_that_list_their_tests_have_no_test_attribute,
+        every_code_of_a_finding_is_declared_once,
+    ];
+    live_test::concat([own, cycles::tests(), dependencies::tests(), documents::tests(), scenario_pages::tests()])
+}

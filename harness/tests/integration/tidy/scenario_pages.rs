@@ -1,0 +1,109 @@
+//! The reference of the scenarios is generated from the page in each scenario's folder and from the registry.
+//!
+//! `GAUNTLET_BLESS=1 cargo test --workspace --test integration tidy::` writes it anew.
+
+use std::path::Path;
+
+use gauntlet_core::Info;
+use gauntlet_core::scenario::ClusterNeed;
+
+use super::documents::markdown_files;
+use super::root;
+
+const REFERENCE: &str = "docs/reference/scenarios";
+const HEADINGS: [&str; 4] = ["What it does", "Checks", "Example of a failure", "Limits"];
+
+/// A scenario's page as it is written beside its code.
+struct Page {
+    info: Info,
+    /// From the root of the repository.
+    path: String,
+    /// The paragraph below the title.
+    summary: String,
+    /// From the first heading on.
+    body: String,
+}
+
+fn pages() -> Vec<Page> {
+    let files = markdown_files();
+    let page_of = |info: Info| {
+        let (name, sources) = (info.name, root().join("scenarios/src"));
+        let file = files.iter().find(|file| file.starts_with(&sources) && file.ends_with(format!("{name}.md")));
+        let file = file.unwrap_or_else(|| panic!("write {name}.md in the scenario's folder below scenarios/src"));
+        let path = file.strip_prefix(root()).unwrap().display().to_string();
+        let text = std::fs::read_to_string(file).unwrap();
+        let headings: Vec<&str> = text.lines().filter_map(|line| line.strip_prefix("## ")).collect();
+        assert_eq!(headings, HEADINGS, "{path}");
+        let below_title = text.strip_prefix(&format!("# {name}\n\n"));
+        let parts = below_title.and_then(|text| text.split_once("\n\n"));
+        let (summary, body) = parts.unwrap_or_else(|| panic!("{path} must begin with `# {name}` and a sentence"));
+        Page { info, path, summary: summary.replace('\n', " "), body: body.to_owned() }
+    };
+    scenarios::registry::all().into_iter().map(|scenario| page_of(scenario.info())).collect()
+}
+
+/// Turns links from the root of the repository into links from the reference's folder.
+fn with_relative_links(text: &str) -> String {
+    text.replace(&format!("](/{REFERENCE}/"), "](").replace("](/docs/", "](../../").replace("](/", "](../../../")
+}
+
+fn needs_contract(info: &Info) -> &'static str {
+    match (info.needs_contract, info.takes_long) {
+        (true, _) => "yes",
+        (false, false) => "no",
+        (false, true) if info.is_optional => "no, on request",
+        (false, true) => "no, slow",
+    }
+}
+
+fn reference_page(Page { info, path, summary, body }: &Page) -> String {
+    let cluster = match info.cluster {
+        ClusterNeed::Shared => "shared with other scenarios",
+        ClusterNeed::Own => "its own",
+        ClusterNeed::Zones => "its own, with several nodes in each zone",
+        ClusterNeed::SeparateVolumes => "its own, whose volumes can be filled",
+        ClusterNeed::PreviousRelease => "its own, with the previous release",
+    };
+    let needs: Vec<String> = info.needs.iter().map(|capability| format!("`{capability}`")).collect();
+    let needs = if needs.is_empty() { "none".to_owned() } else { needs.join(", ") };
+    let (name, contract, deadline) = (info.name, needs_contract(info), info.deadline);
+    with_relative_links(&format!(
+        "<!-- Generated from {path}: edit that file. -->\n# {name}\n\n{summary}\n\n\
+         | needs a contract | cluster | capabilities | time limit for each subject |\n|---|---|---|---|\n\
+         | {contract} | {cluster} | {needs} | {deadline} |\n\n{body}"
+    ))
+}
+
+/// The index with a new table of scenarios. Its other text is written by hand.
+fn index(current: &str, pages: &[Page]) -> String {
+    const HEAD: &str = "| scenario | what it does | needs a contract |\n|---|---|---|\n";
+    let (before, rest) = current.split_once(HEAD).expect("the index has a table of scenarios");
+    let (_, after) = rest.split_once("\n\n").expect("text follows the table");
+    let row = |Page { info, summary, .. }: &Page| {
+        format!("| [`{0}`]({0}.md) | {1} | {2} |\n", info.name, with_relative_links(summary), needs_contract(info))
+    };
+    format!("{before}{HEAD}{}\n{after}", pages.iter().map(row).collect::<String>())
+}
+
+fn assert_published(file: &Path, text: &str) {
+    if std::env::var_os("GAUNTLET_BLESS").is_some() {
+        std::fs::write(file, text).unwrap();
+    }
+    let is_current = std::fs::read_to_string(file).is_ok_and(|published| published == text);
+    assert!(is_current, "{} is stale: run this test with GAUNTLET_BLESS=1", file.display());
+}
+
+fn the_reference_has_the_current_page_of_every_scenario_and_no_other() {
+    let (folder, pages) = (root().join(REFERENCE), pages());
+    for page in &pages {
+        assert_published(&folder.join(format!("{}.md", page.info.name)), &reference_page(page));
+    }
+    let readme = folder.join("README.md");
+    assert_published(&readme, &index(&std::fs::read_to_string(&readme).unwrap(), &pages));
+    let published = std::fs::read_dir(&folder).unwrap().count() - 1;
+    assert_eq!(published, pages.len(), "delete the pages of former scenarios from {REFERENCE}");
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![the_reference_has_the_current_page_of_every_scenario_and_no_other,]
+}

@@ -1,0 +1,151 @@
+//! The CLI accepts the arguments that the workflows pass. The shell steps of the action run with a fake program.
+
+use crate::support::{Ended, Place, ended};
+use gauntlet_core::yaml;
+use serde_json::Value;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const ACTION: &str = ".github/actions/run/action.yml";
+
+fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
+}
+
+fn text(file: &str) -> String {
+    std::fs::read_to_string(root().join(file)).unwrap_or_else(|error| panic!("{file}: {error}"))
+}
+
+fn parsed(file: &str) -> Value {
+    yaml::parse(file, &text(file)).unwrap_or_else(|problem| panic!("{problem}"))
+}
+
+/// All steps of all jobs. A job that calls a workflow has none.
+fn steps(workflow: &Value) -> Vec<Value> {
+    let jobs = workflow["jobs"].as_object().expect("a workflow has jobs");
+    jobs.values().filter_map(|job| job["steps"].as_array()).flatten().cloned().collect()
+}
+
+fn workflows() -> Vec<String> {
+    let folder = root().join(".github/workflows");
+    let files = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+    files.map(|file| file.strip_prefix(root()).unwrap().display().to_string()).collect()
+}
+
+/// The arguments that a script line passes to `gauntlet`: directly, or in a container of its image.
+fn arguments(line: &str) -> Option<Vec<&str>> {
+    let rest = match line.strip_prefix("docker run ") {
+        Some(options) => options.split_once("$TAG\" ")?.1,
+        None => line.strip_prefix("gauntlet ")?,
+    };
+    Some(rest.split_whitespace().collect())
+}
+
+fn the_cli_accepts_the_arguments_in_workflows() {
+    let place = Place::new();
+    let scripts: Vec<String> = workflows()
+        .iter()
+        .flat_map(|file| steps(&parsed(file)))
+        .filter_map(|step| step["run"].as_str().map(str::to_owned))
+        .collect();
+    let commands: Vec<Vec<&str>> = scripts
+        .iter()
+        .flat_map(|script| script.lines())
+        .filter_map(|line| arguments(line.trim().trim_start_matches("sudo ")))
+        .collect();
+    assert!(!commands.is_empty(), "no workflow runs the program");
+    for mut command in commands {
+        if command[0] == "run" {
+            // It finds the deployment and the scenarios, and starts nothing.
+            command.push("--list");
+        }
+        let ended = place.gauntlet(&command);
+        assert!(ended.code == 0 && !ended.stdout.is_empty(), "{command:?}: {}", ended.stderr);
+    }
+}
+
+/// A folder in which the action finds a `gauntlet` that prints its arguments, and a `sudo` that refuses.
+fn runner() -> Place {
+    let place = Place::new();
+    // A child writes them: a file that this process has had open for writing may be busy when it is executed.
+    let script = r#"mkdir -p gauntlet/bin && cd gauntlet/bin && ln -s /bin/false sudo
+        printf '%s\n' '#!/bin/sh' 'printf "%s|" "$@"' > gauntlet && chmod +x gauntlet"#;
+    assert!(Command::new("sh").args(["-ec", script]).current_dir(place.folder.path()).status().unwrap().success());
+    place
+}
+
+/// Runs a shell step of the action, with the defaults for the other inputs.
+fn action_step(place: &Place, step: &str, inputs: &[(&str, &str)]) -> Ended {
+    let mut command = Command::new("bash");
+    command.arg(root().join(".github/actions/run/steps.sh")).arg(step).current_dir(place.folder.path());
+    for (name, input) in parsed(ACTION)["inputs"].as_object().expect("the action has inputs") {
+        let value = inputs.iter().find(|it| it.0 == name.as_str()).map(|it| it.1);
+        command.env(format!("INPUT_{}", name.to_uppercase()), value.or(input["default"].as_str()).unwrap_or_default());
+    }
+    command.env("PATH", format!("{}:/usr/bin:/bin", place.path("gauntlet/bin").display()));
+    command.envs([("RUNNER_TEMP", "."), ("CLUSTER", "embedded"), ("GITHUB_PATH", "path")]);
+    command.envs([("GITHUB_OUTPUT", "outputs"), ("GITHUB_STEP_SUMMARY", "summary")]);
+    ended(command.output().expect("bash starts"))
+}
+
+/// Asserts that the CLI has the command and the options that the fake program has printed.
+fn assert_known(printed: &str) {
+    let help = Place::new().gauntlet(&[printed.split('|').next().unwrap_or_default(), "--help"]).stdout;
+    for option in printed.split('|').filter(|word| word.starts_with("--")) {
+        assert!(help.split_whitespace().any(|word| word == option), "{printed}: there is no {option}");
+    }
+}
+
+fn the_action_passes_its_arguments_unexpanded() {
+    for (command, args, shard, expected, output) in [
+        (
+            "run",
+            "'my app'\n--accept \"a=$(id); *\"",
+            "",
+            "run|my app|--accept|a=$(id); *|--report|out|--summary|summary|",
+            "cluster=embedded",
+        ),
+        ("run", "app --cluster kind", "2/4", "run|app|--cluster|kind|--report|out|--shard|2/4|", "cluster=kind"),
+        ("audit", "shop", "2/4", "audit|shop|--report|out|--shard|2/4|", "artifact=gauntlet.shard-2"),
+        ("merge", "", "", "merge|./gauntlet/shards|--report|out|--summary|summary|", "artifact=gauntlet"),
+    ] {
+        let place = runner();
+        let inputs = [("command", command), ("args", args), ("shard", shard), ("report", "out")];
+        let planned = action_step(&place, "plan", &inputs);
+        assert_eq!(planned.code, 0, "{}", planned.stderr);
+        let outputs = std::fs::read_to_string(place.path("outputs")).unwrap();
+        assert!(outputs.lines().any(|line| line == output), "{outputs}");
+        assert_eq!(action_step(&place, "run", &inputs).stdout, expected);
+        assert_known(expected);
+    }
+}
+
+fn the_action_refuses_invalid_inputs() {
+    for wrong in [("args", ""), ("args", "app 'open"), ("shard", "2"), ("command", "walk")] {
+        assert_eq!(action_step(&runner(), "plan", &[wrong, ("args", "app")]).code, 2, "{wrong:?}");
+    }
+}
+
+fn the_history_of_the_action_drops_its_oldest_run() {
+    let place = runner();
+    let earlier = (0..30).map(|night| format!("gauntlet/history/{night}"));
+    for (folder, second) in earlier.chain(["gauntlet-reports/new".to_owned()]).zip(1..) {
+        std::fs::create_dir_all(place.path(&folder)).unwrap();
+        let events = std::fs::File::create(place.path(&folder).join("events.jsonl")).unwrap();
+        events.set_modified(std::time::UNIX_EPOCH + std::time::Duration::from_secs(second)).unwrap();
+    }
+    let added = action_step(&place, "add_to_history", &[]);
+    assert!(added.stdout.starts_with("history|./gauntlet/history|"), "{}", added.stderr);
+    assert_known(&added.stdout);
+    let has = |run: &str| place.path("gauntlet/history").join(run).join("events.jsonl").is_file();
+    assert_eq!(["0", "1", "new"].map(has), [false, true, true]);
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        the_cli_accepts_the_arguments_in_workflows,
+        the_action_passes_its_arguments_unexpanded,
+        the_action_refuses_invalid_inputs,
+        the_history_of_the_action_drops_its_oldest_run,
+    ]
+}
