@@ -32,7 +32,8 @@ jobs:
       - run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
           cargo test -p scenarios --test e2e -- --include-ignored 'parts::'
-  # Every overlay as a whole, on embedded clusters. harness/tests/workflows.rs lists those that are meant to fail.
+  # Every overlay as a whole, on embedded clusters. Those that are meant to fail are left out: gorax/printed,
+  # kosmos/printed and guestbook/tutorial.
   overlays:
     needs: build
     strategy:
@@ -105,12 +106,12 @@ jobs:
         run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
       - run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
-          cargo test --no-fail-fast -p gauntlet -p scenarios --test agent_image --test e2e -- --include-ignored --skip 'parts::'
+          cargo test --no-fail-fast -p scenarios --test e2e -- --include-ignored --skip 'parts::'
       # One at a time: beside other clusters, stores would not recover within the time that their contract allows.
       - if: always()
         run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
-          cargo test --no-fail-fast -p gauntlet --test live --test kind --test cleanup --test defects --test programs -- --include-ignored --test-threads=1
+          cargo test --no-fail-fast -p gauntlet --test integration -- --include-ignored --test-threads=1
       - if: always()
         run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
@@ -169,20 +170,27 @@ jobs:
           args: kosmos-control-plane --only control-plane. --healthy 0 --kind-config three-control-planes
           report: gauntlet-audit
           artifact: gauntlet-control-plane-audit
-  # The newer of the Debian releases that the README lists. The other jobs run on Ubuntu.
+  # The README's commands on the Debian releases that it lists. The other jobs run on Ubuntu.
   debian:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: [bookworm, trixie]
+        command: [run, test]
     steps:
       - uses: actions/checkout@v5
-      - run: cargo build --locked --package gauntlet
-      - run: sudo apt-get update && sudo apt-get install --yes debootstrap
-      - run: sudo .ci/debian trixie target/debug/gauntlet --only network.matrix,redis.failover,nats.peer-loss
-      - if: always()
+      - name: Allow user namespaces, which AppArmor denies to the ordinary users of tests
+        run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
+      - run: >-
+          sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup"
+          .ci/clean-root --suite ${{ matrix.suite }} ${{ matrix.command }}
+      - if: always() && matrix.command == 'run'
         uses: actions/upload-artifact@v4
         with:
-          name: gauntlet-debian
-          path: target/debian
+          name: gauntlet-debian-${{ matrix.suite }}
+          path: reports
           if-no-files-found: warn
   run:
     name: ${{ matrix.system }} ${{ matrix.kubernetes }} ${{ matrix.kind-config }}
