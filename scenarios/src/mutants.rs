@@ -78,8 +78,8 @@ fn every_check_has_a_mutant() {
     let ids = bundled.iter().flat_map(|(_, mutants)| mutants).filter_map(|mutant| mutant.check.as_deref());
     let tried: BTreeSet<&str> = ids.filter_map(|id| Some(id.split_once('/')?.1)).collect();
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let declared =
-        ["src", "../harness/core/src", "../harness/engine/src"].map(|folder| declared_checks(&root.join(folder)));
+    let declared = ["src", "../harness/conformance/src", "../harness/core/src", "../harness/engine/src"]
+        .map(|folder| declared_checks(&root.join(folder)));
     let checks = declared.iter().flatten().map(String::as_str);
     let without: BTreeSet<&str> = checks.filter(|name| !tried.contains(name)).collect();
     let known: BTreeSet<&str> = NEVER_BROKEN.into();

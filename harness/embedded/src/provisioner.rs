@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use embedded_apimachinery::object::{self, annotation, str_at};
-use embedded_apimachinery::pod_resources::quantity;
+use embedded_apimachinery::quantity::Quantity;
 use embedded_apimachinery::recorder::Recorder;
 use embedded_apimachinery::resource::{PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, STORAGE_CLASSES};
 use embedded_apimachinery::{Api, Object, Result, Status, Store};
@@ -83,7 +83,7 @@ fn for_claim(store: &Store, claim: Object, root: &Path) -> Option<Step> {
         let class = store.get(&STORAGE_CLASSES, "", str_at(&claim, "/spec/storageClassName")).filter(|_| is_wanted)?;
         return Some(Step::Create { volume: new_volume(&name, &claim, &class, root), claim });
     };
-    let size = |pointer| claim.pointer(pointer).and_then(quantity);
+    let size = |pointer| claim.pointer(pointer).and_then(Quantity::from_json);
     let has_grown = size("/status/capacity/storage")? < size(REQUEST)?;
     (has_grown && annotation(&volume, PROVISIONED_BY) == Some(PROVISIONER)).then_some(Step::Expand { claim, volume })
 }

@@ -278,7 +278,7 @@ impl<'a> Lint<'a, '_> {
 
 /// Whether a selector is non-empty. An empty one may also match pods that are not in the manifests.
 fn is_specific(selector: &Value) -> bool {
-    !selects(selector, &BTreeMap::new())
+    !selects(selector, &BTreeMap::<&str, &str>::new())
 }
 
 /// Names of ports in a rule that none of these pods has.

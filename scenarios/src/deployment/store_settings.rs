@@ -3,6 +3,7 @@
 use crate::driver;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
+use gauntlet_core::manifests::known_images::is_at_hand;
 use gauntlet_core::manifests::settings::Settings;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
@@ -54,7 +55,7 @@ fn of_store(
 /// Whether the documented server defaults apply to settings that the manifests lack.
 fn is_known(workload: &Workload<'_>, configured: &Settings) -> bool {
     let mut images = workload.containers().filter_map(|container| container["image"].as_str());
-    configured.are_whole() && images.all(gauntlet_proposal::is_at_hand)
+    configured.are_whole() && images.all(is_at_hand)
 }
 
 #[cfg(test)]

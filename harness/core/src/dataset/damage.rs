@@ -6,7 +6,6 @@ use std::str::FromStr;
 
 /// How a file is damaged.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Damage {
     /// Its second half is missing.

@@ -126,7 +126,6 @@ impl Compared {
 
 /// One item that differs between two dumps.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Difference {
     /// A key, a relation, a stream, a message or a consumer.
     pub what: Item,
@@ -151,7 +150,6 @@ impl Difference {
 
 /// How an item differs.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Change {
     Gone,
@@ -176,7 +174,6 @@ pub enum Change {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Property {
     Type,

@@ -26,7 +26,7 @@ mod names;
 mod object;
 mod pairs;
 mod patterns;
-pub(crate) mod plain;
+pub mod plain;
 mod sentences;
 mod shape;
 mod spans;

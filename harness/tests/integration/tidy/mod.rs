@@ -14,6 +14,18 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
+/// The crates that have only data and pure functions.
+const PURE_CRATES: [&str; 8] = [
+    "harness/api-formats",
+    "harness/conformance",
+    "harness/core",
+    "harness/embedded/traffic",
+    "harness/findings",
+    "harness/histories",
+    "harness/lint",
+    "harness/proposal",
+];
+
 /// Names of our own crates that a manifest, or a part of it, depends on.
 fn own_dependencies(manifest: &str) -> Vec<String> {
     let is_own = |name: &&str| {
@@ -35,21 +47,42 @@ fn crates_depend_only_on_what_the_architecture_allows() {
     let allowed: BTreeMap<&str, &[&str]> = BTreeMap::from([
         // Network faults are the same data everywhere; that crate is pure and depends on no workspace crate.
         ("harness/embedded/traffic", &[][..]),
-        ("harness/core", &[]),
-        ("harness/report", &["gauntlet-core"]),
+        ("harness/api-formats", &[]),
+        ("harness/findings", &[]),
+        ("harness/histories", &["gauntlet-findings"]),
+        ("harness/core", &["gauntlet-api-formats", "gauntlet-findings", "gauntlet-histories"]),
+        ("harness/lint", &["gauntlet-core"]),
+        ("harness/conformance", &["gauntlet-core", "gauntlet-lint"]),
+        ("harness/proposal", &["gauntlet-core", "gauntlet-lint"]),
+        ("harness/report", &["gauntlet-core", "gauntlet-histories", "gauntlet-lint"]),
         ("harness/systems", &["gauntlet-core"]),
         ("harness/programs", &["gauntlet-core"]),
-        ("harness/cluster", &["gauntlet-core", "gauntlet-programs", "embedded-traffic"]),
+        ("harness/cluster", &["gauntlet-core", "gauntlet-histories", "gauntlet-programs", "embedded-traffic"]),
         ("harness/providers/kind", &["gauntlet-core", "gauntlet-cluster"]),
         ("harness/providers/kubeconfig", &["gauntlet-core", "gauntlet-cluster"]),
         (
             "harness/providers/embedded",
-            &["gauntlet-core", "gauntlet-cluster", "gauntlet-embedded", "gauntlet-programs"],
+            &["gauntlet-core", "gauntlet-histories", "gauntlet-cluster", "gauntlet-embedded", "gauntlet-programs"],
         ),
         ("harness/chaos", &["gauntlet-core", "gauntlet-cluster"]),
-        ("harness/engine", &["gauntlet-core", "gauntlet-cluster", "gauntlet-chaos"]),
-        ("harness/agent", &["gauntlet-core", "embedded-traffic"]),
-        ("scenarios", &["gauntlet-core", "gauntlet-cluster", "gauntlet-chaos", "gauntlet-engine"]),
+        (
+            "harness/engine",
+            &["gauntlet-core", "gauntlet-histories", "gauntlet-conformance", "gauntlet-cluster", "gauntlet-chaos"],
+        ),
+        ("harness/agent", &["gauntlet-core", "gauntlet-histories", "embedded-traffic"]),
+        (
+            "scenarios",
+            &[
+                "gauntlet-core",
+                "gauntlet-histories",
+                "gauntlet-lint",
+                "gauntlet-conformance",
+                "gauntlet-proposal",
+                "gauntlet-cluster",
+                "gauntlet-chaos",
+                "gauntlet-engine",
+            ],
+        ),
         (
             "scenarios/standins",
             &[
@@ -80,6 +113,7 @@ fn crates_depend_only_on_what_the_architecture_allows() {
                 "bundled-standins",
                 "gauntlet-agent",
                 "gauntlet-core",
+                "gauntlet-histories",
                 "gauntlet-provider-embedded",
                 "gauntlet-provider-kind",
                 "gauntlet-provider-kubeconfig",
@@ -119,13 +153,17 @@ fn the_embedded_kubernetes_knows_nothing_of_the_harness() {
         let of_tests = own_dependencies(testing).into_iter().filter(|name| name != "gauntlet-programs");
         for dependency in own_dependencies(building).into_iter().chain(of_tests) {
             let is_embedded = dependency.starts_with("embedded-") || dependency == "gauntlet-embedded";
-            assert!(is_embedded, "{} must not depend on {dependency}", path.display());
+            assert!(
+                is_embedded || dependency == "gauntlet-api-formats",
+                "{} must not depend on {dependency}",
+                path.display()
+            );
         }
     }
 }
 
-fn core_does_no_input_or_output() {
-    for folder in ["harness/core", "harness/embedded/traffic"] {
+fn pure_crates_do_no_input_or_output() {
+    for folder in PURE_CRATES {
         let manifest = manifest(folder);
         for forbidden in ["tokio", "kube", "k8s-openapi", "reqwest", "nix"] {
             let depends = manifest.lines().any(|line| line.split(['.', ' ', '=']).next() == Some(forbidden));
@@ -171,9 +209,9 @@ fn harness_and_scenarios_name_no_system() {
 
 fn only_the_modules_that_escape_control_characters_print() {
     const PRINTING: [&str; 1] = ["report/src/terminal/mod.rs"];
-    let crates = ["harness", "harness/chaos", "harness/cluster", "harness/core", "harness/engine", "harness/report"];
+    let crates = ["harness", "harness/chaos", "harness/cluster", "harness/engine", "harness/report"];
     let providers = ["harness/providers/embedded", "harness/providers/kind", "harness/providers/kubeconfig"];
-    let folders = crates.into_iter().chain(providers).chain(["harness/programs", "scenarios"]);
+    let folders = crates.into_iter().chain(PURE_CRATES).chain(providers).chain(["harness/programs", "scenarios"]);
     for file in folders.flat_map(|folder| rust_files(&root().join(folder).join("src"))) {
         let prints = ["print!(", "println!("].iter().any(|call| code_of(&file).contains(call));
         let is_allowed = PRINTING.iter().any(|allowed| file.ends_with(allowed));
@@ -258,7 +296,7 @@ pub fn tests() -> Vec<live_test::Test> {
         crates_depend_only_on_what_the_architecture_allows,
         only_the_binary_and_tests_depend_on_providers,
         the_embedded_kubernetes_knows_nothing_of_the_harness,
-        core_does_no_input_or_output,
+        pure_crates_do_no_input_or_output,
         scenarios_name_no_provider,
         harness_and_scenarios_name_no_system,
         only_the_modules_that_escape_control_characters_print,
