@@ -107,10 +107,32 @@ data:
       done
       for pod in "$@"; do echo "${pod#*/}"; done
     }
+  # `--cluster create` has each node meet the first one once. A node drops a handshake that outlasts the node timeout,
+  # and redis-cli then waits for ever (finding 54). `introduce` takes HOST:PORT of all nodes, and has each meet those
+  # that it does not know.
+  introduce.sh: |
+    introduce() {
+      addresses=""
+      for node in "$@"; do
+        # Not before redis-cli has given every node an epoch: until then it needs them to be alone.
+        ask -h "${node%:*}" CLUSTER INFO | grep -q '^cluster_current_epoch:[1-9]' || return 0
+        addresses="$addresses $(ask -h "${node%:*}" CONFIG GET cluster-announce-ip | sed -n 2p)"
+      done
+      for node in "$@"; do
+        known=$(ask -h "${node%:*}" CLUSTER NODES) || continue
+        for address in $addresses; do
+          case "$known" in
+            *" $address:"*) ;;
+            *) echo "$node meets $address: $(ask -h "${node%:*}" CLUSTER MEET "$address" 6379)" ;;
+          esac
+        done
+      done
+    }
   init.sh: |
     set -eu
     . /etc/redis/conf/cli.sh
     . /etc/redis/conf/spread.sh
+    . /etc/redis/conf/introduce.sh
     pods=""
     for i in 0 1 2 3 4 5; do
       host="cordum-redis-$i.cordum-redis.cordum.svc"
@@ -127,7 +149,10 @@ data:
       echo "the cluster exists already"
     else
       # shellcheck disable=SC2086
+      while sleep 10 && kill -0 $$ 2> /dev/null; do introduce $nodes; done &
+      # shellcheck disable=SC2086
       cli --cluster create $nodes --cluster-replicas 1 --cluster-yes
+      kill $!
     fi
     until cli -h "$first" CLUSTER INFO | grep -q '^cluster_state:ok'; do
       echo "waiting for the cluster to agree"
