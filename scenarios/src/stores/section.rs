@@ -78,7 +78,8 @@ mod tests {
         let mut contract =
             Contract::parse("c", "{name: a, overlays: {b: {path: b}}, promises: [{id: p, says: s}]}").unwrap();
         for kind in ["redis", "{etcd: {}}"] {
-            let problem = read("c", &format!("stores: [{{kind: {kind}, port: 1}}]"), &mut contract).unwrap_err();
+            let text = format!("stores: [{{kind: {kind}, port: 1}}]");
+            let problem = read(&Document::parse("c", &text).unwrap(), &mut contract).unwrap_err();
             assert_eq!(problem.suggestion.as_deref(), Some(FORMS), "{kind}");
         }
     }

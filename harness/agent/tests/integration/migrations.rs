@@ -42,5 +42,5 @@ fn half_applied_step_fails_the_next_run() {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![another_run_completes_what_a_killed_one_has_begun, half_applied_step_fails_the_next_run,]
+    live_test::tests![another_run_completes_what_a_killed_one_has_begun, half_applied_step_fails_the_next_run]
 }

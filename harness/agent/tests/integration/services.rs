@@ -60,5 +60,5 @@ fn a_sentinel_leads_to_the_primary() {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![plain_stores_respond_while_running, a_sentinel_leads_to_the_primary,]
+    live_test::tests![plain_stores_respond_while_running, a_sentinel_leads_to_the_primary]
 }

@@ -63,5 +63,5 @@ fn commands_are_shown_first_and_keep_to_the_namespaces_of_the_run() {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![commands_are_shown_first_and_keep_to_the_namespaces_of_the_run,]
+    live_test::tests![commands_are_shown_first_and_keep_to_the_namespaces_of_the_run]
 }

@@ -225,5 +225,5 @@ fn a_planted_cycle_is_found() {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![no_import_cycles_between_modules, a_planted_cycle_is_found,]
+    live_test::tests![no_import_cycles_between_modules, a_planted_cycle_is_found]
 }

@@ -42,5 +42,5 @@ fn no_table_cell_has_more_than_thirty_words() {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![no_table_cell_has_more_than_thirty_words,]
+    live_test::tests![no_table_cell_has_more_than_thirty_words]
 }

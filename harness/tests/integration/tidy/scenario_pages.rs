@@ -105,5 +105,5 @@ fn the_reference_has_the_current_page_of_every_scenario_and_no_other() {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![the_reference_has_the_current_page_of_every_scenario_and_no_other,]
+    live_test::tests![the_reference_has_the_current_page_of_every_scenario_and_no_other]
 }

@@ -33,5 +33,5 @@ fn differences_must_match_the_list_exactly() {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![the_list_is_read_strictly, differences_must_match_the_list_exactly,]
+    live_test::tests![the_list_is_read_strictly, differences_must_match_the_list_exactly]
 }

@@ -38,5 +38,5 @@ fn an_empty_list_is_kept_where_it_is_picked_from() {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![answers_are_cut_down_as_the_step_says, an_empty_list_is_kept_where_it_is_picked_from,]
+    live_test::tests![answers_are_cut_down_as_the_step_says, an_empty_list_is_kept_where_it_is_picked_from]
 }

@@ -19,5 +19,5 @@ fn nodes_stay_where_the_file_names_none() {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![names_are_filled_in_and_taken_out_again, nodes_stay_where_the_file_names_none,]
+    live_test::tests![names_are_filled_in_and_taken_out_again, nodes_stay_where_the_file_names_none]
 }

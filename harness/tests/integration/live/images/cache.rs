@@ -37,5 +37,5 @@ fn the_cache_keeps_its_limit_and_can_be_emptied() {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![two_runs_pull_at_once_and_a_third_needs_no_registry, the_cache_keeps_its_limit_and_can_be_emptied,]
+    live_test::tests![two_runs_pull_at_once_and_a_third_needs_no_registry, the_cache_keeps_its_limit_and_can_be_emptied]
 }

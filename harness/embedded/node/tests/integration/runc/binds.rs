@@ -25,5 +25,5 @@ fn a_bound_directory_outlives_its_path_and_its_binding_leaves_it_alone() {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![a_bound_directory_outlives_its_path_and_its_binding_leaves_it_alone,]
+    live_test::tests![a_bound_directory_outlives_its_path_and_its_binding_leaves_it_alone]
 }

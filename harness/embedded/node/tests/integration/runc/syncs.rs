@@ -54,5 +54,5 @@ async fn only_what_is_synced_outlives_the_loss_of_power() {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![only_what_is_synced_outlives_the_loss_of_power,]
+    live_test::tests![only_what_is_synced_outlives_the_loss_of_power]
 }

@@ -1,5 +1,0 @@
-//! The contract with all of its sections: its validation, and the schema and reference page that are generated from it.
-
-mod reference;
-mod schema;
-mod validation;

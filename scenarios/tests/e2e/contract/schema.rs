@@ -1,0 +1,121 @@
+//! Generates the JSON schema of `system.yaml` from the contract's types, and tests that the published one is current.
+//!
+//! `GAUNTLET_BLESS=1 cargo test -p scenarios --test e2e contract::` regenerates it, and the reference page too.
+
+use gauntlet_core::contract::policy::Ingress;
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::{Contract, yaml};
+use gauntlet_proposal::SCHEMA_FILE;
+use scenarios::registry;
+use schemars::Schema;
+use schemars::generate::SchemaSettings;
+use schemars::transform::RecursiveTransform;
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+/// A path in the repository.
+pub(super) fn in_repository(path: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(path)
+}
+
+/// The texts of the bundled contracts, by the names of their systems.
+pub(super) fn bundled() -> Vec<String> {
+    let folders = std::fs::read_dir(in_repository("scenarios/systems")).unwrap();
+    let mut files: Vec<PathBuf> = folders.map(|folder| folder.unwrap().path().join("system.yaml")).collect();
+    files.retain(|file| file.is_file());
+    files.sort();
+    assert!(!files.is_empty(), "the bundled contracts were not found");
+    files.iter().map(|file| std::fs::read_to_string(file).unwrap()).collect()
+}
+
+/// Asserts that a generated file of the repository has this text. With `GAUNTLET_BLESS` it writes the file first.
+pub(super) fn assert_published(path: &str, text: &str) {
+    if std::env::var_os("GAUNTLET_BLESS").is_some() {
+        std::fs::create_dir_all(in_repository(path).parent().unwrap()).unwrap();
+        std::fs::write(in_repository(path), text).unwrap();
+    }
+    let published = std::fs::read_to_string(in_repository(path)).unwrap();
+    assert!(published == text, "{path} is stale: run this test with GAUNTLET_BLESS=1");
+}
+
+/// The schema, in draft 7, which most editors support.
+pub(super) fn schema() -> Value {
+    let settings = SchemaSettings::draft07().with_transform(RecursiveTransform(for_editors));
+    let mut generator = settings.into_generator();
+    let sections = registry::sections();
+    let sections: Vec<_> = sections.iter().filter_map(|it| Some((it.key, (it.schema)(&mut generator)?))).collect();
+    let mut root = generator.into_root_schema_for::<Contract>().to_value();
+    for (key, schema) in sections {
+        root["properties"][key] = schema.to_value();
+    }
+    root
+}
+
+/// Removes what is specific to Rust from one part of the schema, and allows the scalars that YAML reads as text.
+fn for_editors(schema: &mut Schema) {
+    let Some(schema) = schema.as_object_mut() else { return };
+    schema.shift_remove("format");
+    if let Some(Value::String(text)) = schema.get_mut("description") {
+        *text = text.replace('\n', " ");
+    }
+    let default = schema.get("default").cloned().unwrap_or_default();
+    if default.is_null() || default == "" {
+        schema.shift_remove("default");
+    } else if let Some(duration) = default.as_str().and_then(HumanDuration::parse) {
+        schema["default"] = duration.to_string().into();
+    }
+    // `cpu: 4` needs no quotes, and neither does a label or an annotation with the value `true`.
+    if !["enum", "const", "pattern"].iter().any(|key| schema.contains_key(*key)) {
+        match schema.get_mut("type") {
+            Some(kind) if *kind == "string" => *kind = json!(["string", "number"]),
+            Some(kind) if *kind == json!(["string", "null"]) => *kind = json!(["string", "number", "null"]),
+            _ => {}
+        }
+    }
+    if let Some(values) = schema.get_mut("additionalProperties").filter(|values| values["type"] == "string") {
+        values["type"] = json!(["string", "number", "boolean"]);
+    }
+}
+
+fn the_published_schema_is_that_of_the_contract() {
+    assert_published(&format!("scenarios/systems/{SCHEMA_FILE}"), &format!("{:#}\n", schema()));
+}
+
+fn bundled_contracts_name_the_schema_in_their_first_line() {
+    let expected = format!("# yaml-language-server: $schema=../{SCHEMA_FILE}");
+    for text in bundled() {
+        assert_eq!(text.lines().next(), Some(expected.as_str()));
+    }
+}
+
+fn every_part_of_the_schema_refuses_unknown_keys() {
+    let schema = schema();
+    let (mut parts, mut closed) = (vec![&schema], 0);
+    while let Some(part) = parts.pop() {
+        if part.get("properties").is_some() {
+            assert_eq!(part["additionalProperties"], false, "{part}");
+            closed += 1;
+        }
+        parts.extend(part.as_object().into_iter().flat_map(|fields| fields.values()));
+        parts.extend(part.as_array().into_iter().flatten());
+    }
+    assert!(closed > 50, "only {closed} types were found");
+}
+
+fn text_may_be_written_as_a_number_or_a_boolean() {
+    let ingress = "{name: 7, routes: [], annotations: {rate: 20, factor: 1.5, other: true}}";
+    let ingress: Ingress = yaml::parse("ingress", ingress).unwrap();
+    assert_eq!(ingress.annotations.values().collect::<Vec<&String>>(), ["1.5", "true", "20"]);
+    let keys = &schema()["definitions"]["Ingress"]["properties"];
+    assert_eq!(keys["name"]["type"], json!(["string", "number"]));
+    assert_eq!(keys["annotations"]["additionalProperties"]["type"], json!(["string", "number", "boolean"]));
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        the_published_schema_is_that_of_the_contract,
+        bundled_contracts_name_the_schema_in_their_first_line,
+        every_part_of_the_schema_refuses_unknown_keys,
+        text_may_be_written_as_a_number_or_a_boolean,
+    ]
+}

@@ -1,0 +1,134 @@
+//! Runs scenarios through the engine, from the same registry as the command line.
+
+use crate::case::Case;
+use crate::judged::Judged;
+use gauntlet_cluster::Provider;
+use gauntlet_core::digest::Expected;
+use gauntlet_core::event::{Consumer, Event, Record};
+use gauntlet_core::{RunId, Seed};
+use gauntlet_engine::diagnostics::DiagnosticsOptions;
+use gauntlet_engine::folder::Folder;
+use gauntlet_engine::plan::Planned;
+use gauntlet_engine::retained::Keep;
+use gauntlet_engine::system::System;
+use gauntlet_engine::{OnFailure, Options, RerunCommand, Scenario, Schedule};
+use live_test::Failed;
+use scenarios::registry;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, mpsc};
+use tokio_util::sync::CancellationToken;
+
+pub fn find_scenario(name: &str) -> Result<&'static dyn Scenario, Failed> {
+    let found = registry::all().into_iter().find(|scenario| scenario.info().name == name);
+    found.ok_or_else(|| format!("there is no scenario {name}").into())
+}
+
+/// Whether the scenario needs more than the manifests and a lone API server.
+pub fn needs_cluster(scenario: &dyn Scenario) -> bool {
+    !matches!(scenario.info().name, "deployment.conformance" | "deployment.manifests")
+}
+
+/// A run of one scenario.
+pub fn run_one(
+    case: &Case,
+    scenario: &'static dyn Scenario,
+    provider: impl Provider + 'static,
+) -> Result<Judged, Failed> {
+    Ok(run_all(case, &[scenario], Arc::new(provider))?.remove(0))
+}
+
+/// A run of these scenarios, with a result for each. It starts when the machine has room for it.
+pub fn run_all(
+    case: &Case,
+    scenarios: &[&'static dyn Scenario],
+    provider: Arc<dyn Provider>,
+) -> Result<Vec<Judged>, Failed> {
+    let slots = if scenarios.iter().copied().any(needs_cluster) { case.slots } else { 1 };
+    let _reservation = live_test::clusters::reserve(slots);
+    let runtime = tokio::runtime::Runtime::new()?;
+    let system = runtime.block_on(Box::pin(case.prepare(scenarios)))?;
+    let options = options(system, scenarios, provider, case.rerun_command())?;
+    let report = options.folder.path().to_owned();
+    let (sender, receiver) = mpsc::channel();
+    let collector = Box::new(Collector { report: report.clone(), sender });
+    runtime.block_on(gauntlet_engine::run(options, vec![collector], CancellationToken::new()))?;
+    let results: Vec<Judged> = receiver.try_iter().collect();
+    if results.len() != scenarios.len() {
+        return Err(format!("{} of {} scenarios ran: see {}", results.len(), scenarios.len(), report.display()).into());
+    }
+    Ok(results)
+}
+
+/// Passes on the result of each scenario.
+struct Collector {
+    report: PathBuf,
+    sender: mpsc::Sender<Judged>,
+}
+
+impl Consumer for Collector {
+    fn consume(&mut self, record: &Record) {
+        if let Event::ScenarioFinished { scenario, verdict, observations, .. } = &record.event {
+            let judged = Judged {
+                scenario: scenario.clone(),
+                verdict: verdict.clone(),
+                observations: observations.clone(),
+                report: Some(self.report.clone()),
+            };
+            self.sender.send(judged).expect("the test outlasts its run");
+        }
+    }
+}
+
+fn options(
+    system: System,
+    scenarios: &[&'static dyn Scenario],
+    provider: Arc<dyn Provider>,
+    rerun: RerunCommand,
+) -> Result<Options, Failed> {
+    let id = run_id();
+    let reports = Path::new(env!("CARGO_TARGET_TMPDIR")).join("reports");
+    let folder = Folder::create(&reports, &id)?;
+    let planned: Vec<Planned> =
+        scenarios.iter().map(|scenario| Planned { scenario: *scenario, repetition: 1, kubernetes: None }).collect();
+    let redactor = gauntlet_engine::redactor(&system.contract, &rerun, &planned);
+    // A run of only smoke tests behaves like `--smoke`. Other runs execute them in full.
+    let is_smoke_test = scenarios.len() > 1 && scenarios.iter().all(|scenario| scenario.info().is_smoke_test);
+    Ok(Options {
+        known_scenarios: registry::all(),
+        confirm_stores: scenarios::stores::confirm,
+        run: id,
+        system,
+        provider,
+        validator: Arc::new(gauntlet_provider_embedded::ControlPlane::default()),
+        expected_placement: None,
+        scenarios: planned,
+        seed: Seed(1),
+        schedule: Schedule { parallel: 1, ..Schedule::default() },
+        part_of: None,
+        explain: scenarios::causes::explain,
+        on_failure: OnFailure::Continue,
+        workers: None,
+        keep: Keep::Never,
+        until_fail: false,
+        is_smoke_test,
+        allow_empty: false,
+        folder,
+        redactor,
+        state_dir: gauntlet_provider_embedded::default_state_dir(),
+        versions: BTreeMap::new(),
+        diagnostics: DiagnosticsOptions::default(),
+        rerun,
+        expected: Expected::default(),
+        baseline: None,
+    })
+}
+
+/// Unique among runs of this process and of others.
+fn run_id() -> RunId {
+    static COUNT: std::sync::atomic::AtomicU16 = std::sync::atomic::AtomicU16::new(0);
+    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
+    let count = COUNT.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+    let process = u16::try_from(std::process::id() % 4096).unwrap_or(0);
+    RunId::new(i64::try_from(now.as_secs()).unwrap_or(0), process.wrapping_mul(16).wrapping_add(count))
+}

@@ -1,0 +1,103 @@
+//! The five main experiments on the small systems of `tests/deployments`. Each passes on the healthy deployment, and
+//! fails on a mutant that only the experiment shows to be broken.
+
+use crate::case::Case;
+use crate::judged::Judged;
+use crate::run::{find_scenario, run_one};
+use gauntlet_core::Outcome;
+use gauntlet_provider_embedded::Embedded;
+use live_test::{Failed, Trial};
+
+/// How long DNS caches an answer. With the usual 5 to 30 seconds, each replaced pod would add that wait.
+const DNS_TTL_SECONDS: u32 = 1;
+
+struct Experiment {
+    scenario: &'static str,
+    system: &'static str,
+    overlay: &'static str,
+    /// Checks that must hold on the healthy deployment: a scenario that left them out would still pass.
+    checks: &'static [&'static str],
+    mutant: &'static str,
+}
+
+/// The longest first.
+const EXPERIMENTS: &[Experiment] = &[
+    Experiment {
+        scenario: "backup.redis",
+        system: "redis-cluster",
+        overlay: "backed-up",
+        checks: &["backup-files", "restore-works", "data-restored", "served-again"],
+        mutant: "one-shard-of-three",
+    },
+    Experiment {
+        scenario: "nats.peer-loss",
+        system: "jetstream",
+        overlay: "cluster",
+        checks: &["served-again", "replicas-current", "messages-intact", "consumer-resumes"],
+        mutant: "stranger-after-a-restart",
+    },
+    Experiment {
+        scenario: "drain.quorum",
+        system: "jetstream",
+        overlay: "cluster",
+        checks: &["eviction-refused", "drain-completes", "quorum-kept", "unavailability", "messages-intact"],
+        mutant: "together-without-a-budget",
+    },
+    Experiment {
+        scenario: "redis.failover",
+        system: "redis-cluster",
+        overlay: "replicated",
+        checks: &["replica-takeover", "primary-rejoins", "replicated-writes", "acknowledged-writes"],
+        mutant: "successor-is-emptied",
+    },
+    Experiment {
+        scenario: "network.matrix",
+        system: "guarded-redis",
+        overlay: "guarded",
+        checks: &["reachability"],
+        mutant: "open-to-all",
+    },
+];
+
+pub fn trials() -> Vec<Trial> {
+    let trials = EXPERIMENTS.iter().flat_map(|experiment| {
+        let Experiment { scenario, mutant, .. } = experiment;
+        [
+            live_test::trial(format!("small::{scenario}::passes"), || experiment.passes()),
+            live_test::trial(format!("small::{scenario}::fails_on::{mutant}"), || experiment.fails_on_mutant()),
+        ]
+    });
+    trials.collect()
+}
+
+impl Experiment {
+    fn passes(&self) -> Result<(), Failed> {
+        let judged = self.run(&self.healthy()?)?;
+        judged.expect_pass()?;
+        for check in self.checks {
+            let id = format!("{}/{check}", self.scenario);
+            let mut held = judged.observations.checks.iter().filter(|result| result.outcome == Outcome::Held);
+            judged.expect(held.any(|result| result.check.id.to_string() == id), &format!("{id} to hold"))?;
+        }
+        Ok(())
+    }
+
+    fn fails_on_mutant(&self) -> Result<(), Failed> {
+        let healthy = self.healthy()?;
+        let mutant = gauntlet_systems::mutant(&healthy.found.folder, &format!("{}/{}", self.scenario, self.mutant))?;
+        let judged = self.run(&healthy.with_mutant(&mutant))?;
+        judged.expect_detection(&mutant)?;
+        let has_fault = judged.observations.faults.iter().any(|fault| fault.effect.is_shown());
+        judged.expect(has_fault, "a fault with a proven effect")
+    }
+
+    fn healthy(&self) -> Result<Case, Failed> {
+        let folder = format!("{}/tests/deployments/{}", env!("CARGO_MANIFEST_DIR"), self.system);
+        Ok(Case { slots: 1, ..Case::load(&folder)?.with_overlay(Some(self.overlay)) })
+    }
+
+    fn run(&self, case: &Case) -> Result<Judged, Failed> {
+        let provider = Embedded { dns_ttl: Some(DNS_TTL_SECONDS), ..Embedded::default() };
+        run_one(case, find_scenario(self.scenario)?, provider)
+    }
+}
