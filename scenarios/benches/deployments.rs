@@ -71,7 +71,8 @@ async fn bench(name: &str) -> Result<()> {
     let emitter = bus.emitter();
     let folder = directory.path().to_owned();
     let bounds = Bounds::of_bytes(1 << 20);
-    let (secrets, run) = (Redactor::default(), CLUSTER.to_owned());
+    let secrets = Redactor::default();
+    let run = CLUSTER.to_owned();
     let collector = Collector::new(emitter.clone(), secrets, system.clone(), run, folder, bounds);
     let deployer = Deployer {
         has_given_size: false,
@@ -102,7 +103,8 @@ async fn bench(name: &str) -> Result<()> {
 }
 
 async fn drains(contract: &Contract, workloads: &[WorkloadRef], deployed: &Deployed, kubeconfig: &Path) -> Result<()> {
-    let (mut gauntlet_times, mut kubectl_times) = (Vec::new(), Vec::new());
+    let mut gauntlet_times = Vec::new();
+    let mut kubectl_times = Vec::new();
     for _ in 0..DRAINS {
         for by_kubectl in [false, true] {
             let node = fullest(deployed).ok_or("no worker has pods")?;

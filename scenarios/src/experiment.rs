@@ -171,8 +171,10 @@ impl<T> Record<T> {
 pub async fn run(ctx: &ScenarioContext, mut experiment: impl Experiment) -> Result<(), Error> {
     let narrowed = OnceLock::new();
     let Some(mut on) = start(ctx, &narrowed, experiment.clients()).await? else { return Ok(()) };
-    let (ctx, mut steps) = (on.ctx, Vec::new());
-    let (mut is_steady, mut recovered_us) = (false, 0);
+    let ctx = on.ctx;
+    let mut steps = Vec::new();
+    let mut is_steady = false;
+    let mut recovered_us = 0;
     for step in 0..experiment.prepare(&on).await? {
         let faults = experiment.faults(&on, step).await?;
         if faults.is_empty() {
@@ -215,8 +217,10 @@ async fn observe<E: Experiment>(
     let from_us = now_us();
     let seen = experiment.observe(on, step).await?;
     let Some(preview) = on.ctx.preview() else { return Ok(seen) };
-    let (to_us, histories) = (now_us(), on.fleet.so_far("preview").await?);
-    let (during, mut all) = (TimeWindow { from_us, to_us }, std::mem::take(steps));
+    let to_us = now_us();
+    let histories = on.fleet.so_far("preview").await?;
+    let during = TimeWindow { from_us, to_us };
+    let mut all = std::mem::take(steps);
     all.push(Observed {
         seen,
         injected_us: from_us,

@@ -35,7 +35,8 @@ pub struct Instance {
 
 impl Instance {
     pub fn of(status: &ContainerStatus) -> Self {
-        let (id, restarts) = (status.container_id.clone(), status.restart_count);
+        let id = status.container_id.clone();
+        let restarts = status.restart_count;
         Self { id, restarts, since_ms: since(status).and_then(|at| u64::try_from(at.0.as_millisecond()).ok()) }
     }
 }
@@ -131,7 +132,8 @@ mod tests {
         };
         let running_since = |at: &str| json!({"running": {"startedAt": at}});
         let ended = |at: &str| json!({"terminated": {"exitCode": 137, "finishedAt": at}});
-        let (one, two) = ("1970-01-01T00:00:07Z", "1970-01-01T00:00:09Z");
+        let one = "1970-01-01T00:00:07Z";
+        let two = "1970-01-01T00:00:09Z";
         for (now, at_ms) in [
             (status(running_since(two), ended(one)), Some(7_000)),
             (status(ended(one), json!({})), Some(7_000)),

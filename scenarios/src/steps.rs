@@ -74,7 +74,9 @@ impl Procedure<'_> {
     /// Gauntlet could not run a step.
     pub async fn take(self, steps: &[RestoreStep]) -> Result<Result<(), Finding>, Error> {
         for (number, step) in steps.iter().enumerate() {
-            let (place, of, action) = (number + 1, steps.len(), describe(step));
+            let place = number + 1;
+            let of = steps.len();
+            let action = describe(step);
             self.ctx.note(format!("{}, step {place} of {of}: {action}", self.name));
             match self.take_step(step, number).await {
                 Ok(()) => {}
@@ -143,7 +145,8 @@ impl Procedure<'_> {
                 false => Ok(()),
             }
         };
-        let (ctx, what) = (self.ctx, format!("the job {job} to be gone"));
+        let ctx = self.ctx;
+        let what = format!("the job {job} to be gone");
         ctx.view().until(&what, Duration::from_secs(60), ctx.progress(), gone).await
     }
 
@@ -192,7 +195,8 @@ impl Procedure<'_> {
             0 => Ok(()),
             left => Err(format!("{left} left")),
         };
-        let (ctx, what) = (self.ctx, format!("the pods of {name} to be gone"));
+        let ctx = self.ctx;
+        let what = format!("the pods of {name} to be gone");
         let waited = ctx.view().until(&what, self.within, ctx.progress(), gone).await;
         waited.map_err(|late| Stopped::Failed(late.message))
     }

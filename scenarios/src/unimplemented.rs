@@ -30,7 +30,8 @@ pub fn qualified(result: CheckResult, controller: &str, settings: impl IntoItera
     if names.is_empty() {
         return result;
     }
-    let (controller, settings) = (controller.to_owned(), names.into_iter().collect());
+    let controller = controller.to_owned();
+    let settings = names.into_iter().collect();
     result.check.not_judged(UnimplementedSettings { controller, settings })
 }
 

@@ -39,7 +39,8 @@ pub fn make() -> Result<Attempts> {
 fn raise_capabilities() -> Result<u64> {
     let own = || capabilities(None).context("the capabilities cannot be read");
     for bit in 0..u64::BITS {
-        let (sets, one) = (own()?, CapabilitySet::from_bits_retain(1 << bit));
+        let sets = own()?;
+        let one = CapabilitySet::from_bits_retain(1 << bit);
         let raised = CapabilitySets { effective: sets.effective | one, permitted: sets.permitted | one, ..sets };
         // The kernel ignores unknown bits, so only the resulting set shows success.
         let _ = set_capabilities(None, raised);

@@ -95,7 +95,8 @@ fn mounts(mountinfo: &str) -> impl Iterator<Item = (&str, bool)> {
     mountinfo.lines().filter_map(|line| {
         let (mount, file_system) = line.split_once(" - ")?;
         let mut fields = mount.split(' ').skip(4);
-        let (place, options) = (fields.next()?, fields.next()?);
+        let place = fields.next()?;
+        let options = fields.next()?;
         let of_all = file_system.rsplit(' ').next()?;
         Some((place, options.split(',').chain(of_all.split(',')).any(|option| option == "ro")))
     })

@@ -69,7 +69,8 @@ impl Events {
         let mut subscription = client.get_async_pubsub().await?;
         subscription.subscribe(CHANNEL).await?;
         let mut connection = client.get_multiplexed_async_connection().await?;
-        let (mut published, mut announced) = (subscription.into_on_message(), self.announced.subscribe());
+        let mut published = subscription.into_on_message();
+        let mut announced = self.announced.subscribe();
         loop {
             tokio::select! {
                 job = announced.recv() => connection.publish::<_, _, ()>(CHANNEL, job?).await?,

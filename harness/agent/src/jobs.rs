@@ -328,7 +328,9 @@ impl Worker {
     async fn take(&self, jobs: &Jobs, starts: bool) -> Result<Vec<Run>> {
         let rows = jobs.query(&self.claim_sql(jobs.tables.jobs, starts)).await?;
         let run = |row: &SimpleQueryRow| {
-            let [id, number, late] = [row.get(0)?, row.get(1)?, row.get(2)?];
+            let id = row.get(0)?;
+            let number = row.get(1)?;
+            let late = row.get(2)?;
             Some(Run { id: id.to_owned(), number: number.parse().ok()?, late: late.to_owned() })
         };
         Ok(rows.iter().filter_map(run).collect())
@@ -357,7 +359,8 @@ impl Worker {
             true => join(self.work_on(jobs, &run), self.work_on(jobs, &run)).await.0,
             false => self.work_on(jobs, &run).await,
         };
-        let (Run { id, number, late }, Tables { jobs: table, runs }) = (run, jobs.tables);
+        let Run { id, number, late } = run;
+        let Tables { jobs: table, runs } = jobs.tables;
         let end = format!(
             "WITH ended AS (UPDATE {table} SET status = 'SUCCEEDED', ended = array_append(ended, {number}) \
              WHERE id = '{id}' AND NOT {number} = ANY (ended) AND (runs = {number} OR now() < '{late}') RETURNING id) \
@@ -368,7 +371,8 @@ impl Worker {
 
     /// Records the start of the work, then does it. Returns the record's id.
     async fn work_on(&self, jobs: &Jobs, Run { id, number, late }: &Run) -> String {
-        let (work, Tables { jobs: table, runs }) = (uuid::Uuid::new_v4().to_string(), jobs.tables);
+        let work = uuid::Uuid::new_v4().to_string();
+        let Tables { jobs: table, runs } = jobs.tables;
         // This row is only bookkeeping, so do not wait for the disk.
         let begin = format!(
             "SET LOCAL synchronous_commit = off; \

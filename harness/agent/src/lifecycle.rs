@@ -75,7 +75,8 @@ pub fn shutdown_on_signal() -> Result<CancellationToken> {
 /// routed to it.
 pub fn drained(shutdown: &CancellationToken, drain: Duration) -> CancellationToken {
     let stop = CancellationToken::new();
-    let (shutdown, stopping) = (shutdown.clone(), stop.clone());
+    let shutdown = shutdown.clone();
+    let stopping = stop.clone();
     tokio::spawn(async move {
         shutdown.cancelled().await;
         tokio::time::sleep(drain).await;
@@ -115,7 +116,8 @@ const MAX_EXTRA_DRAIN: Duration = Duration::from_secs(6);
 
 /// Like [`drained`], but extended while clients keep connecting, unless `drain` is zero.
 pub fn drained_of_clients(shutdown: &CancellationToken, drain: Duration, last: LastClient) -> CancellationToken {
-    let (least, stop) = (drained(shutdown, drain), CancellationToken::new());
+    let least = drained(shutdown, drain);
+    let stop = CancellationToken::new();
     let stopping = stop.clone();
     tokio::spawn(async move {
         least.cancelled().await;
@@ -180,7 +182,9 @@ mod tests {
     async fn drain_is_extended_while_clients_connect() {
         let second = Duration::from_secs(1);
         for (drain, clients_for, ends_after) in [(2, 0, 2), (2, 4, 5), (2, 20, 8), (0, 20, 0)] {
-            let (shutdown, last, began) = (CancellationToken::new(), LastClient::default(), Instant::now());
+            let shutdown = CancellationToken::new();
+            let last = LastClient::default();
+            let began = Instant::now();
             let stop = drained_of_clients(&shutdown, second * drain, last.clone());
             shutdown.cancel();
             let clients = async {

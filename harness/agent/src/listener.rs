@@ -106,7 +106,8 @@ pub async fn run(args: ListenerArgs) -> Result<ExitCode> {
 /// `DRAIN_MS` is malformed, or a port is taken.
 pub async fn serve_until(shutdown: &CancellationToken, ports: &[u16], router: Router) -> Result<()> {
     lifecycle::occupy_memory();
-    let (last, drain) = (LastClient::default(), settings::millis("DRAIN_MS", DRAIN_MS)?);
+    let last = LastClient::default();
+    let drain = settings::millis("DRAIN_MS", DRAIN_MS)?;
     let stop = lifecycle::drained_of_clients(shutdown, drain, last.clone());
     let router = http_server::closing_connections(router, lifecycle::leaving(shutdown, drain));
     if ports.is_empty() {

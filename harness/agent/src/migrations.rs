@@ -142,7 +142,8 @@ impl Migrations {
 
     /// Applies one step: creates a table, then inserts its rows.
     async fn apply_step(&self, client: &Client, step: u32) -> Result<()> {
-        let (release, table) = (&self.release, self.table(step));
+        let release = &self.release;
+        let table = self.table(step);
         let begun = format!(
             "INSERT INTO gauntlet_migrations (release, step) VALUES ('{release}', {step}) ON CONFLICT DO NOTHING"
         );

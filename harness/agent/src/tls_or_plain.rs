@@ -70,7 +70,8 @@ async fn accept(listener: TcpListener, tls: TlsAcceptor, accepted: Sender<(Conne
             continue;
         };
         last.arrived();
-        let (tls, accepted) = (tls.clone(), accepted.clone());
+        let tls = tls.clone();
+        let accepted = accepted.clone();
         tokio::spawn(async move {
             if let Ok(Some(connection)) = begin(stream, tls).await {
                 // Fails only if the receiver was dropped.

@@ -40,8 +40,8 @@ pub async fn run(args: UnsyncedArgs) -> Result<()> {
     let folder = args.folder.as_path();
     let failed = || format!("{} cannot be written to", folder.display());
     keep_lost(folder).with_context(failed)?;
-    let (synced, unsynced) =
-        (begin(folder, SYNCED).with_context(failed)?, begin(folder, UNSYNCED).with_context(failed)?);
+    let synced = begin(folder, SYNCED).with_context(failed)?;
+    let unsynced = begin(folder, UNSYNCED).with_context(failed)?;
     let mut ticks = tokio::time::interval(EVERY);
     loop {
         tokio::select! {

@@ -81,7 +81,8 @@ fn refusal(answer: Readiness, is_seen_stopped: bool) -> Result<String, String> {
 }
 
 async fn heartbeats(fault_context: &FaultContext) -> Result<Vec<Heartbeat>, Error> {
-    let (cluster, access) = (&fault_context.cluster, fault_context.cluster.access());
+    let cluster = &fault_context.cluster;
+    let access = fault_context.cluster.access();
     try_join_all(cluster.workers().iter().map(|node| nodes::heartbeat(access, node))).await
 }
 

@@ -23,7 +23,8 @@ findings! {
     FileDiffers { file: String, size: u64, original: String, original_size: u64, is_same_content: bool } = "file-differs"
         => {
             let content = if *is_same_content { "the same" } else { "different" };
-            let (size, original_size) = (count(*size), count(*original_size));
+            let size = count(*size);
+            let original_size = count(*original_size);
             format!(
                 "{file} has {size} bytes, the original {original} had {original_size}, and the content is {content}"
             )

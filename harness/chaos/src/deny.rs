@@ -96,7 +96,8 @@ impl Canary {
     }
 
     fn observed(&self, tries: &[Try], has_policy: bool) -> Finding {
-        let (pod, target) = (self.pod.clone(), self.target.to_string());
+        let pod = self.pod.clone();
+        let target = self.target.to_string();
         Finding::from(CanaryConnections { pod, target, seen: last_results(tries), has_policy })
     }
 }

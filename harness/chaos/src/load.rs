@@ -84,7 +84,8 @@ impl Scaled {
 
     async fn scale(&self, access: &Access) -> Result<(), kube::Error> {
         let patch = Patch::Merge(json!({"spec": {"replicas": self.replicas}}));
-        let (client, parameters) = (access.client.clone(), PatchParams::default());
+        let client = access.client.clone();
+        let parameters = PatchParams::default();
         if self.kind == "StatefulSet" {
             let api: Api<StatefulSet> = Api::namespaced(client, &self.namespace);
             return api.patch_scale(&self.name, &parameters, &patch).await.map(drop);

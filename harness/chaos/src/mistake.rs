@@ -89,7 +89,8 @@ impl Changed {
     /// Restarts the workload; a Job is recreated. Returns whether the workload exists.
     async fn restart(&self, access: &Access) -> Result<bool, Error> {
         let Some(Restarted { kind, name, job }) = &self.restarts else { return Ok(true) };
-        let (client, namespace) = (access.client.clone(), &self.namespace);
+        let client = access.client.clone();
+        let namespace = &self.namespace;
         let restarted = match kind.as_str() {
             "Job" => {
                 let Some(job) = job else { return Ok(false) };
@@ -171,7 +172,8 @@ impl Mistake {
     /// # Errors
     /// The object cannot be read, or lacks a field that the mistake changes.
     pub async fn new(access: &Access, run: &str, cause: &Cause, restarts: Option<Restarted>) -> Result<Self, Error> {
-        let (namespace, name) = (cause.namespace.value.clone(), cause.name.value.clone());
+        let namespace = cause.namespace.value.clone();
+        let name = cause.name.value.clone();
         let mut created = cause.creates.clone();
         // The label keeps healing from deleting another owner's object of the same name.
         created.iter_mut().for_each(|object| apply::label(object, run));
@@ -204,7 +206,8 @@ impl Fault for Mistake {
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
-        let (access, changed) = (fault_context.cluster.access(), &self.changed);
+        let access = fault_context.cluster.access();
+        let changed = &self.changed;
         if !changed.created.is_empty() {
             apply::apply(access, &self.run, changed.created.clone()).await?;
         }

@@ -41,7 +41,8 @@ pub fn still_open(journal: &Journal) -> Result<Vec<Open>, Error> {
 /// # Errors
 /// The file cannot be read.
 pub fn readable(journal: &Journal) -> Result<Readable, Error> {
-    let (mut open, mut damaged) = (BTreeMap::new(), Vec::new());
+    let mut open = BTreeMap::new();
+    let mut damaged = Vec::new();
     for (index, entry) in journal.entries()?.into_iter().enumerate() {
         match entry {
             Some(Entry::Begun { id, cluster, disturbance }) => match read(disturbance) {

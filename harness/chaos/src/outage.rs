@@ -129,7 +129,8 @@ impl NodeOutage {
         if let Some(&(node, at)) = self.renewed(&last, &now).first() {
             return Err(LeaseRenewed { node: node.to_owned(), at: at.to_owned() }.into());
         }
-        let (nodes, us) = (self.nodes.clone(), micros(silence));
+        let nodes = self.nodes.clone();
+        let us = micros(silence);
         Ok(match connections {
             Some(connections) => Finding::from(NodesOut { nodes, us, connections }),
             None => Finding::from(LeasesNotRenewed { nodes }),
@@ -266,7 +267,8 @@ fn containers(snapshot: &Snapshot, nodes: &[String]) -> Containers {
 /// Checks the containers of the remaining pods. After a stop, all must have restarted. Otherwise at least one must
 /// still run: others may have exited because of the outage, or been restarted by probes.
 fn judge(outage: Outage, before: &Containers, now: &Containers) -> Result<NodeContainers, String> {
-    let (mut stayed, mut run_on) = (0, 0);
+    let mut stayed = 0;
+    let mut run_on = 0;
     for (pod, (uid, ids)) in before {
         let Some((_, ids_now)) = now.get(pod).filter(|(now, _)| now == uid) else { continue };
         stayed += ids.len();

@@ -54,7 +54,8 @@ pub(crate) enum Target {
 
 impl Path {
     fn connections(&self) -> Connections {
-        let (from, to) = (format!("{}/{}", self.namespace, self.pod), self.to.to_string());
+        let from = format!("{}/{}", self.namespace, self.pod);
+        let to = self.to.to_string();
         Connections { paths: 1, from, to, port: self.port }
     }
 
@@ -102,7 +103,8 @@ fn one_way(snapshot: &Snapshot, from: &[Party], to: &[Party], ports: &[u16]) -> 
     let sources = sources(snapshot, from);
     let targets: Vec<(Target, u16)> = to.iter().flat_map(|party| targets(snapshot, party, ports)).collect();
     let from_source = |source: &Arc<Pod>| {
-        let (namespace, pod) = (source.namespace().unwrap_or_default(), source.name_any());
+        let namespace = source.namespace().unwrap_or_default();
+        let pod = source.name_any();
         let own = Target::Pod { namespace: namespace.clone(), name: pod.clone() };
         let others = targets.iter().filter(move |(target, _)| *target != own);
         others.map(move |(to, port)| Path {
@@ -278,7 +280,8 @@ mod tests {
         let pods = vec![pod("a", "n1", &[80]), pod("b", "n2", &[80]), pod("c", "n3", &[80]), Arc::new(client)];
         let snapshot = Snapshot { pods, ..Snapshot::default() };
         let node = Party::node;
-        let (from, to) = (vec![node("n1"), node("n3")], vec![node("n2")]);
+        let from = vec![node("n1"), node("n3")];
+        let to = vec![node("n2")];
         let fault = TrafficFault { from, to, both_ways: false, ports: vec![], effect: Effect::Cut };
         let texts: Vec<String> = paths(&snapshot, &fault).iter().map(Path::to_string).collect();
         assert_eq!(texts, ["ns/own to ns/b port 80"]);

@@ -209,7 +209,8 @@ impl Disturbance for TrafficDisturbed {
 
     fn description(&self) -> String {
         let TrafficFault { from, to, both_ways, ports, effect } = &self.fault;
-        let (from, to) = (parties(from), parties(to));
+        let from = parties(from);
+        let to = parties(to);
         let ends = if *both_ways { format!("between {from} and {to}") } else { format!("from {from} to {to}") };
         describe_effect(&format!("the traffic {ends}{}", on_ports(ports)), *effect)
     }

@@ -121,8 +121,10 @@ impl Access {
         let retry = RetryLayer::new(RetryPolicy::counting(retry_stats.clone()));
         let builder = builder.with_layer(&BufferLayer::new(AT_ONCE)).with_layer(&retry);
         let client = builder.with_layer(&layer_fn(WarningService)).build();
-        let (kubeconfig, signers) = (path.to_owned(), Signers::default());
-        let (is_shared, context) = (false, None);
+        let kubeconfig = path.to_owned();
+        let signers = Signers::default();
+        let is_shared = false;
+        let context = None;
         Ok(Self { client, kubeconfig, context, server, is_shared, retry_stats, certificate_expired, signers })
     }
 

@@ -78,7 +78,8 @@ mod tests {
         }
         let lists = ["initContainers", "containers", "ephemeralContainers"];
         for container in lists.iter().filter_map(|list| spec[*list].as_array()).flatten() {
-            let (own, of_pod) = (&container["securityContext"], &spec["securityContext"]);
+            let own = &container["securityContext"];
+            let of_pod = &spec["securityContext"];
             let either = |field: &str| if own[field].is_null() { &of_pod[field] } else { &own[field] };
             let seccomp = &either("seccompProfile")["type"];
             for (is_met, what) in [

@@ -212,7 +212,8 @@ impl Applying<'_> {
         let count = objects.len();
         let is_definition = |object: &Value| object["kind"] == "CustomResourceDefinition";
         let (definitions, others): (Vec<Value>, Vec<Value>) = objects.into_iter().partition(is_definition);
-        let (mut refusals, mut warned) = (Vec::new(), Warned::new());
+        let mut refusals = Vec::new();
+        let mut warned = Warned::new();
         if !definitions.is_empty() {
             refusals = self.apply_all(definitions.clone(), &mut warned).await?;
             for definition in &definitions {
@@ -286,7 +287,8 @@ impl Applying<'_> {
     async fn patch(&self, api: &Api<DynamicObject>, name: &str, object: &Value) -> Result<Vec<String>, kube::Error> {
         let parameters = PatchParams { dry_run: self.dry_run, ..PatchParams::apply(MANAGER).force() };
         let request = kube::core::Request::new(api.resource_url()).patch(name, &parameters, &Patch::Apply(object));
-        let (mut request, warnings) = (request.map_err(kube::Error::BuildRequest)?, Warnings::default());
+        let mut request = request.map_err(kube::Error::BuildRequest)?;
+        let warnings = Warnings::default();
         request.extensions_mut().insert(warnings.clone());
         self.access.client.request_text(request).await?;
         Ok(warnings.take())

@@ -81,7 +81,8 @@ pub async fn exec_with_secret(
     deadline: Duration,
 ) -> Result<Output, Error> {
     let script = format!(r#"IFS= read -r {variable} && export {variable} && exec "$@""#);
-    let (wrapped, input) = ([&["sh", "-c", &script, "sh"], command].concat(), format!("{secret}\n"));
+    let wrapped = [&["sh", "-c", &script, "sh"], command].concat();
+    let input = format!("{secret}\n");
     let once = async { run(access, place, &wrapped, Some(&input)).await.map_err(Interrupted::why) };
     within(deadline, place, command, once).await
 }
@@ -124,8 +125,10 @@ async fn run(
     if let Some((stdin, input)) = stdin.as_mut().zip(input) {
         stdin.write_all(input.as_bytes()).await.map_err(|error| Interrupted::StreamBroke(error.to_string()))?;
     }
-    let (mut stdout, mut stderr) = (Vec::new(), Vec::new());
-    let (out, err) = (process.stdout(), process.stderr());
+    let mut stdout = Vec::new();
+    let mut stderr = Vec::new();
+    let out = process.stdout();
+    let err = process.stderr();
     let status = process.take_status();
     let read_out = async {
         match out {

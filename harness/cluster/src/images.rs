@@ -104,8 +104,9 @@ fn each_container(objects: &mut [Value], mut change: impl FnMut(&mut Value, Cont
     for object in objects {
         let text = |value: &Value, default: &str| value.as_str().unwrap_or(default).to_owned();
         let metadata = &object["metadata"];
-        let [kind, namespace, name] =
-            [text(&object["kind"], ""), text(&metadata["namespace"], "default"), text(&metadata["name"], "")];
+        let kind = text(&object["kind"], "");
+        let namespace = text(&metadata["namespace"], "default");
+        let name = text(&metadata["name"], "");
         let is_job = matches!(object["kind"].as_str(), Some("Job" | "CronJob")) || (kind == "Pod" && is_hook(object));
         let Some(spec) = pod_template::spec_path(object).and_then(|path| object.pointer_mut(path)) else { continue };
         let mut taken = BTreeSet::new();
@@ -390,7 +391,8 @@ mod tests {
         let spec = json!({"initContainers": [{"image": "api:1"}], "containers": [{"image": "api:1"}]});
         let objects = listening(vec![json!({"kind": "Deployment", "spec": {"template": {"spec": spec}}})], &images);
         let spec = &objects[0]["spec"]["template"]["spec"];
-        let (first, then) = (&spec["initContainers"][0], &spec["containers"][0]);
+        let first = &spec["initContainers"][0];
+        let then = &spec["containers"][0];
         assert_eq!(first["command"], json!([PROGRAM, "agent", "listener", "8080", ENDS, MIGRATES, "ADMIN_URL"]));
         assert_eq!(then["command"], json!([PROGRAM, "agent", "listener", "8080", "--accepts-jobs", "DATABASE_URL"]));
         assert!(migrates(first) && !migrates(then));

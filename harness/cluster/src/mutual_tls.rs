@@ -179,7 +179,8 @@ impl Clients {
 
     /// A copy in which the client with the right certificate has a verifier that has seen no server yet.
     fn with_own_verifier(&self) -> (Self, Arc<AnyName>) {
-        let (mut clients, verifier) = (self.clone(), Arc::new(AnyName::new(self.verifier.clone())));
+        let mut clients = self.clone();
+        let verifier = Arc::new(AnyName::new(self.verifier.clone()));
         let configuration: &mut ClientConfig = Arc::make_mut(&mut clients.any_name.right_certificate);
         configuration.dangerous().set_certificate_verifier(verifier.clone());
         (clients, verifier)
@@ -300,8 +301,10 @@ mod tests {
             usage: [server, client]}";
         let certificate: Certificate = yaml::parse("c", certificate).unwrap();
         let issuer = tls::Issuer::new(&authority).unwrap();
-        let (issued, expired) = (issuer.issue(&certificate).unwrap(), issuer.issue_expired(&certificate).unwrap());
-        let (authority, right) = (issued[TlsKey::Authority.name()].as_bytes(), identity(&issued));
+        let issued = issuer.issue(&certificate).unwrap();
+        let expired = issuer.issue_expired(&certificate).unwrap();
+        let authority = issued[TlsKey::Authority.name()].as_bytes();
+        let right = identity(&issued);
         let clients = Clients::new(authority, right, Some(identity(&expired))).unwrap();
 
         let provider = Arc::new(rustls::crypto::ring::default_provider());
@@ -348,7 +351,8 @@ mod tests {
     #[tokio::test]
     async fn the_lifetime_is_that_of_the_certificate_served_even_if_it_is_not_trusted() {
         // Each call has its own authority.
-        let ((clients, _), (_, acceptor)) = (both(true), both(true));
+        let (clients, _) = both(true);
+        let (_, acceptor) = both(true);
         let (clients, verifier) = clients.with_own_verifier();
         assert_eq!(verifier.lifetime(), None);
         let (client_end, server_end) = tokio::io::duplex(64 * 1024);

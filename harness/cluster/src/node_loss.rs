@@ -81,7 +81,8 @@ pub async fn force_delete(access: &Access, pod: &Pod) -> Result<(), Error> {
 }
 
 async fn delete(access: &Access, pod: &Pod, grace_period_seconds: Option<u32>) -> Result<(), Error> {
-    let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+    let namespace = pod.namespace().unwrap_or_default();
+    let name = pod.name_any();
     let preconditions = Some(Preconditions { uid: pod.uid(), resource_version: None });
     let api: Api<Pod> = Api::namespaced(access.client.clone(), &namespace);
     match api.delete(&name, &DeleteParams { grace_period_seconds, preconditions, ..DeleteParams::default() }).await {

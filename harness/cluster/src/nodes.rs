@@ -175,7 +175,8 @@ pub async fn empty(
     is_hopeless: impl Fn(&Snapshot) -> bool + Sync,
     progress: &dyn Progress,
 ) -> Result<Emptied, Error> {
-    let (mut drained, mut busy) = (Drained::default(), None);
+    let mut drained = Drained::default();
+    let mut busy = None;
     let mut waiting = Waiting::start(format!("node {node} to be empty"), deadline, progress);
     let until = waiting.until();
     let work = async {
@@ -278,7 +279,8 @@ async fn evict_all(
         if granted.contains(&uid) || pod.metadata.deletion_timestamp.is_some() {
             continue;
         }
-        let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+        let namespace = pod.namespace().unwrap_or_default();
+        let name = pod.name_any();
         match evict(access, &namespace, &name).await? {
             Eviction::Granted => {
                 granted.insert(uid);

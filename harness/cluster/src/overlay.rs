@@ -42,7 +42,8 @@ pub async fn render(folder: &Path, overlay: &Overlay, given: LoadRestrictor) -> 
 /// One is not below the folder that has both the contract and the chart: a chart can print any file of values.
 pub fn values(folder: &Path, overlay: &Overlay) -> Result<Vec<PathBuf>, Error> {
     let checked = |file: &String| {
-        let (root, file) = (shared_folder(folder, &folder.join(&overlay.path.value))?, folder.join(file));
+        let root = shared_folder(folder, &folder.join(&overlay.path.value))?;
+        let file = folder.join(file);
         check_inside(&root, &file).map(|()| file)
     };
     overlay.values.iter().map(checked).collect()

@@ -50,7 +50,8 @@ pub async fn runs(access: &Access) -> Result<BTreeSet<String>, Error> {
 /// The namespaces that exist, and what to do about each.
 pub async fn check_free(access: &Access, namespaces: &BTreeSet<String>) -> Result<(), Error> {
     let api: Api<Namespace> = Api::all(access.client.clone());
-    let (mut taken, mut hints) = (Vec::new(), BTreeSet::new());
+    let mut taken = Vec::new();
+    let mut hints = BTreeSet::new();
     for name in namespaces {
         let found = api.get_opt(name).await.with_context(|| format!("cannot get namespace {name}"))?;
         match found.as_ref().map(run_of) {
@@ -108,7 +109,8 @@ pub async fn remove(
     is_chosen: impl Fn(&str) -> bool + Sync,
     deadline: Duration,
 ) -> (Vec<String>, Vec<Error>) {
-    let (mut removed, mut errors) = (Vec::new(), Vec::new());
+    let mut removed = Vec::new();
+    let mut errors = Vec::new();
     let until = tokio::time::Instant::now() + deadline;
     let api: Api<Namespace> = Api::all(access.client.clone());
     match api.list(&ListParams::default().labels(RUN_LABEL)).await {
@@ -156,7 +158,8 @@ async fn remove_namespace(
     namespace: Namespace,
     until: tokio::time::Instant,
 ) -> Result<String, Error> {
-    let (name, uid) = (namespace.name_any(), namespace.uid().unwrap_or_default());
+    let name = namespace.name_any();
+    let uid = namespace.uid().unwrap_or_default();
     let doing = || format!("cannot remove namespace {name}");
     match api.delete(&name, &exactly(&uid)).await {
         // It may already be terminating.

@@ -146,7 +146,8 @@ mod tests {
 
     #[test]
     fn random_secrets_are_as_long_as_asked_and_differ() {
-        let (a, b) = (random_hex(32).unwrap(), random_hex(32).unwrap());
+        let a = random_hex(32).unwrap();
+        let b = random_hex(32).unwrap();
         assert_eq!(a.len(), 64);
         assert_ne!(a, b);
     }

@@ -160,7 +160,8 @@ mod tests {
             (Opening::Greeting, 0, "INFO {}\r\n"),
             (Opening::Request, SSL_REQUEST.len(), "S"),
         ] {
-            let ((client, mut server), witness) = (tokio::io::duplex(1 << 16), Arc::new(Witness::default()));
+            let (client, mut server) = tokio::io::duplex(1 << 16);
+            let witness = Arc::new(Witness::default());
             let serve = async {
                 server.read_exact(&mut vec![0; request]).await.unwrap();
                 server.write_all(answer.as_bytes()).await.unwrap();

@@ -77,7 +77,8 @@ impl From<NotRendered> for Error {
     fn from(why: NotRendered) -> Self {
         match why {
             NotRendered::OutsideFile { root, file } => {
-                let (root, file) = (root.display(), file.display());
+                let root = root.display();
+                let file = file.display();
                 let message = format!("`kubectl apply -k` refuses {root}: it reads {file}, outside of its folder");
                 Self::input(message).hint(TO_READ_OUTSIDE)
             }

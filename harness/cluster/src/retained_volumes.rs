@@ -39,7 +39,8 @@ pub async fn stop_retaining(access: &Access, namespaces: &[Namespace]) -> Vec<Re
 /// It still exists at the deadline, or cannot be watched.
 pub async fn await_deleted(access: &Access, volume: &PersistentVolume, until: Instant) -> Result<(), Error> {
     let api: Api<PersistentVolume> = Api::all(access.client.clone());
-    let (name, uid) = (volume.name_any(), volume.uid().unwrap_or_default());
+    let name = volume.name_any();
+    let uid = volume.uid().unwrap_or_default();
     match timeout_at(until, await_condition(api, &name, is_deleted(&uid))).await {
         Ok(gone) => gone.map(drop).map_err(|error| left(volume, &error.to_string())),
         Err(_) => Err(left(volume, "its provisioner has not deleted it by the deadline")),

@@ -173,7 +173,8 @@ mod tests {
         let authority: Authority = yaml::parse("a", "{name: a, commonName: Shop}").unwrap();
         let certificate = "{secret: c, namespace: shop, authority: a, commonName: client, usage: [client]}";
         let certificate: Certificate = yaml::parse("c", certificate).unwrap();
-        let (signers, issuer) = (Signers::default(), Arc::new(Issuer::new(&authority).unwrap()));
+        let signers = Signers::default();
+        let issuer = Arc::new(Issuer::new(&authority).unwrap());
         let issued = signers.issue(&issuer, &certificate).unwrap();
         let key = TlsKey::Certificate.name();
         let expired = signers.clone().expired(&issued[key]).unwrap().expect("it was signed here");

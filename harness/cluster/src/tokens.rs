@@ -100,7 +100,8 @@ impl<'a> Signer<'a> {
     pub async fn of(access: &Access, deployment: Deployment<'_>, check: &'a TokenCheck) -> Result<Self, Error> {
         let Some(wanted) = &check.secret else { return Ok(Self { check, secret: None }) };
         let namespace = deployment.workload(check.workload.as_str()).map_or("default", |it| it.namespace.as_str());
-        let (name, key) = (wanted.secret.as_str(), wanted.key.as_str());
+        let name = wanted.secret.as_str();
+        let key = wanted.key.as_str();
         let doing = || format!("cannot sign tokens with {key} of secret {namespace}/{name}");
         let found = Api::<Secret>::namespaced(access.client.clone(), namespace).get(name).await.with_context(doing)?;
         let secret = found.data.and_then(|mut data| data.remove(key));
@@ -155,7 +156,8 @@ fn claims(check: &TokenCheck, flaw: Flaw, now: Duration) -> Value {
 /// leading zero where they would otherwise be negative.
 fn plain(der: &[u8]) -> Option<[u8; 2 * NUMBER]> {
     let [0x30, _, numbers @ ..] = der else { return None };
-    let (mut rest, mut plain) = (numbers, [0; 2 * NUMBER]);
+    let mut rest = numbers;
+    let mut plain = [0; 2 * NUMBER];
     for place in plain.chunks_exact_mut(NUMBER) {
         let [0x02, length, after @ ..] = rest else { return None };
         let (number, others) = after.split_at_checked(usize::from(*length))?;
@@ -285,7 +287,8 @@ tokens:
     #[test]
     fn a_token_has_no_other_flaw_than_the_one_that_is_wanted() {
         let contract = contract(ImageSource::Program);
-        let (check, now) = (&contract.tokens[0], Duration::from_secs(1_000_000));
+        let check = &contract.tokens[0];
+        let now = Duration::from_secs(1_000_000);
         for (flaw, issuer, audience, is_valid) in [
             (Flaw::None, "https://login", "shop", true),
             (Flaw::Expired, "https://login", "shop", false),

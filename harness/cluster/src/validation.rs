@@ -46,7 +46,8 @@ const AT_ONCE: usize = 64;
 /// The server does not answer.
 pub async fn answers(access: &Access, objects: &[Value]) -> Answers {
     let stage = |object: &Value| FIRST.iter().position(|kinds| kinds.iter().any(|kind| object["kind"] == *kind));
-    let (mut all, mut kinds) = (vec![Ok(Value::Null); objects.len()], discover(access).await?);
+    let mut all = vec![Ok(Value::Null); objects.len()];
+    let mut kinds = discover(access).await?;
     for current in [Some(0), Some(1), None] {
         // Services claim node ports, so the same one must be refused each time.
         let due = objects.iter().enumerate().filter(|(_, object)| stage(object) == current);

@@ -44,7 +44,8 @@ fn of_ingress(context: &Context<'_>, promised: &Ingress) -> Comparison {
         return Comparison::missing("Ingress");
     };
     let rules = identity::rules_for(found, promised.host.as_deref());
-    let (spec, mut comparison) = (&found.object["spec"], Comparison::default());
+    let spec = &found.object["spec"];
+    let mut comparison = Comparison::default();
     if let Some(host) = &promised.host {
         let hosts: Vec<&str> = list(spec, "rules").filter_map(|rule| rule["host"].as_str()).collect();
         let listed = or_absent((!hosts.is_empty()).then(|| hosts.join(", ")));

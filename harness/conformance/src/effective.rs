@@ -33,7 +33,8 @@ pub fn add_defaults(written: &mut Value, stored: &Value) {
 }
 
 pub fn object(context: &Context<'_>, manifest: &Manifest) -> Value {
-    let (mut object, namespace) = (manifest.object.clone(), manifest.namespace());
+    let mut object = manifest.object.clone();
+    let namespace = manifest.namespace();
     if let Some(pod) = spec_path(&object).and_then(|path| object.pointer_mut(path)) {
         of_pod(context, namespace, pod);
     }
@@ -136,7 +137,8 @@ fn add_variables(context: &Context<'_>, namespace: &str, container: &mut Value) 
     let mut imported: BTreeMap<String, Value> =
         values.iter().map(|(name, value)| (name.clone(), json!({"name": name, "value": value}))).collect();
     for source in list(container, "envFrom") {
-        let (prefix, from) = (source["prefix"].as_str().unwrap_or_default(), &source["secretRef"]);
+        let prefix = source["prefix"].as_str().unwrap_or_default();
+        let from = &source["secretRef"];
         let secrets = context.deployment.secrets().filter(|it| it.namespace.value == namespace);
         for key in secrets.filter(|it| from["name"] == it.name.as_str()).flat_map(|it| it.values.keys()) {
             let name = format!("{prefix}{key}");

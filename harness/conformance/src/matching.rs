@@ -116,7 +116,8 @@ impl<'a> Matching<'a> {
             let name = name.strip_prefix("docker.io/").unwrap_or(name);
             name.strip_prefix("library/").unwrap_or(name)
         });
-        let (name, tagged) = (image::without_tag(found), found.split('@').next().unwrap_or(found));
+        let name = image::without_tag(found);
+        let tagged = found.split('@').next().unwrap_or(found);
         if tagged != name {
             pattern::matches(wanted, tagged) || pattern::matches(wanted, found)
         } else if found == name {

@@ -47,14 +47,16 @@ fn pods_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
     let each = Capacity { cpu: amount(&promised.cpu), memory: amount(&promised.memory) };
     let count = context.deployment.overlay.nodes.map_or(promised.count.value, |nodes| u32::from(nodes.get()));
     // No more than the largest cluster that Kubernetes supports is simulated.
-    let (nodes, most_pods) = (count.min(5_000), 150_000);
+    let nodes = count.min(5_000);
+    let most_pods = 150_000;
     let mut pods = Vec::new();
     for workload in context.manifests.workloads.iter().filter(|workload| workload.is_serving()) {
         let replicas = if workload.kind == "DaemonSet" { u64::from(nodes) } else { workload.initial_replicas() };
         pods.extend(std::iter::repeat_n((workload.name, requested(workload)), replicas.min(most_pods) as usize));
     }
     let unschedulable = unschedulable(&pods, &vec![each; nodes as usize]);
-    let (cpu, memory) = (promised.cpu.value.clone(), promised.memory.value.clone());
+    let cpu = promised.cpu.value.clone();
+    let memory = promised.memory.value.clone();
     let expected = format!("to fit on {count} nodes with {cpu} CPUs and {memory}");
     let found = format!("insufficient capacity for {}", unschedulable.join(", "));
     let mut comparison = Comparison::default();

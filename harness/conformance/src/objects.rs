@@ -110,7 +110,8 @@ fn has(context: &Context<'_>, matching: Matching<'_>, forbidden: &Value) -> bool
 
 /// The name of a volume only links its source to its mounts. This gives expected volumes the names that their sources have.
 fn with_volume_names(expected: &Value, matching: Matching<'_>) -> Value {
-    let (mut expected, found) = (expected.clone(), &matching.manifest.object);
+    let mut expected = expected.clone();
+    let found = &matching.manifest.object;
     let Some(path) = spec_path(found) else { return expected };
     let Some((pod, found)) = expected.pointer_mut(path).zip(found.pointer(path)) else { return expected };
     let mut names = Vec::new();
@@ -217,7 +218,8 @@ mod tests {
     use super::*;
 
     fn matches_expected(expected: &Value, found: &Value, (complete, ordered): (bool, bool)) -> bool {
-        let (manifests, manifest) = (Manifests::of(&[]), Manifest { object: Value::Null, file: String::new() });
+        let manifests = Manifests::of(&[]);
+        let manifest = Manifest { object: Value::Null, file: String::new() };
         Matching { complete, ordered, ..Matching::of(&manifests, &manifest) }.matches("", expected, found)
     }
 
@@ -254,7 +256,8 @@ mod tests {
 
     #[test]
     fn a_variable_has_the_value_of_its_last_source() {
-        let (map, secret) = (json!({"configMapRef": {"name": "web"}}), json!({"secretRef": {"name": "web"}}));
+        let map = json!({"configMapRef": {"name": "web"}});
+        let secret = json!({"secretRef": {"name": "web"}});
         for (container, expected) in [
             (json!({"name": "web", "envFrom": [map]}), json!("json")),
             (json!({"name": "web", "envFrom": [map], "env": [{"name": "LOG", "value": "text"}]}), json!("text")),

@@ -42,7 +42,8 @@ fn of_pods(workload: &Workload<'_>, is_key: plain::IsKey<'_>) -> Comparison {
     let mut comparison = Comparison::default();
     for container in workload.all_containers() {
         for variable in list(container, "env") {
-            let (Some(name), Some(value)) = (variable["name"].as_str(), variable["value"].as_str()) else { continue };
+            let Some(name) = variable["name"].as_str() else { continue };
+            let Some(value) = variable["value"].as_str() else { continue };
             expect_no_secret(&mut comparison, format!("variable {name}"), plain::is_in_variable(name, value, is_key));
         }
         let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(Value::as_str);

@@ -100,7 +100,8 @@ fn of_autoscaler(context: &Context<'_>, promised: &Autoscaler) -> Comparison {
     let mut comparison = Comparison::default();
     let kind = context.deployment.workload(name).map_or("Deployment", |workload| workload.kind.as_str());
     comparison.equal("scaleTargetRef.kind", kind, found["scaleTargetRef"]["kind"].as_str());
-    let (min, max) = (found["minReplicas"].as_u64().unwrap_or(1), found["maxReplicas"].as_u64());
+    let min = found["minReplicas"].as_u64().unwrap_or(1);
+    let max = found["maxReplicas"].as_u64();
     if let Some(expected) = &promised.min {
         comparison.number("minReplicas", u64::from(expected.value), Some(min));
     }
@@ -123,7 +124,8 @@ fn of_autoscaler(context: &Context<'_>, promised: &Autoscaler) -> Comparison {
 /// Whether a quota has room for the maximum of all autoscalers in its namespace at once: one result for each counted
 /// resource, under the promise of the first such autoscaler.
 fn at_maximum(context: &Context<'_>, quota: &Manifest, name: &str) -> Vec<CheckResult> {
-    let (deployment, namespace) = (context.deployment, quota.namespace());
+    let deployment = context.deployment;
+    let namespace = quota.namespace();
     let is_here = |scaler: &&Autoscaler| {
         deployment.workload(scaler.workload.as_str()).is_some_and(|workload| workload.namespace.value == namespace)
     };

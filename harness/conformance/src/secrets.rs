@@ -11,7 +11,8 @@ check_kinds! {
 }
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
-    let (deployment, prerequisites) = (context.deployment, &context.deployment.contract.prerequisites);
+    let deployment = context.deployment;
+    let prerequisites = &context.deployment.contract.prerequisites;
     let mut listed: BTreeMap<(&str, &str), Listed<'_>> = BTreeMap::new();
     for secret in deployment.secrets() {
         let keys = secret.values.keys().map(String::as_str).collect();

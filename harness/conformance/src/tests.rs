@@ -257,7 +257,8 @@ fn workload_of_other_overlays_must_be_absent() {
     let base = yaml::parse_all("base.yaml", base).unwrap();
     let nats = base.into_iter().find(|it| it["kind"] == "Deployment" && it["metadata"]["name"] == "nats").unwrap();
     let with = |kind: &str, namespace: &str| {
-        let (mut objects, mut added) = (objects(), nats.clone());
+        let mut objects = objects();
+        let mut added = nats.clone();
         added["kind"] = json!(kind);
         added["metadata"]["namespace"] = json!(namespace);
         objects.push(added);

@@ -102,7 +102,8 @@ fn fewer_replicas(context: &Context<'_>, promised: &WorkloadEntry) -> Option<Com
             == (promised.namespace.as_str(), promised.name.as_str(), promised.kind.as_str())
     };
     let found = context.manifests.workloads.iter().find(is_it)?;
-    let (expected, replicas) = (u64::from(context.deployment.replicas(promised)), found.initial_replicas());
+    let expected = u64::from(context.deployment.replicas(promised));
+    let replicas = found.initial_replicas();
     let mut comparison = Comparison::default();
     if matches!(found.kind, "Deployment" | "StatefulSet") && replicas < expected {
         comparison.number("replicas", expected, Some(replicas));
@@ -163,7 +164,8 @@ fn may_have_more(context: &Context<'_>, promised: &WorkloadEntry) -> bool {
 
 /// The comparison for a workload that is missing or of another kind.
 fn absent(context: &Context<'_>, promised: &WorkloadEntry) -> Comparison {
-    let (namespace, name) = (promised.namespace.as_str(), promised.name.as_str());
+    let namespace = promised.namespace.as_str();
+    let name = promised.name.as_str();
     let others =
         context.manifests.all.iter().filter(|manifest| (manifest.namespace(), manifest.name()) == (namespace, name));
     let Some(other) = others.map(|manifest| manifest.kind()).find(|kind| KINDS.contains(kind)) else {

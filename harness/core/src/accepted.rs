@@ -73,7 +73,8 @@ pub fn day(unix_seconds: i64) -> String {
 impl Deployment<'_> {
     /// The failures accepted on `today`, and a remark for each entry that has expired.
     pub fn accepted(self, today: &str) -> (Vec<Accepted>, Vec<Finding>) {
-        let (mut accepted, mut ended) = (Vec::new(), Vec::new());
+        let mut accepted = Vec::new();
+        let mut ended = Vec::new();
         for entry in self.accepted_failures() {
             let until = entry.until.as_ref().map(|until| until.value.clone());
             if let Some(until) = until.as_deref().filter(|until| *until < today) {
@@ -148,7 +149,9 @@ accepted:
 
     #[test]
     fn an_entry_with_a_cause_accepts_no_other_failure_of_its_check() {
-        let (client, us, limit_us) = (|| "db".to_owned(), 30, 20);
+        let client = || "db".to_owned();
+        let us = 30;
+        let limit_us = 20;
         let stale = Finding::from(StaleAddress { client: client(), name: "db-0".into(), us, stale_us: 25, limit_us });
         let unavailable = Finding::from(Unavailable { client: client(), group: None, us, limit_us });
         let refused = |message: &str| Finding::from(StartupCause::PodsRefused { message: message.into() });

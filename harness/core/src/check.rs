@@ -309,7 +309,9 @@ pub struct Check {
 impl Check {
     pub fn new(scenario: &str, kind: impl Into<CheckKind>, promise: &str) -> Self {
         let CheckKind { name, title, failure } = kind.into();
-        let (id, title, failure) = (CheckId::new(scenario, name), title.into(), failure.map(Cow::from));
+        let id = CheckId::new(scenario, name);
+        let title = title.into();
+        let failure = failure.map(Cow::from);
         Self { id, promise: promise.to_owned(), subject: None, situation: None, title, failure }
     }
 
@@ -327,7 +329,8 @@ impl Check {
     /// A check of another kind on the same promise, subject and situation.
     #[must_use]
     pub fn named(&self, kind: impl Into<CheckKind>) -> Self {
-        let (subject, situation) = (self.subject.clone(), self.situation.clone());
+        let subject = self.subject.clone();
+        let situation = self.situation.clone();
         Self { subject, situation, ..Self::new(self.id.scenario(), kind, &self.promise) }
     }
 

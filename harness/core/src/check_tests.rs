@@ -32,7 +32,8 @@ fn a_result_is_flat_in_its_event() {
 #[test]
 fn equal_subjects_pair_before_interchangeable_ones() {
     let pods = |names: [&str; 3]| names.map(|name| result("c", Some(Subject::pod(name)), Outcome::Held));
-    let (old, new) = (pods(["a", "b", "c"]), pods(["b", "d", "a"]));
+    let old = pods(["a", "b", "c"]);
+    let new = pods(["b", "d", "a"]);
     let pairs = pairs(&old, &new);
     let pod = |name: &str| Subject::pod(name);
     let expected = [(pod("b"), pod("b")), (pod("c"), pod("d")), (pod("a"), pod("a"))];
@@ -42,8 +43,10 @@ fn equal_subjects_pair_before_interchangeable_ones() {
 #[test]
 fn subjects_that_have_names_of_their_own_pair_only_with_themselves() {
     let source = |name: &str| Some(Subject::Source(name.into()));
-    let (old, new) = ([result("c", source("api"), Outcome::Held)], [result("c", source("web"), Outcome::Held)]);
-    let (api, web) = (source("api").unwrap(), source("web").unwrap());
+    let old = [result("c", source("api"), Outcome::Held)];
+    let new = [result("c", source("web"), Outcome::Held)];
+    let api = source("api").unwrap();
+    let web = source("web").unwrap();
     assert_eq!(subjects(&pairs(&old, &new)), [(None, Some(&web)), (Some(&api), None)]);
 }
 

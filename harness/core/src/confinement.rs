@@ -244,7 +244,8 @@ mod tests {
     }
 
     fn process(id: u32) -> Process {
-        let (users, groups) = (vec![999; 4], vec![998; 4]);
+        let users = vec![999; 4];
+        let groups = vec![998; 4];
         let name = "server".to_owned();
         Process { id, name, users, groups, capabilities: 0, no_new_privileges: true, filters_system_calls: true }
     }

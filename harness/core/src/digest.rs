@@ -129,7 +129,8 @@ mod tests {
 
     #[test]
     fn digest_ignores_only_object_and_field_order() {
-        let (a, b) = (json!({"kind": "A", "spec": {"x": 1, "y": [1, 2]}}), json!({"kind": "B"}));
+        let a = json!({"kind": "A", "spec": {"x": 1, "y": [1, 2]}});
+        let b = json!({"kind": "B"});
         let turned = json!({"spec": {"y": [1, 2], "x": 1}, "kind": "A"});
         let of = of_objects(&[a.clone(), b.clone()]);
         assert_eq!(of, of_objects(&[b.clone(), turned]));

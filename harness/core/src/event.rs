@@ -133,7 +133,9 @@ pub struct RunHeader {
 impl RunHeader {
     /// What baselines record as the source of this run's metrics.
     pub fn origin(&self) -> Origin {
-        let (system, overlay, provider) = (self.system.clone(), self.overlay.clone(), self.provider.clone());
+        let system = self.system.clone();
+        let overlay = self.overlay.clone();
+        let provider = self.provider.clone();
         Origin { system, overlay, provider, run: self.run.to_string() }
     }
 

@@ -26,7 +26,8 @@ impl Shard {
         let mut longest_first: Vec<(Reverse<Duration>, usize)> =
             items.iter().map(expected).map(Reverse).zip(0..).collect();
         longest_first.sort();
-        let (mut loads, mut own) = (vec![Duration::ZERO; self.of], BTreeSet::new());
+        let mut loads = vec![Duration::ZERO; self.of];
+        let mut own = BTreeSet::new();
         for (Reverse(time), item) in longest_first {
             let least = (0..self.of).min_by_key(|shard| loads[*shard]).unwrap_or(0);
             loads[least] += time;

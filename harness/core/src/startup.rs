@@ -239,7 +239,8 @@ mod tests {
     #[test]
     fn jobs_must_complete_and_other_workloads_must_become_ready() {
         let cause = StartupCause::NotReady { after_us: 9_000_000, message: "it runs `while true`".into() };
-        let [job, other] = [summary_of_job("loop", &cause, &[]), summary("web", &cause, &[])];
+        let job = summary_of_job("loop", &cause, &[]);
+        let other = summary("web", &cause, &[]);
         assert!(job.starts_with("loop had not ended after 9") && job.ends_with(": it runs `while true`"), "{job}");
         assert!(other.starts_with("web was not ready after 9"), "{other}");
     }
@@ -271,7 +272,8 @@ mod tests {
         let text = "web does not start: its volume data is ReadWriteOnce and in use on another node by web-a";
         assert_eq!(summary("web", &in_use(false), &[]), text);
         assert!(summary("web", &in_use(true), &[]).contains("`strategy: Recreate`"));
-        let (pod, container) = (Some("web-0".to_owned()), Some("main".to_owned()));
+        let pod = Some("web-0".to_owned());
+        let container = Some("main".to_owned());
         assert_eq!(
             detail(&pod, &container, &missing, &log[..1]),
             "web-0/main: ConfigMap settings does not exist\nstarting"

@@ -85,7 +85,8 @@ pub struct FaultRecord {
 impl FaultRecord {
     /// A fault record without proofs yet.
     pub fn new(id: FaultId, description: impl Into<String>, control: Control) -> Self {
-        let (effect, healed) = (Proof::not_looked_at(), Proof::not_looked_at());
+        let effect = Proof::not_looked_at();
+        let healed = Proof::not_looked_at();
         Self { id, description: description.into(), at_ms: 0, effect, healed, control }
     }
 
@@ -256,10 +257,15 @@ impl Observations {
         if self.checks.iter().any(|result| result.is_broken() && result.check.situation == Some(Situation::NoFault)) {
             return Verdict::Failed;
         }
-        if let (Some(capability), false) = (self.lacking, is_broken) {
+        if let Some(capability) = self.lacking
+            && !is_broken
+        {
             return Verdict::Skipped { reason: SkipReason::Unsuited { capability } };
         }
-        if let (Some(cause), false, true) = (&self.inapplicable, is_broken, self.faults.is_empty()) {
+        if let Some(cause) = &self.inapplicable
+            && !is_broken
+            && self.faults.is_empty()
+        {
             return Verdict::Skipped { reason: SkipReason::NotApplicable { cause: cause.clone() } };
         }
         if self.checks.is_empty() && !self.disabled.is_empty() {

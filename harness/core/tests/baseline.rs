@@ -28,7 +28,8 @@ const ALL: [Noise; 5] =
 
 /// Standard normal, by Box and Muller.
 fn normal(rng: &mut StdRng) -> f64 {
-    let (u, v): (f64, f64) = (rng.random_range(f64::EPSILON..1.0), rng.random_range(0.0..1.0));
+    let u: f64 = rng.random_range(f64::EPSILON..1.0);
+    let v: f64 = rng.random_range(0.0..1.0);
     (-2.0 * u.ln()).sqrt() * (std::f64::consts::TAU * v).cos()
 }
 
@@ -93,7 +94,8 @@ fn twenty_healthy_repeats_raise_no_more_false_alarms_than_the_level_allows() {
     for noise in ALL {
         // Fewer experiments: comparing twenty runs with twenty is slow.
         let alarmed = share_of(40, noise, |rng| {
-            let (before, now) = (runs(rng, noise, BEFORE, 1.0), runs(rng, noise, 20, 1.0));
+            let before = runs(rng, noise, BEFORE, 1.0);
+            let now = runs(rng, noise, 20, 1.0);
             !alarms(&before, &now).is_empty()
         });
         assert!(alarmed <= LEVEL, "{noise:?}: {alarmed}");
@@ -104,7 +106,8 @@ fn twenty_healthy_repeats_raise_no_more_false_alarms_than_the_level_allows() {
 fn healthy_repeats_five_at_a_time_raise_no_more_false_alarms_than_the_level_allows() {
     for noise in ALL {
         let alarmed = share(noise, |rng| {
-            let (before, now) = (runs(rng, noise, BEFORE, 1.0), runs(rng, noise, 5, 1.0));
+            let before = runs(rng, noise, BEFORE, 1.0);
+            let now = runs(rng, noise, 5, 1.0);
             !alarms(&before, &now).is_empty()
         });
         assert!(alarmed <= LEVEL, "{noise:?}: {alarmed}");
@@ -115,7 +118,8 @@ fn healthy_repeats_five_at_a_time_raise_no_more_false_alarms_than_the_level_allo
 fn a_doubled_failover_time_is_found_within_five_repeats() {
     for noise in ALL {
         let found = share(noise, |rng| {
-            let (before, now) = (runs(rng, noise, BEFORE, 1.0), runs(rng, noise, 5, 2.0));
+            let before = runs(rng, noise, BEFORE, 1.0);
+            let now = runs(rng, noise, 5, 2.0);
             (1..=now.len()).any(|repeats| alarms(&before, &now[..repeats]).contains(&"metric 0".to_owned()))
         });
         assert!(found >= 0.95, "{noise:?}: {found}");
@@ -127,7 +131,8 @@ fn a_doubled_failover_time_is_found_within_five_repeats() {
 fn regression_is_mostly_found_among_twice_as_many_metrics() {
     for noise in ALL {
         let found = share_of(50, noise, |rng| {
-            let (before, now) = (runs_of(24, rng, noise, BEFORE, 1.0), runs_of(24, rng, noise, 5, 2.0));
+            let before = runs_of(24, rng, noise, BEFORE, 1.0);
+            let now = runs_of(24, rng, noise, 5, 2.0);
             (2..=now.len()).any(|repeats| alarms(&before, &now[..repeats]).contains(&"metric 0".to_owned()))
         });
         assert!(found >= 0.80, "{noise:?}: {found}");
@@ -138,7 +143,8 @@ fn regression_is_mostly_found_among_twice_as_many_metrics() {
 fn three_repetitions_suffice_with_low_noise() {
     let noise = Noise::Normal(0.10);
     let found = share(noise, |rng| {
-        let (before, now) = (runs(rng, noise, BEFORE, 1.0), runs(rng, noise, 3, 2.0));
+        let before = runs(rng, noise, BEFORE, 1.0);
+        let now = runs(rng, noise, 3, 2.0);
         alarms(&before, &now) == ["metric 0"]
     });
     assert!(found >= 0.97, "{found}");
@@ -147,7 +153,8 @@ fn three_repetitions_suffice_with_low_noise() {
 #[test]
 fn one_repetition_is_too_few() {
     let mut rng = Seed(3).rng();
-    let (before, now) = (runs(&mut rng, Noise::Normal(0.10), BEFORE, 1.0), runs(&mut rng, Noise::Normal(0.10), 1, 9.0));
+    let before = runs(&mut rng, Noise::Normal(0.10), BEFORE, 1.0);
+    let now = runs(&mut rng, Noise::Normal(0.10), 1, 9.0);
     let compared = compare(&before.concat(), &now.concat(), LEVEL);
     assert!(compared.iter().all(|metric| metric.change == Change::TooFew && metric.needed == Some(3)));
 }

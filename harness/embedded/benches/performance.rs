@@ -82,11 +82,12 @@ async fn start_pods(kubeconfig: &Path) -> Result<Duration> {
     let namespace = created["metadata"]["name"].as_str().unwrap_or_default();
     let timed = async {
         let mut events = client.watch(&format!("/api/v1/namespaces/{namespace}/pods")).await?;
-        let (labels, container) =
-            (json!({"app": "pause"}), json!({"name": "pause", "image": "registry.k8s.io/pause:3.10"}));
+        let labels = json!({"app": "pause"});
+        let container = json!({"name": "pause", "image": "registry.k8s.io/pause:3.10"});
         let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [container]}});
         let spec = json!({"replicas": PODS, "selector": {"matchLabels": labels}, "template": template});
-        let (start, mut ready) = (Instant::now(), BTreeSet::new());
+        let start = Instant::now();
+        let mut ready = BTreeSet::new();
         let path = format!("/apis/apps/v1/namespaces/{namespace}/deployments");
         client.post(&path, json!({"metadata": {"name": "pause"}, "spec": spec})).await?;
         while ready.len() < PODS {

@@ -540,7 +540,9 @@ mod tests {
         let socket = directory.path().join("admin.sock");
         let shutdown = CancellationToken::new();
         let listener = UnixListener::bind(&socket).unwrap();
-        let (nodes, network, control_plane) = (Arc::new(Nodes), Arc::new(Network), Arc::new(ControlPlane));
+        let nodes = Arc::new(Nodes);
+        let network = Arc::new(Network);
+        let control_plane = Arc::new(ControlPlane);
         let server = tokio::spawn(serve(
             listener,
             info(),

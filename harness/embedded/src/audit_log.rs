@@ -46,7 +46,8 @@ impl AuditLog {
 
 /// The requests that were denied at their last attempt: a pod may start before its role is bound.
 fn denied(log: &str) -> BTreeSet<(IpAddr, String)> {
-    let (mut denied, of_controllers) = (BTreeSet::new(), format!("[\"{CONTROL_PLANE}\"]"));
+    let mut denied = BTreeSet::new();
+    let of_controllers = format!("[\"{CONTROL_PLANE}\"]");
     let lines = log.lines().filter(|line| !line.contains(&of_controllers));
     // The first and the last line may be incomplete.
     for event in lines.filter_map(|line| serde_json::from_str::<Value>(line).ok()) {

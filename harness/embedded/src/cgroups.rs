@@ -33,7 +33,8 @@ fn repeated(step: impl Fn() -> Result<()>) -> Result<()> {
 fn delegate_in_each_hierarchy(paths: &Paths, owner: u32) -> Result<()> {
     let cpus = std::thread::available_parallelism().map_or(1, usize::from);
     for mount in cgroup_mounts(&own_mounts()) {
-        let (all, cluster) = (mount.join(CGROUP_PARENT), mount.join(paths.cgroup()));
+        let all = mount.join(CGROUP_PARENT);
+        let cluster = mount.join(paths.cgroup());
         match fs::create_dir_all(&cluster) {
             Ok(()) => {}
             // Then there are no limits, as on any machine that forbids this.
@@ -89,7 +90,8 @@ fn give(group: &Path, owner: u32) -> std::io::Result<()> {
     }
     // In cgroup v1 a new cpuset has no CPUs or memory nodes, and accepts no process until it has some.
     for file in ["cpuset.cpus", "cpuset.mems"] {
-        let (own, above) = (group.join(file), group.join("..").join(file));
+        let own = group.join(file);
+        let above = group.join("..").join(file);
         if fs::read_to_string(&own).is_ok_and(|value| value.trim().is_empty())
             && !group.join("cgroup.controllers").exists()
         {

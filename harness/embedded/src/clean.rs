@@ -59,7 +59,8 @@ pub fn clean(state_dir: &Path, id: &str) -> Result<()> {
 
 /// Runs this process as the cleaner of one cluster, see [`rootless::clean`]: its id and the state directory are the arguments.
 pub(crate) fn main(mut arguments: impl Iterator<Item = String>) -> ExitCode {
-    let (Some(id), Some(state_dir)) = (arguments.next(), arguments.next()) else { return ExitCode::from(2) };
+    let Some(id) = arguments.next() else { return ExitCode::from(2) };
+    let Some(state_dir) = arguments.next() else { return ExitCode::from(2) };
     let (report, code) = match clean(Path::new(&state_dir), &id) {
         Ok(()) => (Report::Ended, ExitCode::SUCCESS),
         Err(error) => (Report::Failed(error), ExitCode::FAILURE),
@@ -70,7 +71,8 @@ pub(crate) fn main(mut arguments: impl Iterator<Item = String>) -> ExitCode {
 
 /// Removes everything that dead clusters left; goes on after errors. The ids that were cleaned, and the errors.
 pub fn clean_dead(state_dir: &Path) -> (Vec<String>, Vec<Error>) {
-    let (mut cleaned, mut errors) = (Vec::new(), Vec::new());
+    let mut cleaned = Vec::new();
+    let mut errors = Vec::new();
     let clusters = state::list(state_dir).unwrap_or_else(|error| {
         errors.push(error);
         Vec::new()

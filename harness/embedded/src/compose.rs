@@ -171,9 +171,12 @@ impl Parts {
 
     /// Starts the watches, and returns their store once it has all objects.
     async fn watch(&mut self, client: &Client) -> Result<Arc<Store>> {
-        let (store, mut lists) = (Arc::<Store>::default(), Vec::new());
+        let store = Arc::<Store>::default();
+        let mut lists = Vec::new();
         for resource in WATCHED.into_iter().chain(ALSO_WATCHED) {
-            let ((listed, list), client, store) = (oneshot::channel(), client.clone(), store.clone());
+            let (listed, list) = oneshot::channel();
+            let client = client.clone();
+            let store = store.clone();
             self.add("watches", always_ok(async move { client.reflect(resource, &store, listed).await }));
             lists.push(list);
         }
@@ -199,7 +202,8 @@ fn catalogue(config: &Config) -> Result<(Arc<Catalogue>, impl Future<Output = st
     for (name, image) in config.pulled.clone() {
         catalogue.answered((name, image.ok_or_else(|| Failure::Unavailable("it has no packaged program".to_owned()))));
     }
-    let (socket, own) = (listen_to_user(config, &config.paths().pull_socket())?, catalogue.clone());
+    let socket = listen_to_user(config, &config.paths().pull_socket())?;
+    let own = catalogue.clone();
     let pulls = async move {
         service::ask(socket.accept().await?.0, requests, |answer| own.answered(answer)).await;
         Ok(())

@@ -404,7 +404,8 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let link = directory.path().join("link");
         std::os::unix::fs::symlink(directory.path(), &link).unwrap();
-        let (real, linked) = (Paths::new(directory.path(), "a"), Paths::new(&link, "a"));
+        let real = Paths::new(directory.path(), "a");
+        let linked = Paths::new(&link, "a");
         assert_eq!(real.cgroup(), linked.cgroup());
         assert_eq!(real.directory(), linked.directory());
     }

@@ -35,8 +35,8 @@ pub(crate) fn folder(state_dir: &Path, host_access: bool) -> Result<PathBuf> {
 /// Opens the cache, and creates it if there is none.
 pub fn cache(state_dir: &Path, host_access: bool) -> Result<Cache> {
     let folder = folder(state_dir, host_access)?;
-    let (layers, doing) =
-        (cache::layers_in(&folder), || format!("create the cache of images in {}", state_dir.display()));
+    let layers = cache::layers_in(&folder);
+    let doing = || format!("create the cache of images in {}", state_dir.display());
     let is_rootless = rootless::is_needed();
     let program = match is_rootless {
         true => rootless::prepare(state_dir)?,
@@ -77,7 +77,8 @@ pub fn clean(state_dir: &Path) -> Result<(u64, u64)> {
 
 /// Runs this process as a worker of the cache.
 pub(crate) fn work(mut arguments: impl Iterator<Item = String>) -> ExitCode {
-    let (ids, layers) = (arguments.next().unwrap_or_default(), arguments.next().unwrap_or_default());
+    let ids = arguments.next().unwrap_or_default();
+    let layers = arguments.next().unwrap_or_default();
     let entered = std::env::set_current_dir(&layers).doing(|| format!("enter {layers}"));
     match entered.and_then(|()| if ids == MAPPED { user_namespace::become_cluster_root() } else { Ok(()) }) {
         Ok(()) => worker::main(arguments),

@@ -50,7 +50,8 @@ impl Nodes {
     ) -> Result<Self> {
         let paths = config.paths();
         let runtime = Runc::new(paths.nodes().join("runtime"), paths.cgroup()).doing(|| "use the container runtime")?;
-        let (container_runtime, enforces_limits) = (runtime.version(), runtime.enforces_limits());
+        let container_runtime = runtime.version();
+        let enforces_limits = runtime.enforces_limits();
         let indices = config.node_indices();
         let images = catalogue.names();
         let host_paths = if config.host_access {

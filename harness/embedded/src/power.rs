@@ -147,7 +147,8 @@ mod tests {
         let holds = |address: [u8; 4]| {
             let is_in = |block: &&String| {
                 let (base, length) = block.split_once('/').unwrap();
-                let (base, length): (Ipv4Addr, u32) = (base.parse().unwrap(), length.parse().unwrap());
+                let base: Ipv4Addr = base.parse().unwrap();
+                let length: u32 = length.parse().unwrap();
                 (u32::from(base) ^ u32::from(Ipv4Addr::from(address))) >> (32 - length) == 0
             };
             blocks.iter().filter(is_in).count()

@@ -61,7 +61,8 @@ pub fn highest_ids() -> [u64; 2] {
 fn highest_id(map: &str) -> Option<u64> {
     let last = |line: &str| {
         let mut numbers = line.split_whitespace().map(str::parse::<u64>);
-        let (first, length) = (numbers.next()?.ok()?, numbers.nth(1)?.ok()?);
+        let first = numbers.next()?.ok()?;
+        let length = numbers.nth(1)?.ok()?;
         (first + length).checked_sub(1)
     };
     map.lines().filter_map(last).max()

@@ -93,7 +93,8 @@ fn is_own(provisioner: Option<&str>) -> bool {
 }
 
 fn new_volume(name: &str, claim: &Value, class: &Value, root: &Path) -> Value {
-    let (namespace, of) = (object::namespace(claim), object::name(claim));
+    let namespace = object::namespace(claim);
+    let of = object::name(claim);
     let mut volume = json!({
         "apiVersion": "v1", "kind": "PersistentVolume",
         "metadata": {"name": name, "annotations": {PROVISIONED_BY: class["provisioner"]}},

@@ -24,7 +24,8 @@ fn reachable(program: &Path, state_dir: &Path) -> io::Result<PathBuf> {
     if program.ancestors().all(is_open) {
         return Ok(program);
     }
-    let (original, folder) = (fs::metadata(&program)?, state_dir.join("programs"));
+    let original = fs::metadata(&program)?;
+    let folder = state_dir.join("programs");
     fs::create_dir_all(&folder)?;
     fs::set_permissions(&folder, Permissions::from_mode(0o755))?;
     let name = format!("{}-{}-{}", program.file_name().unwrap_or_default().display(), original.len(), original.mtime());

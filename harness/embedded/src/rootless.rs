@@ -110,7 +110,8 @@ pub(crate) fn prepare(state_dir: &Path) -> Result<PathBuf> {
 
 /// Creates a folder that only the clusters' root may enter.
 pub(crate) fn give(folder: &Path) -> Result<()> {
-    let (parent, name) = (folder.parent().unwrap_or(folder), folder.file_name().unwrap_or_default().display());
+    let parent = folder.parent().unwrap_or(folder);
+    let name = folder.file_name().unwrap_or_default().display();
     let given = with_both_roots(&format!("mkdir -p -m 700 {name} && chown 1:1 {name}"), parent);
     given.map_err(|reason| Error::StateDir { path: folder.to_owned(), reason })
 }
@@ -158,7 +159,8 @@ mod tests {
     #[test]
     fn subordinate_ids_are_advised_only_where_they_help() {
         let ids = "unshare: no line matching user \"me\" in /etc/subuid: Success";
-        let (denied, full) = ("unshare failed: Operation not permitted", "unshare failed: No space left on device");
+        let denied = "unshare failed: Operation not permitted";
+        let full = "unshare failed: No space left on device";
         let mapped = "newuidmap: write to uid_map failed: Operation not permitted";
         for (stderr, alone, has_apparmor, advice) in [
             (ids, Ok(()), false, "usermod --add-subuids"),
@@ -177,7 +179,8 @@ mod tests {
     #[test]
     fn a_program_is_copied_again_once_it_has_changed() {
         let directory = tempfile::tempdir().unwrap();
-        let (program, to) = (directory.path().join("gauntlet"), directory.path().join("program"));
+        let program = directory.path().join("gauntlet");
+        let to = directory.path().join("program");
         fs::write(&program, "one").unwrap();
         copy(&program, &to).unwrap();
         assert_eq!(fs::metadata(&to).unwrap().mode() & 0o777, 0o755);

@@ -102,7 +102,8 @@ impl Claim {
         };
         // The file may have been removed, with everything else, between opening and locking it.
         let same = |held: &File| {
-            let (held, named) = (held.metadata().ok()?, fs::metadata(&path).ok()?);
+            let held = held.metadata().ok()?;
+            let named = fs::metadata(&path).ok()?;
             Some((held.dev(), held.ino()) == (named.dev(), named.ino()))
         };
         Ok((same(&lock) == Some(true)).then_some(Self { _lock: lock }))

@@ -103,7 +103,9 @@ fn show_files(own: &Path, state_dir: &Path) -> Result<PathBuf> {
 /// file of its own, in its mounts only.
 fn give_tun_device(directory: &Path) -> std::io::Result<()> {
     const DEVICE: &str = "/dev/net/tun";
-    let (found, own, none) = (fs::metadata(DEVICE)?, directory.join("tun"), None::<&str>);
+    let found = fs::metadata(DEVICE)?;
+    let own = directory.join("tun");
+    let none = None::<&str>;
     if found.permissions().mode() & 0o006 != 0o006 {
         mknod(&own, SFlag::S_IFCHR, Mode::S_IRUSR | Mode::S_IWUSR, found.rdev())?;
         chown(&own, Some(FIRST), Some(FIRST))?;
@@ -137,7 +139,8 @@ pub(crate) fn become_root([users, groups]: &[String; 2]) -> Result<()> {
     if !output.status.success() {
         return Err(refused(String::from_utf8_lossy(&output.stderr).trim().to_owned()));
     }
-    let (user, group) = (Uid::from_raw(0), Gid::from_raw(0));
+    let user = Uid::from_raw(0);
+    let group = Gid::from_raw(0);
     setgroups(&[]).and_then(|()| setresgid(group, group, group)).and_then(|()| setresuid(user, user, user)).doing(what)
 }
 

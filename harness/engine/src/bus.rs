@@ -214,7 +214,8 @@ mod tests {
     fn neither_the_file_nor_consumers_see_a_secret() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("events.jsonl");
-        let (seen, redactor) = (Arc::new(Mutex::new(vec![])), Redactor::default());
+        let seen = Arc::new(Mutex::new(vec![]));
+        let redactor = Redactor::default();
         let bus = Bus::start(&path, vec![Box::new(Remember(seen.clone()))], redactor.clone()).unwrap();
         redactor.learn([&serde_json::json!({"kind": "Secret", "stringData": {"a": "pl4nted-value"}})]);
         bus.emitter().emit(note("got pl4nted-value, and redis://:hunter2@redis"));

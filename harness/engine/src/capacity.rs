@@ -89,10 +89,12 @@ impl Capacity {
     pub async fn measure(&self) {
         loop {
             let is_launching = || self.launches.available_permits() < self.most_launches;
-            let (before, was_launching) = (Ticks::read(), is_launching());
+            let before = Ticks::read();
+            let was_launching = is_launching();
             tokio::time::sleep(EVERY).await;
             let Some(busy) = Ticks::read().zip(before).map(|(now, before)| now.busy_since(before)) else { continue };
-            let (workers, has_launch) = (self.workers.load(Ordering::Relaxed), was_launching || is_launching());
+            let workers = self.workers.load(Ordering::Relaxed);
+            let has_launch = was_launching || is_launching();
             self.samples().push(Sample { busy: busy / self.processors as f64, workers, has_launch });
         }
     }
@@ -192,7 +194,8 @@ impl Ticks {
 
     /// The number of processors that were busy.
     fn busy_since(self, before: Self) -> f64 {
-        let (all, idle) = (self.all.saturating_sub(before.all), self.idle.saturating_sub(before.idle));
+        let all = self.all.saturating_sub(before.all);
+        let idle = self.idle.saturating_sub(before.idle);
         all.saturating_sub(idle) as f64 / all.max(1) as f64 * self.processors as f64
     }
 }
@@ -247,7 +250,8 @@ mod tests {
     #[tokio::test]
     async fn after_a_shrink_even_the_first_worker_leaves_until_there_is_room() {
         let capacity = Capacity::new(&Schedule { parallel: 2, adapts: false, first: vec![] });
-        let (first, second) = (capacity.admit(true, || true).await, capacity.admit(false, || true).await);
+        let first = capacity.admit(true, || true).await;
+        let second = capacity.admit(false, || true).await;
         capacity.shrink();
         assert!(capacity.is_too_many(true));
         drop(first);

@@ -107,7 +107,8 @@ impl Collector {
         let work = async {
             let Some(deployment) = self.system.deployment() else { return Err(Error::harness("no such overlay")) };
             let mut namespaces = namespaces(&self.system);
-            let (began, within) = (Instant::now(), LIST_TIMEOUT.min(bounds.within / 2));
+            let began = Instant::now();
+            let within = LIST_TIMEOUT.min(bounds.within / 2);
             let run_namespaces =
                 tokio::time::timeout(within, diagnostics::namespaces_of(cluster.access(), &self.run)).await;
             let bounds = Bounds { within: bounds.within.saturating_sub(began.elapsed()), ..bounds };

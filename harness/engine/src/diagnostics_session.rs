@@ -191,7 +191,8 @@ mod tests {
 
     #[test]
     fn suspected_failure_is_collected_once_before_healing() {
-        let (first, second) = ("during-the-fault", "during-the-fault-2");
+        let first = "during-the-fault";
+        let second = "during-the-fault-2";
         for (all, steps, expected) in [
             (false, "fh", &[][..]),
             (false, "fsh", &[first]),

@@ -144,7 +144,8 @@ impl ScenarioContext {
         self.end_undisturbed().await;
         let disturbance = fault.disturbance();
         self.disturbances.lock().unwrap_or_else(PoisonError::into_inner).push(disturbance.clone());
-        let (scenario, description) = (self.name.clone(), disturbance.description());
+        let scenario = self.name.clone();
+        let description = disturbance.description();
         let (index, id) = self.observe(|observations| {
             let index = observations.faults.len();
             let id = FaultId::new(disturbance.kind(), index + 1);

@@ -53,7 +53,8 @@ pub(crate) async fn events(access: &Access, namespaces: &BTreeSet<String>, since
     };
     let mut events = Vec::new();
     for namespace in namespaces {
-        let (api, all) = (Api::<Event>::namespaced(access.client.clone(), namespace), ListParams::default());
+        let api = Api::<Event>::namespaced(access.client.clone(), namespace);
+        let all = ListParams::default();
         let Ok(Ok(listed)) = tokio::time::timeout(LISTED_WITHIN, api.list(&all)).await else { continue };
         events.extend(listed.items.iter().filter(is_recent).map(timeline::event_seen));
     }

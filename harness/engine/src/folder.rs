@@ -235,7 +235,8 @@ mod tests {
 
     #[test]
     fn a_run_whose_journal_cannot_be_opened_is_dead_and_its_record_stays() {
-        let (state, run) = (tempfile::tempdir().unwrap(), RunId::new(0, 1));
+        let state = tempfile::tempdir().unwrap();
+        let run = RunId::new(0, 1);
         drop(RunRecord::create(state.path(), &run, "embedded", false).unwrap());
         let journal = runs(state.path()).join(run.as_str()).join("journal.jsonl");
         std::fs::create_dir(&journal).unwrap();

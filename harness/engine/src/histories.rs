@@ -133,7 +133,8 @@ mod tests {
 
     #[test]
     fn an_input_keeps_no_secret() {
-        let (folder, redactor) = (tempfile::tempdir().unwrap(), Redactor::default());
+        let folder = tempfile::tempdir().unwrap();
+        let redactor = Redactor::default();
         redactor.learn([&serde_json::json!({"kind": "Secret", "stringData": {"a": "pl4nted-value"}})]);
         let secret = SavedInput { histories: BTreeMap::new(), input: input("pl4nted-value") };
         save_input(folder.path(), &secret, &redactor).unwrap();
@@ -143,7 +144,8 @@ mod tests {
 
     #[test]
     fn an_input_can_be_read_whatever_a_secret_is() {
-        let (folder, redactor) = (tempfile::tempdir().unwrap(), Redactor::default());
+        let folder = tempfile::tempdir().unwrap();
+        let redactor = Redactor::default();
         redactor.learn([&serde_json::json!({"kind": "Secret", "stringData": {"a": "120000000", "b": "promise"}})]);
         let drain = Drain {
             check: Check::new("s", "drain", "p"),

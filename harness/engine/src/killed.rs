@@ -51,7 +51,8 @@ fn by_probe(pod: &Pod, container: &Container, events: &[Event]) -> Option<Findin
     let probes = [("liveness", &container.liveness_probe), ("startup", &container.startup_probe)];
     probes.into_iter().find_map(|(probe, specified)| {
         latest(format!("container {} failed {probe} probe", container.name))?;
-        let (settings, answer) = (settings(specified.as_ref()?), latest(format!("{probe} probe failed")));
+        let settings = settings(specified.as_ref()?);
+        let answer = latest(format!("{probe} probe failed"));
         let finding = Finding::from(KilledByProbe { container: container.name.clone(), probe, settings, answer });
         Some(match container.startup_probe {
             None => finding.hint("if the program only needs longer to start, add a startupProbe"),
@@ -62,8 +63,10 @@ fn by_probe(pod: &Pod, container: &Container, events: &[Event]) -> Option<Findin
 
 /// The settings that decide when a probe gives up.
 fn settings(probe: &Probe) -> String {
-    let (delay, period) = (probe.initial_delay_seconds.unwrap_or(0), probe.period_seconds.unwrap_or(10));
-    let (timeout, failures) = (probe.timeout_seconds.unwrap_or(1), probe.failure_threshold.unwrap_or(3));
+    let delay = probe.initial_delay_seconds.unwrap_or(0);
+    let period = probe.period_seconds.unwrap_or(10);
+    let timeout = probe.timeout_seconds.unwrap_or(1);
+    let failures = probe.failure_threshold.unwrap_or(3);
     format!(
         "initialDelaySeconds {delay}, periodSeconds {period}, timeoutSeconds {timeout}, failureThreshold {failures}"
     )

@@ -29,7 +29,8 @@ fn collect(folder: &Path, within: &str, files: &mut BTreeMap<String, String>) ->
     for entry in std::fs::read_dir(folder).with_context(doing)? {
         let entry = entry.with_context(doing)?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        let (path, relative) = (entry.path(), format!("{within}{name}"));
+        let path = entry.path();
+        let relative = format!("{within}{name}");
         if name.starts_with('.') || relative == MUTANTS {
             continue;
         }

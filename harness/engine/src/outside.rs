@@ -61,7 +61,8 @@ impl ScenarioContext {
             return Ok(());
         }
         let entrances = self.entrances().await?;
-        let (mut reached, mut without_address) = (Vec::new(), Vec::new());
+        let mut reached = Vec::new();
+        let mut without_address = Vec::new();
         for endpoint in self.endpoints.iter() {
             if !endpoint.is_outside() {
                 reached.push(endpoint.clone());

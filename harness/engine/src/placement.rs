@@ -20,7 +20,8 @@ findings! {
 }
 
 pub(crate) fn record(shared: &Shared, ctx: &ScenarioContext) {
-    let (snapshot, workers) = (ctx.view().snapshot(), ctx.cluster().workers());
+    let snapshot = ctx.view().snapshot();
+    let workers = ctx.cluster().workers();
     let placed = ctx.workloads.iter().filter(|workload| workload.is_serving()).map(|workload| {
         let pods = workload.pods(&snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none());
         let mut nodes: Vec<String> = pods.filter_map(|pod| pod.spec.as_ref()?.node_name.clone()).collect();

@@ -126,7 +126,8 @@ pub fn applies(scenario: &dyn Scenario, deployment: Deployment<'_>) -> Result<()
 pub fn judges(all: &[&'static dyn Scenario], deployment: Deployment<'_>) -> BTreeMap<String, BTreeSet<String>> {
     let mut judges: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for scenario in all {
-        let (Ok(plans), info) = (scenario.plan(deployment), scenario.info()) else { continue };
+        let Ok(plans) = scenario.plan(deployment) else { continue };
+        let info = scenario.info();
         let runs = |test: &&UserTest| info.may_inject_faults() && test.when.iter().any(|it| test.runs(*it, info.name));
         // An optional scenario may not be in the run, unless a test names it.
         let tests = deployment.tests().filter(runs).filter(|test| !info.is_optional || !test.scenarios.is_empty());

@@ -39,8 +39,8 @@ mod tests {
             rank: *rank,
             expected: Duration::from_secs(*seconds),
         };
-        let (mut queue, mut taken): (Vec<Queued>, Vec<usize>) =
-            (scenarios.iter().enumerate().map(queued).collect(), vec![]);
+        let mut queue: Vec<Queued> = scenarios.iter().enumerate().map(queued).collect();
+        let mut taken: Vec<usize> = vec![];
         while let Some(next) = take(&mut queue, taken.last().copied(), workers) {
             taken.push(next.position);
         }

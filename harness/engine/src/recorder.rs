@@ -33,7 +33,9 @@ impl Recorder {
     /// Starts recording for the current scenario.
     pub fn start(ctx: &ScenarioContext, namespaces: BTreeSet<String>) -> Self {
         let mut tasks = JoinSet::new();
-        let (emitter, access, view) = (ctx.emitter.clone(), ctx.access().clone(), ctx.fault_context.view.clone());
+        let emitter = ctx.emitter.clone();
+        let access = ctx.access().clone();
+        let view = ctx.fault_context.view.clone();
         let run_namespaces = || RunNamespaces::of(access.clone(), ctx.run.clone());
         let warnings = ctx.warnings.clone();
         tasks.spawn(record_events(
@@ -89,7 +91,8 @@ async fn count_serving(
     view.complete().await;
     loop {
         changes.mark_unchanged();
-        let (snapshot, at_us) = (view.snapshot(), now_us());
+        let snapshot = view.snapshot();
+        let at_us = now_us();
         serving.lock().unwrap_or_else(PoisonError::into_inner).see(&endpoints, &snapshot, at_us);
         addresses.lock().unwrap_or_else(PoisonError::into_inner).see(&snapshot, at_us);
         if changes.changed().await.is_err() {
@@ -108,12 +111,15 @@ async fn keep_logs(
     let mut changes = view.changes();
     // Fetch within this task, so that aborting it cancels all fetches.
     let free = Semaphore::new(AT_ONCE);
-    let (mut known, mut fetching) = (BTreeSet::new(), FuturesUnordered::new());
+    let mut known = BTreeSet::new();
+    let mut fetching = FuturesUnordered::new();
     view.complete().await;
     loop {
         changes.mark_unchanged();
         for pod in terminating(&view.snapshot(), &namespaces, &mut known) {
-            let (diagnostics, access, free) = (&diagnostics, &access, &free);
+            let diagnostics = &diagnostics;
+            let access = &access;
+            let free = &free;
             fetching.push(async move {
                 // The semaphore is never closed.
                 let _place = free.acquire().await;

@@ -46,9 +46,10 @@ impl Release {
             // Helm waits for these itself.
             workloads.retain(|workload| !chart.objects.iter().any(|it| hooks::is_transient(it) && is(it, workload)));
         }
-        let (endpoints, undeclared_ports) =
-            (endpoints(&system, &objects), undeclared_ports(&objects, listens_on).into());
-        let (workloads, deployed) = (workloads.into(), objects.clone().into());
+        let endpoints = endpoints(&system, &objects);
+        let undeclared_ports = undeclared_ports(&objects, listens_on).into();
+        let workloads = workloads.into();
+        let deployed = objects.clone().into();
         Self { workloads, endpoints, undeclared_ports, deployed, unserved: Arc::default(), of_charts, system, objects }
     }
 
@@ -58,8 +59,8 @@ impl Release {
         created.objects.retain(|object| object["kind"] != "Job" && object["kind"] != "Pod");
         let further = workloads(&created.objects).into_iter().filter(|it| !self.workloads.contains(it));
         let deployed: Arc<[Value]> = self.objects.iter().cloned().chain(created.objects).collect();
-        let (workloads, endpoints) =
-            (self.workloads.iter().cloned().chain(further).collect(), endpoints(&self.system, &deployed));
+        let workloads = self.workloads.iter().cloned().chain(further).collect();
+        let endpoints = endpoints(&self.system, &deployed);
         Self { workloads, endpoints, deployed, unserved: created.unserved.into(), ..self.clone() }
     }
 
@@ -186,7 +187,9 @@ fn expected_workloads(deployment: Deployment<'_>, objects: &[Value]) -> Vec<Work
         .workloads()
         .filter(|workload| workload.kind.is_serving() || completed.iter().any(|job| job.value == workload.name.value));
     for promised in promised {
-        let (kind, namespace, name) = (promised.kind.as_str(), &promised.namespace.value, &promised.name.value);
+        let kind = promised.kind.as_str();
+        let namespace = &promised.namespace.value;
+        let name = &promised.name.value;
         let is_known =
             |known: &WorkloadRef| (known.kind.as_str(), &known.namespace, &known.name) == (kind, namespace, name);
         if !workloads.iter().any(is_known) {
@@ -201,7 +204,8 @@ mod tests {
     use super::*;
 
     fn endpoint(name: &str, labels: &[&str], replicas: u64) -> Endpoint {
-        let (namespace, url) = ("shop".to_owned(), format!("http://{name}.shop.svc:80/"));
+        let namespace = "shop".to_owned();
+        let url = format!("http://{name}.shop.svc:80/");
         let labels = labels.iter().map(|label| ((*label).to_owned(), "x".to_owned())).collect();
         Endpoint { name: name.to_owned(), namespace, url, labels, replicas, ..Endpoint::default() }
     }

@@ -31,7 +31,8 @@ impl ScenarioContext {
     }
 
     async fn await_stuck(&self) -> Unscheduled {
-        let (mut changes, mut since) = (self.view().changes(), None);
+        let mut changes = self.view().changes();
+        let mut since = None;
         loop {
             changes.mark_unchanged();
             let snapshot = self.view().snapshot();

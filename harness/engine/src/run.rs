@@ -131,7 +131,8 @@ fn placed_anywhere(rendered: &[Value], adapted: &[Value]) -> Option<Finding> {
     let asked = |objects: &[Value]| -> BTreeSet<String> {
         objects.iter().flat_map(|object| place_anywhere(&mut object.clone())).collect()
     };
-    let (all, kept) = (asked(rendered), asked(adapted));
+    let all = asked(rendered);
+    let kept = asked(adapted);
     let constraints: Vec<String> = all.difference(&kept).cloned().collect();
     (!constraints.is_empty()).then_some(Finding::from(ConstraintsRemoved { constraints }))
 }
@@ -157,7 +158,8 @@ async fn execute(
     interrupted: CancellationToken,
 ) -> ExitCode {
     let stages = Stages { emitter };
-    let (listing, supplied) = (listing::of(&options.system.folder), options.provider.supplies().await);
+    let listing = listing::of(&options.system.folder);
+    let supplied = options.provider.supplies().await;
     let render = stages.stage(Stage::Render, options.system.overlay.clone(), options.system.render());
     let (objects, rendered, setup_error) = match render.await {
         Ok(rendered) => {
@@ -184,7 +186,9 @@ async fn execute(
     if setup_error.is_none() {
         emitter.emit(Event::Contents(contents(&options, &rendered)));
     }
-    let (run, folder, bounds) = (options.run.to_string(), options.folder.path().to_owned(), options.diagnostics.bounds);
+    let run = options.run.to_string();
+    let folder = options.folder.path().to_owned();
+    let bounds = options.diagnostics.bounds;
     let collector =
         Collector::new(emitter.clone(), options.redactor.clone(), options.system.clone(), run, folder, bounds);
     let collector = collector.with_versions(options.versions.clone());

@@ -136,7 +136,8 @@ impl Deployer<'_> {
             }
             ended = cluster.ended(&progress) => {
                 // Emit the error before the teardown, which is slow.
-                let (message, hints) = (ended.message.clone(), ended.hints.clone());
+                let message = ended.message.clone();
+                let hints = ended.hints.clone();
                 self.emitter.emit(Event::Error { stage: Stage::Cluster, message, hints });
                 tear_down(&stages, cluster.as_ref()).await;
                 return Err(ended.into());
@@ -177,7 +178,8 @@ impl Deployer<'_> {
 
     /// Collects the diagnostics of a deployment that has not come up.
     async fn diagnose(&self, cluster: &dyn Cluster, view: &View, calls: Vec<Edge>) -> Facts {
-        let (mut bounds, after) = (self.collector.bounds(), view.snapshot().pods);
+        let mut bounds = self.collector.bounds();
+        let after = view.snapshot().pods;
         if self.interrupted.is_cancelled() {
             bounds.within = bounds.within.min(COLLECTED_AFTER_INTERRUPT);
         }
@@ -243,12 +245,15 @@ impl Deployer<'_> {
         start: Start<'_>,
         progress: &EventProgress,
     ) -> Result<Release, NotUp> {
-        let (access, mut release, mut charts) = (start.cluster.access(), self.release.clone(), self.release.charts());
+        let access = start.cluster.access();
+        let mut release = self.release.clone();
+        let mut charts = self.release.charts();
         let mut phases = phases::of(&self.release.objects, &start.system.inputs).into_iter().peekable();
         while let Some(objects) = phases.next() {
             let (of_charts, others): (Vec<Value>, Vec<Value>) =
                 objects.into_iter().partition(|it| release.chart_of(it).is_some());
-            let (mut applied, is_last) = (workloads(&others), phases.peek().is_none());
+            let mut applied = workloads(&others);
+            let is_last = phases.peek().is_none();
             if !others.is_empty() {
                 self.apply(stages, access, others).await?;
             }
@@ -293,7 +298,8 @@ impl Deployer<'_> {
         let namespaces = start.namespaces.iter().map(String::as_str).collect();
         let operators = Operators { access: start.cluster.access(), manifests: &manifests, resources, namespaces };
         progress.note("waiting for operators to create the objects of custom resources");
-        let (begun, mut awaited) = (tokio::time::Instant::now(), Vec::new());
+        let begun = tokio::time::Instant::now();
+        let mut awaited = Vec::new();
         for _ in 1..OPERATOR_STEPS {
             let created = operators.await_created(begun).await?;
             // An operator deletes its jobs and single pods when it likes.

@@ -102,7 +102,8 @@ impl Shared {
     pub fn explain(&self, observations: &Observations, facts: &Facts) -> Vec<Explanation> {
         let is_broken = observations.checks.iter().any(CheckResult::is_broken);
         let Some(deployment) = self.options.system.deployment().filter(|_| is_broken) else { return vec![] };
-        let (manifests, endpoints) = (&Manifest::rendered(&self.rendered), &self.release.endpoints);
+        let manifests = &Manifest::rendered(&self.rendered);
+        let endpoints = &self.release.endpoints;
         let mut explanations =
             (self.options.explain)(Failure { deployment, manifests, endpoints, observations, facts });
         for cause in explanations.iter_mut().flat_map(|explanation| &mut explanation.causes) {
@@ -145,7 +146,8 @@ impl Shared {
 
     /// Queues the scenarios of the next version of Kubernetes, on which a deployment that did not start is tried again.
     pub fn begin(&self, positions: Range<usize>) {
-        let (first, mut times) = (&self.options.schedule.first, BTreeMap::new());
+        let first = &self.options.schedule.first;
+        let mut times = BTreeMap::new();
         let queued = |position: usize| {
             let planned = &self.options.scenarios[position];
             let name = planned.scenario.info().name;

@@ -29,7 +29,8 @@ impl Stages<'_> {
                 Ok(value)
             }
             Err(error) => {
-                let (message, hints) = (error.message.clone(), error.hints.clone());
+                let message = error.message.clone();
+                let hints = error.hints.clone();
                 self.emitter.emit(Event::Error { stage, message, hints });
                 Err(error)
             }

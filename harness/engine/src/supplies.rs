@@ -158,7 +158,8 @@ mod tests {
             (&packaged(Some("offline")), "status 404: not found", None, None),
             (&packaged(None), "sh: gosu: not found", Some("login.example"), None),
         ] {
-            let (lines, missed_hosts) = (&[line.to_owned()], &Vec::from_iter(host.map(str::to_owned)));
+            let lines = &[line.to_owned()];
+            let missed_hosts = &Vec::from_iter(host.map(str::to_owned));
             let found =
                 Failing { container: &container, supply, lines, missed_hosts }.excuse(&objects).map(|it| it.message);
             assert_eq!(

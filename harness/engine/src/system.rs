@@ -76,9 +76,11 @@ impl System {
     pub fn new(contract: Contract, folder: PathBuf, overlay: String, mutant: Option<PathBuf>) -> Self {
         let text = contract.overlays.get(&overlay).and_then(|overlay| overlay.remark.clone());
         let remarks = text.into_iter().map(|text| Finding::from(OverlayNote { text })).collect();
-        let (left_out, accepted) = (vec![], Arc::default());
+        let left_out = vec![];
+        let accepted = Arc::default();
         let disabled = Arc::new(contract.disabled.iter().map(|id| id.value.clone()).collect());
-        let (contract, rendered) = (Arc::new(contract), Arc::default());
+        let contract = Arc::new(contract);
+        let rendered = Arc::default();
         Self {
             contract,
             folder,
@@ -109,7 +111,8 @@ impl System {
     #[must_use]
     pub(crate) fn with_containers(self, objects: &[Value]) -> Self {
         let manifests = Manifest::rendered(objects);
-        let (manifests, mut contract) = (Manifests::of(&manifests), Contract::clone(&self.contract));
+        let manifests = Manifests::of(&manifests);
+        let mut contract = Contract::clone(&self.contract);
         for workload in contract.workloads.iter_mut().filter(|workload| workload.container.is_none()) {
             let place = (workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str());
             let found = manifests.workloads.iter().find(|found| (found.kind, found.namespace, found.name) == place);
@@ -131,7 +134,8 @@ impl System {
     /// Another overlay of the same contract.
     #[must_use]
     pub fn at_overlay(&self, overlay: &str) -> Self {
-        let (rendered, rendered_steps) = (Arc::default(), Arc::default());
+        let rendered = Arc::default();
+        let rendered_steps = Arc::default();
         Self { overlay: overlay.to_owned(), mutant: None, previous: None, rendered, rendered_steps, ..self.clone() }
     }
 

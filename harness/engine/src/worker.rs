@@ -70,7 +70,8 @@ struct Worker<'a> {
 
 impl Worker<'_> {
     async fn take(&mut self, queued: Queued) {
-        let (shared, planned) = (self.shared, &self.shared.options.scenarios[queued.position]);
+        let shared = self.shared;
+        let planned = &self.shared.options.scenarios[queued.position];
         if is_settled(shared, planned) {
             return;
         }
@@ -96,7 +97,8 @@ impl Worker<'_> {
 
     /// The current cluster if the scenario can use it, or else a new one. Without one, the scenario has been dealt with.
     async fn cluster_for(&mut self, queued: Queued) -> Option<Deployed> {
-        let (shared, planned) = (self.shared, &self.shared.options.scenarios[queued.position]);
+        let shared = self.shared;
+        let planned = &self.shared.options.scenarios[queued.position];
         let need = planned.scenario.info().cluster;
         let is_in_the_way = |deployed: &mut Deployed| match need {
             // A deployment that is kept would be in the way of the next one on an existing cluster.
@@ -115,7 +117,8 @@ impl Worker<'_> {
             return None;
         }
         self.clusters += 1;
-        let (id, mark) = (format!("{}-{}-{}", shared.options.run, self.number, self.clusters), shared.capacity.mark());
+        let id = format!("{}-{}-{}", shared.options.run, self.number, self.clusters);
+        let mark = shared.capacity.mark();
         let Failed { cause, facts, .. } = match deploy(shared, id, planned).await {
             Ok(deployed) => return Some(deployed),
             Err(failed) => failed,
@@ -136,7 +139,8 @@ impl Worker<'_> {
 
 /// Finishes a scenario that does not apply, or that the run has no use for any more. Returns whether it is one of those.
 fn is_settled(shared: &Shared, planned: &Planned) -> bool {
-    let (is_stopped, abort) = (shared.is_stopped(), shared.why_not());
+    let is_stopped = shared.is_stopped();
+    let abort = shared.why_not();
     if shared.options.until_fail && planned.repetition > 1 && (is_stopped || abort.is_some()) {
         return true;
     }
@@ -361,7 +365,9 @@ async fn retire(shared: &Shared, deployed: &Deployed, found: Option<&str>) {
 
 /// Reports a retained cluster, in the run's output and in a note in the state directory.
 fn kept(shared: &Shared, cluster: &dyn Cluster, why: &str) {
-    let (id, kubeconfig, end) = (cluster.id(), cluster.access().kubeconfig.display(), cluster.ended_by());
+    let id = cluster.id();
+    let kubeconfig = cluster.access().kubeconfig.display();
+    let end = cluster.ended_by();
     let note = format!("{why}; report {}; end it with `{end}`", shared.options.folder.path().display());
     if let Err(error) = retained::note(&shared.options.state_dir, id, &note) {
         shared.emitter.emit(Event::Note { scenario: None, text: error.to_string() });
@@ -379,7 +385,9 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
         return Some(deployed);
     }
     let name = planned.name();
-    let (started, mark, before) = (Instant::now(), shared.capacity.mark(), deployed.view.snapshot().pods);
+    let started = Instant::now();
+    let mark = shared.capacity.mark();
+    let before = deployed.view.snapshot().pods;
     let ctx = context(shared, planned, &deployed);
     shared.emitter.emit(Event::ScenarioStarted {
         scenario: name.clone(),
@@ -495,7 +503,8 @@ fn has_open_faults(shared: &Shared, deployed: &Deployed) -> bool {
 fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioContext {
     let name = planned.name();
     let progress = EventProgress { emitter: shared.emitter.clone(), scenario: Some(name.clone()) };
-    let (release, (_, next)) = (&deployed.release, releases(shared, planned));
+    let release = &deployed.release;
+    let (_, next) = releases(shared, planned);
     ScenarioContext {
         info: planned.scenario.info(),
         contract: shared.options.system.contract.clone(),
@@ -553,10 +562,8 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
 async fn attempt(shared: &Shared, planned: &Planned, deployed: &Deployed, ctx: &ScenarioContext) -> Result<(), Broken> {
     std::fs::create_dir_all(&ctx.folder)
         .map_err(|error| Broken::Off(Error::harness(format!("cannot create {}: {error}", ctx.folder.display()))))?;
-    let (scenario, confirming) = (
-        planned.scenario,
-        subjects::with_stores(ctx.clone(), shared.options.confirm_stores, deployed.confirmed.clone()),
-    );
+    let scenario = planned.scenario;
+    let confirming = subjects::with_stores(ctx.clone(), shared.options.confirm_stores, deployed.confirmed.clone());
     let mut task = tokio::spawn(async move { subjects::run(scenario, confirming.await?).await });
     let subjects = planned.scenario.plan(ctx.deployment()).map_or(1, |plans| plans.len());
     let deadline = HumanDuration(planned.scenario.info().deadline.0 * u32::try_from(subjects).unwrap_or(1));

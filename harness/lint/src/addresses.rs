@@ -28,7 +28,8 @@ impl<'a> Lint<'a, '_> {
 fn names_of_pods(set: &str, services: &[&str]) -> Option<Regex> {
     const OWN: &str = r"\$[({]?(?:HOSTNAME|POD_NAME|hostname)[)}]?";
     let services: Vec<String> = services.iter().map(|name| escape(name)).collect();
-    let (set, services) = (escape(set), services.join("|"));
+    let set = escape(set);
+    let services = services.join("|");
     Regex::new(&format!(r"(?:^|[^\w.-])((?:{set}-\d+|{OWN})\.(?:{services}))(?:[^\w-]|$)")).ok()
 }
 

@@ -26,7 +26,8 @@ findings! {
 
 impl<'a> Lint<'a, '_> {
     pub(super) fn budget(&self, budget: &'a Manifest) -> Vec<(Expectation, Problem)> {
-        let (namespace, spec) = (budget.namespace(), &budget.object["spec"]);
+        let namespace = budget.namespace();
+        let spec = &budget.object["spec"];
         if spec["selector"].is_object() && self.selected(namespace, &spec["selector"]).is_empty() {
             return self.selects_none(budget, &spec["selector"]).into_iter().collect();
         }
@@ -54,7 +55,8 @@ impl<'a> Lint<'a, '_> {
         for other in others {
             let shares = |workload: &&Workload<'a>| workload.is_selected(&other.object["spec"]["selector"]);
             if let Some(shared) = workloads.iter().copied().find(shares) {
-                let (workload, other) = (shared.name.to_owned(), other.name().to_owned());
+                let workload = shared.name.to_owned();
+                let other = other.name().to_owned();
                 found.push((DRAINS, Problem::new(other.clone(), TwoBudgets { workload, other })));
             }
         }

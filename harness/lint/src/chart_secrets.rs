@@ -20,7 +20,8 @@ pub fn unrendered_secrets<'a>(manifests: &'a [Manifest], release: &str, values: 
     if manifests.of_kind("Secret").next().is_none() {
         return vec![];
     }
-    let (lint, mut found) = (Lint::of(&manifests), Vec::new());
+    let lint = Lint::of(&manifests);
+    let mut found = Vec::new();
     for workload in &manifests.workloads {
         let is_supplied = |name: &str| {
             manifests.has("Secret", workload.namespace, name)

@@ -56,12 +56,14 @@ impl<'a> Lint<'a, '_> {
     }
 
     fn never_answers(&self, workload: &Workload<'a>, container: &str, awaited: &Awaited) -> Option<Problem> {
-        let (name, reference) = (awaited.name.as_str(), Reference::InitContainer(container.to_owned()));
+        let name = awaited.name.as_str();
+        let reference = Reference::InitContainer(container.to_owned());
         let mut services = self.manifests.of_kind("Service");
         let Some(service) = services.find(|it| (it.namespace(), it.name()) == (workload.namespace, name)) else {
             return Some(self.missing(workload.manifest, reference, "Service", name));
         };
-        let (spec, port) = (&service.object["spec"], awaited.port?);
+        let spec = &service.object["spec"];
+        let port = awaited.port?;
         // Without a cluster IP, the name resolves to other addresses, where any port may be open.
         let has_address = spec["clusterIP"] != "None" && spec["type"] != "ExternalName";
         let has_port = list(spec, "ports").any(|known| is_tcp(known) && known["port"] == port);
@@ -150,7 +152,8 @@ fn operands<'a>(arguments: &[&'a str], plain: &str, valued: &str) -> Option<Vec<
     const PLAIN: [&str; 8] =
         ["--fail", "--head", "--insecure", "--location", "--quiet", "--show-error", "--silent", "--spider"];
     const VALUED: [&str; 5] = ["--connect-timeout", "--max-time", "--output", "--timeout", "--tries"];
-    let (mut found, mut rest) = (Vec::new(), arguments.iter());
+    let mut found = Vec::new();
+    let mut rest = arguments.iter();
     while let Some(argument) = rest.next() {
         if argument.starts_with("--") {
             let name = argument.split('=').next()?;

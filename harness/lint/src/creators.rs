@@ -85,7 +85,8 @@ impl<'w> Wanted<'w> {
         if custom::is_passive(custom) {
             return false;
         }
-        let (spec, kind) = (&custom.object["spec"], custom.kind().to_lowercase());
+        let spec = &custom.object["spec"];
+        let kind = custom.kind().to_lowercase();
         // A resource without a namespace may be one of the whole cluster.
         let is_there = custom.stated_namespace().is_none_or(|own| own == self.namespace) || has(spec, self.namespace);
         let is_related = |name: &&str| {

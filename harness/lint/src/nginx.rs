@@ -35,7 +35,8 @@ fn is_for_nginx(ingress: &Manifest) -> bool {
 /// Rule: kubernetes.github.io/ingress-nginx/faq, "Validation Of path"; the default since its release 1.12.
 pub fn refused_path(ingress: &Manifest, path: &Value) -> Option<Finding> {
     const REGEX_CHARACTERS: [char; 12] = ['(', ')', '*', '[', ']', '{', '}', '+', '?', '|', '^', '$'];
-    let (text, kind) = (path["path"].as_str()?, path["pathType"].as_str()?);
+    let text = path["path"].as_str()?;
+    let kind = path["pathType"].as_str()?;
     let is_refused = ["Exact", "Prefix"].contains(&kind) && text.contains(REGEX_CHARACTERS) && is_for_nginx(ingress);
     is_refused.then(|| Finding::from(RefusedPath { path: text.to_owned(), path_type: kind.to_owned() }))
 }
@@ -48,7 +49,8 @@ pub fn refused_path(ingress: &Manifest, path: &Value) -> Option<Finding> {
 /// Why ingress-nginx denies the Ingress's routes, regardless of which Secrets exist.
 pub fn credentials(ingress: &Manifest) -> Result<Option<&str>, Finding> {
     let annotations = &ingress.object["metadata"]["annotations"];
-    let (kind, secret) = (format!("{ANNOTATIONS}auth-type"), format!("{ANNOTATIONS}auth-secret"));
+    let kind = format!("{ANNOTATIONS}auth-type");
+    let secret = format!("{ANNOTATIONS}auth-secret");
     let Some(kind) = annotations[kind].as_str() else { return Ok(None) };
     let auth_type = kind.to_owned();
     if !["basic", "digest"].contains(&kind) {
@@ -74,11 +76,13 @@ pub fn taken(ingress: &Manifest, earlier: &Manifest) -> Vec<Problem> {
     if both.iter().any(|it| is_canary(it) || !is_for_nginx(it)) || class(ingress) != class(earlier) {
         return vec![];
     }
-    let (own, theirs) = (routes(ingress), routes(earlier));
+    let own = routes(ingress);
+    let theirs = routes(earlier);
     let shared = own.intersection(&theirs);
     let name = format!("{}/{}", earlier.namespace(), earlier.name());
     let problem = |(host, path): &(&str, &str)| {
-        let (address, ingress) = (format!("{host}{path}"), name.clone());
+        let address = format!("{host}{path}");
+        let ingress = name.clone();
         Problem::new(address.clone(), TakenPath { address, ingress })
     };
     shared.map(problem).collect()

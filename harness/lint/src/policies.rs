@@ -41,7 +41,8 @@ impl Pods<'_> {
 
 impl<'a> Lint<'a, '_> {
     pub(super) fn policy(&self, policy: &'a Manifest) -> Vec<(Expectation, Problem)> {
-        let (namespace, selector) = (policy.namespace(), &policy.object["spec"]["podSelector"]);
+        let namespace = policy.namespace();
+        let selector = &policy.object["spec"]["podSelector"];
         let pods = self.selected(namespace, selector);
         if pods.is_empty() {
             return self.selects_none(policy, selector).filter(|_| !self.pods.is_empty()).into_iter().collect();
@@ -66,7 +67,8 @@ impl<'a> Lint<'a, '_> {
         });
         let mistaken = services.flat_map(|service| {
             list(&service.object["spec"], "ports").filter_map(|port| {
-                let (outside, inside) = (port["port"].as_u64()?, port["targetPort"].as_u64()?);
+                let outside = port["port"].as_u64()?;
+                let inside = port["targetPort"].as_u64()?;
                 let is_mistake = outside != inside && admitted.contains(&outside) && !listed(outside);
                 (is_mistake && listed(inside) && !admitted.contains(&inside)).then(|| {
                     let service = service.name().to_owned();
@@ -103,9 +105,11 @@ impl<'a> Lint<'a, '_> {
     /// The target pods of an egress rule, and what may create more; `None` if it is meant for pods of other deployments.
     fn peers(&self, namespace: &str, rule: &Value) -> Option<(Vec<&Pods<'a>>, Option<Creator>)> {
         const NAME: &str = "kubernetes.io/metadata.name";
-        let (mut peers, mut creator) = (Vec::new(), None);
+        let mut peers = Vec::new();
+        let mut creator = None;
         for peer in list(rule, "to") {
-            let (selector, elsewhere) = (&peer["podSelector"], &peer["namespaceSelector"]);
+            let selector = &peer["podSelector"];
+            let elsewhere = &peer["namespaceSelector"];
             let namespace = if elsewhere.is_null() { namespace } else { elsewhere["matchLabels"][NAME].as_str()? };
             let pods = self.selected(namespace, selector);
             if pods.is_empty() || !is_specific(selector) {
@@ -142,7 +146,8 @@ impl<'a> Lint<'a, '_> {
 
     /// Why a Service is unreachable: policies allow some ingress to its pods, but none on its target ports.
     pub(super) fn closed(&self, service: &Manifest) -> Option<Problem> {
-        let (namespace, spec) = (service.namespace(), &service.object["spec"]);
+        let namespace = service.namespace();
+        let spec = &service.object["spec"];
         let selects_some = spec["selector"].as_object().is_some_and(|selector| !selector.is_empty());
         // A headless Service often exists only to give pods DNS names.
         if !selects_some || spec["clusterIP"] == "None" {
@@ -190,7 +195,10 @@ impl<'a> Lint<'a, '_> {
 
     /// Whether policies isolate the pods, and none of their rules that `counts` admits the target of this port of a Service.
     fn is_closed(&self, pods: &Pods<'a>, port: &Value, counts: &dyn Fn(&Value) -> bool) -> bool {
-        let (Some(rules), Some(number)) = (self.ingress_rules(pods), pods.port(target_port(port))) else {
+        let Some(rules) = self.ingress_rules(pods) else {
+            return false;
+        };
+        let Some(number) = pods.port(target_port(port)) else {
             return false;
         };
         !rules.iter().any(|rule| counts(rule) && admits(rule, pods, number, protocol(port)))
@@ -311,7 +319,8 @@ mod tests {
 
     #[test]
     fn a_port_is_closed_if_its_pods_are_isolated_and_no_rule_admits_it() {
-        let (labels, metadata) = (json!({"app": "web"}), json!({"name": "web", "namespace": "shop"}));
+        let labels = json!({"app": "web"});
+        let metadata = json!({"name": "web", "namespace": "shop"});
         let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [{"name": "web"}]}});
         let ports = json!([{"port": 80, "targetPort": 8080}, {"port": 9000}]);
         for (spec, expected) in [

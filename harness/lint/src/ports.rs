@@ -24,7 +24,9 @@ pub(super) fn probes(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
             let port = port.filter(|name| name.parse::<u16>().is_err());
             if let Some(name) = port.filter(|name| !list(container, "ports").any(|port| port["name"] == **name)) {
                 let of = container["name"].as_str().unwrap_or_default();
-                let (probe, container, port) = (kind.to_owned(), of.to_owned(), name.to_owned());
+                let probe = kind.to_owned();
+                let container = of.to_owned();
+                let port = name.to_owned();
                 let mistake = Finding::from(MissingProbedPort { probe, container, port });
                 found.push((STARTS, Problem::new(format!("{of} {kind}"), mistake)));
             }
@@ -42,7 +44,9 @@ pub(super) fn hook_ports(workload: &Workload<'_>) -> Vec<(Expectation, Problem)>
             let port = port.filter(|name| name.parse::<u16>().is_err());
             if let Some(name) = port.filter(|name| !list(container, "ports").any(|port| port["name"] == **name)) {
                 let of = container["name"].as_str().unwrap_or_default();
-                let (hook, container, port) = (kind.to_owned(), of.to_owned(), name.to_owned());
+                let hook = kind.to_owned();
+                let container = of.to_owned();
+                let port = name.to_owned();
                 let mistake = Finding::from(MissingHookPort { hook, container, port });
                 found.push((breaks, Problem::new(format!("{of} {kind}"), mistake)));
             }

@@ -33,7 +33,8 @@ impl<'a> Lint<'a, '_> {
     /// Containers that omit a resource that a quota counts, and pods that exceed the quota: alone, while a job runs, or
     /// during a rolling update.
     pub(super) fn quota(&self, quota: &'a Manifest) -> Vec<(Expectation, Problem)> {
-        let (namespace, spec) = (quota.namespace(), &quota.object["spec"]);
+        let namespace = quota.namespace();
+        let spec = &quota.object["spec"];
         let has_defaults = self.manifests.of_kind("LimitRange").any(|limits| limits.namespace() == namespace);
         if has_scopes(spec) {
             return vec![];
@@ -50,12 +51,14 @@ impl<'a> Lint<'a, '_> {
             let container =
                 containers().find(|container| is_counted && !is_from_contract(container))?["name"].as_str()?;
             let about = format!("{container} {counted}");
-            let (counted, container) = (counted.clone(), container.to_owned());
+            let counted = counted.clone();
+            let container = container.to_owned();
             Some((STARTS, Problem::new(about, UncountedContainer { counted, container })))
         };
         let hard = || spec["hard"].as_object().into_iter().flatten();
         let exceeded = hard().filter_map(|(counted, most)| {
-            let (wanted, most) = (self.wanted(namespace, counted)?, amount(most)?);
+            let wanted = self.wanted(namespace, counted)?;
+            let most = amount(most)?;
             let job = self.largest_job(namespace, counted).filter(|_| wanted <= most * ROUNDING);
             let wanted = wanted + job.map_or(0.0, |(_, more)| more);
             let mistake = || {
@@ -139,7 +142,8 @@ impl<'a> Lint<'a, '_> {
             ["cpu", "memory"].into_iter().filter_map(move |resource| {
                 let most = most(resource)?;
                 let wanted = stated(container, "limits", resource)?;
-                let (name, limit) = (container["name"].as_str()?, &container["resources"]["limits"][resource]);
+                let name = container["name"].as_str()?;
+                let limit = &container["resources"]["limits"][resource];
                 let mistake = Finding::from(ExceededLimit {
                     resource: resource.to_owned(),
                     allowed: plain(most),
@@ -166,7 +170,9 @@ pub enum RoomAtMaximum {
 
 /// One entry for each resource of pods that the quota counts: their number, CPU and memory.
 pub fn room_at_maximum<'a>(manifests: &Manifests<'_>, quota: &'a Manifest) -> Vec<(&'a str, RoomAtMaximum)> {
-    let (namespace, spec, lint) = (quota.namespace(), &quota.object["spec"], Lint::of(manifests));
+    let namespace = quota.namespace();
+    let spec = &quota.object["spec"];
+    let lint = Lint::of(manifests);
     let replicas = |workload: &Workload<'_>| {
         let scaler = manifests.all.iter().find(|scaler| workload.is_scaled_by(scaler));
         let most = scaler.and_then(|scaler| scaling(scaler)?["maxReplicas"].as_u64());
@@ -305,7 +311,8 @@ mod tests {
         let object = |kind: &str, spec: Value| json!({"kind": kind, "metadata": {"name": "web"}, "spec": spec});
         let container = json!({"name": "web", "resources": {"limits": {"cpu": "1"}}});
         let template = |spec: Value| json!({"template": {"metadata": {"labels": {"app": "web"}}, "spec": spec}});
-        let (mut sidecar, pod) = (container.clone(), json!({"containers": [container]}));
+        let mut sidecar = container.clone();
+        let pod = json!({"containers": [container]});
         sidecar["restartPolicy"] = "Always".into();
         let target = json!({"kind": "Deployment", "name": "web"});
         let scaler =

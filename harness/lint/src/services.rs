@@ -40,7 +40,8 @@ impl<'a> Lint<'a, '_> {
     pub(super) fn webhooks(&self, configuration: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let asked = |webhook: &'a Value| {
             let asked = &webhook["clientConfig"]["service"];
-            let (namespace, name) = (asked["namespace"].as_str()?, asked["name"].as_str()?);
+            let namespace = asked["namespace"].as_str()?;
+            let name = asked["name"].as_str()?;
             let mut services = self.manifests.of_kind("Service");
             let service_name = format!("{namespace}/{name}");
             let Some(service) = services.find(|it| (it.namespace(), it.name()) == (namespace, name)) else {

@@ -63,10 +63,8 @@ mod tests {
 
     #[test]
     fn a_claim_needs_a_container_that_uses_it() {
-        let (templates, named) = (
-            json!([{"metadata": {"name": "data"}}]),
-            json!([{"name": "data", "persistentVolumeClaim": {"claimName": "db"}}]),
-        );
+        let templates = json!([{"metadata": {"name": "data"}}]);
+        let named = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "db"}}]);
         for (kind, field, expected) in [
             ("StatefulSet", "volumeMounts", false),
             ("StatefulSet", "volumeDevices", false),

@@ -49,7 +49,8 @@ impl<'a> Lint<'a, '_> {
             claim["accessModes"][0] == ONE_POD || (is_for_one_node(claim) && !stays_on_a_node(workload))
         };
         let (name, spec) = self.claims_of(workload).into_iter().find(|(_, claim)| is_exclusive(claim))?;
-        let (claim, mode) = (name.to_owned(), spec["accessModes"][0].as_str()?.to_owned());
+        let claim = name.to_owned();
+        let mode = spec["accessModes"][0].as_str()?.to_owned();
         let is_warning = mode != ONE_POD;
         let (breaks, finding) = match workload.replicas() {
             2.. => (STARTS, Finding::from(ClaimOfReplicas { claim, mode })),
@@ -106,7 +107,8 @@ fn stays_on_a_node(workload: &Workload<'_>) -> bool {
 
 /// Whether no two pods of a workload may run on one node.
 fn must_spread(workload: &Workload<'_>) -> bool {
-    let (spec, affinity) = (workload.spec(), &workload.spec()["affinity"]);
+    let spec = workload.spec();
+    let affinity = &workload.spec()["affinity"];
     let is_own = |selector: &Value| selector.is_object() && workload.is_selected(selector);
     let mut apart = list(&affinity["podAntiAffinity"], "requiredDuringSchedulingIgnoredDuringExecution");
     if apart.any(|term| term["topologyKey"] == HOST && is_own(&term["labelSelector"])) {

@@ -110,7 +110,8 @@ impl Finder {
     async fn fetch(&self, release: &Release, source: &dyn Source) -> Result<(), Error> {
         let what = format!("{} {} from {}", release.name, release.version, source.name());
         notice(format!("fetching {what}; --no-install turns this off"));
-        let (folder, partial) = (self.cache.join(release.folder()), self.cache.join(release.folder() + ".partial"));
+        let folder = self.cache.join(release.folder());
+        let partial = self.cache.join(release.folder() + ".partial");
         let doing = || format!("cannot write {}", folder.display());
         // A process that was killed may have left either.
         for old in [&folder, &partial].into_iter().filter(|old| old.exists()) {
@@ -156,7 +157,8 @@ async fn is_release(release: &Release, folder: &Path) -> bool {
 
 /// Says from time to time how long `work` has taken, and how much has arrived in `folder`.
 async fn with_progress<T>(what: &str, folder: &Path, work: impl Future<Output = T>) -> T {
-    let (started, mut work) = (Instant::now(), std::pin::pin!(work));
+    let started = Instant::now();
+    let mut work = std::pin::pin!(work);
     loop {
         if let Ok(done) = tokio::time::timeout(PROGRESS_INTERVAL, &mut work).await {
             return done;
@@ -219,7 +221,8 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let (broken, _) = serving(file, vec![], &content).await;
         let (upstream, downloads) = serving(file, content.clone(), &content).await;
-        let (finder, release) = (finder(root.path()), release(vec![broken, upstream]));
+        let finder = finder(root.path());
+        let release = release(vec![broken, upstream]);
         let (first, second) = tokio::join!(finder.ensure(&release, false), finder.ensure(&release, false));
         assert_eq!(fs::read(&first.unwrap()["tool"]).unwrap(), PROGRAM);
         assert_eq!((second.is_ok(), downloads.load(Ordering::Relaxed)), (true, 1));

@@ -41,7 +41,8 @@ pub fn etcd() -> Release {
 
 /// Renders kustomizations, and runs the commands of documents. Debian 12 has one whose kustomize is too old.
 pub fn kubectl() -> Release {
-    let (version, programs) = (Kubernetes::default(), &["kubectl"]);
+    let version = Kubernetes::default();
+    let programs = &["kubectl"];
     let sources: Vec<Box<dyn Source>> = vec![Conda::of("kubernetes-client", version), of_kubernetes(version, programs)];
     Release { name: "kubectl", version: version.to_string(), programs, oldest: Some((1, 27)), sources }
 }
@@ -85,8 +86,8 @@ pub fn envoy() -> Release {
 /// Serves IngressRoutes if no controller does.
 pub fn traefik() -> Release {
     let version = "3.7.1";
-    let (file, checksums) =
-        (format!("traefik_v{version}_linux_{ARCH}.tar.gz"), format!("traefik_v{version}_checksums.txt"));
+    let file = format!("traefik_v{version}_linux_{ARCH}.tar.gz");
+    let checksums = format!("traefik_v{version}_checksums.txt");
     let sources: Vec<Box<dyn Source>> =
         vec![Conda::of("traefik", version), on_github("traefik/traefik", version, &file, &checksums)];
     Release { name: "traefik", version: version.to_owned(), programs: &["traefik"], oldest: Some((3, 0)), sources }

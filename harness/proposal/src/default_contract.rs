@@ -133,7 +133,8 @@ fn unlabelled_cron_jobs(manifests: &Manifests<'_>) -> Vec<Value> {
 fn autoscaler(scaler: &Manifest, manifests: &Manifests<'_>) -> Option<Value> {
     let workload = manifests.workloads.iter().find(|workload| workload.is_scaled_by(scaler))?;
     let spec = &scaler.object["spec"];
-    let (least, most) = (spec["minReplicas"].as_u64().unwrap_or(1), spec["maxReplicas"].as_u64()?);
+    let least = spec["minReplicas"].as_u64().unwrap_or(1);
+    let most = spec["maxReplicas"].as_u64()?;
     (least <= most).then(|| json!({"workload": workload.name, "min": least, "max": most}))
 }
 

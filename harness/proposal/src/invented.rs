@@ -71,7 +71,8 @@ fn literal(name: &str, host: &dyn Fn(u16) -> String) -> Option<String> {
 
 /// The words of `DB_USER`, `db-user` or `dbUser`, in lowercase.
 fn words(name: &str) -> Vec<String> {
-    let (mut spaced, mut previous) = (String::new(), ' ');
+    let mut spaced = String::new();
+    let mut previous = ' ';
     for letter in name.chars() {
         if letter.is_uppercase() && previous.is_lowercase() {
             spaced.push(' ');

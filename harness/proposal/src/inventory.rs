@@ -23,7 +23,8 @@ fn named(workload: &Workload<'_>, store: Option<&Value>) -> Row {
     let main = store.unwrap_or(&workload.spec()["containers"][0]["name"]);
     // By default, commands in a store's pod run in the container named after the workload.
     let names_container = workload.containers().nth(1).is_some() || store.is_some_and(|name| name != workload.name);
-    let (replicas, is_scaled) = (workload.replicas(), workload.replicas() != workload.stated_replicas());
+    let replicas = workload.replicas();
+    let is_scaled = workload.replicas() != workload.stated_replicas();
     Row::new(workload.manifest.origin())
         .asking(is_scaled.then_some(SCALED))
         .with("name", workload.name)

@@ -96,8 +96,9 @@ pub fn judged_anyway(manifests: &[Manifest]) -> BTreeMap<&str, usize> {
 /// Proposes the contract that the manifests appear to satisfy.
 pub fn propose(source: Source<'_>, manifests: &[Manifest], sections: &[Section]) -> Proposal {
     let manifests = Manifests::of(manifests);
-    let (budgets, stores, network) =
-        (budgets::propose(&manifests), stores::propose(&manifests, sections), network::propose(&manifests));
+    let budgets = budgets::propose(&manifests);
+    let stores = stores::propose(&manifests, sections);
+    let network = network::propose(&manifests);
     let definitions = definitions::propose(&manifests);
     let quorums: Vec<Row> = stores.quorums.into_iter().chain(budgets.quorums).collect();
     let drains = quorums.iter().any(Row::is_on);
@@ -159,7 +160,8 @@ fn head(source: Source<'_>) -> String {
     if source.restrictor == LoadRestrictor::Off {
         overlay[source.overlay]["loadRestrictor"] = source.restrictor.as_str().into();
     }
-    let (name, path) = (flow(&source.name.into()), flow(&source.path.into()));
+    let name = flow(&source.name.into());
+    let path = flow(&source.path.into());
     let schema = format!("# yaml-language-server: $schema={SCHEMA_FILE}");
     format!("{schema}\n{HEAD}name: {name}\ntitle: {name}\ndocument: {path}\noverlays: {}\n", flow(&overlay))
 }

@@ -141,7 +141,8 @@ impl Proposed {
         for party in &to {
             let Some(rule_ports) = self.rule_ports(manifests, rule, party) else { continue };
             if !rule_ports.unclear.is_empty() {
-                let (why, every) = (rule_ports.unclear.join(", "), Ports::default());
+                let why = rule_ports.unclear.join(", ");
+                let every = Ports::default();
                 self.row(rule, (&from, &[party.name()]), &every, Some(&why));
             }
             if rule_ports.unclear.is_empty() || !rule_ports.ports.numbers.is_empty() {
@@ -222,7 +223,8 @@ impl Proposed {
             let _ = writeln!(text, "# {line}");
         }
         for (policy, what) in &self.not_understood {
-            let (policy, what) = (one_line(policy), one_line(what));
+            let policy = one_line(policy);
+            let what = one_line(what);
             text.leave_out(&policy, format!("add a row if needed: {what}"));
             let _ = writeln!(text, "# Not understood, so add a row if needed: {policy}: {what}");
         }

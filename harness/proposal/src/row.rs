@@ -98,7 +98,8 @@ impl Row {
     /// The entry in YAML flow style. `unconfirmed` stays on a line with another key, so that removing it leaves valid
     /// YAML.
     fn in_few_lines(&self, indent: &str) -> String {
-        let (mut text, mut line) = (String::new(), format!("{indent}- {{"));
+        let mut text = String::new();
+        let mut line = format!("{indent}- {{");
         for (place, (key, value)) in self.fields.iter().enumerate() {
             let is_last = place + 1 == self.fields.len();
             let field = format!("{key}: {}{}", flow(value), if is_last { "}" } else { "," });

@@ -67,7 +67,9 @@ pub fn infer_stores(
     sections: &[Section],
 ) -> Result<Vec<Finding>, Problems> {
     const FILE: &str = "the inferred stores";
-    let (mut rows, mut signs, mut remarks) = (Proposed::default(), Vec::new(), Vec::new());
+    let mut rows = Proposed::default();
+    let mut signs = Vec::new();
+    let mut remarks = Vec::new();
     for workload in &manifests.workloads {
         let Some(candidate) = candidate(manifests, workload, sections) else { continue };
         if let Some(why) = candidate.obstacle {
@@ -164,7 +166,8 @@ impl Proposed {
     }
 
     fn store(&mut self, manifests: &Manifests<'_>, workload: &Workload<'_>, candidate: &Candidate) {
-        let (name, row) = (workload.name, entry(workload, candidate));
+        let name = workload.name;
+        let row = entry(workload, candidate);
         let password = candidate.password.as_ref().map(|given| password(manifests, workload, given)).transpose();
         let (password, secret) = match (omission(candidate), password) {
             (Some(why), _) | (_, Err(why)) => return self.stores.push(row.off(why)),

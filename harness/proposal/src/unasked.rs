@@ -26,7 +26,8 @@ pub fn unasked(known: &Manifests<'_>) -> Option<Finding> {
         workload.replicas() > 1 && has_one && services.all(|service| service.object["spec"]["clusterIP"] == "None")
     };
     let is_volatile = |workload: &Workload<'_>| stores::is_store(known, workload) && !has_persistent_volume(workload);
-    let (headless, without_volume) = (of(&is_headless), of(&is_volatile));
+    let headless = of(&is_headless);
+    let without_volume = of(&is_volatile);
     (!headless.is_empty() || !without_volume.is_empty())
         .then_some(Finding::from(NeedsContract { headless, without_volume }))
 }
@@ -64,7 +65,8 @@ mod tests {
 
     #[test]
     fn headless_replicas_and_stores_without_volumes_are_named() {
-        let (empty, claim) = (json!({"name": "a", "emptyDir": {}}), json!({"name": "a", "persistentVolumeClaim": {}}));
+        let empty = json!({"name": "a", "emptyDir": {}});
+        let claim = json!({"name": "a", "persistentVolumeClaim": {}});
         assert_eq!(remark("postgres:17", &claim, ""), None);
         assert_eq!(remark("example.com/web:1", &empty, ""), None);
         let volatile = Finding::from(NeedsContract { headless: vec![], without_volume: vec!["db".into()] });

@@ -211,14 +211,16 @@ mod tests {
     use super::*;
 
     fn audited(scenario: &str, mutant: Option<&str>, grade: Grade) -> Audited {
-        let (scenario, mutant) = (scenario.to_owned(), mutant.map(str::to_owned));
+        let scenario = scenario.to_owned();
+        let mutant = mutant.map(str::to_owned);
         Audited { scenario, mutant, grade, why: String::new(), took: Duration::ZERO, run: None }
     }
 
     #[test]
     fn the_log_has_one_short_line_and_names_the_report_of_an_unexpected_result() {
         for (grade, further) in [(Grade::Killed, &[][..]), (Grade::Unclear, &["            report: reports/run-1"])] {
-            let (why, run) = ("a long reason\n".repeat(50), Some("run-1".to_owned()));
+            let why = "a long reason\n".repeat(50);
+            let run = Some("run-1".to_owned());
             let entry =
                 Audited { why, run, ..audited("pod.kill", Some("lock"), grade) }.log_entry(Path::new("reports"));
             let lines: Vec<&str> = entry.lines().collect();

@@ -60,7 +60,8 @@ impl<'a> Broken<'a> {
 
     /// At most three lines: what was lost, the cause, and where to look.
     fn explained(&self) -> Vec<String> {
-        let (causes, logs) = (self.causes(), self.logs());
+        let causes = self.causes();
+        let logs = self.logs();
         let findings: Vec<String> =
             causes.iter().filter_map(|cause| cause.finding.as_ref()).map(|it| it.message.replace('\n', "; ")).collect();
         let mut places: Vec<String> = causes.iter().filter_map(|cause| place(cause)).collect();

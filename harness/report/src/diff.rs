@@ -35,7 +35,9 @@ pub fn render(before: &RunModel, after: &RunModel) -> String {
         };
         scenario(&mut text, one, other);
         times(&mut text, name, before, after);
-        if let (Some(old), Some(new)) = (before.timeline(name), after.timeline(name)) {
+        if let Some(old) = before.timeline(name)
+            && let Some(new) = after.timeline(name)
+        {
             let old = Side { timeline: old, results: &one.observations.checks };
             timeline::render(&mut text, old, Side { timeline: new, results: &other.observations.checks });
         }
@@ -65,7 +67,9 @@ fn headers(one: &RunModel, other: &RunModel) -> String {
     let mutant = |header: &RunHeader| header.mutant.clone().unwrap_or("none".to_owned());
     fact("mutant", &mutant(before), &mutant(after));
     let digests = |run: &RunModel| run.deployed.as_ref().map(|(digest, _)| digest.clone());
-    if let (Some(old), Some(new)) = (digests(one), digests(other)) {
+    if let Some(old) = digests(one)
+        && let Some(new) = digests(other)
+    {
         fact("digest of the system", digest::abbreviated(&old.system), digest::abbreviated(&new.system));
         fact("digest of the overlay", digest::abbreviated(&old.overlay), digest::abbreviated(&new.overlay));
     }
@@ -82,7 +86,8 @@ fn headers(one: &RunModel, other: &RunModel) -> String {
 }
 
 fn scenario(text: &mut String, before: &ScenarioOutcome, after: &ScenarioOutcome) {
-    let (old, new) = (before.verdict.word(), after.verdict.word());
+    let old = before.verdict.word();
+    let new = after.verdict.word();
     let verdict = if old == new { new.to_owned() } else { format!("{old} → {new}") };
     let _ = writeln!(text, "  verdict: {verdict}");
     checks(text, before, after);
@@ -98,7 +103,8 @@ fn scenario(text: &mut String, before: &ScenarioOutcome, after: &ScenarioOutcome
 fn checks(text: &mut String, before: &ScenarioOutcome, after: &ScenarioOutcome) {
     let mut same = 0;
     for (old, new) in pairs(&before.observations.checks, &after.observations.checks) {
-        let (was, is) = (old.map_or("not checked", word), new.map_or("not checked", word));
+        let was = old.map_or("not checked", word);
+        let is = new.map_or("not checked", word);
         match new.or(old) {
             _ if was == is => same += 1,
             Some(result) => {
@@ -139,7 +145,8 @@ fn change(before: Option<&Metric>, after: Option<&Metric>) -> String {
 /// Lists the durations of the phases that both runs have.
 fn times(text: &mut String, scenario: &str, before: &RunModel, after: &RunModel) {
     let phases = PHASES.into_iter().filter_map(|phase| {
-        let (old, new) = (before.times.of(scenario, phase)?, after.times.of(scenario, phase)?);
+        let old = before.times.of(scenario, phase)?;
+        let new = after.times.of(scenario, phase)?;
         let seconds = |ms: u64| number((ms as f64 / 100.0).round() / 10.0);
         Some(format!("{} {} → {} s", phase.title(), seconds(old), seconds(new)))
     });
@@ -163,7 +170,8 @@ mod tests {
 
     #[test]
     fn changes_are_listed_and_identical_results_counted() {
-        let (held, mut broken) = (observations(Outcome::Held), observations(Outcome::Broken));
+        let held = observations(Outcome::Held);
+        let mut broken = observations(Outcome::Broken);
         broken.checks[0].metrics[0].value = 18.2;
         let before = run(&[
             header(&["a", "b"]),
@@ -203,7 +211,8 @@ mod tests {
             seen.checks = pods.iter().map(result).collect();
             run(&[header(&["a"]), finished("a", seen.judge(), seen)])
         };
-        let (held, broken) = (Outcome::Held, Outcome::Broken);
+        let held = Outcome::Held;
+        let broken = Outcome::Broken;
         let text = render(&of(&[("r-0", held), ("r-1", held)]), &of(&[("r-2", held), ("r-0", held)]));
         assert!(text.contains("  2 results are the same\n") && !text.contains("not checked"), "{text}");
         let text = render(&of(&[("r-0", held), ("r-1", held)]), &of(&[("r-0", broken)]));

@@ -103,7 +103,8 @@ fn as_jenkins_allows(text: &str) -> String {
 
 /// A suite with a test case for each promise; none where the contract has no promise.
 fn promises(run: &RunModel) -> Option<TestSuite> {
-    let (promises, name) = (promises::of(run), format!("gauntlet.{}.promises", system(run)));
+    let promises = promises::of(run);
+    let name = format!("gauntlet.{}.promises", system(run));
     let mut suite = TestSuite::new(name.as_str());
     suite.set_time(Duration::ZERO);
     suite.add_test_cases(promises.iter().map(|promise| {
@@ -125,7 +126,8 @@ fn status_of_promise(promise: &JudgedPromise<'_>) -> TestCaseStatus {
         PromiseResult::NotJudged(NotJudged::Inconclusive { .. }) => TestCaseStatus::non_success(NonSuccessKind::Error),
         _ => TestCaseStatus::skipped(),
     };
-    let (word, why) = (text::promise::word(&promise.result), text::promise::why(&promise.result).unwrap_or_default());
+    let word = text::promise::word(&promise.result);
+    let why = text::promise::why(&promise.result).unwrap_or_default();
     let message = format!("{word}: {why}");
     status.set_message(message.lines().next().unwrap_or(word));
     status.set_type(word);
@@ -213,8 +215,10 @@ fn case(run: &RunModel, outcome: &ScenarioOutcome, folder: &Path) -> TestCase {
 }
 
 fn fault(fault: &FaultRecord) -> String {
-    let (effect, healed) = (fault.effect.to_string(), fault.healed.to_string());
-    let (description, control) = (fault.description.clone(), control(&fault.control));
+    let effect = fault.effect.to_string();
+    let healed = fault.healed.to_string();
+    let description = fault.description.clone();
+    let control = control(&fault.control);
     format!("fault: {description}\n  effect: {effect}\n  healed: {healed}\n  control: {control}")
 }
 

@@ -30,7 +30,10 @@ impl Located {
 /// Uses the `file:line:` format of compilers, which editors recognize.
 impl fmt::Display for Located {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (file, line, object, breaks) = (&self.file, self.line, &self.object, self.breaks.id);
+        let file = &self.file;
+        let line = self.line;
+        let object = &self.object;
+        let breaks = self.breaks.id;
         let level = if self.problem.is_warning { "warning: " } else { "" };
         let text = format!("{file}:{line}: {level}{object}: {} [{breaks}]", self.problem.kind);
         // A name with a line break must not pass for a line of its own.
@@ -94,7 +97,8 @@ mod tests {
     use gauntlet_core::expectation::REFERS;
 
     fn found() -> [Located; 1] {
-        let (file, object) = ("deploy/web.yaml", "Service shop/web");
+        let file = "deploy/web.yaml";
+        let object = "Service shop/web";
         let problem = Problem::new("", Finding::quote("it selects no pods"));
         [Located { breaks: REFERS, file: file.into(), line: 7, object: object.into(), problem }]
     }

@@ -111,8 +111,10 @@ fn compared(comparison: &Comparison) -> String {
             let word = baseline::word(metric.change);
             let word = if metric.change == Change::Regressed { format!("**{word}**") } else { word.to_owned() };
             let unit = metric.unit;
-            let (now, before) = (baseline::sample(&metric.now, unit), baseline::sample(&metric.before, unit));
-            let (scenario, name) = (escaped(&metric.scenario), escaped(&baseline::name(metric)));
+            let now = baseline::sample(&metric.now, unit);
+            let before = baseline::sample(&metric.before, unit);
+            let scenario = escaped(&metric.scenario);
+            let name = escaped(&baseline::name(metric));
             format!("| {scenario}: {name} | {word} | {now} | {before} | {} |\n", baseline::ratio(metric))
         })
         .collect();
@@ -129,7 +131,8 @@ fn promises(run: &RunModel) -> String {
         let _ = writeln!(rows, "| **{}** | | |", escaped(section));
         for promise in promises {
             let why = text::promise::why(&promise.result).unwrap_or_default();
-            let (says, id) = (escaped(&promise.promised.says), escaped(&promise.promised.id));
+            let says = escaped(&promise.promised.says);
+            let id = escaped(&promise.promised.id);
             let _ = writeln!(rows, "| {says} ({id}) | {} | {} |", text::promise::word(&promise.result), escaped(&why));
         }
     }

@@ -29,7 +29,8 @@ fn line(cell: &Cell) -> String {
         _ => "unknown",
     };
     let row = cell.expected.row();
-    let (expected, found) = (cell.expected.word(), finding(cell.finding.as_ref()));
+    let expected = cell.expected.word();
+    let found = finding(cell.finding.as_ref());
     let mut text = format!("{mark}: {}: expected {expected} ({row}), seen {}", connection(cell), seen(cell));
     if !found.is_empty() {
         let _ = write!(text, ": {found}");

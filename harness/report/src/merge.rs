@@ -37,9 +37,10 @@ pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
     separate_start_failures(&mut parts, &models);
     let mut records: Vec<Record> = parts.into_iter().flat_map(|part| part.records).collect();
     records.sort_by_key(|record| record.at_ms);
-    let (from_ms, to_ms) = (records.first().map_or(0, |it| it.at_ms), records.last().map_or(0, |it| it.at_ms));
-    let (mut files, has_images) =
-        (BTreeSet::new(), models.iter().any(|it| it.deployed.iter().any(|(digest, _)| digest.images.is_some())));
+    let from_ms = records.first().map_or(0, |it| it.at_ms);
+    let to_ms = records.last().map_or(0, |it| it.at_ms);
+    let mut files = BTreeSet::new();
+    let has_images = models.iter().any(|it| it.deployed.iter().any(|(digest, _)| digest.images.is_some()));
     records.retain(|record| match &record.event {
         Event::RunStarted(_) | Event::RunFinished { .. } => false,
         Event::DiagnosticsCollected { file, .. } => files.insert(file.path.clone()),
@@ -121,7 +122,8 @@ fn separate_start_failures(parts: &mut [Part], models: &[RunModel]) {
     let mut taken: BTreeSet<String> = planned().map(|it| it.scenario.clone()).collect();
     for (part, run) in parts.iter_mut().zip(models) {
         for outcome in run.outcomes.iter().filter(|it| !is_planned(run, &it.scenario)) {
-            let (old, is_failed) = (&outcome.scenario, outcome.verdict == Verdict::Failed);
+            let old = &outcome.scenario;
+            let is_failed = outcome.verdict == Verdict::Failed;
             let is_known = is_failed && !failed.insert(old.clone());
             let numbered = (2..u32::MAX).map(|number| format!("{}#{number}", old.split('#').next().unwrap_or(old)));
             let new =
@@ -159,7 +161,8 @@ mod tests {
     /// A shard of the scenarios `a` and `b` that has planned the first of its results. `None` is a skip.
     fn part(shard: &str, results: &[(&str, Option<Outcome>)], exit: Option<ExitCode>) -> Part {
         let Event::RunStarted(mut header) = header(&[results[0].0]) else { unreachable!("a header") };
-        let (scenarios, command) = (vec!["a".to_owned(), "b".to_owned()], "gauntlet run shop".to_owned());
+        let scenarios = vec!["a".to_owned(), "b".to_owned()];
+        let command = "gauntlet run shop".to_owned();
         header.part_of =
             Some(Whole { shard: shard.parse().unwrap(), scenarios, command, allow_empty: false, has_chart: false });
         let results = results.iter().map(|(name, outcome)| match outcome.map(observations) {

@@ -222,7 +222,8 @@ impl RunModel {
     /// Caveats for the whole report, such as unconfirmed promises and programs that did not run.
     pub fn caveats(&self) -> Vec<String> {
         let Some(header) = &self.header else { return vec![] };
-        let (unconfirmed, all) = (header.unconfirmed(), header.of_contract().count());
+        let unconfirmed = header.unconfirmed();
+        let all = header.of_contract().count();
         let mut caveats = Vec::from_iter(self.warnings());
         if !self.outcomes.is_empty() && self.count("skipped") == self.outcomes.len() {
             caveats.push("nothing was judged: every scenario was skipped".to_owned());
@@ -384,7 +385,8 @@ impl ScenarioOutcome {
 
 /// Describes a result that does not affect the verdict.
 fn looks(result: &CheckResult) -> String {
-    let (word, title) = (text::check::word(result), result.check.title());
+    let word = text::check::word(result);
+    let title = result.check.title();
     format!("{word}: {title} ({}): {}", result.check.promise, result.finding)
 }
 

@@ -79,7 +79,8 @@ pub(crate) fn skipped() -> Verdict {
 
 /// One scenario of each verdict.
 pub(crate) fn every_verdict() -> RunModel {
-    let (held, broken) = (observations(Outcome::Held), observations(Outcome::Broken));
+    let held = observations(Outcome::Held);
+    let broken = observations(Outcome::Broken);
     let events = [
         header(&["a.passed", "b.failed", "c.inconclusive", "d.skipped"]),
         finished("a.passed", held.judge(), held),
@@ -136,7 +137,8 @@ fn unconfirmed_promises_and_stand_ins_are_caveats() {
 #[test]
 fn a_run_that_judged_nothing_says_so_in_every_report() {
     let events = [header(&["a"]), finished("a", skipped(), Observations::default())];
-    let (run, folder) = (RunModel::of(&events.map(|event| Record::new(0, event))), std::path::Path::new("r"));
+    let run = RunModel::of(&events.map(|event| Record::new(0, event)));
+    let folder = std::path::Path::new("r");
     for report in
         [crate::table::render(&run, folder, false), crate::markdown::render(&run), crate::page::render(&run).unwrap()]
     {
@@ -166,7 +168,8 @@ fn a_run_of_stand_ins_alone_has_passed_for_its_manifests_only() {
     let held = observations(Outcome::Held);
     let events = [Event::RunStarted(header), cluster_ready(), finished("a", held.judge(), held)];
     let records = events.map(|event| Record::new(0, event));
-    let (run, folder) = (RunModel::of(&records), std::path::Path::new("r"));
+    let run = RunModel::of(&records);
+    let folder = std::path::Path::new("r");
     for report in
         [crate::table::render(&run, folder, false), crate::markdown::render(&run), crate::page::render(&run).unwrap()]
     {
@@ -200,7 +203,8 @@ fn duplicate_remarks_appear_once_in_every_report() {
     let remark = || Event::Remark { remark: Finding::quote(SAYS.to_owned()) };
     let held = observations(Outcome::Held);
     let events = [header(&["a"]), remark(), remark(), finished("a", held.judge(), held)];
-    let (run, folder) = (RunModel::of(&events.map(|event| Record::new(0, event))), std::path::Path::new("r"));
+    let run = RunModel::of(&events.map(|event| Record::new(0, event)));
+    let folder = std::path::Path::new("r");
     assert_eq!(run.caveats(), [SAYS]);
     for report in [
         crate::table::render(&run, folder, false),
@@ -232,7 +236,9 @@ fn an_accepted_failure_is_in_every_report_with_its_reason_until_it_holds_again()
         let events = [Event::RunStarted(header.clone()), finished("a", seen.judge(), seen)];
         RunModel::of(&events.map(|event| Record::new(0, event)))
     };
-    let (broken, held, folder) = (run(Outcome::Broken), run(Outcome::Held), std::path::Path::new("r"));
+    let broken = run(Outcome::Broken);
+    let held = run(Outcome::Held);
+    let folder = std::path::Path::new("r");
     assert_eq!((broken.count("passed"), broken.caveats()), (1, vec![]));
     assert_eq!(held.caveats(), ["accepted as broken, but held in this run: redis.failover"]);
     let table = crate::table::render(&broken, folder, false);
@@ -256,7 +262,8 @@ fn a_mutant_is_named_in_every_report() {
     let held = observations(Outcome::Held);
     let events = [Event::RunStarted(header), finished("a", held.judge(), held)];
     let records = events.map(|event| Record::new(0, event));
-    let (run, folder) = (RunModel::of(&records), std::path::Path::new("r"));
+    let run = RunModel::of(&records);
+    let folder = std::path::Path::new("r");
     for report in
         [crate::table::render(&run, folder, false), crate::markdown::render(&run), crate::page::render(&run).unwrap()]
     {
@@ -277,7 +284,8 @@ fn images_and_packaged_programs_are_in_every_report() {
     let images = [("redis:7.2".to_owned(), packaged), ("web:1".to_owned(), real)].into();
     let events = [header(&["a"]), cluster_ready(), Event::Images { images }, finished("a", held.judge(), held)];
     let records = events.map(|event| Record::new(0, event));
-    let (run, folder) = (RunModel::of(&records), std::path::Path::new("r"));
+    let run = RunModel::of(&records);
+    let folder = std::path::Path::new("r");
     for report in
         [crate::table::render(&run, folder, false), crate::markdown::render(&run), crate::page::render(&run).unwrap()]
     {
@@ -293,7 +301,8 @@ fn another_deployment_than_expected_is_pointed_out_in_every_report_and_changes_n
     let held = observations(Outcome::Held);
     let events = [header(&["a"]), digested(), finished("a", held.judge(), held)];
     let records = events.map(|event| Record::new(0, event));
-    let (run, folder) = (RunModel::of(&records), std::path::Path::new("r"));
+    let run = RunModel::of(&records);
+    let folder = std::path::Path::new("r");
     for report in [
         crate::table::render(&run, folder, false),
         crate::markdown::render(&run),
@@ -318,8 +327,10 @@ fn a_regression_is_in_every_report_and_fails_only_if_configured() {
             Event::BaselineCompared(comparison.clone()),
         ];
         let records = events.map(|event| Record::new(0, event));
-        let (run, folder) = (RunModel::of(&records), std::path::Path::new("r"));
-        let (junit, page) = (crate::junit::render(&run, folder).unwrap(), crate::page::render(&run).unwrap());
+        let run = RunModel::of(&records);
+        let folder = std::path::Path::new("r");
+        let junit = crate::junit::render(&run, folder).unwrap();
+        let page = crate::page::render(&run).unwrap();
         for report in [&crate::table::render(&run, folder, false), &crate::markdown::render(&run), &junit, &page] {
             assert!(report.contains("19.1 s (18.1 to 20.1, 5 values)"), "{report}");
         }
@@ -351,7 +362,8 @@ fn an_accepted_failure_is_named_with_its_check_and_subject() {
         (Some("node.loss/no-job-lost"), None, "jobs (node.loss/no-job-lost)"),
         (Some("pod.kill/messages-intact"), Some("nats"), "jobs (pod.kill/messages-intact of nats)"),
     ] {
-        let (check, subject) = (check.map(str::to_owned), subject.map(str::to_owned));
+        let check = check.map(str::to_owned);
+        let subject = subject.map(str::to_owned);
         let accepted = Accepted {
             promise: "jobs".into(),
             check,

@@ -95,7 +95,8 @@ fn is_proven(outcome: &ScenarioOutcome) -> bool {
 
 /// Why no scenario checked the promise. Reasons that another command or cluster can fix take precedence.
 fn without_check<'a>(run: &'a RunModel, id: &str) -> NotJudged<'a> {
-    let (Some(header), Some(promised)) = (&run.header, run.promise(id)) else { return NotJudged::NoEntry };
+    let Some(header) = &run.header else { return NotJudged::NoEntry };
+    let Some(promised) = run.promise(id) else { return NotJudged::NoEntry };
     if let Some(system) = &promised.judged_in {
         return NotJudged::OtherSystem { system };
     }

@@ -37,7 +37,8 @@ fn lacking(capability: Capability) -> Verdict {
 #[test]
 fn a_promise_is_held_broken_or_not_judged_with_a_reason() {
     let same = |_: &mut Promised| {};
-    let (nothing, empty) = (Observations::default, vec![]);
+    let nothing = Observations::default;
+    let empty = vec![];
     for (run, expected) in [
         (run(&["a"], same, with(Outcome::Held)), ("held", "")),
         (run(&["a"], same, with(Outcome::Broken)), ("broken", "in a")),
@@ -93,7 +94,8 @@ fn a_promise_of_which_something_was_not_judged_has_held_in_part() {
 #[test]
 fn a_promise_is_partly_judged_until_all_of_its_scenarios_have_a_result() {
     let both = |it: &mut Promised| it.judged_by = ["a", "b"].map(str::to_owned).into();
-    let (held, nothing) = (observations(Outcome::Held), Observations::default);
+    let held = observations(Outcome::Held);
+    let nothing = Observations::default;
     let partly = ("partly judged", "what was judged held; no result from b");
     for (of_b, expected) in [
         (None, partly),
@@ -113,7 +115,8 @@ fn a_promise_is_partly_judged_until_all_of_its_scenarios_have_a_result() {
 #[test]
 fn a_promise_of_an_absent_program_is_configured_or_broken() {
     let absent = |it: &mut Promised| it.absent_program = Some("shop/web".into());
-    let (held, folder) = (run(&["a"], absent, with(Outcome::Held)), std::path::Path::new("r"));
+    let held = run(&["a"], absent, with(Outcome::Held));
+    let folder = std::path::Path::new("r");
     assert_eq!(word_and_reason(&held), ("configured, not proven", "shop/web enforces it, but did not run".to_owned()));
     for report in [
         crate::table::render(&held, folder, false),

@@ -17,7 +17,8 @@ pub fn render(scenarios: &[Recheck], all: bool) -> String {
 }
 
 fn scenario(text: &mut String, recheck: &Recheck, all: bool) {
-    let (old, new) = (recheck.old.word(), recheck.new.word());
+    let old = recheck.old.word();
+    let new = recheck.new.word();
     let verdict = if old == new { format!("{new}, as before") } else { format!("{old} → {new}") };
     let _ = writeln!(text, "{}: {verdict}", recheck.scenario);
     for (old, new) in &recheck.controls {
@@ -37,7 +38,8 @@ fn scenario(text: &mut String, recheck: &Recheck, all: bool) {
         let mut promises: Vec<&str> = recheck.kept.iter().map(|result| result.check.promise.as_str()).collect();
         promises.sort_unstable();
         promises.dedup();
-        let (number, promises) = (recheck.kept.len(), promises.join(", "));
+        let number = recheck.kept.len();
+        let promises = promises.join(", ");
         let _ = writeln!(
             text,
             "  {number} results were not rechecked, since no data was saved for them; promises: {promises}"
@@ -49,7 +51,8 @@ fn scenario(text: &mut String, recheck: &Recheck, all: bool) {
 }
 
 fn result(text: &mut String, row: &Row) {
-    let (new, now) = (&row.new, word(&row.new));
+    let new = &row.new;
+    let now = word(&row.new);
     let then = row.old.as_ref().map_or("not checked", word);
     let change = if row.differs() { format!("{then} → {now}") } else { now.to_owned() };
     let _ = writeln!(text, "  {}: {}: {change}", new.check.promise, new.check.title());

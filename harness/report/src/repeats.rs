@@ -61,7 +61,8 @@ pub fn wilson(passed: u32, of: u32) -> (f64, f64) {
     if of == 0 {
         return (0.0, 1.0);
     }
-    let (n, share) = (f64::from(of), f64::from(passed) / f64::from(of));
+    let n = f64::from(of);
+    let share = f64::from(passed) / f64::from(of);
     let whole = 1.0 + Z * Z / n;
     let centre = (share + Z * Z / (2.0 * n)) / whole;
     let half = Z / whole * (share * (1.0 - share) / n + Z * Z / (4.0 * n * n)).sqrt();
@@ -151,7 +152,8 @@ pub(crate) mod tests {
 
     /// Three repetitions of which the second failed, and a scenario that ran once.
     pub(crate) fn repetitions() -> RunModel {
-        let (held, broken) = (observations(Outcome::Held), observations(Outcome::Broken));
+        let held = observations(Outcome::Held);
+        let broken = observations(Outcome::Broken);
         let events = [
             header(&["a", "b", "a#2", "a#3"]),
             finished("a", held.judge(), held.clone()),

@@ -75,7 +75,8 @@ fn not_run(run: &RunModel) -> Option<String> {
 }
 
 fn substituted(run: &RunModel) -> Option<String> {
-    let (header, contents) = (run.header.as_ref()?, run.contents.as_ref()?);
+    let header = run.header.as_ref()?;
+    let contents = run.contents.as_ref()?;
     if header.is_of_manifests_only() {
         return Some(
             "only the manifests were tested: stand-ins ran in place of the deployment's own programs".to_owned(),

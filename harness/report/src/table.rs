@@ -108,7 +108,8 @@ pub fn promises(run: &RunModel) -> String {
         let _ = writeln!(text, "{}", printable(section));
         for promise in promises {
             let why = text::promise::why(&promise.result).map_or(String::new(), |why| format!(": {why}"));
-            let (word, promised) = (text::promise::word(&promise.result), promise.promised);
+            let word = text::promise::word(&promise.result);
+            let promised = promise.promised;
             let line = format!("  {word:22}  {} ({}){why}", promised.says, promised.id);
             let _ = writeln!(text, "{}", printable(&line).replace('\n', " "));
         }
@@ -192,7 +193,9 @@ fn wrapped(text: &str, indentation: usize) -> Vec<String> {
 fn wrapped_to(text: &str, indentation: usize, most_lines: usize) -> Vec<String> {
     let text = printable(text);
     let own = text.len() - text.trim_start().len();
-    let (mut rest, mut inside, mut lines) = (text.trim_start(), own, Vec::new());
+    let mut rest = text.trim_start();
+    let mut inside = own;
+    let mut lines = Vec::new();
     loop {
         let room = WIDTH - indentation - inside - 1;
         let more = rest.char_indices().nth(room).map(|(at, _)| rest[..at].rfind(' ').map_or(at, |space| space + 1));
@@ -378,7 +381,8 @@ mod tests {
         for colour in [false, true] {
             let text = render(&run, Path::new("r"), colour);
             let line = text.lines().find(|line| line.contains("a.passed")).unwrap();
-            let (long, short) = ("x".repeat(30), "xxxx");
+            let long = "x".repeat(30);
+            let short = "xxxx";
             let expected =
                 format!("longest unavailability ({long}) 11 of 12 s, longest unavailability ({short}) 9 of 12 s");
             assert!(line.ends_with(&expected), "{line}");

@@ -52,7 +52,8 @@ impl ScenarioTimeline {
             }
             Event::PhaseStarted { phase, .. } => self.phases.push((at, *phase)),
             Event::FaultInjecting { fault, description, .. } => {
-                let (id, description) = (fault.clone(), description.clone());
+                let id = fault.clone();
+                let description = description.clone();
                 self.faults.push(FaultWindow { id, description, from_ms: at, healed_ms: None });
             }
             Event::FaultHealed { fault, .. } => {

@@ -12,7 +12,8 @@ use std::path::Path;
 pub async fn build(arguments: &AgentImageArgs) -> Result<ExitCode, Error> {
     let program = std::env::current_exe().with_context(|| "cannot find this program")?;
     let folder = tempfile::tempdir().with_context(|| "cannot create a folder for the build")?;
-    let (name, base) = (&arguments.name, arguments.agent_base.clone().unwrap_or_else(base::of_this_machine));
+    let name = &arguments.name;
+    let base = arguments.agent_base.clone().unwrap_or_else(base::of_this_machine);
     load::build(Path::new("docker"), &folder.path().join("context"), &program, name, &base, "none").await?;
     say(format!("built {name}; push it with `docker push {name}`"));
     Ok(ExitCode::Passed)

@@ -185,7 +185,9 @@ async fn results(
     parallel: usize,
     interrupted: &CancellationToken,
 ) -> Result<Vec<Audited>, Error> {
-    let (mut waiting, mut running, mut all) = (tries.iter(), JoinSet::new(), Vec::new());
+    let mut waiting = tries.iter();
+    let mut running = JoinSet::new();
+    let mut all = Vec::new();
     loop {
         while running.len() < parallel && !interrupted.is_cancelled() {
             let Some(next) = waiting.next() else { break };

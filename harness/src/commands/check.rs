@@ -19,7 +19,9 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
     let run = RunModel::of(&bus::read(&path.join("events.jsonl"))?);
     let folder = Folder::existing(path);
     let judged = run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. }));
-    let (mut saved, mut rechecked, mut unreadable) = (false, Vec::<Recheck>::new(), Vec::new());
+    let mut saved = false;
+    let mut rechecked = Vec::<Recheck>::new();
+    let mut unreadable = Vec::new();
     for outcome in judged {
         match recheck_inputs(&folder, outcome) {
             Ok(checked) => {

@@ -29,8 +29,8 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
                 ideal,
                 ..provider
             };
-            let (contract, settings) =
-                (systems::load(&system.system, &scenarios::registry::sections())?.contract, images.settings(false)?);
+            let contract = systems::load(&system.system, &scenarios::registry::sections())?.contract;
+            let settings = images.settings(false)?;
             host::ensure_cluster(no_install).await?;
             match host::ensure(&contract, &[], &Tool::ALL, &[], no_install).await {
                 Ok(()) => host::ensure_busybox(no_install).await,
@@ -108,7 +108,8 @@ fn why(state_dir: &Path, cluster: &str, alive: &[String]) -> String {
 }
 
 async fn up(provider: &Embedded, wanted: ClusterSpec) -> Result<ExitCode, Error> {
-    let (id, interrupted) = (wanted.id.clone(), interrupt::token()?);
+    let id = wanted.id.clone();
+    let interrupted = interrupt::token()?;
     let cluster = provider.launch(wanted).await?;
     // A cluster cannot be stopped while it starts, so an interruption is handled after the short launch.
     if interrupted.is_cancelled() {

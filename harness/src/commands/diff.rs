@@ -13,7 +13,8 @@ pub fn diff(arguments: &DiffArgs) -> Result<ExitCode, Error> {
         let folder = super::run_folder(&arguments.report, run)?;
         Ok(RunModel::of(&bus::read(&folder.join("events.jsonl"))?))
     };
-    let (before, after) = (read(&arguments.before)?, read(&arguments.after)?);
+    let before = read(&arguments.before)?;
+    let after = read(&arguments.after)?;
     say(diff::render(&before, &after).trim_end());
     Ok(if diff::is_worse(&before, &after) { ExitCode::Failed } else { ExitCode::Passed })
 }

@@ -37,7 +37,8 @@ pub fn history(arguments: &HistoryArgs) -> Result<ExitCode, Error> {
 /// The whole runs below `reports`, with links from the folder `into`. One that cannot be read is named and left out, so that an
 /// old night does not end the history.
 fn recorded(reports: &Path, into: &Path) -> Result<Vec<Recorded>, Error> {
-    let (mut runs, mut shards) = (Vec::new(), 0);
+    let mut runs = Vec::new();
+    let mut shards = 0;
     for folder in folders_with(reports, "events.jsonl")? {
         let records =
             bus::read_outline(&folder.join("events.jsonl")).inspect_err(|error| notice(format!("left out: {error}")));

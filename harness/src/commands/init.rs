@@ -29,7 +29,8 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
     arguments.chart.check(&[path])?;
     arguments.render.check([path])?;
     if gauntlet_proposal::workloads(&read.manifests) == 0 {
-        let (count, from) = (read.manifests.len(), path.display());
+        let count = read.manifests.len();
+        let from = path.display();
         let error = Error::input(format!("{from} has {count} objects and no workload among them"))
             .hint("a contract describes Deployments, StatefulSets, DaemonSets, Jobs and CronJobs");
         return Err(match read.manifests.iter().filter(|manifest| manifest.name().is_empty()).count() {
@@ -103,7 +104,8 @@ fn proposed(arguments: &InitArgs) -> Result<PathBuf, Error> {
     if contract.is_file() {
         return Ok(contract);
     }
-    let (folder, into) = (folder.display(), arguments.into.display());
+    let folder = folder.display();
+    let into = arguments.into.display();
     let error = Error::input(format!("{folder} has no {CONTRACT}: --accept confirms a proposal that you have read"));
     Err(match arguments.manifests {
         Some(_) => error.hint(format!("propose with `gauntlet init {folder} --into {into}`, read it, and then accept it with `gauntlet init --accept {into}`")),

@@ -32,7 +32,8 @@ pub fn merge(arguments: &MergeArgs) -> Result<ExitCode, Error> {
             .filter(|folder| known.insert(folder.canonicalize().unwrap_or_else(|_| folder.clone())))
             .collect())
     };
-    let (audits, mut runs) = (found(AUDIT)?, Vec::new());
+    let audits = found(AUDIT)?;
+    let mut runs = Vec::new();
     for folder in found("events.jsonl")? {
         if is_shard(&bus::read_outline(&folder.join("events.jsonl"))?) {
             runs.push(folder);
@@ -75,7 +76,8 @@ fn of_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Folder
     };
     let id = new_run_id();
     let records = merge::merge(shards.iter().map(part).collect::<Result<_, Error>>()?, id.clone()).map_err(refused)?;
-    let (summary, folder) = (open_summary(arguments)?, Folder::create(&arguments.report, &id)?);
+    let summary = open_summary(arguments)?;
+    let folder = Folder::create(&arguments.report, &id)?;
     let lines = records.iter().map(|record| record.to_line().map(|line| line + "\n"));
     write(&folder.events(), lines.collect::<Result<String, _>>().map_err(|error| error.to_string()))?;
     for (shard, part) in
@@ -107,9 +109,8 @@ fn copy(from: &Path, to: &Path) -> std::io::Result<()> {
 
 fn of_audit(folders: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Folder), Error> {
     let read = |folder: &PathBuf| {
-        let (file, unreadable) = (folder.join(AUDIT), |why: String| {
-            Error::input(format!("cannot read {}: {why}", folder.join(AUDIT).display()))
-        });
+        let file = folder.join(AUDIT);
+        let unreadable = |why: String| Error::input(format!("cannot read {}: {why}", folder.join(AUDIT).display()));
         let text = std::fs::read_to_string(file).map_err(|error| unreadable(error.to_string()))?;
         serde_json::from_str::<AuditShard>(&text).map_err(|error| unreadable(error.to_string()))
     };
@@ -119,7 +120,8 @@ fn of_audit(folders: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Fol
     shard::check_complete(&described.collect::<Vec<_>>()).map_err(refused)?;
     let system = shards.first().map(|shard| shard.system.clone()).unwrap_or_default();
     let all: Vec<Audited> = shards.into_iter().flat_map(|shard| shard.results).collect();
-    let (summary, folder) = (open_summary(arguments)?, Folder::create(&arguments.report, &new_run_id())?);
+    let summary = open_summary(arguments)?;
+    let folder = Folder::create(&arguments.report, &new_run_id())?;
     write(&folder.junit(), audit::junit(&system, &all))?;
     write(&folder.page(), audit::page(&system, &all))?;
     let text = format!("## Gauntlet: audit of {system}\n\n```\n{}\n```\n", audit::matrix(&all));

@@ -33,7 +33,8 @@ pub fn redact<'a>(set: &mut [String], objects: impl IntoIterator<Item = &'a Valu
 /// The options that affect how a scenario runs and which diagnostics are collected.
 fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     let mut words = Words(vec!["gauntlet run".to_owned()]);
-    let (cluster, kind) = (&arguments.cluster, &arguments.kind);
+    let cluster = &arguments.cluster;
+    let kind = &arguments.kind;
     words.0.extend(arguments.deployments.iter().map(|deployment| quoted(deployment)));
     words.options("--system", arguments.deployments.is_empty().then_some(&arguments.system));
     words.options("--values", arguments.chart.values.iter().map(|file| file.display()));

@@ -42,7 +42,7 @@ findings! {
 pub async fn run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Error> {
     let streams = arguments.events.is_some();
     let ended = checked_run(arguments, verbose).await;
-    if let (true, Err(error)) = (streams, &ended) {
+    if streams && let Err(error) = &ended {
         console::stream(error);
     }
     ended

@@ -54,9 +54,11 @@ pub fn read_standard_input(namespace: Option<&str>) -> Result<(Read, String), Er
     let text = render::text("standard input", std::io::stdin())?;
     let objects = render::parse("standard input", &text)?;
     let manifests = objects.into_iter().map(|object| Manifest { object, file: "standard input".to_owned() }).collect();
-    let (overlay, path) = ("stdin".to_owned(), STANDARD_INPUT.to_owned());
+    let overlay = "stdin".to_owned();
+    let path = STANDARD_INPUT.to_owned();
     let manifests = last_of_each(placed(manifests, namespace));
-    let (by, restrictor) = (Renderer::File("standard input".into()), LoadRestrictor::RootOnly);
+    let by = Renderer::File("standard input".into());
+    let restrictor = LoadRestrictor::RootOnly;
     Ok((Read { manifests, by, overlay, path, restrictor, further: vec![] }, text))
 }
 
@@ -131,7 +133,8 @@ fn of_chart(Chart { package, documents, by }: Chart, found: &Path, into: &Path) 
         let file = relative(&found.join(&document.template), into);
         document.objects.into_iter().map(move |object| Manifest { object, file: file.clone() })
     });
-    let (manifests, path) = (placed(manifests.collect(), package.namespace.as_deref()), relative(found, into));
+    let manifests = placed(manifests.collect(), package.namespace.as_deref());
+    let path = relative(found, into);
     Read { manifests, by, overlay: package.name.clone(), path, restrictor: LoadRestrictor::RootOnly, further: vec![] }
 }
 
@@ -285,7 +288,8 @@ fn taken_origin(object: &mut Value) -> Option<String> {
 
 /// `path` relative to the folder `from`; both must be absolute.
 pub fn relative(path: &Path, from: &Path) -> String {
-    let (path, from) = (plain(path), plain(from));
+    let path = plain(path);
+    let from = plain(from);
     let shared = path.components().zip(from.components()).take_while(|(a, b)| a == b).count();
     let up = from.components().skip(shared).map(|_| "..".as_ref());
     let down = path.components().skip(shared).map(Component::as_os_str);
@@ -371,7 +375,9 @@ mod tests {
             [(vec![Some("shop"), Some("monitoring"), Some("shop")], "shop"), (vec![None, Some("default")], "base")]
         {
             let manifests = namespaces.into_iter().map(manifest).collect();
-            let (by, overlay, path) = (Renderer::File("f".into()), "base".to_owned(), "f".to_owned());
+            let by = Renderer::File("f".into());
+            let overlay = "base".to_owned();
+            let path = "f".to_owned();
             assert_eq!(
                 Read { manifests, by, overlay, path, restrictor: LoadRestrictor::RootOnly, further: vec![] }
                     .system_name(),
@@ -396,7 +402,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_folder_of_manifests_has_no_links_to_files_outside() {
-        let (folder, private) = (tempfile::tempdir().unwrap(), tempfile::NamedTempFile::new().unwrap());
+        let folder = tempfile::tempdir().unwrap();
+        let private = tempfile::NamedTempFile::new().unwrap();
         std::os::unix::fs::symlink(private.path(), folder.path().join("a.yaml")).unwrap();
         let read = read(folder.path(), folder.path(), &Settings::default(), None, LoadRestrictor::RootOnly).await;
         let error = Error::from(read.map(|_| ()).unwrap_err());

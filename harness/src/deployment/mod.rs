@@ -74,7 +74,8 @@ fn check_tests(system: &System) -> Result<(), Error> {
     let known: Vec<&str> = infos.filter(|info| info.may_inject_faults()).map(|info| info.name).collect();
     for test in &system.contract.tests {
         if let Some(part) = test.scenarios.iter().find(|part| !known.iter().any(|name| name.contains(part.as_str()))) {
-            let (test, part) = (test.name.as_str(), part.as_str());
+            let test = test.name.as_str();
+            let part = part.as_str();
             let error = Error::input(format!("the test {test}: no scenario with a fault has `{part}` in its name"));
             return Err(gauntlet_core::suggest::sentence(part, known.iter().copied())
                 .into_iter()
@@ -278,11 +279,12 @@ async fn sources_of_overlay(system: &System) -> Result<Vec<lines::Source>, Error
     let path = system.mutant.clone().unwrap_or_else(|| system.folder.join(&overlay.path.value));
     let mut known = vec![];
     // Only Helm knows which template an object comes from. If the chart does not render, the run says so.
-    if let (true, Ok(values), Ok(here)) =
-        (is_chart(&path), gauntlet_cluster::overlay::values(&system.folder, overlay), std::env::current_dir())
+    if is_chart(&path)
+        && let Ok(values) = gauntlet_cluster::overlay::values(&system.folder, overlay)
+        && let Ok(here) = std::env::current_dir()
     {
-        let (settings, namespace) =
-            (Settings { values, ..Settings::default() }, overlay.namespace.as_ref().map(|it| it.as_str()));
+        let settings = Settings { values, ..Settings::default() };
+        let namespace = overlay.namespace.as_ref().map(|it| it.as_str());
         known = manifests::read(&path, &here, &settings, namespace, system.restrictor)
             .await
             .map_or(vec![], |read| read.manifests);
@@ -298,7 +300,8 @@ async fn workloads_of_manifests(system: &System) -> Result<Vec<WorkloadEntry>, E
         return Ok(vec![]);
     }
     let manifests = Manifest::rendered(&system.render().await?.objects);
-    let (name, overlay) = (system.contract.name.as_str(), system.overlay.as_str());
+    let name = system.contract.name.as_str();
+    let overlay = system.overlay.as_str();
     let source = Source { name, overlay, path: overlay, values: &[], definitions: "", restrictor: system.restrictor };
     let all = contract_of(source, &manifests, false)?.contract.workloads.into_iter();
     let unlisted = all.filter(|workload| listed.workload(&workload.name).is_none());
@@ -361,7 +364,9 @@ async fn without_contract(
     pulls_images: bool,
 ) -> Result<System, Error> {
     let (path, earlier) = paths.split_last().ok_or_else(|| Error::input("no deployment is named"))?;
-    let (mut inputs, mut all, mut charts) = (Inputs::new(), Vec::new(), Vec::new());
+    let mut inputs = Inputs::new();
+    let mut all = Vec::new();
+    let mut charts = Vec::new();
     for path in earlier {
         let Read { manifests, by, .. } = read(path, settings, arguments).await?;
         all.push(manifests);

@@ -24,13 +24,15 @@ pub async fn by_contract(
     system: &System,
     no_install: bool,
 ) -> Result<System, Error> {
-    let (from, overlay) = (path.display(), overlay(&system.contract, Some(&system.overlay))?.overlay);
+    let from = path.display();
+    let overlay = overlay(&system.contract, Some(&system.overlay))?.overlay;
     ensure_renderer(path, no_install).await?;
     let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
     let values = if is_chart(path) { overlay::values(&system.folder, overlay)? } else { vec![] };
     let values =
         values.iter().map(|file| checkout.map_or_else(|| file.clone(), |it| it.version_or_current(file))).collect();
-    let (namespace, restrictor) = (overlay.namespace.as_ref().map(|it| it.as_str()), system.restrictor_of_overlay());
+    let namespace = overlay.namespace.as_ref().map(|it| it.as_str());
+    let restrictor = system.restrictor_of_overlay();
     let read = manifests::read(path, &here, &Settings { values, ..Settings::default() }, namespace, restrictor).await?;
     if read.manifests.is_empty() {
         return Err(Error::input(format!("{from} has no Kubernetes objects")));
@@ -44,7 +46,9 @@ pub async fn by_contract(
 
 /// The contract without the workloads that only the `new` manifests have.
 fn contract_before(contract: &Contract, old: &[Value], new: &[Value]) -> Contract {
-    let (old, new, mut before) = (workloads(old), workloads(new), contract.clone());
+    let old = workloads(old);
+    let new = workloads(new);
+    let mut before = contract.clone();
     before.workloads.retain(|it| {
         let place = (it.kind.as_str(), it.namespace.as_str(), it.name.as_str());
         let is_it = |found: &WorkloadRef| (found.kind.as_str(), found.namespace.as_str(), found.name.as_str()) == place;
@@ -76,7 +80,8 @@ workloads:
     #[test]
     fn the_previous_release_has_the_stand_ins_of_the_contract_and_no_workload_that_is_new() {
         let deployment = |name| json!({"kind": "Deployment", "metadata": {"namespace": "shop", "name": name}});
-        let (old, new) = ([deployment("web"), deployment("legacy")], [deployment("web"), deployment("search")]);
+        let old = [deployment("web"), deployment("legacy")];
+        let new = [deployment("web"), deployment("search")];
         let contract = Contract::parse("system.yaml", SHOP).unwrap();
         let before = contract_before(&contract, &old, &new);
         let names: Vec<&str> = before.workloads.iter().map(|workload| workload.name.as_str()).collect();

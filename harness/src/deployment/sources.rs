@@ -13,7 +13,8 @@ use std::path::{Path, PathBuf};
 /// whose files, relative to the working directory, are known.
 pub fn of(inputs: &[PathBuf], known: &[Manifest]) -> Vec<Source> {
     let Ok(here) = std::env::current_dir() else { return vec![] };
-    let (mut files, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut files = Vec::new();
+    let mut seen = BTreeSet::new();
     inputs.iter().for_each(|input| collect(input, &mut files, &mut seen));
     let source = |(path, has_patches): (PathBuf, bool)| {
         let file = relative(&path, &here);

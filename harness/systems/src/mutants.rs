@@ -60,7 +60,9 @@ impl Mutant {
             yaml::parse(&file.display().to_string(), &text).map_err(|problem| Error::input(problem.to_string()))?;
         let metadata = if is_chart { &parsed } else { &parsed["metadata"] };
         let annotation_of = |annotation: &str| metadata["annotations"][annotation].as_str().map(str::to_owned);
-        let (promise, check, overlay) = (annotation_of(BREAKS), annotation_of(CHECK), annotation_of(OVERLAY));
+        let promise = annotation_of(BREAKS);
+        let check = annotation_of(CHECK);
+        let overlay = annotation_of(OVERLAY);
         Ok(Self { scenario: scenario.to_owned(), name: name.to_owned(), folder, promise, check, overlay })
     }
 }
@@ -147,7 +149,9 @@ mod tests {
             ("pod.kill", Some("pod.kill/unavailability"), STEADY_STATE, false),
             ("deployment.ready", None, WORKLOAD_STARTS, true),
         ] {
-            let (name, folder, check) = (String::new(), PathBuf::new(), named.map(str::to_owned));
+            let name = String::new();
+            let folder = PathBuf::new();
+            let check = named.map(str::to_owned);
             let mutant = Mutant { scenario: scenario.to_owned(), name, folder, promise: None, check, overlay: None };
             let check = Check::new(scenario, broken, "p").when(Situation::NoFault);
             assert_eq!(mutant.is_noticed_by(&check), expected, "{scenario} {named:?} {broken:?}");

@@ -43,7 +43,8 @@ pub struct Workload {
 
 impl Workload {
     fn start(agent: Agent, kind: &str, env: &[(String, String)], extra: Value) -> Self {
-        let (folder, port) = (tempfile::tempdir().unwrap(), free_port());
+        let folder = tempfile::tempdir().unwrap();
+        let port = free_port();
         let mut config = json!({
             "client": kind, "history_dir": folder.path().join("history"), "control": format!("127.0.0.1:{port}"),
             "pause_ms": 5, "op_timeout_ms": 1000, "start_timeout_ms": 30_000, "verify_timeout_ms": 40_000,
@@ -81,7 +82,8 @@ impl Workload {
             let groups = status["groups"].as_object().cloned().unwrap_or_default();
             groups.into_iter().map(|(name, group)| (name, group["ok"].as_u64().unwrap())).collect()
         };
-        let (began, before) = (Instant::now(), counts(&self.status()));
+        let began = Instant::now();
+        let before = counts(&self.status());
         await_that("every group succeeds again and again", deadline, || {
             let status = self.status();
             let now = counts(&status);

@@ -102,7 +102,8 @@ fn etcdctl(words: &[&str]) {
 }
 
 fn launch(folder: &Path, initial: &str, name: &str, (client_port, peer_port): (u16, u16)) -> Process {
-    let (client, peer) = (url(client_port), url(peer_port));
+    let client = url(client_port);
+    let peer = url(peer_port);
     let options = [
         format!("--name={name}"),
         format!("--data-dir={}", folder.join(name).display()),

@@ -24,7 +24,9 @@ pub struct Nats {
 impl Nats {
     /// One server without TLS, as in a system's base overlay.
     pub fn single() -> Self {
-        let (folder, client, monitor) = (tempfile::tempdir().unwrap(), free_port(), free_port());
+        let folder = tempfile::tempdir().unwrap();
+        let client = free_port();
+        let monitor = free_port();
         let config = format!(
             "listen: 127.0.0.1:{client}\nhttp: 127.0.0.1:{monitor}\njetstream {{ store_dir: \"{}\" }}\n",
             folder.path().join("js").display()
@@ -114,7 +116,9 @@ impl Nats {
 }
 
 fn start_node(number: usize, routes: &[u16], pki: &Pki) -> Node {
-    let (folder, client, monitor) = (tempfile::tempdir().unwrap(), free_port(), free_port());
+    let folder = tempfile::tempdir().unwrap();
+    let client = free_port();
+    let monitor = free_port();
     let tls = format!(
         "tls {{ cert_file: \"{}\", key_file: \"{}\", ca_file: \"{}\", verify: true }}",
         pki.file("server.crt"),

@@ -31,7 +31,8 @@ fn program(name: &str) -> String {
 impl Server {
     /// A server with an empty database.
     pub fn start() -> Self {
-        let (folder, port) = (tempfile::tempdir().unwrap(), free_port());
+        let folder = tempfile::tempdir().unwrap();
+        let port = free_port();
         let user = User::from_name(USER).unwrap().expect("its package makes the user");
         chown(folder.path(), Some(user.uid.as_raw()), Some(user.gid.as_raw())).unwrap();
         make_database(&folder);
@@ -71,7 +72,8 @@ impl Server {
             std::fs::remove_dir_all(Self::data(&self.folder)).unwrap();
             make_database(&self.folder);
         }
-        let (folder, port) = (&self.folder, self.port);
+        let folder = &self.folder;
+        let port = self.port;
         // Old backends hold the shared memory until they notice the crash, and no new server starts until then.
         self.process = await_that("the server starts again", Duration::from_secs(20), || {
             let mut process = launch(folder, port);
@@ -104,8 +106,9 @@ fn make_database(folder: &TempDir) {
 }
 
 fn launch(folder: &TempDir, port: u16) -> Process {
-    let (data, sockets, port) =
-        (Server::data(folder).display().to_string(), folder.path().display().to_string(), port.to_string());
+    let data = Server::data(folder).display().to_string();
+    let sockets = folder.path().display().to_string();
+    let port = port.to_string();
     let mut args = strings(&AS_USER);
     args.push(program("postgres"));
     args.extend(strings(&["-D", &data, "-h", "127.0.0.1", "-p", &port, "-k", &sockets]));

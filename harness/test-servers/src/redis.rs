@@ -122,7 +122,9 @@ impl Cluster {
 }
 
 fn start_node(number: usize, pki: &Pki, persistent: bool) -> Node {
-    let (folder, port, bus) = (tempfile::tempdir().unwrap(), free_port(), free_port());
+    let folder = tempfile::tempdir().unwrap();
+    let port = free_port();
+    let bus = free_port();
     let process = launch(number, &folder, port, bus, pki, persistent);
     Node { port, bus, folder, process }
 }
@@ -130,7 +132,8 @@ fn start_node(number: usize, pki: &Pki, persistent: bool) -> Node {
 fn launch(number: usize, folder: &TempDir, port: u16, bus: u16, pki: &Pki, persistent: bool) -> Process {
     let dir = folder.path().display().to_string();
     let appendonly = if persistent { "yes" } else { "no" };
-    let (port, bus) = (port.to_string(), bus.to_string());
+    let port = port.to_string();
+    let bus = bus.to_string();
     let args = strings(&[
         "--bind",
         "127.0.0.1",
@@ -186,7 +189,8 @@ pub struct Single {
 
 impl Single {
     pub fn start() -> Self {
-        let (folder, port) = (tempfile::tempdir().unwrap(), free_port());
+        let folder = tempfile::tempdir().unwrap();
+        let port = free_port();
         let dir = folder.path().display().to_string();
         let args = strings(&["--bind", "127.0.0.1", "--port", &port.to_string(), "--dir", &dir, "--save", ""]);
         let process = Process::start("redis", folder.path(), "redis-server", &args, &[]);

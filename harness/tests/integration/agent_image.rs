@@ -107,7 +107,8 @@ impl Drop for Built {
 fn the_agents_image_is_small_and_runs_as_non_root() {
     require_docker();
     let base = Base::get().unwrap_or_else(|| live_test::ignore("needs debootstrap, or a registry that is reachable"));
-    let (tag, program) = ("gauntlet-test/agent:built", Path::new(env!("CARGO_BIN_EXE_gauntlet")));
+    let tag = "gauntlet-test/agent:built";
+    let program = Path::new(env!("CARGO_BIN_EXE_gauntlet"));
     let folder = tempfile::tempdir().expect("a temporary folder");
     let built = Built;
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");

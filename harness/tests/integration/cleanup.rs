@@ -82,7 +82,8 @@ fn a_run_whose_supervisor_dies_says_so_at_once_and_ends() {
 fn a_run_whose_program_is_removed_breaks_no_promise() {
     live_test::require_root();
     let place = Place::new();
-    let (usual, copy) = (place.command(&SMALL_RUN), place.path("gauntlet"));
+    let usual = place.command(&SMALL_RUN);
+    let copy = place.path("gauntlet");
     // Written by another process: a file that any thread has open for writing cannot be started.
     assert!(Command::new("cp").arg(usual.get_program()).arg(&copy).status().expect("cp runs").success());
     let mut command = Command::new(&copy);
@@ -130,7 +131,8 @@ fn an_interrupted_run_cleans_up_and_reports() {
 /// Kills a run at a moment, and asserts that `gauntlet clean` removes all of it.
 fn kill_and_clean(arguments: &[&str], moment: &str) {
     live_test::require_root();
-    let (network, place) = (host::network(), Place::new());
+    let network = host::network();
+    let place = Place::new();
     let (run, mut child) = support::run_until(place.command(arguments), moment);
     signal(&child, nix::sys::signal::Signal::SIGKILL);
     child.wait().expect("the run ends");
@@ -155,7 +157,8 @@ fn after_a_kill_clean_removes_a_paused_container() {
 
 fn two_runs_at_once_do_not_disturb_each_other() {
     live_test::require_root();
-    let (one, other) = (Place::new(), Place::new());
+    let one = Place::new();
+    let other = Place::new();
     let (first, mut first_child) = run_until(&one, "wait for the steady state");
     let (second, mut second_child) = run_until(&other, "wait for the steady state");
     signal(&first_child, nix::sys::signal::Signal::SIGINT);

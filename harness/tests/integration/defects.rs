@@ -28,7 +28,8 @@ enum Expected {
 
 impl Defect {
     fn run(&self, version: &str) -> (i32, String) {
-        let (place, arguments) = (Place::new(), self.arguments.replace("{}", version));
+        let place = Place::new();
+        let arguments = self.arguments.replace("{}", version);
         let mut command = place.command(&[]);
         command.args(arguments.split(' ')).current_dir(&self.folder);
         if arguments.starts_with("run") {

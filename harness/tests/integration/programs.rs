@@ -29,8 +29,8 @@ impl Image {
         if let Some(patch) = patch {
             run(Command::new("patch").args(["--strip=1", "--input"]).arg(patch).current_dir(&folder));
         }
-        let (compile, name) =
-            ("--edition 2024 -C target-feature=+crt-static -o visits main.rs", format!("visits:{tag}"));
+        let compile = "--edition 2024 -C target-feature=+crt-static -o visits main.rs";
+        let name = format!("visits:{tag}");
         run(Command::new("rustc").args(compile.split(' ')).current_dir(&folder));
         run(Command::new("docker").args(["build", "--tag", &name]).arg(&folder));
         Self(name)
@@ -72,7 +72,8 @@ fn planted(patch: PathBuf) -> Test {
     let text = std::fs::read_to_string(&patch).expect("the patch is readable");
     let field =
         |name| text.lines().find_map(|line| line.strip_prefix(name)).expect("the patch has its header").to_owned();
-    let (check, overlay) = (field("Check: "), field("Overlay: "));
+    let check = field("Check: ");
+    let overlay = field("Overlay: ");
     let name = patch.file_stem().expect("it has a name").to_string_lossy().into_owned();
     Test::new(module_path!(), &format!("{name} is found by {check}"), move || {
         let (scenario, _) = check.split_once('/').expect("the id of a check begins with its scenario");

@@ -25,7 +25,8 @@ fn entries(missing: Option<u64>) -> Vec<Entry> {
         let op = Operation::Write { key: format!("k{id}"), value: format!("v{id}"), wait };
         entries.push(Entry::Invoke { client: client(), process: 0, id, at: at(id * 1000), group: None, op });
         let reply = Some(Reply::Write { replicas: wait });
-        let (at, outcome) = (at(id * 1000 + 500), Outcome::Ok);
+        let at = at(id * 1000 + 500);
+        let outcome = Outcome::Ok;
         entries.push(Entry::Complete { client: client(), id, at, outcome, reply, error: None });
     }
     let seen = |id| Observation::Value {

@@ -106,7 +106,8 @@ impl Experiment for ApiAway {
 /// Checks that each pipeline kept accepting jobs during the window, and completed them in time.
 fn check_jobs(ctx: &ScenarioContext, histories: &Histories, window: TimeWindow) {
     for pipeline in ctx.deployment().pipelines() {
-        let (client, limit) = (pipeline.name.as_str(), pipeline.done_within.0.max(checks::SHORTEST_LIMIT));
+        let client = pipeline.name.as_str();
+        let limit = pipeline.done_within.0.max(checks::SHORTEST_LIMIT);
         let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
         let check = ctx.check(UNAVAILABILITY, promise).when(API_AWAY).about(Subject::client(client));
         checks::served(ctx, histories, check, checks::Served { client, groups: None, window, limit, metric: None });

@@ -134,7 +134,8 @@ impl AutoscalerLoad {
 /// Reports promised autoscalers that are not among the `targets`, since they may share a promise with one that is.
 fn record_untested(ctx: &ScenarioContext, targets: &[Target]) {
     for scaler in ctx.deployment().autoscalers() {
-        let (name, Some(promise)) = (scaler.workload.as_str(), &scaler.promise) else { continue };
+        let name = scaler.workload.as_str();
+        let Some(promise) = &scaler.promise else { continue };
         if targets.iter().all(|target| target.scaled.name != name) {
             let check = ctx.check(SCALES_OUT, promise.as_str()).about(Subject::workload(name));
             ctx.record(check.not_judged(NotScaledByLoad));
@@ -145,8 +146,11 @@ fn record_untested(ctx: &ScenarioContext, targets: &[Target]) {
 impl Target {
     /// Records whether the autoscaler scales up, at what rate, and whether its maximum number of pods becomes ready.
     async fn watch(&self, ctx: &ScenarioContext, history: &ReplicaHistory) {
-        let (name, workload, loaded) = (&self.scaled.name, self.workload(), history.now());
-        let (view, progress) = (ctx.view(), ctx.progress());
+        let name = &self.scaled.name;
+        let workload = self.workload();
+        let loaded = history.now();
+        let view = ctx.view();
+        let progress = ctx.progress();
         let mut growth = Growth::new(self.scaled.replicas);
         let settled = |snapshot: &Snapshot| {
             let wanted = workload.counts(snapshot).map_or(0, |(_, wanted)| wanted);
@@ -172,8 +176,10 @@ impl Target {
 
     /// Records whether all pods that the autoscaler wants become ready.
     async fn await_maximum(&self, ctx: &ScenarioContext) {
-        let (workload, view) = (self.workload(), ctx.view());
-        let (mut last_seen, mut unready) = (String::new(), UnreadyPods::default());
+        let workload = self.workload();
+        let view = ctx.view();
+        let mut last_seen = String::new();
+        let mut unready = UnreadyPods::default();
         let is_ready = |snapshot: &Snapshot| match workload.shortfall(snapshot) {
             None => Ok(()),
             Some(seen) => {
@@ -290,7 +296,8 @@ mod tests {
             ("admitted late", [(0, None), (50, Some("False"))], 0),
             ("deleted", [(0, Some("False")), (50, None)], 0),
         ] {
-            let (mut unready, begun) = (UnreadyPods::default(), Instant::now());
+            let mut unready = UnreadyPods::default();
+            let begun = Instant::now();
             for (second, is_ready) in observations {
                 unready.observe(is_ready.map(pod).iter(), begun + Duration::from_secs(second));
             }

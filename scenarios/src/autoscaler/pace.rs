@@ -31,7 +31,9 @@ pub fn check(ctx: &ScenarioContext, target: &Target, history: &ReplicaHistory, l
     check.promise = promise.to_owned();
     history.note(&ctx.view().snapshot());
     let rules = ScaleUp::of(&merged(&target.scale_up, rules));
-    let (steps, most, now) = (history.steps(), target.most.unsigned_abs(), history.now());
+    let steps = history.steps();
+    let most = target.most.unsigned_abs();
+    let now = history.now();
     ctx.record(match rules.judge(&steps, most, loaded, now) {
         // The next step may still come in time. The check of the maximum reports that it was not awaited.
         None if steps.last().is_none_or(|(_, pods)| *pods < most) => return,

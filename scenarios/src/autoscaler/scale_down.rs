@@ -180,7 +180,8 @@ impl Case {
             ctx.record(self.check.unknown(none));
             return Ok(None);
         }
-        let (ended_us, history) = (now_us(), ReplicaHistory::begin(workload));
+        let ended_us = now_us();
+        let history = ReplicaHistory::begin(workload);
         let judged = self.await_removal(ctx, &history).await;
         let is_needed = matches!(judged, Ok(ScaledDown::TooLate(..))) && self.target.wants_no_fewer(ctx).await;
         ctx.record(match judged {
@@ -209,13 +210,15 @@ impl Case {
     }
 
     fn result(&self, seen: ScaledDown) -> CheckResult {
-        let (check, least) = (&self.check, self.target.least);
+        let check = &self.check;
+        let least = self.target.least;
         match seen {
             ScaledDown::ToMinimum(after) => check.held(Finding::took(after, None)),
             ScaledDown::NotAtAll => check.held(AsExpected),
             ScaledDown::BelowMinimum(pods) => check.broken(BelowMinimum { pods, least }),
             ScaledDown::TooSoon(after) => {
-                let (after_us, window_us) = (micros(after), self.rules.window().map(micros));
+                let after_us = micros(after);
+                let window_us = self.rules.window().map(micros);
                 check.broken(RemovedTooSoon { after_us, window_us })
             }
             ScaledDown::TooFast { pods, allowed } => check.broken(RemovedTooFast { pods, allowed }),

@@ -107,7 +107,8 @@ impl Target {
 
     /// The promise id and the contract's `scaleUp` or `scaleDown` rules for `spec.behavior`.
     pub fn promised_rules<'a>(&self, ctx: &'a ScenarioContext, direction: &str) -> Option<(&'a str, &'a Value)> {
-        let (deployment, all) = (ctx.deployment(), Manifest::rendered(ctx.deployed_objects()));
+        let deployment = ctx.deployment();
+        let all = Manifest::rendered(ctx.deployed_objects());
         let manifests = Manifests::of(&all);
         let is_it = |entry: &&ObjectFields| {
             let found = identity::objects(deployment, &manifests, entry);
@@ -202,7 +203,8 @@ mod tests {
     use std::sync::Arc;
 
     fn found(replicas: i32, spec: &Value) -> Vec<Target> {
-        let (metadata, labels) = (json!({"name": "web", "namespace": "shop"}), json!({"app": "web"}));
+        let metadata = json!({"name": "web", "namespace": "shop"});
+        let labels = json!({"app": "web"});
         let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [{"name": "c"}]}});
         let spec_of_web = json!({"replicas": replicas, "selector": {"matchLabels": labels}, "template": template});
         let mut web = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": spec_of_web});

@@ -134,7 +134,8 @@ fn decision(
         }
     }
     let has = |reason: &str| status.conditions.iter().flatten().any(|it| it.reason.as_deref() == Some(reason));
-    let (desired, current) = (status.desired_replicas, status.current_replicas.unwrap_or_default());
+    let desired = status.desired_replicas;
+    let current = status.current_replicas.unwrap_or_default();
     match pods {
         _ if !has("ValidMetricFound") => Err(Undecided::Unclear("it cannot compute the replica count".to_owned())),
         Some((_, wanted)) if desired > before.max(current) && wanted >= desired => Ok(true),
@@ -149,7 +150,9 @@ type Decision = Result<bool, (bool, Finding)>;
 
 fn judge(check: &Check, decisions: Vec<(Step, Decision)>) -> CheckResult {
     let added = |adds: bool| if adds { "more" } else { "no more" };
-    let (mut properties, mut differences, mut open) = (Vec::new(), Vec::new(), Vec::new());
+    let mut properties = Vec::new();
+    let mut differences = Vec::new();
+    let mut open = Vec::new();
     for (step, decision) in decisions {
         match decision {
             Ok(adds) if adds == step.adds => properties.push(format!("{} pods at {step}", added(adds))),

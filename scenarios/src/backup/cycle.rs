@@ -171,7 +171,8 @@ impl BackupCycle<'_> {
 
     /// Takes a backup after the recovery target, which must not replace the earlier one. Returns whether it is complete.
     async fn take_newer(&self) -> Result<bool, Error> {
-        let (ctx, target) = (self.ctx, self.target);
+        let ctx = self.ctx;
+        let target = self.target;
         let job = format!("gauntlet-{}-newer", ctx.slug());
         let ended = take::run(ctx, target, &job, take::job(ctx, target, &job).await?).await?;
         Ok(self.check_taken(ended.as_ref()).await?.is_some())
@@ -184,7 +185,8 @@ impl BackupCycle<'_> {
 
     /// Takes the backup while clients work.
     async fn take(&self, fleet: Fleet<'_>, before: &Snapshot) -> Result<Taken, Error> {
-        let (ctx, target) = (self.ctx, self.target);
+        let ctx = self.ctx;
+        let target = self.target;
         let job = format!("gauntlet-{}-{}", ctx.slug(), self.loss.word());
         let ended = take::run(ctx, target, &job, take::job(ctx, target, &job).await?).await?;
         if ended.as_ref().is_some_and(|ended| !ended.succeeded) {
@@ -203,7 +205,8 @@ impl BackupCycle<'_> {
 
     /// Checks the backup's job and its files. Returns the timestamp in their names, if all are present.
     async fn check_taken(&self, ended: Option<&Ended>) -> Result<Option<String>, Error> {
-        let (ctx, target) = (self.ctx, self.target);
+        let ctx = self.ctx;
+        let target = self.target;
         let check = target.check(ctx, BACKUP_JOB);
         ctx.record(match take::succeeded(ended, target.backup.within.0) {
             Ok(_) => check.held(AsExpected),
@@ -211,7 +214,8 @@ impl BackupCycle<'_> {
             Err(finding) => check.broken(finding),
         });
         let Some(ended) = ended else { return Ok(None) };
-        let (patterns, entries) = (target.patterns(), take::list(ctx, target).await?);
+        let patterns = target.patterns();
+        let entries = take::list(ctx, target).await?;
         let time = take::files(&patterns, &entries, ended);
         let check = check.named(BACKUP_FILES);
         ctx.record(match time.clone() {
@@ -241,7 +245,8 @@ impl BackupCycle<'_> {
         backup_succeeded: bool,
         before: &Snapshot,
     ) -> Result<bool, Error> {
-        let (ctx, started) = (self.ctx, Instant::now());
+        let ctx = self.ctx;
+        let started = Instant::now();
         let target = Target { backup: backup.unwrap_or(self.target.backup), ..self.target };
         let check = self.check(RESTORE_WORKS);
         let restored = match time {
@@ -268,7 +273,8 @@ impl BackupCycle<'_> {
 
     /// Whether clients work again: readable data does not prove that writes succeed or that jobs are processed.
     async fn check_served(&self) -> Result<bool, Error> {
-        let (ctx, check) = (self.ctx, self.check(SERVED_AFTER_FAULT));
+        let ctx = self.ctx;
+        let check = self.check(SERVED_AFTER_FAULT);
         let fleet = Fleet::start(ctx, &format!("after-{}", self.number), Load::every_ms(50)).await?;
         let served = fleet.await_progress(|_| true, AT_WORK, AT_WORK_WITHIN).await?;
         ctx.record(match &served {

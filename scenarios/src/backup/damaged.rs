@@ -45,7 +45,8 @@ pub fn detectable(pattern: &str) -> Vec<Damage> {
 /// one restores.
 pub(super) async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>, kinds: &[Damage]) -> Result<(), Error> {
     ctx.phase(Phase::Inject);
-    let (pattern, entries) = (&target.backup.files, take::list(ctx, target).await?);
+    let pattern = &target.backup.files;
+    let entries = take::list(ctx, target).await?;
     let times = entries.iter().filter_map(|entry| files::time_in(pattern, &entry.path));
     let time = times.max().ok_or_else(|| Error::harness("the backup that was restored is gone"))?;
     let file = steps::fill(pattern, time);

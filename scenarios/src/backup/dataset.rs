@@ -30,7 +30,8 @@ impl<'a> TestDataset<'a> {
     /// # Errors
     /// The store has no workload, or the pod does not start.
     pub async fn open(ctx: &'a ScenarioContext, store: &'a Store, part: &str) -> Result<Self, Error> {
-        let (members, tool) = (Members::of(ctx, store)?, Tool::client_beside(ctx, &Client::Store(store), part).await?);
+        let members = Members::of(ctx, store)?;
+        let tool = Tool::client_beside(ctx, &Client::Store(store), part).await?;
         Ok(Self { members, tool, data: driver::of(store).test_data(), reads_everything: false })
     }
 

@@ -23,7 +23,8 @@ use std::sync::Arc;
 pub async fn back_up_without_servers(ctx: &ScenarioContext, target: Target<'_>) -> Result<bool, Error> {
     let workload = ctx.deployment().workload(&target.store.workload.value);
     let workload = workload.ok_or_else(|| Error::harness("the store has no workload"))?;
-    let (servers, job) = (pods_of(workload, &ctx.view().snapshot()), format!("gauntlet-{}-outage", ctx.slug()));
+    let servers = pods_of(workload, &ctx.view().snapshot());
+    let job = format!("gauntlet-{}-outage", ctx.slug());
     if !ctx.cluster().capabilities().contains(&HoldContainer::NEEDS) {
         ctx.note("no backup is tried while the servers are down: this cluster cannot keep containers down");
         return Ok(true);

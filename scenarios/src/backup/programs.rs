@@ -51,7 +51,8 @@ impl<'a> ServerPrograms<'a> {
     /// # Errors
     /// There is none, or it lacks the programs.
     pub async fn find(members: Members<'a>, programs: DumpPrograms<'a>) -> Result<Self, Error> {
-        let (name, script) = (programs.names[0], format!("{}\n{FOLDER}", programs.check));
+        let name = programs.names[0];
+        let script = format!("{}\n{FOLDER}", programs.check);
         let mut seen = Vec::new();
         for pod in members.pods().iter().filter(|pod| is_ready(pod)).map(|pod| pod.name_any()) {
             let mut programs = Self { members, programs, pod, folder: String::new() };

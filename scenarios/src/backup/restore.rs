@@ -16,7 +16,8 @@ pub async fn restore(
     time: &str,
     part: &str,
 ) -> Result<Result<(), Finding>, Error> {
-    let (namespace, workload) = (target.namespace(), Some(target.store.workload.as_str()));
+    let namespace = target.namespace();
+    let workload = Some(target.store.workload.as_str());
     let within = target.backup.within.0;
     Procedure { ctx, name: "restore", namespace, workload, within, time, part }.take(&target.backup.restore).await
 }

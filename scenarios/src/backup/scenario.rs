@@ -61,7 +61,8 @@ impl Scenario for BackupScenario {
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let mut plans = Vec::new();
         for store in deployment.stores().filter(|store| (self.is_meant)(store)) {
-            let (data, subject) = (driver::of(store).test_data(), Subject::store(&store.name.value));
+            let data = driver::of(store).test_data();
+            let subject = Subject::store(&store.name.value);
             let targets: Vec<Target<'a>> = Target::all(deployment).filter(|it| std::ptr::eq(it.store, store)).collect();
             if let Some(programs) = data.dump_programs().filter(|_| targets.is_empty()) {
                 let plan = Plan::new(move |ctx| undocumented::run(ctx, store, programs));

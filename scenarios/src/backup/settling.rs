@@ -17,7 +17,8 @@ const APART: Duration = Duration::from_secs(1);
 /// Compares until nothing differs, the difference is final, or the timeout expires. Returns the last read, paired with
 /// `before`.
 pub async fn settled(ctx: &ScenarioContext, dataset: &TestDataset<'_>, before: &Snapshot) -> Read {
-    let (started, readings) = (Instant::now(), Mutex::new(Readings::default()));
+    let started = Instant::now();
+    let readings = Mutex::new(Readings::default());
     let look = async || {
         let at = started.elapsed();
         let read = Read::of(before, dataset.dump().await);
@@ -45,7 +46,8 @@ impl Readings {
     /// Whether the result is final: it has been the same for at least [`APART`]. `comparison` is `None` if the store
     /// was unreadable or had not settled, which resets the interval.
     fn is_final(&mut self, at: Duration, comparison: Option<DatasetComparison>) -> bool {
-        if let (Some((since, same)), Some(comparison)) = (&self.same, &comparison)
+        if let Some((since, same)) = &self.same
+            && let Some(comparison) = &comparison
             && same == comparison
         {
             return at.saturating_sub(*since) >= APART;
@@ -62,7 +64,9 @@ mod tests {
     use std::collections::BTreeMap;
 
     fn missing(missing: usize) -> Option<DatasetComparison> {
-        let (items, places, examples) = (DatasetItems::Keys, BTreeMap::new(), vec![]);
+        let items = DatasetItems::Keys;
+        let places = BTreeMap::new();
+        let examples = vec![];
         Some(DatasetComparison { items, total: 9, missing, changed: 0, added: 0, places, examples })
     }
 

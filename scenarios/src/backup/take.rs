@@ -123,7 +123,8 @@ impl<'a> Target<'a> {
 pub fn compare(check: &Check, backup: &Backup, cron_job: &CronJob) -> Vec<CheckResult> {
     let spec = json!(cron_job.spec);
     let compare = |name, expected: Value, found: Value| {
-        let (check, is_kept) = (check.named(name).when(Situation::NoFault), expected == found);
+        let check = check.named(name).when(Situation::NoFault);
+        let is_kept = expected == found;
         let finding = Finding::from(OtherValue { expected: expected.to_string(), found: found.to_string() });
         if is_kept { check.held(finding) } else { check.broken(finding) }
     };
@@ -152,7 +153,8 @@ pub async fn run(ctx: &ScenarioContext, target: Target<'_>, name: &str, job: Val
 
 /// Adds a remark with the cluster's delays that may be why a job failed, such as a late admission by NetworkPolicies.
 pub async fn remark_on_delays(ctx: &ScenarioContext, namespace: &str, name: &str) {
-    let (snapshot, policies) = (ctx.view().snapshot(), late_policies(ctx.cluster()).await);
+    let snapshot = ctx.view().snapshot();
+    let policies = late_policies(ctx.cluster()).await;
     let failed = problems(&[startup::WorkloadRef::new("Job", namespace, name)], &snapshot, &Existing::default());
     let mut delays = Vec::new();
     for problem in &failed {
@@ -203,7 +205,8 @@ pub fn succeeded(ended: Option<&Ended>, within: Duration) -> Result<&Ended, Find
 /// # Errors
 /// There is no such set.
 pub fn files(patterns: &[String], entries: &[Entry], ended: &Ended) -> Result<String, Finding> {
-    let (from, to) = (names::compact(&ended.started), names::compact(&ended.ended));
+    let from = names::compact(&ended.started);
+    let to = names::compact(&ended.ended);
     let found: Vec<Vec<&str>> = patterns.iter().map(|pattern| times(pattern, entries)).collect();
     let is_complete = |time: &&&str| found.iter().all(|times| times.contains(*time));
     let mut complete = found.iter().flatten().filter(is_complete);
@@ -244,7 +247,8 @@ mod tests {
     #[test]
     fn files_of_this_very_job_must_all_be_there_and_not_empty() {
         let patterns = ["n-{time}/A.s".to_owned(), "n-{time}/B.s".to_owned()];
-        let (now, before) = ("n-20260213T120003Z", "n-20260213T110003Z");
+        let now = "n-20260213T120003Z";
+        let before = "n-20260213T110003Z";
         for (a, b, size, is_there) in [
             (now, now, 1, true),
             (now, now, 0, false),

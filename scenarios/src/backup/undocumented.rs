@@ -127,7 +127,8 @@ impl DatabaseTrial<'_> {
         for &damage in self.refuses {
             damaged.push((damage, self.programs.restore(bytes, Some(damage)).await?));
         }
-        let (check, started) = (self.check(BACKUP_RESTORES), Instant::now());
+        let check = self.check(BACKUP_RESTORES);
+        let started = Instant::now();
         let restored = self.programs.restore(bytes, None).await?;
         let is_restorable = restored.is_ok();
         ctx.record(match restored {

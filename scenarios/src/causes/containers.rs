@@ -73,7 +73,8 @@ pub(super) fn unwritable(broken: &Broken<'_>) -> Vec<Cause> {
             .flat_map(|log| log.excerpt.lines().rev())
             .map(|line| line.split_once(' ').map_or(line, |(_, text)| text));
         lines.find_map(|line| {
-            let (container, lower) = (status.name.clone(), line.to_lowercase());
+            let container = status.name.clone();
+            let lower = line.to_lowercase();
             let mut paths = line.split([' ', '\'', '"', ':', '`']).filter(|word| word.starts_with('/'));
             let mount = paths.find_map(|path| mount_of(spec, path));
             if lower.contains("read-only file system")
@@ -104,7 +105,8 @@ pub(super) fn probes(broken: &Broken<'_>) -> Vec<Cause> {
         let is_stuck =
             !status.ready && status.restart_count == 0 && status.state.as_ref().is_some_and(|it| it.running.is_some());
         ["liveness", "startup", "readiness"].into_iter().find_map(|probe| {
-            let (container, key) = (status.name.clone(), format!("{probe}Probe"));
+            let container = status.name.clone();
+            let key = format!("{probe}Probe");
             let has_killed = message(&format!("container {container} failed {probe} probe")).is_some();
             let is_cause = !spec[&key].is_null() && (has_killed || (is_stuck && probe != "liveness"));
             let failure = message(&format!("{probe} probe ")).filter(|_| is_cause)?;

@@ -25,7 +25,8 @@ findings! {
 
 /// Looks at the store that the check is about. Records and jobs may be in any store.
 pub(super) fn not_kept(broken: &Broken<'_>) -> Vec<Cause> {
-    let (deployment, subject) = (broken.failure.deployment, broken.result.check.subject.as_ref());
+    let deployment = broken.failure.deployment;
+    let subject = broken.result.check.subject.as_ref();
     let named = subject.and_then(Subject::name).and_then(|name| deployment.store(name));
     let is_of_dataset = matches!(subject, Some(Subject::Store(_))) && broken.result.check.is(DATA_KEPT);
     if loss::of(broken).is_none() && !is_of_dataset {
@@ -40,7 +41,8 @@ fn of_store(broken: &Broken<'_>, store: &Store, is_named: bool) -> Option<Cause>
     let workload = broken.manifests.workloads.iter().find(|it| it.name == store.workload.value)?;
     let main = broken.failure.deployment.workload(workload.name)?.main_container();
     let container = workload.containers().find(|it| it["name"] == main)?;
-    let (driver, name) = (driver::of(store), store.name.value.clone());
+    let driver = driver::of(store);
+    let name = store.name.value.clone();
     loss::starts(broken, workload).into_iter().find_map(|start| {
         let file = format!("/stores/{}.{}.txt", workload.namespace, start.pod);
         let status = &broken.failure.facts.files.iter().rfind(|it| it.path.ends_with(&file))?.excerpt;
@@ -62,10 +64,12 @@ fn off_volume(
     (workload, container): (&Workload<'_>, &Value),
     start: &Start,
 ) -> Option<Cause> {
-    let (store, folder) = (store.to_owned(), folder.to_owned());
+    let store = store.to_owned();
+    let folder = folder.to_owned();
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     if let Some(mount) = mount_of(container, &folder) {
-        let (is_gone, volume) = (start.is_new_pod && !outlasts_pod(workload, &mount["name"]), text(&mount["name"]));
+        let is_gone = start.is_new_pod && !outlasts_pod(workload, &mount["name"]);
+        let volume = text(&mount["name"]);
         let field = Field::of(workload.manifest, format!("volumes[{volume}]"));
         return is_gone.then(|| Cause::new(DataGoesWithPod { store, folder, volume }, field));
     }

@@ -40,8 +40,8 @@ pub(super) fn of_spec(manifest: &Manifest, keys: &[&str]) -> Field {
 /// A field of a container, by its keys.
 pub(super) fn of_container(workload: &Workload<'_>, container: &Value, path: &str) -> Field {
     let is_init = list(workload.spec(), "initContainers").any(|it| it["name"] == container["name"]);
-    let (among, name) =
-        (if is_init { "initContainers" } else { "containers" }, container["name"].as_str().unwrap_or_default());
+    let among = if is_init { "initContainers" } else { "containers" };
+    let name = container["name"].as_str().unwrap_or_default();
     let value = path.split('.').fold(container, |value, key| &value[key]);
     Field::of(workload.manifest, format!("{among}[{name}].{path}")).with_value(value)
 }

@@ -85,7 +85,9 @@ pub(super) fn described(broken: &Broken<'_>) -> Option<Finding> {
             LostBefore { event: format!("the fault `{}`", fault.description) }.into()
         }
         _ => {
-            let (lost, from_ms, to_ms) = (loss.count(), since(loss.from_ms), since(loss.to_ms));
+            let lost = loss.count();
+            let from_ms = since(loss.from_ms);
+            let to_ms = since(loss.to_ms);
             LostAround { lost, of: lost + loss.others_among as u64, from_ms, to_ms, fault: fault.description.clone() }
                 .into()
         }

@@ -71,7 +71,8 @@ pub(super) fn of_services(broken: &Broken<'_>) -> Vec<Cause> {
 /// The accepted ones of all mistakes and warnings.
 pub(super) fn matching(broken: &Broken<'_>, accepts: impl Fn(&Mistake<'_>) -> bool) -> Vec<Cause> {
     let cause = |Mistake { manifest, problem, .. }: Mistake<'_>| {
-        let (object, field) = (format!("{} {}", manifest.kind(), manifest.name()), field_of(manifest, &problem.kind));
+        let object = format!("{} {}", manifest.kind(), manifest.name());
+        let field = field_of(manifest, &problem.kind);
         Cause::new(MistakeIn { object, mistake: problem.kind }, field)
     };
     gauntlet_lint::check(broken.failure.manifests, &[]).mistakes.into_iter().filter(accepts).map(cause).collect()

@@ -29,7 +29,8 @@ pub(super) fn without_pods(broken: &Broken<'_>) -> Vec<Cause> {
     }
     let is_rollout = matches!(check.situation, Some(Situation::Restarted | Situation::Upgraded));
     let of = |it: &Workload<'_>| {
-        let (workload, replicas) = (format!("{} {}", it.kind, it.name), it.replicas());
+        let workload = format!("{} {}", it.kind, it.name);
+        let replicas = it.replicas();
         if is_rollout {
             let stops_all = it.rollout_limits(replicas)?.unavailable >= replicas;
             return stops_all
@@ -49,7 +50,8 @@ pub(super) fn without_pods(broken: &Broken<'_>) -> Vec<Cause> {
 
 /// Requests that have failed just as pods began to terminate.
 pub(super) fn to_terminating_pods(broken: &Broken<'_>) -> Vec<Cause> {
-    let (result, finding) = (broken.result, &broken.result.finding);
+    let result = broken.result;
+    let finding = &broken.result.finding;
     let is_planned = result.check.situation.as_ref().is_some_and(Situation::is_planned);
     let in_bursts = finding.read::<FailedRequests>().is_some_and(|it| it.in_short_bursts);
     if !is_planned || !(in_bursts || finding.is::<FailedWhileTerminating>()) {
@@ -58,7 +60,8 @@ pub(super) fn to_terminating_pods(broken: &Broken<'_>) -> Vec<Cause> {
     let of = |it: &Workload<'_>| {
         let serving =
             it.containers().find(|container| container["ports"].is_array()).or_else(|| it.containers().next())?;
-        let (container, workload) = (serving["name"].as_str()?.to_owned(), format!("{} {}", it.kind, it.name));
+        let container = serving["name"].as_str()?.to_owned();
+        let workload = format!("{} {}", it.kind, it.name);
         let field = of_container(it, serving, "lifecycle.preStop");
         serving["lifecycle"]["preStop"].is_null().then(|| Cause::new(NoPauseBeforeStop { container, workload }, field))
     };

@@ -40,7 +40,8 @@ impl<'a> Broken<'a> {
     }
 
     fn is_about(&self, workload: &Workload<'a>) -> bool {
-        let (deployment, facts) = (self.failure.deployment, self.failure.facts);
+        let deployment = self.failure.deployment;
+        let facts = self.failure.facts;
         match &self.result.check.subject {
             Some(Subject::Workload(name)) => workload.name == name,
             Some(Subject::Pod(name)) => pods_of(workload, &facts.before).any(|pod| pod.name_any() == *name),
@@ -83,7 +84,8 @@ impl<'a> Broken<'a> {
 
     /// The paths of the logs of its pods that are gone, and of their containers that have crashed.
     pub fn logs(&self) -> Vec<String> {
-        let (facts, mut logs) = (self.failure.facts, Vec::new());
+        let facts = self.failure.facts;
+        let mut logs = Vec::new();
         let named = self.result.finding.read::<NotStarted>().and_then(|it| it.container);
         for workload in &self.workloads {
             for pod in self.pods(workload) {

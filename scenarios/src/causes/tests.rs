@@ -33,7 +33,8 @@ const FAULT_MS: u64 = 100_000;
 
 /// A workload `db` with one container, and its Service.
 fn objects(kind: &str, spec: Value, mut container: Value) -> Vec<Value> {
-    let (metadata, mut spec) = (json!({"name": "db", "namespace": "shop"}), spec);
+    let metadata = json!({"name": "db", "namespace": "shop"});
+    let mut spec = spec;
     container["name"] = "db".into();
     spec["template"]["metadata"] = json!({"labels": {"app": "db"}});
     spec["template"]["spec"]["containers"] = json!([container]);
@@ -65,7 +66,8 @@ fn check(kind: impl Into<CheckKind>, subject: Subject) -> Check {
 
 /// What is lost, each cause with its field, and the logs.
 fn explained(objects: &[Value], result: CheckResult, facts: &Facts) -> Vec<String> {
-    let (contract, manifests) = (registry::parse("system.yaml", CONTRACT).unwrap(), &Manifest::rendered(objects));
+    let contract = registry::parse("system.yaml", CONTRACT).unwrap();
+    let manifests = &Manifest::rendered(objects);
     let fault =
         FaultRecord { at_ms: FAULT_MS, ..FaultRecord::new(FaultId::new("stop", 1), "stop node-1", Control::NotRun) };
     let observations = &Observations { faults: vec![fault], checks: vec![result], ..Observations::default() };
@@ -165,8 +167,8 @@ fn a_read_only_root_is_blamed_only_if_the_log_complains_of_it() {
 #[test]
 fn failed_requests_lead_to_the_strategy_the_node_or_the_missing_hook() {
     let bursts = Finding::from(FailedRequests { failed: 3, of: 90, limit_percent: 0.0, in_short_bursts: true });
-    let (recreate, hook) =
-        (json!({"replicas": 2, "strategy": {"type": "Recreate"}}), json!({"lifecycle": {"preStop": {"sleep": {}}}}));
+    let recreate = json!({"replicas": 2, "strategy": {"type": "Recreate"}});
+    let hook = json!({"lifecycle": {"preStop": {"sleep": {}}}});
     let two = json!({"replicas": 2});
     for (spec, container, kind, situation, field) in [
         (&recreate, &hook, ALWAYS_A_POD, Situation::Restarted, Some("spec.strategy")),

@@ -127,8 +127,8 @@ impl Renewing<'_> {
             Kubectl { access: ctx.access(), run: &ctx.run, namespaces: ownership::namespaces(ctx.deployed_objects()) };
         for printed in self.procedure.iter().flat_map(|procedure| &procedure.commands) {
             ctx.note(printed.as_str());
-            let (command, within) =
-                (Command::parse(printed).map_err(Error::input)?, ctx.deployment().contract.steady_state.within.0);
+            let command = Command::parse(printed).map_err(Error::input)?;
+            let within = ctx.deployment().contract.steady_state.within.0;
             let ended = kubectl.run(&command, ctx.contract_folder(), within).await?;
             if ended.exit_code != Some(0) {
                 ctx.record(check.broken(RenewalFailed { command: printed.value.clone(), output: ended.output_tail }));
@@ -156,7 +156,8 @@ impl Renewing<'_> {
         let Err(late) = ctx.poll_until(&what, SERVED_WITHIN, look).await else {
             return check.held(Finding::took(began.elapsed(), None));
         };
-        let (secret, pods) = (server.file.secret.clone(), late.last_seen.split(", ").map(str::to_owned).collect());
+        let secret = server.file.secret.clone();
+        let pods = late.last_seen.split(", ").map(str::to_owned).collect();
         let finding = OldCertificate { secret, port: server.port, pods, after_us: micros(began.elapsed()) };
         // A server may reload only if its own certificate has changed.
         if is_reissued { check.broken(finding) } else { check.warning(finding) }
@@ -184,7 +185,8 @@ impl Experiment for Renewing<'_> {
     }
 
     async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<bool, Error> {
-        let (ctx, began) = (on.ctx, Instant::now());
+        let ctx = on.ctx;
+        let began = Instant::now();
         let check = ctx.check(NEW_CERTIFICATE_SERVED, self.promise).when(RENEWED);
         if !self.follow(ctx, &check).await? || !on.check_steady_state(self.promise, RENEWED).await {
             return Ok(false);

@@ -94,7 +94,8 @@ async fn server(
 
 fn ports(ctx: &ScenarioContext) -> Vec<(&WorkloadRef, u16)> {
     let all = Manifest::rendered(ctx.deployed_objects());
-    let (manifests, mut ports) = (Manifests::of(&all), Vec::new());
+    let manifests = Manifests::of(&all);
+    let mut ports = Vec::new();
     for workload in ctx.workloads.iter().filter(|workload| workload.is_serving()) {
         let own =
             manifests.workloads.iter().filter(|it| (it.namespace, it.name) == (&workload.namespace, &workload.name));
@@ -104,7 +105,8 @@ fn ports(ctx: &ScenarioContext) -> Vec<(&WorkloadRef, u16)> {
 }
 
 async fn files(ctx: &ScenarioContext) -> Result<Vec<File>, Error> {
-    let (mut files, without_releases) = (Vec::new(), ListParams::default().fields("type!=helm.sh/release.v1"));
+    let mut files = Vec::new();
+    let without_releases = ListParams::default().fields("type!=helm.sh/release.v1");
     for namespace in ctx.workloads.iter().map(|workload| &workload.namespace).collect::<BTreeSet<_>>() {
         let secrets = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace).list(&without_releases).await;
         files.extend(

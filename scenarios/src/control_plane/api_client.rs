@@ -86,8 +86,10 @@ impl ApiClient {
 /// Writes until its task is aborted. The outcome of a write in flight then stays unknown.
 async fn write(config_maps: ConfigMaps, log: Arc<Log>, process: u32) {
     for number in 1_u64.. {
-        let (id, key) = (number * u64::from(WORKERS) + u64::from(process), format!("key-{process}-{number}"));
-        let (value, group) = (format!("value of {key}"), Some(OperationGroup::writes("etcd")));
+        let id = number * u64::from(WORKERS) + u64::from(process);
+        let key = format!("key-{process}-{number}");
+        let value = format!("value of {key}");
+        let group = Some(OperationGroup::writes("etcd"));
         let op = Operation::Write { key: key.clone(), value: value.clone(), wait: None };
         log.add(|at| Entry::Invoke { client: NAME.to_owned(), process, id, at, group, op });
         let (outcome, reply, error) = match timeout(ANSWERS_WITHIN, config_maps.put(&key, &value)).await {

@@ -152,7 +152,9 @@ struct Loss<'a> {
 impl Loss<'_> {
     /// Keeps the leader's node down until the API accepts writes without it. `None` if the fault had no effect.
     async fn lose_leader(&mut self, node: &str) -> Result<Option<Window>, Error> {
-        let (ctx, within, situation) = (self.ctx, self.objective.resumes_within.0, CONTROL_PLANE_LEADER_LOST);
+        let ctx = self.ctx;
+        let within = self.objective.resumes_within.0;
+        let situation = CONTROL_PLANE_LEADER_LOST;
         // The history shows a shortfall.
         let observe = async { Ok(self.client.await_writes(ctx, AT_WORK, within + AT_WORK_WITHIN).await) };
         let fault = ControlPlaneOutage::new(vec![node.to_owned()]);
@@ -165,7 +167,9 @@ impl Loss<'_> {
 
     /// Keeps these nodes down for [`WITHOUT_QUORUM_FOR`]. `None` if the fault had no effect.
     async fn lose_quorum(&mut self, nodes: Vec<String>) -> Result<Option<Window>, Error> {
-        let (ctx, within, situation) = (self.ctx, self.objective.whole_within.0, Situation::QuorumLost);
+        let ctx = self.ctx;
+        let within = self.objective.whole_within.0;
+        let situation = Situation::QuorumLost;
         let observe = async {
             tokio::time::sleep(WITHOUT_QUORUM_FOR).await;
             Ok(())
@@ -176,7 +180,8 @@ impl Loss<'_> {
         self.client.await_writes(ctx, AT_WORK, AT_WORK_WITHIN).await;
         let since = |from_us| TimeWindow { from_us, to_us: now_us() };
         let unserved = Some(TimeWindow { from_us: observed.effective_us, to_us: observed.observed_us });
-        let (disturbed, served) = (since(observed.injected_us), since(observed.observed_us));
+        let disturbed = since(observed.injected_us);
+        let served = since(observed.observed_us);
         Ok(Some(Window { situation, disturbed, served, within, unserved, is_whole }))
     }
 
@@ -203,7 +208,8 @@ fn judge_writes(ctx: &ScenarioContext, objective: &ControlPlane, written: &Histo
             checks::needs_quorum(ctx, written, client, check, (unserved, OperationGroup::writes("etcd")));
         }
     }
-    let (check, allowance) = (check("writes".into()), Allowance { plain_percent: 0.0, replicated: 0 });
+    let check = check("writes".into());
+    let allowance = Allowance { plain_percent: 0.0, replicated: 0 };
     let writes = Writes { check, client: client.to_owned(), has_replicas: false, allowance, excused: vec![] };
     written.check(ctx, CheckInput::Writes(writes));
 }

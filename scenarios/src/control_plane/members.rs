@@ -52,7 +52,8 @@ impl<'a> Members<'a> {
 
     /// Checks that all members follow one leader, and returns its node.
     pub async fn check_agreement(&self) -> Option<String> {
-        let (agreed, check) = (self.await_leader().await, self.check(MEMBERS_AGREE, &Situation::NoFault));
+        let agreed = self.await_leader().await;
+        let check = self.check(MEMBERS_AGREE, &Situation::NoFault);
         self.ctx.record(match &agreed {
             Ok(_) => check.held(AsExpected),
             Err(late) => check.broken(late.finding(None)),
@@ -62,7 +63,8 @@ impl<'a> Members<'a> {
 
     /// Checks that the control plane is whole and current again within that time.
     pub async fn check_return(&self, situation: &Situation, within: Duration) -> bool {
-        let (started, check) = (Instant::now(), self.check(MEMBERS_CATCH_UP, situation));
+        let started = Instant::now();
+        let check = self.check(MEMBERS_CATCH_UP, situation);
         let returned = self.await_return(started + within).await;
         self.ctx.record(match &returned {
             Ok(()) => {
@@ -75,7 +77,8 @@ impl<'a> Members<'a> {
     }
 
     async fn await_return(&self, until: Instant) -> Result<(), TimedOut<String>> {
-        let (ctx, catch_up) = (self.ctx, CatchUp::default());
+        let ctx = self.ctx;
+        let catch_up = CatchUp::default();
         let left = || until.saturating_duration_since(Instant::now());
         let look = async || catch_up.check(&self.status().await, self.count());
         ctx.poll_until("all members to catch up", left(), look).await?;

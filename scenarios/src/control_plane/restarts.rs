@@ -45,7 +45,8 @@ impl Restarts {
             let restarted = restarted(before, &now);
             let check = ctx.check(SURVIVORS_KEEP_RUNNING, promise).when(situation.clone());
             let check = check.about(Subject::workload(&workload.name));
-            let (at_ms, pods) = (running::first_ms(&restarted, &now), running::pods(&restarted));
+            let at_ms = running::first_ms(&restarted, &now);
+            let pods = running::pods(&restarted);
             let finding = Finding::from(Restarted { pods: before.keys().cloned().collect(), restarted });
             let result = if pods.is_empty() { check.held(finding) } else { check.broken(finding) };
             let result = at_ms.into_iter().fold(result, CheckResult::at);

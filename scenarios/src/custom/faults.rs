@@ -43,7 +43,8 @@ pub async fn of(ctx: &ScenarioContext, fault: &Described, label: &str) -> Result
     Ok(match fault {
         Described::Kill(name) => Box::new(KillPods::new(vec![PodId::of(pod(ctx, name, label)?.as_ref())])),
         Described::Hold(name) => {
-            let (pod, listed) = (pod(ctx, name, label)?, ctx.deployment().workload(name));
+            let pod = pod(ctx, name, label)?;
+            let listed = ctx.deployment().workload(name);
             let containers: Vec<&str> =
                 pod.spec.iter().flat_map(|spec| &spec.containers).map(|it| it.name.as_str()).collect();
             let main = listed.map(|it| it.main_container()).filter(|main| containers.contains(main));
@@ -83,7 +84,8 @@ pub fn workload(ctx: &ScenarioContext, name: &str) -> Result<WorkloadRef, Error>
 
 /// Names of replicas are random, so the seed chooses by ordinal or else by node.
 fn pod(ctx: &ScenarioContext, name: &str, label: &str) -> Result<Arc<Pod>, Error> {
-    let (workload, snapshot) = (workload(ctx, name)?, ctx.view().snapshot());
+    let workload = workload(ctx, name)?;
+    let snapshot = ctx.view().snapshot();
     let mut pods: Vec<&Arc<Pod>> = workload.pods(&snapshot).filter(|pod| is_ready(pod)).collect();
     pods.sort_by_key(|pod| (pod.spec.as_ref().map(|spec| (&spec.hostname, &spec.node_name)), &pod.metadata.name));
     let chosen = ctx.choose(label, &pods, |pod| pod.name_any());

@@ -178,12 +178,12 @@ impl Experiment for Steps<'_> {
 }
 
 fn check_limits(ctx: &ScenarioContext, histories: &Histories, check: &Check, limits: &Limits, window: TimeWindow) {
-    let (check, group) = (
-        check.clone().about(Subject::client(limits.name.as_str())),
-        OperationGroup::Service(limits.name.value.clone()),
-    );
+    let check = check.clone().about(Subject::client(limits.name.as_str()));
+    let group = OperationGroup::Service(limits.name.value.clone());
     if let Some(share) = limits.errors_at_most {
-        let (check, client, group) = (check.named(FEW_REQUESTS_FAIL), SERVICES.to_owned(), group.clone());
+        let check = check.named(FEW_REQUESTS_FAIL);
+        let client = SERVICES.to_owned();
+        let group = group.clone();
         histories.check(ctx, CheckInput::Failures(Failures { check, client, group, window, limit_percent: share.0 }));
     }
     if let Some(HumanDuration(limit)) = limits.unavailable_at_most {

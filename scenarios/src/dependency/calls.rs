@@ -83,7 +83,8 @@ fn ports(ctx: &ScenarioContext, dependency: &Dependency) -> BTreeSet<u16> {
     if !dependency.ports.is_empty() {
         return dependency.ports.clone();
     }
-    let (all, callee) = (Manifest::rendered(ctx.deployed_objects()), &dependency.callee);
+    let all = Manifest::rendered(ctx.deployed_objects());
+    let callee = &dependency.callee;
     let manifests = Manifests::of(&all);
     let found = manifests.workloads.iter().filter(|it| (it.namespace, it.name) == (&callee.namespace, &callee.name));
     found.flat_map(|workload| manifests.ports(workload)).map(|(_, port)| port).collect()
@@ -98,7 +99,8 @@ pub fn parties(ctx: &ScenarioContext, workload: &WorkloadRef) -> Vec<Party> {
 
 /// The fault that has this effect on the calls from all pods of the caller to all pods of the callee.
 pub fn disturbed(ctx: &ScenarioContext, dependency: &Dependency, effect: Effect) -> DisturbTraffic {
-    let (from, to) = (parties(ctx, &dependency.caller), parties(ctx, &dependency.callee));
+    let from = parties(ctx, &dependency.caller);
+    let to = parties(ctx, &dependency.callee);
     // Both ends of a connection are to be reset.
     let both_ways = matches!(effect, Effect::Refuse | Effect::Reset);
     DisturbTraffic::new(TrafficFault { from, to, both_ways, ports: Vec::from_iter(ports(ctx, dependency)), effect })

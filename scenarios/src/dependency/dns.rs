@@ -92,20 +92,22 @@ pub async fn remove(witness: Option<Tool<'_>>) -> Result<(), Error> {
 /// # Errors
 /// The cluster has no Service `kube-dns`.
 pub async fn unresolved(ctx: &ScenarioContext) -> Result<DisturbTraffic, Error> {
-    let (client, doing) = (&ctx.access().client, || "cannot find the cluster's DNS");
+    let client = &ctx.access().client;
+    let doing = || "cannot find the cluster's DNS";
     let service =
         Api::<Service>::namespaced(client.clone(), "kube-system").get("kube-dns").await.with_context(doing)?;
     let address = Party::address(service.spec.and_then(|spec| spec.cluster_ip).unwrap_or_default());
     let refused = |from, to| {
         DisturbTraffic::new(TrafficFault { from, to, both_ways: false, ports: vec![PORT], effect: Effect::Refuse })
     };
-    let (workers, anywhere) = (ctx.cluster().workers(), vec![Party::address("0.0.0.0/0")]);
+    let workers = ctx.cluster().workers();
+    let anywhere = vec![Party::address("0.0.0.0/0")];
     if !owns_nodes(ctx) {
         let pods: Vec<Party> = ctx.workloads.iter().flat_map(|workload| calls::parties(ctx, workload)).collect();
         return Ok(refused(pods.clone(), anywhere).proven_between(pods, address));
     }
-    let (nodes, of_dns): (Vec<Party>, _) =
-        (workers.iter().map(Party::node).collect(), ListParams::default().labels("k8s-app=kube-dns"));
+    let nodes: Vec<Party> = workers.iter().map(Party::node).collect();
+    let of_dns = ListParams::default().labels("k8s-app=kube-dns");
     let servers = Api::<Pod>::namespaced(client.clone(), "kube-system").list(&of_dns).await.with_context(doing)?;
     if servers.items.is_empty() {
         return Ok(refused(nodes.clone(), anywhere).proven_between(nodes, address));
@@ -132,7 +134,8 @@ impl DnsAway {
         for (store, leadership) in leadership::stores(ctx.deployment()) {
             primaries.extend(leadership.primaries(Members::of(ctx, store)?).await.concat());
         }
-        let (snapshot, mut victims) = (ctx.view().snapshot(), Vec::new());
+        let snapshot = ctx.view().snapshot();
+        let mut victims = Vec::new();
         self.old = snapshot.pods.iter().filter_map(|pod| pod.uid()).collect();
         // A pod without a controller is not replaced.
         for workload in ctx.workloads.iter().filter(|it| it.is_serving() && it.kind != "Pod") {

@@ -53,7 +53,8 @@ pub fn independent(all: &[Dependency]) -> Vec<Vec<Dependency>> {
 }
 
 fn reaches(all: &[Dependency], from: &WorkloadRef, to: &WorkloadRef) -> bool {
-    let (mut reached, mut next) = (vec![from], 0);
+    let mut reached = vec![from];
+    let mut next = 0;
     while let Some(caller) = reached.get(next).copied() {
         let callees = all.iter().filter(|it| it.caller == *caller).map(|it| &it.callee);
         reached.extend(callees.filter(|callee| !reached.contains(callee)).collect::<Vec<_>>());

@@ -95,7 +95,8 @@ impl Outages {
     }
 
     async fn check_restarts(&mut self, ctx: &ScenarioContext, step: usize) -> Result<(), Error> {
-        let ((group, _, word), us) = (&self.steps[step], micros(self.length()));
+        let (group, _, word) = &self.steps[step];
+        let us = micros(self.length());
         for (dependency, (tolerated, before)) in group.iter().zip(&self.callers) {
             let now = restarts::history(ctx, &dependency.caller).await?;
             let [killed, exited] = restarts::ended(before, &now);

@@ -85,7 +85,8 @@ mod tests {
 
     #[test]
     fn a_request_that_has_not_ended_counts_until_now_and_has_not_failed() {
-        let (at, group) = (|us| Stamp { mono_us: us, wall_us: us }, OperationGroup::Service("web".into()));
+        let at = |us| Stamp { mono_us: us, wall_us: us };
+        let group = OperationGroup::Service("web".into());
         let attempt = |(begin, end, outcome): (u64, Option<u64>, Outcome)| Attempt {
             client: "c".into(),
             process: 0,

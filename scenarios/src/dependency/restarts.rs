@@ -27,7 +27,8 @@ pub fn tolerance(pod: &Pod, now: Timestamp) -> Duration {
     let of = |container: &Container, probe: &Probe| {
         let started = status(pod, container).and_then(|it| it.state.as_ref()?.running.as_ref()?.started_at.as_ref());
         let age = started.and_then(|at| Duration::try_from(now.duration_since(at.0)).ok()).unwrap_or_default();
-        let (period, timeout) = (seconds(probe.period_seconds, 10), seconds(probe.timeout_seconds, 1));
+        let period = seconds(probe.period_seconds, 10);
+        let timeout = seconds(probe.timeout_seconds, 1);
         // The first failure may come a whole period after the fault.
         let attempts = probe.failure_threshold.unwrap_or(3).max(1) as u32 + 1;
         seconds(probe.initial_delay_seconds, 0).saturating_sub(age) + period.max(timeout) * attempts + timeout
@@ -84,7 +85,8 @@ fn of_pod(pod: &Pod, events: &[Event]) -> History {
 
 /// The pods and containers that their liveness probe has killed between the two histories, and those that have exited by themselves.
 pub fn ended(before: &History, now: &History) -> [Vec<(String, String)>; 2] {
-    let [mut killed, mut exited] = [vec![], vec![]];
+    let mut killed = vec![];
+    let mut exited = vec![];
     for (container, now) in now {
         let Some(before) = before.get(container) else { continue };
         let has_restarted = now.restarts > before.restarts;
@@ -139,7 +141,8 @@ mod tests {
             ("Liveness probe failed: context deadline exceeded", false),
         ] {
             let event = json!({"metadata": {}, "involvedObject": {"uid": "u"}, "message": message});
-            let (pod, event) = (pod(json!({}), json!({})), serde_json::from_value(event).unwrap());
+            let pod = pod(json!({}), json!({}));
+            let event = serde_json::from_value(event).unwrap();
             assert_eq!(has_error_status(&of_pod(&pod, &[]), &of_pod(&pod, &[event])), expected, "{message}");
         }
     }
@@ -150,7 +153,8 @@ mod tests {
             serde_json::from_value(json!({"metadata": {}, "involvedObject": {"uid": uid}, "message": message})).unwrap()
         };
         let restarted = |code: i32, reason: &str| json!({"restartCount": 1, "lastState": {"terminated": {"exitCode": code, "reason": reason}}});
-        let (kill, probed) = ("Container web failed liveness probe, will be restarted", json!({"livenessProbe": {}}));
+        let kill = "Container web failed liveness probe, will be restarted";
+        let probed = json!({"livenessProbe": {}});
         for (status, events, expected) in [
             (json!({}), vec![event("other", kill), event("u", "Stopping container web")], [0, 0]),
             (json!({}), vec![event("u", kill)], [1, 0]),

@@ -94,9 +94,10 @@ fn last_sample() -> TimeWindow {
 impl Delays {
     fn delayed(&self, step: usize) -> Situation {
         let (group, delay, _) = &self.steps[step];
-        let (calls, delay) = (format!("calls {}", named(group)), HumanDuration(*delay));
-        let (during, after) =
-            (format!("while {calls} are delayed by {delay}"), format!("after {calls} were delayed by {delay}"));
+        let calls = format!("calls {}", named(group));
+        let delay = HumanDuration(*delay);
+        let during = format!("while {calls} are delayed by {delay}");
+        let after = format!("after {calls} were delayed by {delay}");
         Situation::described("dependency-slow", during, after)
     }
 
@@ -115,7 +116,8 @@ impl Delays {
             });
             unlike.map_or(Ok(Ok(())), Err)
         };
-        let (began, check) = (Instant::now(), on.ctx.check(SPEED_RETURNS, BOUNDS_REQUESTS.id).when(self.delayed(step)));
+        let began = Instant::now();
+        let check = on.ctx.check(SPEED_RETURNS, BOUNDS_REQUESTS.id).when(self.delayed(step));
         let returned = on.ctx.poll_until("requests to be as in the control", RETURNS_WITHIN, look).await;
         on.ctx.record(match &returned {
             Ok(fetched) => {
@@ -161,7 +163,8 @@ impl Experiment for Delays {
     }
 
     async fn recover(&mut self, on: &mut Stage<'_>, step: usize, observed: &Observed<()>) -> Result<bool, Error> {
-        let (situation, within) = (self.delayed(step), on.ctx.deployment().contract.steady_state.within.0);
+        let situation = self.delayed(step);
+        let within = on.ctx.deployment().contract.steady_state.within.0;
         let has_recovered = on.check_recovery(BOUNDS_REQUESTS.id, &situation, within).await?
             && self.check_speed(on, step, observed.healed_us).await?;
         if self.steps[step].2 > PATIENCE {

@@ -101,7 +101,8 @@ mod tests {
             let system = systems::load(system).unwrap();
             let deployment = system.contract.deployment(Some(overlay)).unwrap();
             let text = std::fs::read_to_string(system.folder.join(format!("rendered/{overlay}.yaml"))).unwrap();
-            let (rendered, (accepted, _)) = (yaml::parse_all(&of, &text).unwrap(), deployment.accepted("2026-01-01"));
+            let rendered = yaml::parse_all(&of, &text).unwrap();
+            let (accepted, _) = deployment.accepted("2026-01-01");
             for (expected, object, changes) in variants {
                 let (kind, name) = object.trim_start_matches('+').split_once('/').unwrap();
                 let at = rendered.iter().position(|it| it["kind"] == kind && it["metadata"]["name"] == name).unwrap();

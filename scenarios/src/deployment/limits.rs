@@ -34,7 +34,8 @@ const OF_LIMIT_RANGER: [&str; 2] = [" usage per Container ", " ratio per Contain
 /// The API server could not be reached.
 pub async fn check(ctx: &ScenarioContext) -> Result<(), Error> {
     for limits in ctx.deployment().limits().collect::<Vec<_>>() {
-        let (namespace, Some(promise)) = (limits.namespace.as_str(), &limits.promise) else { continue };
+        let namespace = limits.namespace.as_str();
+        let Some(promise) = &limits.promise else { continue };
         let check = ctx.check(LIMITS_APPLIED, promise.as_str()).when(Situation::NoFault);
         let admitted = dry_run(ctx, namespace).await?;
         ctx.record(judge(&check.about(Subject::object(namespace)), &limits.default, admitted));

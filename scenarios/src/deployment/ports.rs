@@ -21,7 +21,8 @@ pub fn promised(deployment: Deployment<'_>, snapshot: &Snapshot) -> Vec<Endpoint
 }
 
 fn of_pod(workload: &WorkloadEntry, pod: &Pod) -> Option<Vec<Endpoint>> {
-    let (promise, address) = (workload.promise.as_ref()?, pod.status.as_ref()?.pod_ip.as_ref()?);
+    let promise = workload.promise.as_ref()?;
+    let address = pod.status.as_ref()?.pod_ip.as_ref()?;
     let endpoint = |port: u16| Endpoint {
         name: format!("port {port} of {}", workload.name.value),
         // Names the NetworkPolicy that admits the client.

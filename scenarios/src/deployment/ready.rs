@@ -131,7 +131,8 @@ impl Ready {
         let from = ready::now();
         let age = if ctx.is_smoke_test { AGE_IN_SMOKE_TESTS } else { AGE };
         let watched_for = watch_time(&ctx.workloads, &ctx.view().snapshot(), from, age);
-        let (mut changes, until) = (ctx.view().changes(), Instant::now() + watched_for);
+        let mut changes = ctx.view().changes();
+        let until = Instant::now() + watched_for;
         let watch = async {
             loop {
                 changes.mark_unchanged();
@@ -157,7 +158,8 @@ impl Ready {
         check_admission(ctx);
         calls::check(ctx).await;
         for workload in watched {
-            let (watched, pods) = (workload.workload, workload.disturbed(&failed));
+            let watched = workload.workload;
+            let pods = workload.disturbed(&failed);
             let Some(result) = workload.result(ctx, &failed) else { continue };
             // A watch that was cut short cannot show that a promise holds.
             if !is_cut_short || result.outcome != Outcome::Held {
@@ -254,7 +256,8 @@ async fn check_running_jobs(ctx: &ScenarioContext) {
     let settled = ctx.view().until("jobs to run or to have ended", WITHIN, ctx.progress(), settled).await;
     if !matches!(settled, Ok(Settled::InOrder)) {
         let namespaces = jobs.iter().map(|job| job.namespace.clone()).collect();
-        let (snapshot, existing) = (ctx.view().snapshot(), Existing::read(ctx.access(), &namespaces).await);
+        let snapshot = ctx.view().snapshot();
+        let existing = Existing::read(ctx.access(), &namespaces).await;
         let mut found = problems(&jobs, &snapshot, &existing);
         match settled {
             // The other jobs have not reached their timeout.
@@ -342,7 +345,8 @@ fn reached(members: &Members, snapshot: &Snapshot) -> Vec<Endpoint> {
         pod.namespace().as_ref() == Some(&members.namespace) && selector::carries(pod.labels(), &members.labels)
     };
     let endpoint = |pod: &Arc<Pod>| {
-        let (address, port) = (pod.status.as_ref()?.pod_ip.clone()?, port_of(pod, &members.port)?);
+        let address = pod.status.as_ref()?.pod_ip.clone()?;
+        let port = port_of(pod, &members.port)?;
         Some(Endpoint {
             name: format!("{} ({})", members.service, pod.name_any()),
             service: members.service.clone(),
@@ -481,7 +485,8 @@ struct Watched<'a> {
 
 impl<'a> Watched<'a> {
     fn of(workload: &'a WorkloadRef) -> Self {
-        let (first, last) = (Running::new(), Running::new());
+        let first = Running::new();
+        let last = Running::new();
         Self { workload, first, last, were_ready: BTreeSet::new(), lost: BTreeSet::new() }
     }
 

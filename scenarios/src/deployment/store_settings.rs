@@ -69,7 +69,8 @@ mod tests {
         let system = systems::load("cordum").unwrap();
         let text = std::fs::read_to_string(system.folder.join("rendered/production.yaml")).unwrap();
         let rendered = yaml::parse_all("production", &text).unwrap();
-        let (redis, nats) = (("cordum-redis-config", "redis.conf"), ("cordum-nats-cluster-config", "nats.conf"));
+        let redis = ("cordum-redis-config", "redis.conf");
+        let nats = ("cordum-nats-cluster-config", "nats.conf");
         for ((name, key), text, expected) in [
             (redis, "appendonly yes\nappendfsync always\ncluster-node-timeout 5000\n", &[][..]),
             (redis, "appendonly no\ncluster-node-timeout 5000\n", &["redis.cluster appendonly: no, promised yes"]),

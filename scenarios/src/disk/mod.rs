@@ -86,8 +86,8 @@ async fn volumes(ctx: &ScenarioContext, workload: &WorkloadRef) -> Result<BTreeM
     let mounted = workload.pods(&snapshot).filter_map(|pod| pod.spec.as_ref()?.volumes.as_ref()).flatten();
     let claims: Vec<String> =
         mounted.filter_map(|it| Some(it.persistent_volume_claim.as_ref()?.claim_name.clone())).collect();
-    let (api, mut volumes) =
-        (Api::<PersistentVolumeClaim>::namespaced(ctx.access().client.clone(), &workload.namespace), BTreeMap::new());
+    let api = Api::<PersistentVolumeClaim>::namespaced(ctx.access().client.clone(), &workload.namespace);
+    let mut volumes = BTreeMap::new();
     for name in claims {
         let claim = api.get(&name).await.with_context(|| format!("cannot read the claim {name}"))?;
         // The name that provisioners give; a volume of the manifests is a folder of its node.
@@ -124,7 +124,9 @@ impl Experiment for Full {
     }
 
     async fn observe(&mut self, on: &Stage<'_>, step: usize) -> Result<(), Error> {
-        let (ctx, workload, since_us) = (on.ctx, &self.steps[step].0, now_us());
+        let ctx = on.ctx;
+        let workload = &self.steps[step].0;
+        let since_us = now_us();
         // The clients of other stores say nothing of this one.
         let is_other =
             |name: &str| ctx.deployment().store(name).is_some_and(|store| store.workload.value != workload.name);

@@ -49,7 +49,8 @@ pub async fn exhaust(ctx: &ScenarioContext, budget: &Budget, workload: &Workload
     let others = also_counted(workload, &snapshot);
     // The budget is not to blame for pods that should not be there.
     let promise = others.iter().find_map(|pod| broken_by(pod, ctx.deployment(), &snapshot)).unwrap_or(&budget.promise);
-    let (mut requested, mut evicted) = (Vec::new(), Vec::new());
+    let mut requested = Vec::new();
+    let mut evicted = Vec::new();
     let mut pods = ready::pods_of(workload, &ctx.view().snapshot());
     pods.retain(|pod| ready::is_ready(pod));
     // The last member first, as its controller would take them down.
@@ -64,7 +65,8 @@ pub async fn exhaust(ctx: &ScenarioContext, budget: &Budget, workload: &Workload
         let Some(one) = evict(ctx, workload, pod, requested.is_empty()).await? else { continue };
         let is_refused = one.refused.is_some();
         evicted.extend(pod.uid().filter(|_| !is_refused));
-        let (namespace, pod) = (workload.namespace.value.clone(), one.pod.clone());
+        let namespace = workload.namespace.value.clone();
+        let pod = one.pod.clone();
         ctx.action(&Action::Eviction { namespace, pod, granted: !is_refused });
         requested.push(one);
         if is_refused {
@@ -106,7 +108,8 @@ async fn evict(
     pod: &Pod,
     may_wait: bool,
 ) -> Result<Option<disruption::Eviction>, Error> {
-    let (namespace, name) = (&workload.namespace.value, pod.name_any());
+    let namespace = &workload.namespace.value;
+    let name = pod.name_any();
     let answered = |refused| Ok(Some(disruption::Eviction { at_us: now_us(), pod: name.clone(), refused }));
     let until = tokio::time::Instant::now() + if may_wait { SERVER_HAS_TIME_WITHIN } else { Duration::ZERO };
     loop {

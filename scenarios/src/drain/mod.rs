@@ -48,7 +48,8 @@ async fn empty_node(ctx: &ScenarioContext, node: &str, within: Duration, check: 
         }
     };
     let is_empty = matches!(result, DrainResult::Empty { .. });
-    let (check, limit_us) = (check.clone().about(Subject::Node(node.to_owned())), within.as_micros() as u64);
+    let check = check.clone().about(Subject::Node(node.to_owned()));
+    let limit_us = within.as_micros() as u64;
     ctx.check_input(CheckInput::Drain(Drain { check, limit_us, from_us, to_us: now_us(), result }));
     Ok(is_empty)
 }

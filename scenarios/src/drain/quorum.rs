@@ -65,7 +65,8 @@ impl Scenario for DrainQuorum {
 impl DrainQuorum {
     async fn run(&self, ctx: &ScenarioContext, drain: &Drain) -> Result<(), Error> {
         let (control, fleet) = start_load(ctx, Load { looks_up: true, ..Load::every_ms(50) }).await?;
-        let (from_us, watcher) = (now_us(), Watcher::new());
+        let from_us = now_us();
+        let watcher = Watcher::new();
         let is_steady = tokio::select! {
             () = watcher.run(ctx.deployment(), ctx.view()) => false,
             is_steady = disturb(ctx, drain, &control, &watcher) => is_steady?,
@@ -122,7 +123,8 @@ async fn exhaust_budgets(ctx: &ScenarioContext, watcher: &Watcher) -> Result<(),
 /// Batches of budgets that are exhausted concurrently, in order. A budget that protects a quorum gets its own batch:
 /// clients tolerate losing members of one store, not of all. The other budgets are independent.
 fn batches(deployment: Deployment<'_>) -> Vec<Vec<(&Budget, &WorkloadEntry)>> {
-    let (mut batches, mut others) = (Vec::new(), Vec::new());
+    let mut batches = Vec::new();
+    let mut others = Vec::new();
     for budget in deployment.budgets() {
         let Some(workload) = deployment.workload(&budget.workload.value) else { continue };
         let has_quorum = deployment.quorums().any(|quorum| quorum.workload.value == budget.workload.value);
@@ -143,7 +145,8 @@ async fn drain_node(
 ) -> Result<bool, Error> {
     nodes::check_drainable(ctx.access(), ctx.view(), node).await?;
     let lost_before = lost_quorum(ctx, watcher);
-    let (within, situation) = (drain.within.0, Situation::NodeDrained(node.to_owned()));
+    let within = drain.within.0;
+    let situation = Situation::NodeDrained(node.to_owned());
     watcher.began(situation.clone());
     let check = ctx.check(DRAIN_COMPLETES, drain.promise.as_str());
     let observed = ctx.with_fault(Cordon::new(node), control, async {
@@ -170,7 +173,8 @@ fn lost_quorum(ctx: &ScenarioContext, watcher: &Watcher) -> Option<String> {
 
 /// Checks that the quorum was still ready whenever a member began terminating. `name` is that of the check.
 pub(crate) fn check_quorum(ctx: &ScenarioContext, watcher: &Watcher, quorum: &Quorum, name: CheckKind) {
-    let (deployment, workload) = (ctx.deployment(), &quorum.workload.value);
+    let deployment = ctx.deployment();
+    let workload = &quorum.workload.value;
     ctx.check_input(CheckInput::Quorum(disruption::Quorum {
         check: ctx.check(name, quorum.promise.as_str()).about(Subject::workload(workload)),
         members: deployment.workload(workload).map_or(0, |workload| deployment.replicas(workload)),
@@ -183,12 +187,14 @@ pub(crate) fn check_quorum(ctx: &ScenarioContext, watcher: &Watcher, quorum: &Qu
 fn check_unavailability(ctx: &ScenarioContext, drain: &Drain, histories: &Histories, window: TimeWindow) {
     let present: Vec<&str> = Client::all(ctx.deployment()).iter().map(Client::name).collect();
     for allowed in drain.unavailable_at_most.iter().filter(|allowed| present.contains(&allowed.of.as_str())) {
-        let (client, limit) = (allowed.of.as_str(), allowed.window.0);
+        let client = allowed.of.as_str();
+        let limit = allowed.window.0;
         let check = ctx.check(UNAVAILABILITY, drain.promise.as_str()).about(Subject::client(client));
         let metric = Some(names::LONGEST_UNAVAILABILITY);
         served(ctx, histories, check.clone(), Served { client, groups: None, window, limit, metric });
         if let Some(limit) = allowed.cut_at_most {
-            let (check, client) = (check.named(REQUESTS_NOT_CUT), client.to_owned());
+            let check = check.named(REQUESTS_NOT_CUT);
+            let client = client.to_owned();
             histories.check(ctx, CheckInput::Cuts(Cuts { check, client, window, limit }));
         }
     }

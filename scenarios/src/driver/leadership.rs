@@ -35,7 +35,8 @@ pub async fn check_one_primary(
     leadership: &dyn Leadership,
     check: &Check,
 ) -> Option<Vec<String>> {
-    let (ctx, name) = (members.ctx, members.store.name.as_str());
+    let ctx = members.ctx;
+    let name = members.store.name.as_str();
     let look = async || {
         let shards = leadership.primaries(members).await;
         match shards.iter().find(|primaries| primaries.len() > 1) {

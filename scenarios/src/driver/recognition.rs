@@ -32,7 +32,8 @@ impl Signs {
         let is_named = server.starts(self.programs) || self.names.contains(&image);
         let port = self.port_of(server, is_named)?;
         let endpoints = Vec::from_iter(service(server, port));
-        let (container, is_cache) = (server.name().to_owned(), !server.has_claim());
+        let container = server.name().to_owned();
+        let is_cache = !server.has_claim();
         Some(Candidate {
             inferred: Inferred { container, programs: self.programs, is_named, is_cache },
             port,
@@ -63,7 +64,8 @@ fn is_headless(service: &Manifest) -> bool {
 fn service(server: &Container<'_>, port: u16) -> Option<String> {
     let Container { manifests, workload, .. } = *server;
     let is_own = |service: &&Manifest| {
-        let (spec, namespace) = (&service.object["spec"], service.namespace());
+        let spec = &service.object["spec"];
+        let namespace = service.namespace();
         let selector = json!({"matchLabels": spec["selector"]});
         let mut others = manifests.selected(namespace, &selector).filter(|it| it.name != workload.name);
         spec["type"] != "ExternalName" && !others.any(|other| other.is_serving() && other.initial_replicas() > 0)
@@ -79,7 +81,8 @@ fn service(server: &Container<'_>, port: u16) -> Option<String> {
 
 /// `host:port` of each pod, if they have names in DNS.
 pub fn members(server: &Container<'_>, port: u16) -> Option<Vec<String>> {
-    let (workload, spec) = (server.workload, &server.workload.manifest.object["spec"]);
+    let workload = server.workload;
+    let spec = &server.workload.manifest.object["spec"];
     let service = server.manifests.services(workload).find(|it| is_headless(it) && spec["serviceName"] == it.name())?;
     let ordinals = (0..workload.replicas().min(MOST_MEMBERS))
         .map(|n| n.saturating_add(spec["ordinals"]["start"].as_u64().unwrap_or(0)));

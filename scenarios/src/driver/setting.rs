@@ -30,7 +30,8 @@ pub struct Setting<'a> {
 impl<'a> Setting<'a> {
     /// A directive of a configuration file or a command line.
     pub fn new(check: CheckKind, name: &'static str, expected: &str, default: &str, promise: Option<&'a Ref>) -> Self {
-        let (expected, default) = (expected.to_owned(), default.to_owned());
+        let expected = expected.to_owned();
+        let default = default.to_owned();
         Self {
             check,
             name,

@@ -105,7 +105,8 @@ pub fn upstream(route: &Route) -> Option<String> {
 /// The `map` and `upstream` directives that choose a pod, for the `http` block.
 pub fn balancer(route: &Route) -> Vec<String> {
     let Some(upstream) = upstream(route) else { return vec![] };
-    let (client, cookie) = (client(route), cookie(route));
+    let client = client(route);
+    let cookie = cookie(route);
     let servers: String = route.pods.iter().map(|pod| format!(" server {pod};")).collect();
     vec![
         format!("  map $http_cookie ${client} {{ default $request_id; \"~(?:^|; ){cookie}=([^;]+)\" $1; }}\n"),
@@ -136,7 +137,8 @@ pub struct Visits {
 impl Visits {
     /// Affinity is proven only if new clients reach several pods while the returning client stays on one.
     pub fn judge(&self) -> (Outcome, Finding) {
-        let (new, returning) = (self.new.len(), self.same.len());
+        let new = self.new.len();
+        let returning = self.same.len();
         let outcome = match (new, returning) {
             (_, 2..) => Outcome::Broken,
             (2.., 1) => Outcome::Held,

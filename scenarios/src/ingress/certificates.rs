@@ -156,7 +156,8 @@ fn covers(certificate: &CertificateDer<'_>, host: &str) -> Result<(), String> {
 
 fn out_of_date(certificate: &CertificateDer<'_>, now: UnixTime) -> Option<CertificateProblem> {
     let certificate = ParsedCertificate::try_from(certificate).ok()?;
-    let (no_roots, algorithms) = (RootCertStore::empty(), ring::default_provider().signature_verification_algorithms);
+    let no_roots = RootCertStore::empty();
+    let algorithms = ring::default_provider().signature_verification_algorithms;
     // The issuer does not matter here: the validity period is checked before it.
     let verified = verify_server_cert_signed_by_trust_anchor(&certificate, &no_roots, &[], now, algorithms.all);
     let days = |from: UnixTime, to: UnixTime| to.as_secs().saturating_sub(from.as_secs()) / 86400;
@@ -357,7 +358,8 @@ Kfwo/rULCpT7t85fc6xpmivxJ56hRANCAAT2ZuO36cue88gTndGNCEGBqhU0j+F7
 
     #[test]
     fn a_certificate_is_requested_by_an_annotation_or_a_resource_that_names_its_secret() {
-        let (ingress, namespace) = ("web".to_owned(), "shop".to_owned());
+        let ingress = "web".to_owned();
+        let namespace = "shop".to_owned();
         let host = Host { ingress, namespace, name: "shop.example".to_owned(), is_named: true, secrets: vec![] };
         for (kind, annotations, spec, expected) in [
             ("Ingress", json!({}), json!({}), false),

@@ -214,7 +214,8 @@ mod tests {
     #[test]
     fn a_setting_comes_from_the_location_that_serves_the_route() {
         let hour = json!({"nginx.ingress.kubernetes.io/proxy-read-timeout": "3600"});
-        let (paths, other) = (json!([path("/api", "Prefix", "web")]), json!([path("/", "Prefix", "web")]));
+        let paths = json!([path("/api", "Prefix", "web")]);
+        let other = json!([path("/", "Prefix", "web")]);
         let read = |routes: &[Route], at: usize| {
             setting(&configuration(routes, &Tls::default()), &routes[at], "proxy_read_timeout").map(str::to_owned)
         };

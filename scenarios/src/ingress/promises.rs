@@ -75,7 +75,8 @@ impl Promises<'_> {
     /// Sends requests as new clients until two pods have answered, then repeatedly as one returning client.
     async fn affinity(&self) -> Option<CheckResult> {
         let route = self.routes.first().filter(|_| affinity::is_wanted(self.wanted))?;
-        let (check, url) = (self.check(SESSION_AFFINITY, &["affinity"]), route.url());
+        let check = self.check(SESSION_AFFINITY, &["affinity"]);
+        let url = route.url();
         if let Some(mistake) = self.routes.iter().find_map(|route| affinity::without_effect(route)) {
             return Some(check.broken(IngressMistake { mistake }));
         }
@@ -97,7 +98,8 @@ impl Promises<'_> {
     }
 
     async fn visit(&self, url: &str) -> Result<Visits, String> {
-        let (mut visits, mut cookie) = (Visits::default(), String::new());
+        let mut visits = Visits::default();
+        let mut cookie = String::new();
         for _ in 0..NEW_CLIENTS {
             let answer = self.proxy.ask(url, None).await?;
             visits.same = answer.address.iter().cloned().collect();

@@ -218,7 +218,8 @@ impl<'a> Proxy<'a> {
     /// # Errors
     /// One of them had no answer.
     pub async fn burst(&self, url: &str, count: u32) -> Result<Burst, String> {
-        let (at, count) = (format!("--at=127.0.0.1:{PORT}"), format!("--count={count}"));
+        let at = format!("--at=127.0.0.1:{PORT}");
+        let count = format!("--count={count}");
         self.component.agent(&["burst", url, &at, &count], Duration::ZERO).await
     }
 
@@ -227,7 +228,8 @@ impl<'a> Proxy<'a> {
     /// # Errors
     /// A handshake failed for another reason than its version.
     pub async fn handshakes(&self, host: &str) -> Result<Handshakes, String> {
-        let (host, at) = (host.replacen("*.", "any.", 1), format!("--at=127.0.0.1:{TLS_PORT}"));
+        let host = host.replacen("*.", "any.", 1);
+        let at = format!("--at=127.0.0.1:{TLS_PORT}");
         self.component.agent(&["handshake", &host, &at], Duration::ZERO).await
     }
 

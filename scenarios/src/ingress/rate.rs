@@ -209,7 +209,8 @@ mod tests {
         let annotations = json!({"nginx.ingress.kubernetes.io/limit-rps": "50"});
         let paths = json!([path("/", "Prefix", "web"), path("/api", "Exact", "web")]);
         let mut routes = routes(&shop(&annotations, &paths));
-        let (text, zone) = (configuration(&routes, &Tls::default()), format!("{}.shop-50", routes[0].namespace));
+        let text = configuration(&routes, &Tls::default());
+        let zone = format!("{}.shop-50", routes[0].namespace);
         assert_eq!(text.matches(&format!("limit_req_zone $binary_remote_addr zone={zone}:1m rate=50r/s;")).count(), 1);
         assert_eq!(text.matches(&format!("limit_req zone={zone} burst=250 nodelay;")).count(), 2);
         routes[1].namespace = "other".into();

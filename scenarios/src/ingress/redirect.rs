@@ -31,7 +31,8 @@ pub fn is_wanted(wanted: &Annotations) -> bool {
 
 /// What is wrong with the answer to a request over plain HTTP. A program may redirect by itself.
 pub fn mistake(answer: &Response) -> Option<Finding> {
-    let (status, location) = (answer.status, answer.location.as_deref().unwrap_or_default());
+    let status = answer.status;
+    let location = answer.location.as_deref().unwrap_or_default();
     match status {
         301 | 302 | 303 | 307 | 308 if location.starts_with("https://") => None,
         301 | 302 | 303 | 307 | 308 => Some(Finding::from(RedirectedElsewhere { location: location.to_owned() })),

@@ -77,7 +77,8 @@ mod tests {
         let check = Check::new("ingress.routes", ROUTES_ANSWER, "routes");
         let mistakes = [("/".to_owned(), Finding::from(MissingBackend))].into();
         let certain = check.broken(SilentRoutes { mistakes, last_seen: [].into() });
-        let (held, observed) = (check.held(AsExpected), check.broken(Finding::quote("502")));
+        let held = check.held(AsExpected);
+        let observed = check.broken(Finding::quote("502"));
         for (result, can_repair, expected) in [
             (&held, None, Outcome::Held),
             (&held, Some(false), Outcome::NotJudged),

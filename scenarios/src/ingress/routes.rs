@@ -223,7 +223,8 @@ async fn slow_responses(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner
         .collect();
     for path in paths {
         let Some(route) = routes.iter().find(|route| route.path == *path) else { continue };
-        let (check, url) = (check(ctx, ingress, SLOW_RESPONSE_ARRIVES), route.url());
+        let check = check(ctx, ingress, SLOW_RESPONSE_ARRIVES);
+        let url = route.url();
         let answer = proxy.ask_with_delay(&url, IDLE).await;
         results::record(
             ctx,

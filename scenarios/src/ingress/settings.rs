@@ -120,7 +120,8 @@ pub async fn answers_preflights(
     preflights: &[(String, bool)],
     routes: &[&Route],
 ) -> CheckResult {
-    let (mut hosts, mut mistakes) = (BTreeSet::new(), BTreeMap::new());
+    let mut hosts = BTreeSet::new();
+    let mut mistakes = BTreeMap::new();
     let urls: Vec<String> =
         routes.iter().filter(|route| hosts.insert(route.host.as_deref())).map(|route| route.url()).collect();
     for url in urls {
@@ -298,7 +299,8 @@ mod tests {
             secrets: vec!["tls".to_owned()],
         };
         // Two Ingresses with the same name.
-        let (a, b) = (host("a"), host("b"));
+        let a = host("a");
+        let b = host("b");
         let problem = CertificateProblem::NoCertificate;
         let wrong = Some(vec![Finding::from(CertificateInSecret { secret: "tls".to_owned(), problem })]);
         let check = Check::new("ingress.routes", CERTIFICATE_FITS, "tls");

@@ -88,7 +88,8 @@ fn of_ingress(manifests: &Manifests<'_>, ingress: &Manifest) -> Vec<Route> {
     let annotations: Annotations = annotations
         .filter_map(|(name, value)| Some((name.strip_prefix(ANNOTATIONS)?.to_owned(), value.as_str()?.to_owned())))
         .collect();
-    let (credentials, spec) = (gauntlet_lint::credentials(ingress), &ingress.object["spec"]);
+    let credentials = gauntlet_lint::credentials(ingress);
+    let spec = &ingress.object["spec"];
     let leads_to = |path: &Value, service: &Value| match (&credentials, gauntlet_lint::refused_path(ingress, path)) {
         (Err(why), _) => Err(why.clone()),
         (_, Some(why)) => Err(why),

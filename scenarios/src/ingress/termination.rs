@@ -40,7 +40,8 @@ impl Termination {
     /// The default certificate could not be generated.
     pub async fn load(ctx: &ScenarioContext) -> Result<Self, Error> {
         let hosts = certificates::all_hosts(ctx.deployed_objects());
-        let (mut own, mut unknown) = (BTreeMap::new(), BTreeSet::new());
+        let mut own = BTreeMap::new();
+        let mut unknown = BTreeSet::new();
         for host in &hosts {
             for secret in &host.secrets {
                 match read(ctx, host, secret).await {

@@ -96,7 +96,8 @@ mod tests {
             ("TLSv1.2 TLSv1.3", Some("TLSv1 TLSv1.1 TLSv1.2 TLSv1.3"), Outcome::Broken),
             ("TLSv1.2 TLSv1.3", Some("TLSv1.3"), Outcome::Broken),
         ] {
-            let (found, is_default) = (configured.unwrap_or(DEFAULT).to_owned(), configured.is_none());
+            let found = configured.unwrap_or(DEFAULT).to_owned();
+            let is_default = configured.is_none();
             let wanted_instead = (expected == Outcome::Broken).then(|| wanted.to_owned());
             let accepted: Vec<String> = found.split(' ').map(str::to_owned).collect();
             let seen = Finding::from(TlsVersionsOffered { found, is_default, wanted: wanted_instead });

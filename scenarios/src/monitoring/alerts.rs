@@ -95,7 +95,8 @@ impl Judge<'_> {
     pub async fn firing_alerts(&self, prometheus: &Prometheus<'_>, active: &[String]) {
         for alert in self.monitoring.alerts.iter().filter(|alert| alert.is_about_targets()) {
             let check = self.check(ALERT_FIRES, &alert.name);
-            let (has_answered, other) = (AtomicBool::new(false), OnceLock::new());
+            let has_answered = AtomicBool::new(false);
+            let other = OnceLock::new();
             let look = async || {
                 let delivered = prometheus.delivered().await?;
                 has_answered.store(true, Ordering::Relaxed);
@@ -232,7 +233,9 @@ mod tests {
 
     #[test]
     fn rules_count_once_evaluated_after_every_scrape() {
-        let (never, early, late) = ("0001-01-01T00:00:00Z", "2026-01-01T00:00:01.5Z", "2026-01-01T01:00:02+01:00");
+        let never = "0001-01-01T00:00:00Z";
+        let early = "2026-01-01T00:00:01.5Z";
+        let late = "2026-01-01T01:00:02+01:00";
         let target = |health: &str, at: &str| json!({"health": health, "lastScrape": at});
         assert_eq!(last_scrape(&json!({"activeTargets": [target("up", early), target("unknown", never)]})), None);
         let scraped = last_scrape(&json!({"activeTargets": [target("down", late), target("up", early)]})).unwrap();

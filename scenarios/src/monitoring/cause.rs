@@ -22,7 +22,8 @@ pub struct Example {
 
 /// The series under which an alert has to fire. `None`: its expression is not simple enough, and the contract has no examples.
 pub fn examples(alert: &Alert) -> Option<Vec<Example>> {
-    let (mut healthy, mut cause) = (alert.silent_when.clone(), alert.fires_when.clone());
+    let mut healthy = alert.silent_when.clone();
+    let mut cause = alert.fires_when.clone();
     if cause.is_empty() {
         let derived = derived(&alert.expression)?;
         if healthy.is_empty() {
@@ -103,7 +104,8 @@ fn argument<'a>(text: &'a str, functions: &[&str]) -> Option<&'a str> {
 /// The characters outside string literals, each with its position and the bracket depth after it.
 fn outside_quotes(text: &str) -> impl Iterator<Item = (usize, char, i32)> {
     let mut quote: Option<char> = None;
-    let (mut is_escaped, mut depth) = (false, 0_i32);
+    let mut is_escaped = false;
+    let mut depth = 0_i32;
     text.char_indices().filter_map(move |(at, c)| {
         if let Some(end) = quote {
             if !is_escaped && c == end {
@@ -193,7 +195,8 @@ fn growths(operator: Operator, limit: f64) -> Option<(Course, Course)> {
         Operator::Above => growth > limit,
         Operator::Below => growth < limit,
     };
-    let (still, grows) = (Course::constant(0.0), Course::Values { first: 0.0, each_minute: 60.0 * each_second });
+    let still = Course::constant(0.0);
+    let grows = Course::Values { first: 0.0, each_minute: 60.0 * each_second };
     match (is_true(0.0), is_true(each_second)) {
         (false, true) => Some((still, grows)),
         (true, false) => Some((grows, still)),
@@ -228,7 +231,8 @@ fn series(selector: &str) -> Option<String> {
 /// A label that satisfies a matcher. `Some(None)` if an absent label does; `None` if the pattern is too complex.
 fn label(matcher: &str) -> Option<Option<String>> {
     let (name, rest) = matcher.split_at(matcher.find(['=', '!'])?);
-    let (name, is_equal) = (name.trim(), !rest.starts_with('!'));
+    let name = name.trim();
+    let is_equal = !rest.starts_with('!');
     let value = rest.trim_start_matches(['=', '!', '~']).trim().strip_prefix('"')?.strip_suffix('"')?;
     let is_pattern = rest[1..].starts_with('~');
     match (is_equal, is_pattern) {

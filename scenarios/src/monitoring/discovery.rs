@@ -14,7 +14,8 @@ pub type Discovered = Vec<(String, String)>;
 /// The labels of one port of a pod.
 pub fn of_pod(pod: &Pod, port: i32) -> Discovered {
     let pod = json!(pod);
-    let (metadata, status) = (&pod["metadata"], &pod["status"]);
+    let metadata = &pod["metadata"];
+    let status = &pod["status"];
     let ready = list(status, "conditions").find(|condition| condition["type"] == "Ready");
     let ready = ready.and_then(|condition| condition["status"].as_str()).unwrap_or("unknown").to_lowercase();
     let controller =
@@ -51,7 +52,8 @@ fn of_container(spec: &Value, number: i32) -> Option<Discovered> {
 
 /// The labels of one port of an endpoint of a Service, with those of the pod behind it.
 pub fn of_endpoint(service: &Value, endpoint: &Endpoint, port: &EndpointPort, pod: Option<&Pod>) -> Discovered {
-    let (metadata, endpoint) = (&service["metadata"], json!(endpoint));
+    let metadata = &service["metadata"];
+    let endpoint = json!(endpoint);
     let own = labels(&[
         ("endpoint_hostname", &endpoint["hostname"]),
         ("endpoint_node_name", &endpoint["nodeName"]),
@@ -74,7 +76,8 @@ fn of_metadata(role: &str, metadata: &Value) -> Discovered {
     for (field, kind) in [("labels", "label"), ("annotations", "annotation")] {
         for (key, value) in metadata[field].as_object().into_iter().flatten() {
             let key = label_name(key);
-            let (name, present) = (format!("{role}_{kind}_{key}"), format!("{role}_{kind}present_{key}"));
+            let name = format!("{role}_{kind}_{key}");
+            let present = format!("{role}_{kind}present_{key}");
             found.extend(labels(&[(name.as_str(), value), (present.as_str(), &json!(true))]));
         }
     }

@@ -18,7 +18,8 @@ struct Series(BTreeMap<&'static str, String>);
 impl Series {
     /// `of` is the label for the object's name, and the object. Object names never need escaping.
     fn add(&mut self, metric: &'static str, of: (&str, &impl ResourceExt), more: &[(&str, &str)], value: i32) {
-        let (name, namespace) = (of.1.name_any(), of.1.namespace());
+        let name = of.1.name_any();
+        let namespace = of.1.namespace();
         let place = namespace.as_deref().map(|namespace| ("namespace", namespace));
         let labels = place.into_iter().chain([(of.0, name.as_str())]).chain(more.iter().copied());
         let labels: Vec<String> = labels.map(|(label, value)| format!("{label}=\"{value}\"")).collect();
@@ -26,7 +27,8 @@ impl Series {
     }
 
     fn pod(&mut self, pod: &Pod) {
-        let (of, status) = (("pod", pod), pod.status.clone().unwrap_or_default());
+        let of = ("pod", pod);
+        let status = pod.status.clone().unwrap_or_default();
         for phase in PHASES {
             self.add("kube_pod_status_phase", of, &[("phase", phase)], (status.phase.as_deref() == Some(phase)).into());
         }
@@ -42,7 +44,8 @@ impl Series {
 
     fn workloads(&mut self, snapshot: &Snapshot, namespaces: &BTreeSet<&str>) {
         for deployment in snapshot.deployments.iter().filter(|it| is_in(&***it, namespaces)) {
-            let (of, status) = (("deployment", &**deployment), deployment.status.clone().unwrap_or_default());
+            let of = ("deployment", &**deployment);
+            let status = deployment.status.clone().unwrap_or_default();
             for (metric, count) in [
                 ("kube_deployment_spec_replicas", deployment.spec.as_ref().and_then(|spec| spec.replicas)),
                 ("kube_deployment_status_replicas", status.replicas),
@@ -55,7 +58,8 @@ impl Series {
             }
         }
         for set in snapshot.stateful_sets.iter().filter(|it| is_in(&***it, namespaces)) {
-            let (of, status) = (("statefulset", &**set), set.status.clone().unwrap_or_default());
+            let of = ("statefulset", &**set);
+            let status = set.status.clone().unwrap_or_default();
             self.add(
                 "kube_statefulset_replicas",
                 of,

@@ -92,8 +92,10 @@ fn not_modelled(monitor: &Value) -> Vec<&'static str> {
 /// Converts the rules of an endpoint. Leaves out those that read a label that is not modelled, and those that read what
 /// such a rule writes.
 pub fn rules(monitor: &Value, endpoint: &Value) -> Rules {
-    let (mut rules, not_modelled) = (Rules::default(), not_modelled(monitor));
-    let (mut written, mut is_mapped) = (BTreeSet::<&str>::new(), false);
+    let mut rules = Rules::default();
+    let not_modelled = not_modelled(monitor);
+    let mut written = BTreeSet::<&str>::new();
+    let mut is_mapped = false;
     // A `labelmap` that was left out may have written any of these.
     let may_be_mapped = |label: &str| !label.starts_with("__") && !STANDARD.contains(&label);
     for rule in list(endpoint, "relabelings") {
@@ -209,7 +211,8 @@ fn invalid(rule: &Value) -> Option<InvalidRelabeling> {
     {
         return Some(InvalidRelabeling::Regex { regex: regex.to_owned(), cause });
     }
-    let (action, target) = (action(rule), text(rule, "targetLabel"));
+    let action = action(rule);
+    let target = text(rule, "targetLabel");
     let differs = |field: &str, default: &str| rule[field].as_str().is_some_and(|value| value != default);
     let has_modulus = rule["modulus"].as_u64().is_some_and(|modulus| modulus > 0);
     let has_options = has_modulus || differs("separator", ";") || differs("replacement", "$1");

@@ -116,7 +116,8 @@ impl MonitoringScrape {
 async fn settings(ctx: &ScenarioContext, monitoring: &Monitoring, rules: &Value) -> Result<Settings, Error> {
     let slices: Api<EndpointSlice> = Api::all(ctx.access().client.clone());
     let slices = slices.list(&ListParams::default()).await.with_context(|| "cannot list EndpointSlices")?;
-    let (deployment, snapshot) = (ctx.deployment(), ctx.view().snapshot());
+    let deployment = ctx.deployment();
+    let snapshot = ctx.view().snapshot();
     let mut targets = targets(ctx.deployed_objects(), &Live { slices: &slices.items, pods: &snapshot.pods });
     for promised in &monitoring.targets {
         let workload = deployment.workload(promised.workload.as_str());

@@ -173,7 +173,8 @@ fn of_service(monitor: &Manifest, service: &Manifest, endpoint: &Value, live: &L
             && slice.labels().get("kubernetes.io/service-name").is_some_and(|name| name == service.name())
     };
     let port_name = endpoint["port"].as_str().unwrap_or_default();
-    let (name, namespace) = (service.name(), service.namespace());
+    let name = service.name();
+    let namespace = service.namespace();
     let to_target = |behind: &Endpoint, port: &EndpointPort| {
         let address = format!("{}:{}", behind.addresses.first()?, port.port?);
         let pod_name = behind.target_ref.as_ref().and_then(|target| target.name.as_deref()).unwrap_or_default();
@@ -197,12 +198,16 @@ fn of_service(monitor: &Manifest, service: &Manifest, endpoint: &Value, live: &L
 }
 
 fn of_pod(monitor: &Manifest, pod: &Pod) -> Vec<Target> {
-    let (Some(address), Some(spec)) = (pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()), &pod.spec) else {
+    let Some(address) = pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()) else {
+        return vec![];
+    };
+    let Some(spec) = &pod.spec else {
         return vec![];
     };
     let ports: Vec<_> =
         running::containers_and_sidecars(spec).flat_map(|container| container.ports.iter().flatten()).collect();
-    let (name, namespace) = (pod.name_any(), pod.namespace().unwrap_or_default());
+    let name = pod.name_any();
+    let namespace = pod.namespace().unwrap_or_default();
     let endpoints = list(&monitor.object["spec"], "podMetricsEndpoints");
     let of_endpoint = |endpoint: &Value| {
         let wanted = endpoint["port"].as_str()?;

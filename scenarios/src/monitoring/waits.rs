@@ -27,7 +27,8 @@ findings! {
     AlertTooEarly { promised_us: u64 } = "alert-too-early"
         => format!("it fires before its cause has lasted for {}", lasting(*promised_us));
     AlertTooLate { after_us: u64, promised_us: u64 } = "alert-too-late" => {
-        let (after, promised) = (lasting(*after_us), lasting(*promised_us));
+        let after = lasting(*after_us);
+        let promised = lasting(*promised_us);
         format!("it does not fire although its cause has lasted for {after}, promised {promised}")
     };
 }
@@ -105,7 +106,8 @@ impl Times {
         let group = list(rules, "groups").find(|group| list(group, "rules").any(is_it));
         let interval = group.and_then(|group| seconds(group["interval"].as_str()?));
         let evaluated_every = interval.unwrap_or(EVALUATED_EVERY).max(SAMPLED_EVERY);
-        let (lasting, range) = (alert.lasting.0.as_secs(), longest_range(&alert.expression));
+        let lasting = alert.lasting.0.as_secs();
+        let range = longest_range(&alert.expression);
         let cause = (lasting + range + evaluated_every + 60).next_multiple_of(SAMPLED_EVERY);
         let waited = cause + lasting;
         Self { evaluated_every, cause, waited, deadline: waited + range + LATE }
@@ -227,7 +229,8 @@ mod tests {
                 "  FAILED:\n    expr: \"count(x) > bool 0 {question}\", time: 7m,\n        exp: nil\n        got: {{}} 1E+00\n"
             )
         };
-        let (check, alert) = (Check::new("monitoring.scrape", "alert-waits", "monitoring"), alert("up == 0", 300));
+        let check = Check::new("monitoring.scrape", "alert-waits", "monitoring");
+        let alert = alert("up == 0", 300);
         let times = Times::new(&alert, &rules(None));
         for (succeeded, text, outcome, expected) in [
             (true, "  SUCCESS\n".to_owned(), Outcome::Held, ""),

@@ -32,7 +32,8 @@ pub async fn enter_pods(ctx: &ScenarioContext) -> (Vec<ProbeSource>, Vec<Refused
     });
     let image = ctx.cluster().agent_image();
     let entered = pods.map(async |(workload, pod)| {
-        let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+        let namespace = pod.namespace().unwrap_or_default();
+        let name = pod.name_any();
         let before = pod.spec.iter().flat_map(|spec| spec.ephemeral_containers.iter().flatten()).count();
         let container = format!("gauntlet-probe-{before}");
         let added = probe::add_container(ctx.access(), &namespace, &name, &container, image, LIVES_FOR).await;
@@ -41,7 +42,8 @@ pub async fn enter_pods(ctx: &ScenarioContext) -> (Vec<ProbeSource>, Vec<Refused
             Err(why) => Err(Refused { workload, pod, why }),
         }
     });
-    let (mut places, mut refused) = (Vec::new(), Vec::new());
+    let mut places = Vec::new();
+    let mut refused = Vec::new();
     for entered in join_all(entered).await {
         match entered {
             Ok(place) => places.push(place),

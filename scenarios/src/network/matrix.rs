@@ -163,8 +163,8 @@ impl Trial<'_> {
 
     async fn policies(&self) -> Result<Policies, Error> {
         let client = &self.ctx.access().client;
-        let (policies, namespaces): (Api<NetworkPolicy>, Api<Namespace>) =
-            (Api::all(client.clone()), Api::all(client.clone()));
+        let policies: Api<NetworkPolicy> = Api::all(client.clone());
+        let namespaces: Api<Namespace> = Api::all(client.clone());
         let policies = policies.list(&ListParams::default()).await.with_context(|| "cannot list NetworkPolicies")?;
         let namespaces = namespaces.list(&ListParams::default()).await.with_context(|| "cannot list namespaces")?;
         let policies = policies.iter().map(|it| serde_json::json!(it));
@@ -200,8 +200,8 @@ impl Trial<'_> {
         policies: &Policies,
     ) -> ProbedCell {
         let none = ControlProbes { before: None, after: None };
-        let (source, destination) =
-            (&self.questions.plan.sources[cell.source], &self.questions.plan.destinations[cell.destination]);
+        let source = &self.questions.plan.sources[cell.source];
+        let destination = &self.questions.plan.destinations[cell.destination];
         let probes = self.questions.probes(cell);
         let results = probes.iter().map(|(prober, member, target, _)| Probed {
             way: format!("{} → {target}", member.pod),

@@ -53,7 +53,8 @@ impl Members {
     pub async fn place(ctx: &ScenarioContext, network: &Network, plan: &Plan) -> Result<Self, Error> {
         let deployment = ctx.deployment();
         let names = Names::of(&ctx.run);
-        let (parties, peers) = (parties::of(deployment, plan, &names), parties::peers(network, plan, &names));
+        let parties = parties::of(deployment, plan, &names);
+        let peers = parties::peers(network, plan, &names);
         let mut members = Self::none(names.clone());
         members.make_namespaces(ctx, &parties::namespaces(&parties, &peers, &names)).await?;
         let (mut places, refused) = enter_pods(ctx).await;
@@ -78,7 +79,8 @@ impl Members {
 
     /// Creates pods in harness namespaces, and stand-in pods in the namespaces of the pods that they replace.
     async fn apply(&self, ctx: &ScenarioContext, own: Vec<Value>, beside: Vec<Value>) -> Result<(), Error> {
-        let (access, run) = (ctx.access(), &ctx.run);
+        let access = ctx.access();
+        let run = &ctx.run;
         own_pods::create(access, run, own, Namespaces::OfRun, RUNNING_WITHIN, ctx.progress()).await?;
         own_pods::create(access, run, beside, Namespaces::Any, RUNNING_WITHIN, ctx.progress()).await
     }
@@ -101,7 +103,8 @@ impl Members {
     ) -> Result<Vec<(StandInPod, String)>, Error> {
         let mut wanted = peers;
         for workload in ctx.deployment().workloads().filter(|workload| !workload.kind.is_serving()) {
-            let (name, namespace) = (&workload.name.value, &workload.namespace.value);
+            let name = &workload.name.value;
+            let namespace = &workload.namespace.value;
             let who = Who::Jobs(name.clone());
             match template(ctx, workload).await {
                 Ok(template) => wanted.push(StandInPod::new(who, name, namespace, &template, &self.names)),
@@ -225,7 +228,8 @@ fn gone<T>(deleted: Result<T, kube::Error>, what: &str) -> Option<String> {
 
 /// The pod template of a Job or CronJob.
 async fn template(ctx: &ScenarioContext, workload: &WorkloadEntry) -> Result<Value, String> {
-    let (namespace, name) = (&workload.namespace.value, &workload.name.value);
+    let namespace = &workload.namespace.value;
+    let name = &workload.name.value;
     let client = ctx.access().client.clone();
     let (found, path) = match workload.kind {
         WorkloadKind::CronJob => {

@@ -93,7 +93,8 @@ pub fn of(deployment: Deployment<'_>, plan: &Plan, names: &Names) -> Vec<Party> 
     }
     for source in &plan.sources {
         if let Who::Stranger(namespace) = &source.who {
-            let (namespace, name) = (namespace.clone(), names.beside("stranger"));
+            let namespace = namespace.clone();
+            let name = names.beside("stranger");
             parties.push(Party {
                 who: source.who.clone(),
                 namespace,
@@ -284,10 +285,12 @@ mod tests {
     #[test]
     fn look_alikes_listen_on_the_imitated_workloads_ports() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let (deployment, network) = (contract.deployment(None).unwrap(), contract.network.as_ref().unwrap());
+        let deployment = contract.deployment(None).unwrap();
+        let network = contract.network.as_ref().unwrap();
         let plan = Plan::of(deployment, network, &[]);
         let names = Names::of("20260101-000000-4f78");
-        let (parties, peers) = (of(deployment, &plan, &names), peers(network, &plan, &names));
+        let parties = of(deployment, &plan, &names);
+        let peers = peers(network, &plan, &names);
         let redis = parties.iter().find(|party| party.name == "like-cordum-redis").unwrap();
         assert_eq!(redis.namespace, "gauntlet-4f78-network-matrix");
         assert_eq!(redis.listen, [6379, 16379, 9121]);
@@ -299,7 +302,8 @@ mod tests {
     #[test]
     fn two_runs_on_one_cluster_have_nothing_of_the_same_name() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let (deployment, network) = (contract.deployment(None).unwrap(), contract.network.as_ref().unwrap());
+        let deployment = contract.deployment(None).unwrap();
+        let network = contract.network.as_ref().unwrap();
         let plan = Plan::of(deployment, network, &[]);
         let placed = |run: &str| -> BTreeSet<(String, String)> {
             let names = Names::of(run);

@@ -112,7 +112,8 @@ impl Plan {
                     continue;
                 }
                 for (port, protocol) in to.ports.iter().copied() {
-                    let (from, to) = (from.known_as.as_deref(), to.known_as.as_deref());
+                    let from = from.known_as.as_deref();
+                    let to = to.known_as.as_deref();
                     let expected = network.expect(Question { from, to, port, protocol });
                     cells.push(Planned { source, destination, port, protocol, expected });
                 }
@@ -284,7 +285,8 @@ mod tests {
 
     fn expected(plan: &Plan, from: &str, to: &str, port: u16) -> String {
         let is_it = |cell: &&Planned| {
-            let (source, destination) = (&plan.sources[cell.source], &plan.destinations[cell.destination]);
+            let source = &plan.sources[cell.source];
+            let destination = &plan.destinations[cell.destination];
             source.name == from && destination.name == to && cell.port == port
         };
         plan.cells.iter().find(is_it).map_or("no such cell".to_owned(), |cell| cell.expected.word().to_owned())

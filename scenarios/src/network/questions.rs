@@ -97,7 +97,8 @@ impl Questions<'_> {
 
     /// How every target answered a client that may reach it, before and after.
     pub fn control_probes(&self, before: &Sweep, after: &Sweep) -> BTreeMap<Target, ControlProbes> {
-        let (before, after) = (answered(before), answered(after));
+        let before = answered(before);
+        let after = answered(after);
         let mut controls: BTreeMap<Target, ControlProbes> = BTreeMap::new();
         for (place, destination) in self.plan.destinations.iter().enumerate() {
             let resolved = &self.resolved[place];
@@ -169,7 +170,8 @@ mod tests {
         let deployment = contract.deployment(None).unwrap();
         let program = json!(null);
         let stand_in = json!(["/gauntlet", "agent", "listener", "6379"]);
-        let (redis, foreign) = (What::Pods(Who::Pods("cordum-redis".into())), What::Pods(Who::Foreign));
+        let redis = What::Pods(Who::Pods("cordum-redis".into()));
+        let foreign = What::Pods(Who::Foreign);
         for (what, command, declared, port, expected) in [
             (&redis, &program, 9121, 9121, true),
             (&redis, &program, 9122, 9121, true),

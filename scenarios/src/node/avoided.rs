@@ -75,7 +75,8 @@ impl AfterNotice {
                 attempt.group.as_ref() == Some(&group) && (self.window.from_us..=self.window.to_us).contains(&began_us)
             };
             let attempts: Vec<&Attempt> = history.attempts.iter().filter(is_its).collect();
-            let (of, failed) = (attempts.len() as u64, attempts.iter().filter(|it| !it.is_ok()).count() as u64);
+            let of = attempts.len() as u64;
+            let failed = attempts.iter().filter(|it| !it.is_ok()).count() as u64;
             let Some(is_too_much) = is_too_much(failed, of) else { continue };
             let promise = objective.and_then(|it| it.promise.as_ref()).map_or(expectation::SERVES.id, |it| it.as_str());
             let check = ctx.check(FEW_REQUESTS_FAIL, promise).when(situation.clone());
@@ -152,7 +153,8 @@ mod tests {
             Arc::new(serde_json::from_value(pod).unwrap())
         };
         let service = |address: &str| {
-            let (metadata, spec) = (json!({"name": "web", "namespace": "shop"}), json!({"clusterIP": address}));
+            let metadata = json!({"name": "web", "namespace": "shop"});
+            let spec = json!({"clusterIP": address});
             json!({"kind": "Service", "metadata": metadata, "spec": spec})
         };
         let of_service = Endpoint {

@@ -32,7 +32,8 @@ pub async fn check_used_up(ctx: &ScenarioContext, lost: &[String], situation: &S
 
 async fn check(ctx: &ScenarioContext, budget: &Budget, lost: &[String], situation: &Situation) -> Result<(), Error> {
     let Some(workload) = ctx.deployment().workload(budget.workload.as_str()) else { return Ok(()) };
-    let (namespace, name) = (workload.namespace.as_str(), workload.name.as_str());
+    let namespace = workload.namespace.as_str();
+    let name = workload.name.as_str();
     // The answer to an eviction; `None` if the promise lets the API grant it.
     let answer = async || match protected(&pods_of(workload, &ctx.view().snapshot()), lost, budget.allows) {
         Some(pod) => Ok::<_, Error>(Some((nodes::evict_in_dry_run(ctx.access(), namespace, &pod).await?, pod))),

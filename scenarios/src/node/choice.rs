@@ -46,7 +46,8 @@ struct Placement {
 
 impl Placement {
     fn of(ctx: &ScenarioContext) -> Self {
-        let (snapshot, deployment) = (ctx.view().snapshot(), ctx.deployment());
+        let snapshot = ctx.view().snapshot();
+        let deployment = ctx.deployment();
         let pods = || {
             ctx.workloads.iter().flat_map(|workload| workload.pods(&snapshot)).filter(|pod| !ready::is_finished(pod))
         };
@@ -111,7 +112,8 @@ mod tests {
             let chosen = placement.hardest(&groups, |_| false);
             assert_eq!(chosen.map(|group| group[0].as_str()), expected, "{service} {workload} {store} {all}");
         }
-        let (bound, stores) = (nodes("c"), vec![nodes("a")]);
+        let bound = nodes("c");
+        let stores = vec![nodes("a")];
         let placement = Placement { bound, stores, all: nodes("aabc"), ..Placement::default() };
         assert_eq!(placement.hardest(&groups, |_| false), Some(groups[2].as_slice()));
         let placement = Placement { services: vec![nodes("aa")], all: nodes("aaabbc"), ..Placement::default() };

@@ -73,7 +73,8 @@ impl<F: Future<Output = Result<(), Error>> + Send> Experiment for NodesOut<'_, F
     }
 
     async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<Self::Seen, Error> {
-        let (ctx, nodes) = (on.ctx, self.nodes);
+        let ctx = on.ctx;
+        let nodes = self.nodes;
         await_noticed(ctx, nodes).await?;
         if let Some(once_noticed) = self.once_noticed.take() {
             once_noticed.await?;
@@ -90,13 +91,15 @@ impl<F: Future<Output = Result<(), Error>> + Send> Experiment for NodesOut<'_, F
     }
 
     async fn recover(&mut self, on: &mut Stage<'_>, _: usize, observed: &Observed<Self::Seen>) -> Result<bool, Error> {
-        let (ctx, is_stopped) = (on.ctx, self.outage == Outage::Stop);
+        let ctx = on.ctx;
+        let is_stopped = self.outage == Outage::Stop;
         if let Some(writers) = on.writers.as_mut().filter(|_| is_stopped) {
             writers.lost_power(TimeWindow { from_us: observed.injected_us, to_us: observed.effective_us });
         }
         let is_steady = on.check_steady_state(expectation::REPLACES.id, self.situation.clone()).await;
         if is_steady && !is_stopped {
-            let (check, within) = (self.check(ctx, NONE_LEFT_OVER), ctx.deployment().contract.steady_state.within.0);
+            let check = self.check(ctx, NONE_LEFT_OVER);
+            let within = ctx.deployment().contract.steady_state.within.0;
             ctx.check_until(check, "evicted pods to terminate", within, |snapshot| left_over(&ctx.workloads, snapshot))
                 .await;
         }
@@ -182,7 +185,8 @@ fn left_over(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Vec<String> {
         }
         let wanted = usize::try_from(workload.counts(snapshot)?.1).unwrap_or_default();
         let is_counted = matches!(workload.kind.as_str(), "Deployment" | "StatefulSet");
-        let (name, count) = (&workload.name, workload.pods(snapshot).filter(|pod| !ready::is_finished(pod)).count());
+        let name = &workload.name;
+        let count = workload.pods(snapshot).filter(|pod| !ready::is_finished(pod)).count();
         (is_counted && count > wanted).then(|| format!("{name} has {count} pods instead of {wanted}"))
     };
     workloads.iter().filter_map(of_workload).collect()

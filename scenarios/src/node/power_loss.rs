@@ -35,7 +35,8 @@ const POWER_CUT: Situation = Situation::unplanned("power-cut", "after a power cu
 
 findings! {
     DisksLostLittle { lost_us: u64, allowed_us: u64 } = "disks-lost-little" => {
-        let (lost, allowed) = (milliseconds(*lost_us), milliseconds(*allowed_us));
+        let lost = milliseconds(*lost_us);
+        let allowed = milliseconds(*allowed_us);
         format!("the disks lost the last {lost} of unsynced writes, and this store may lose {allowed}")
     };
     NoDurableStore = "no-durable-store" => "this overlay has no store that has to write to disk";
@@ -155,7 +156,8 @@ fn on_disks<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<StoreOnD
 
 /// Breaks the promises that a store keeps its data on disk, where its pods have no volume that outlasts them.
 fn record_absent_volumes(ctx: &ScenarioContext) {
-    let (deployment, snapshot) = (ctx.deployment(), ctx.view().snapshot());
+    let deployment = ctx.deployment();
+    let snapshot = ctx.view().snapshot();
     for store in deployment.stores().filter(|store| driver::of(store).synced_within().is_some()) {
         let Some((promise, workload)) = store.durability().zip(deployment.workload(&store.workload.value)) else {
             continue;
@@ -204,7 +206,8 @@ impl Cut {
     /// Parses the note's two timestamps: the last write that reached the disk, and the power cut.
     fn parse(note: &str) -> Option<Self> {
         let (kept, at) = note.split_once(' ')?;
-        let (kept_us, at_us): (u64, u64) = (kept.parse().ok()?, at.parse().ok()?);
+        let kept_us: u64 = kept.parse().ok()?;
+        let at_us: u64 = at.parse().ok()?;
         Some(Self { at_us, lost_us: at_us.saturating_sub(kept_us) })
     }
 
@@ -230,7 +233,8 @@ struct Trial<'a> {
 
 impl Trial<'_> {
     async fn run(&self) -> Result<(), Error> {
-        let (ctx, within) = (self.ctx, self.ctx.deployment().contract.steady_state.within.0);
+        let ctx = self.ctx;
+        let within = self.ctx.deployment().contract.steady_state.within.0;
         let (control, writers) = Writers::alone(ctx).await?;
         let is_store = |name: &str| self.stores.iter().any(|store| store.name() == name);
         let writing = writing_time(self.stores.iter().map(|store| store.may_lose));

@@ -113,7 +113,8 @@ fn is_promised(deployment: Deployment<'_>) -> bool {
 fn check_quorums(ctx: &ScenarioContext, snapshot: &Snapshot, zones: &BTreeMap<String, String>) {
     let deployment = ctx.deployment();
     for promised in deployment.quorums().filter(|quorum| quorum.after_zone_loss) {
-        let (name, quorum) = (&promised.workload.value, promised.min_ready.value);
+        let name = &promised.workload.value;
+        let quorum = promised.min_ready.value;
         let all = deployment.workload(name).map(|workload| pods_of(workload, snapshot)).unwrap_or_default();
         let staying = all.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none() && !is_finished(pod));
         let nodes: Vec<&str> = staying.filter_map(|pod| node_of(pod)).map(String::as_str).collect();

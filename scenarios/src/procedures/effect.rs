@@ -135,7 +135,8 @@ fn leaves(pod: &Pod, node: Option<&str>) -> bool {
 
 /// Whether all pods of a Deployment are updated and available, as `kubectl rollout status` determines it.
 pub fn is_complete(deployment: &v1::Deployment) -> bool {
-    let (Some(spec), Some(status)) = (&deployment.spec, &deployment.status) else { return false };
+    let Some(spec) = &deployment.spec else { return false };
+    let Some(status) = &deployment.status else { return false };
     let wanted = spec.replicas.unwrap_or(1);
     let counts = [status.replicas, status.updated_replicas, status.available_replicas];
     status.observed_generation >= deployment.metadata.generation
@@ -204,7 +205,8 @@ workloads:
             pods: vec![pod(uid)],
             ..Snapshot::default()
         };
-        let (first, second) = (of("web:1", 1, "a"), of("web:2", 1, "b"));
+        let first = of("web:1", 1, "a");
+        let second = of("web:2", 1, "b");
         for (effect, before, after, is_met) in [
             ("{rolled-out: [web]}", &first, &first, false),
             ("{rolled-out: [web]}", &first, &of("web:2", 0, "b"), false),

@@ -102,7 +102,8 @@ impl<'a> Commands<'a> {
         let pods = ctx.workloads.iter().flat_map(|workload| workload.pods(&snapshot)).filter_map(|pod| pod.uid());
         let mut namespaces = ownership::namespaces(ctx.deployed_objects());
         namespaces.extend(contract.contract.prerequisites.namespaces.iter().map(|name| name.value.clone()));
-        let (pods, kubectl) = (pods.collect(), Kubectl { access: ctx.access(), run: &ctx.run, namespaces });
+        let pods = pods.collect();
+        let kubectl = Kubectl { access: ctx.access(), run: &ctx.run, namespaces };
         Ok(Self { ctx, kubectl, nodes, before, templates, last, pods, has_failed: AtomicBool::new(false) })
     }
 
@@ -112,7 +113,8 @@ impl<'a> Commands<'a> {
         let mut pass = Pass { procedure, node: self.nodes.first().map(String::as_str) };
         let mut further = self.nodes.iter().skip(1).filter(|_| procedure.needs(RunValue::EachNode));
         while self.follow(pass).await? {
-            let (Some(drained), Some(next)) = (pass.node, further.next()) else { return Ok(()) };
+            let Some(drained) = pass.node else { return Ok(()) };
+            let Some(next) = further.next() else { return Ok(()) };
             let check = self.ctx.check(STEADY_STATE, procedure.promise.as_str());
             let check = check.when(Situation::NodeDrained(drained.to_owned()));
             if !self.ctx.check_steady_state(&check, self.ctx.deployment().contract.steady_state.within.0).await {
@@ -160,7 +162,8 @@ impl<'a> Commands<'a> {
         if let Some(shown_by) = &pass.procedure.shown_by {
             return self.run_and_compare(pass, shown_by, check).await;
         }
-        let (expect, snapshot) = (&pass.procedure.expect, self.ctx.view().snapshot());
+        let expect = &pass.procedure.expect;
+        let snapshot = self.ctx.view().snapshot();
         let templates = self.before_release(expect, &snapshot);
         let expected = Expected::new(self.ctx.deployment(), expect, pass.node, &templates, &snapshot);
         Ok(self.run_all(pass).await? && self.judge(pass, &expected, check).await)
@@ -169,7 +172,8 @@ impl<'a> Commands<'a> {
     /// Runs the commands, and checks that `shown_by` then prints another configuration than before. What it prints is
     /// not reported, since a configuration may have secrets.
     async fn run_and_compare(&self, pass: Pass<'_>, shown_by: &str, check: Check) -> Result<bool, Error> {
-        let (ctx, procedure) = (self.ctx, pass.procedure);
+        let ctx = self.ctx;
+        let procedure = pass.procedure;
         let command = procedure.command(shown_by, |value| pass.value(value)).map_err(Error::input)?;
         let show = async || {
             let ended = self.kubectl.run(&command, ctx.contract_folder(), procedure.within.0).await;
@@ -243,7 +247,8 @@ impl<'a> Commands<'a> {
                 continue;
             }
             let parsed = procedure.command(command, |value| pass.value(value)).map_err(Error::input)?;
-            let (mut folder, mut unbuilt) = (None, None);
+            let mut folder = None;
+            let mut unbuilt = None;
             if let Some(path) = parsed.applied_folder() {
                 unbuilt = (!self.builds(pass, command, path).await?).then(|| path.to_owned());
                 folder = Some(self.manifests(procedure, path)?);
@@ -252,7 +257,9 @@ impl<'a> Commands<'a> {
             self.ctx.note(format!("kubectl {}", parsed.arguments.join(" ")));
             let ended = self.kubectl.run(&parsed, folder, procedure.within.0).await?;
             let check = self.check(pass, COMMAND_WORKS, command);
-            if let (Some(path), Some(0)) = (unbuilt, ended.exit_code) {
+            if let Some(path) = unbuilt
+                && ended.exit_code == Some(0)
+            {
                 self.ctx.record(check.not_judged(OtherFolderApplied { path }));
             } else if !self.record(&check, ended) {
                 return Ok(false);
@@ -263,7 +270,8 @@ impl<'a> Commands<'a> {
 
     /// Stops and starts the drained node, in place of a command that would have to run on it.
     async fn restart_node(&self, pass: Pass<'_>, command: &str) -> Result<(), Error> {
-        let (ctx, node) = (self.ctx, pass.value(RunValue::Node));
+        let ctx = self.ctx;
+        let node = pass.value(RunValue::Node);
         if ctx.cluster().node_lifecycle().is_err() {
             let check = self.check(pass, COMMAND_WORKS, command);
             ctx.record(check.not_judged(NodesStay));
@@ -338,7 +346,8 @@ impl<'a> Commands<'a> {
         let Effect::RolledOut(names) = &procedure.expect else { return None };
         let deployment = self.ctx.deployment();
         let has_release = |name: &Ref| {
-            let (objects, images) = (self.ctx.deployed_objects(), &deployment.contract.images);
+            let objects = self.ctx.deployed_objects();
+            let images = &deployment.contract.images;
             let workload = deployment.workload(name);
             workload.is_some_and(|it| manifests::can_be_released(objects, &it.namespace, &it.name, images))
         };
@@ -444,7 +453,8 @@ impl Fault for Commands<'_> {
             let other = snapshot.deployments.iter().find(|it| !is_as_before(it));
             other.map_or(Ok(()), |other| Err(format!("{} does not yet", other.name_any())))
         };
-        let (what, progress) = ("Deployments to run their original images", fault_context.progress.as_ref());
+        let what = "Deployments to run their original images";
+        let progress = fault_context.progress.as_ref();
         match fault_context.view.wait_for(what, SETTLES_WITHIN, progress, restored).await {
             Ok(()) => Proof::Shown(ImagesRestored.into()),
             Err(late) => Proof::Missing(late.into()),

@@ -54,7 +54,8 @@ async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
         (ctx.upgrade_to(release, vec![]), expectation::UPGRADES.id, Situation::Upgraded),
         (ctx.helm_rollback(), expectation::ROLLS_BACK.id, ROLLED_BACK),
     ] {
-        let (check, mut is_up) = (ctx.check(STEADY_STATE, promise).when(situation), false);
+        let check = ctx.check(STEADY_STATE, promise).when(situation);
+        let mut is_up = false;
         let observe = async { ctx.check_release(release, &check).await.map(|seen| is_up = seen) };
         if let Proof::Missing(why) = ctx.with_preparation(rollout.even_if_unchanged(), observe).await? {
             ctx.record(check.unknown(why));

@@ -30,7 +30,8 @@ const MUTABLE: [(&str, &[&str]); 2] = [
 pub(super) fn explained(refusal: &Refusal, before: &[Value], after: &[Value]) -> Option<String> {
     let [old, new] = [before, after].map(|objects| objects.iter().find(|it| name_of(it) == refusal.object));
     let fields = refused_fields(&refusal.message, old?, new?);
-    let (named, are) = (list(&fields), is(fields.len() as u64));
+    let named = list(&fields);
+    let are = is(fields.len() as u64);
     (!fields.is_empty()).then(|| format!("the release changes {named}, which {are} immutable ({})", refusal.message))
 }
 

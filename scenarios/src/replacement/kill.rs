@@ -46,7 +46,8 @@ impl PodKill {
         if pods.is_empty() {
             return Err(Error::harness("no workload has long-running pods"));
         }
-        let (situation, completes) = (Situation::PodsKilled, expectation::REPLACES);
+        let situation = Situation::PodsKilled;
+        let completes = expectation::REPLACES;
         experiment::run(ctx, Replacement { faults: experiment::faults([KillPods::new(pods)]), situation, completes })
             .await
     }

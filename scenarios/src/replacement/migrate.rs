@@ -71,7 +71,8 @@ impl Scenario for ReleaseMigrate {
 
 impl ReleaseMigrate {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        let (release, before) = (ctx.next_release()?.clone(), ctx.before_release());
+        let release = ctx.next_release()?.clone();
+        let before = ctx.before_release();
         let Some(migration) = migration(before.deployment(), ctx.deployment()) else {
             let overlay = before.deployment().overlay_name.to_owned();
             ctx.inapplicable(NoMigrationFrom { overlay });
@@ -151,7 +152,8 @@ fn served_by_release(
     release: &Release,
     check: &Check,
 ) -> gauntlet_core::CheckResult {
-    let (old, new) = (workloads(ctx.deployed_objects()), workloads(&release.objects));
+    let old = workloads(ctx.deployed_objects());
+    let new = workloads(&release.objects);
     let old: Vec<&WorkloadRef> =
         old.iter().filter(|old| must_be_removed(before, ctx.deployment(), old, &new)).collect();
     let services = answered_by(&old, &release.objects, &ctx.view().snapshot());
@@ -186,7 +188,9 @@ impl<'a> Steps<'a> {
     fn new(ctx: &'a ScenarioContext, migration: &'a Migration, release: &Release) -> Self {
         let snapshot = ctx.view().snapshot();
         let pods = ctx.workloads.iter().flat_map(|workload| workload.pods(&snapshot)).filter_map(|pod| pod.uid());
-        let (name, namespace, within) = ("migration", migration.namespace.as_str(), migration.within.0);
+        let name = "migration";
+        let namespace = migration.namespace.as_str();
+        let within = migration.within.0;
         Self {
             procedure: Procedure { ctx, name, namespace, workload: None, within, time: "", part: "step" },
             steps: &migration.steps,
@@ -234,7 +238,8 @@ mod tests {
     #[test]
     fn workloads_only_in_the_old_overlay_must_be_removed() {
         let contract = systems::load("cordum").unwrap().contract;
-        let (before, after) = (contract.deployment(Some("base")).unwrap(), contract.deployment(None).unwrap());
+        let before = contract.deployment(Some("base")).unwrap();
+        let after = contract.deployment(None).unwrap();
         let deployment = |name: &str| WorkloadRef::new("Deployment", "cordum", name);
         // The manifests of production still have the old Redis.
         let new = [deployment("redis"), deployment("debug")];

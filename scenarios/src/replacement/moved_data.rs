@@ -89,7 +89,8 @@ mod tests {
     #[test]
     fn stores_are_paired_by_name_and_streams_need_the_new_replica_count() {
         let contract = systems::load("cordum").unwrap().contract;
-        let (before, after) = (contract.deployment(Some("base")).unwrap(), contract.deployment(None).unwrap());
+        let before = contract.deployment(Some("base")).unwrap();
+        let after = contract.deployment(None).unwrap();
         let pairs = pairs(before, after);
         assert_eq!(pairs.iter().map(|(old, _)| old.name.as_str()).collect::<Vec<_>>(), ["redis", "nats"]);
         let dump = |replicas: u32| -> Snapshot {

@@ -53,7 +53,8 @@ pub(super) async fn check_access<'a>(
     store: &'a Store,
     changed: &[String],
 ) -> Result<Option<TestDataset<'a>>, Error> {
-    let (check, client) = (check.clone().about(Subject::store(&store.name.value)), connect(ctx, store, "after").await?);
+    let check = check.clone().about(Subject::store(&store.name.value));
+    let client = connect(ctx, store, "after").await?;
     let result = match &client {
         Ok(_) => check.held(AsExpected),
         Err(message) => check.broken(AccessLost { changed: changed.to_vec(), message: message.clone() }),

@@ -70,7 +70,8 @@ async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
 
 /// The stores that serve a client, each with the data that was written to it. A cache gets none.
 async fn fill(ctx: &ScenarioContext) -> Result<Vec<(&Store, Option<Snapshot>)>, Error> {
-    let (all, mut stores): (Vec<&Store>, _) = (ctx.deployment().stores().collect(), Vec::new());
+    let all: Vec<&Store> = ctx.deployment().stores().collect();
+    let mut stores = Vec::new();
     for store in all {
         let driver = driver::of(store);
         let keeps_data = has_own_dataset(store)
@@ -116,7 +117,8 @@ impl Reapplication<'_> {
         let secrets =
             (!self.changed.is_empty()).then(|| check.warning(SecretsChanged { changed: self.changed.clone() }));
         let templates = ctx.workloads.iter().filter_map(|it| {
-            let (workload, fields) = (format!("{} {}", it.kind, it.name), self.before.changed_template(now, it));
+            let workload = format!("{} {}", it.kind, it.name);
+            let fields = self.before.changed_template(now, it);
             let check = check.clone().about(Subject::workload(&it.name));
             (!fields.is_empty()).then(|| check.warning(TemplateChanged { workload, fields }))
         });
@@ -130,7 +132,9 @@ impl Reapplication<'_> {
     async fn check_stores(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         for (store, data) in &self.stores {
             let client = check_access(ctx, &check(ctx, ACCESS_KEPT), store, &self.changed).await?;
-            if let (Some(client), Some(data)) = (client, data) {
+            if let Some(client) = client
+                && let Some(data) = data
+            {
                 let check = ctx.check(DATA_KEPT, driver::durability(store)).when(REAPPLIED);
                 check_dataset(ctx, &check, store, &client, data).await;
             }

@@ -53,7 +53,8 @@ impl ReleaseRestart {
         }
         let restarted: Vec<String> = workloads.iter().map(|workload| workload.name.clone()).collect();
         let faults = experiment::faults([RollingRestart::new(workloads)]);
-        let (situation, completes) = (Situation::Restarted, expectation::RESTARTS);
+        let situation = Situation::Restarted;
+        let completes = expectation::RESTARTS;
         let replacement = Replacement { faults, situation, completes };
         termination::observed(ctx, Box::pin(keeping_quorums(ctx, &restarted, experiment::run(ctx, replacement)))).await
     }

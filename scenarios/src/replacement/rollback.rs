@@ -56,7 +56,8 @@ impl ReleaseRollback {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let snapshot = ctx.view().snapshot();
         let is_of_system = |deployment: &v1::Deployment| {
-            let (namespace, name) = (deployment.namespace().unwrap_or_default(), deployment.name_any());
+            let namespace = deployment.namespace().unwrap_or_default();
+            let name = deployment.name_any();
             // An operator would undo the release by itself.
             deployment.owner_references().is_empty()
                 && ctx.workloads.contains(&WorkloadRef::new("Deployment", namespace, name))

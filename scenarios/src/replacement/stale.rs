@@ -101,7 +101,8 @@ fn of_workload(check: &Check, workload: &WorkloadRef, before: &Configuration, no
         return vec![check.not_judged(LeftToController { annotation })];
     }
     let results = stale.into_iter().map(|((through, object), keys)| {
-        let (keys, workload) = (Vec::from_iter(keys), format!("{} {}", workload.kind, workload.name));
+        let keys = Vec::from_iter(keys);
+        let workload = format!("{} {}", workload.kind, workload.name);
         let finding = Finding::from(StaleSettings { object, keys, workload, through }).hint(ADVICE);
         if through == Through::Volume { check.warning(finding) } else { check.broken(finding) }
     });
@@ -124,7 +125,8 @@ fn uses(spec: &Value) -> Vec<Use<'_>> {
             let single = list(container, "env").map(|variable| (&variable["valueFrom"][one], vec![]));
             let whole = list(container, "envFrom").map(|import| (&import[all], overridden(container, import)));
             for (source, overridden) in single.chain(whole) {
-                let (key, through) = (source["key"].as_str(), Through::Variable);
+                let key = source["key"].as_str();
+                let through = Through::Variable;
                 uses.extend(source["name"].as_str().map(|name| Use { kind, name, key, overridden, through }));
             }
         }
@@ -153,7 +155,9 @@ fn overridden<'a>(container: &'a Value, import: &Value) -> Vec<&'a str> {
 
 /// The mounts of a volume that may miss a change, each with its `subPath`.
 fn mounts<'a>(spec: &'a Value, volume: &Value) -> Vec<(Through, Option<&'a str>)> {
-    let (mut found, mut running, mut is_read_at_start) = (Vec::new(), 0, false);
+    let mut found = Vec::new();
+    let mut running = 0;
+    let mut is_read_at_start = false;
     let initial = list(spec, "initContainers").map(|it| (it, it["restartPolicy"] == "Always"));
     for (container, keeps_running) in initial.chain(list(spec, "containers").map(|it| (it, true))) {
         for mount in list(container, "volumeMounts").filter(|mount| mount["name"] == volume["name"]) {

@@ -89,7 +89,8 @@ impl ReleaseUpgrade {
         let targets = [ctx.endpoints.to_vec(), inferred::targets(ctx.deployment(), &release.objects)].concat();
         let upgrade = ctx.upgrade_to(&release, pods::policies_of_services(&targets, &policies));
         let upgrade = if changes_anything(before, &release.objects) { upgrade.even_if_unchanged() } else { upgrade };
-        let (configuration, snapshot) = (Configuration::read(ctx).await?, ctx.view().snapshot());
+        let configuration = Configuration::read(ctx).await?;
+        let snapshot = ctx.view().snapshot();
         let observe = async {
             let is_up = ctx.check_release(&release, &check(ctx, STEADY_STATE)).await?;
             if is_up {
@@ -108,7 +109,8 @@ impl ReleaseUpgrade {
             return Writers::conclude(writers, Some(false)).await;
         }
         ctx.record(check(ctx, MANIFESTS_ACCEPTED).held(AsExpected));
-        let (now, pods) = (Configuration::read(ctx).await?, ctx.view().snapshot());
+        let now = Configuration::read(ctx).await?;
+        let pods = ctx.view().snapshot();
         let kept: Vec<&WorkloadRef> =
             release.workloads.iter().filter(|it| stale::has_old_pod(it, &snapshot, &pods)).collect();
         for result in stale::judge(&check(ctx, SETTINGS_IN_EFFECT), &kept, &configuration, &now) {
@@ -129,7 +131,8 @@ fn changes_anything(before: &[Value], after: &[Value]) -> bool {
 }
 
 fn check_old_pods(ctx: &ScenarioContext, release: &Release) {
-    let (old, new) = (workloads(ctx.deployed_objects()), workloads(&release.objects));
+    let old = workloads(ctx.deployed_objects());
+    let new = workloads(&release.objects);
     let old: Vec<&WorkloadRef> = old.iter().filter(|old| !new.contains(old)).collect();
     let services = answered_by(&old, &release.objects, &ctx.view().snapshot());
     let check = check(ctx, SERVED_BY_RELEASE);
@@ -195,7 +198,8 @@ async fn is_accepted(ctx: &ScenarioContext, release: &Release) -> Result<bool, E
 fn new_store<'a>(deployment: Deployment<'a>, before: &[WorkloadRef]) -> Option<&'a str> {
     let is_there = |name: &str| {
         deployment.workload(name).is_none_or(|workload| {
-            let (kind, namespace) = (workload.kind.as_str(), workload.namespace.as_str());
+            let kind = workload.kind.as_str();
+            let namespace = workload.namespace.as_str();
             before
                 .iter()
                 .any(|it| (it.kind.as_str(), it.namespace.as_str(), it.name.as_str()) == (kind, namespace, name))

@@ -50,7 +50,9 @@ pub fn promised(deployment: Deployment<'_>) -> BTreeMap<Gateway<'_>, Vec<&TokenC
     let has_envoy = images.any(|image| image.program == Some(OwnProgram::Envoy) && image.stand_in().is_none());
     let mut found: BTreeMap<Gateway<'_>, Vec<&TokenCheck>> = BTreeMap::new();
     for check in deployment.tokens().filter(|_| has_envoy) {
-        if let (Some(name), Some(workload)) = (check.gateway.as_deref(), deployment.workload(check.workload.as_str())) {
+        if let Some(name) = check.gateway.as_deref()
+            && let Some(workload) = deployment.workload(check.workload.as_str())
+        {
             found.entry(Gateway { namespace: workload.namespace.as_str(), name }).or_default().push(check);
         }
     }
@@ -227,7 +229,8 @@ impl Route<'_> {
         let mut any = Vec::new();
         for provider in list(self.jwt, "providers") {
             let name = format!("provider-{}", providers.len());
-            let (issuer, keys) = (provider["issuer"].as_str().unwrap_or_default(), keys.get(keys_address(provider)));
+            let issuer = provider["issuer"].as_str().unwrap_or_default();
+            let keys = keys.get(keys_address(provider));
             let audiences: Vec<&Value> = list(provider, "audiences").collect();
             any.push(json!({"provider_name": name}));
             let to_header = |it: &Value| json!({"header_name": it["header"], "claim_name": it["claim"]});
@@ -252,7 +255,10 @@ impl Route<'_> {
 fn configuration(routes: &[Route<'_>], addresses: &BTreeMap<String, String>, keys: &BTreeMap<&str, &str>) -> Value {
     // Not 404, which would look like an answer of a backend.
     let unanswered = |matcher: Value| json!({"match": matcher, "direct_response": {"status": 503}});
-    let (mut table, mut clusters, mut rules, mut providers) = (Vec::new(), Vec::new(), Vec::new(), BTreeMap::new());
+    let mut table = Vec::new();
+    let mut clusters = Vec::new();
+    let mut rules = Vec::new();
+    let mut providers = BTreeMap::new();
     for (index, route) in routes.iter().enumerate() {
         rules.push(route.jwt_rule(keys, &mut providers));
         let address = route.backend["name"].as_str().and_then(|name| addresses.get(name));
@@ -335,8 +341,8 @@ mod tests {
         let keys = BTreeMap::from([("https://i/keys", "published")]);
         let found = configuration(&GATEWAY.routes(&objects).unwrap(), &addresses, &keys);
         let http = &found["static_resources"]["listeners"][0]["filter_chains"][0]["filters"][0]["typed_config"];
-        let (jwt, table) =
-            (&http["http_filters"][0]["typed_config"], &http["route_config"]["virtual_hosts"][0]["routes"]);
+        let jwt = &http["http_filters"][0]["typed_config"];
+        let table = &http["route_config"]["virtual_hosts"][0]["routes"];
         let matcher = json!({"path_separated_prefix": "/orders"});
         assert_eq!(jwt["rules"], json!([{"match": matcher, "requires": {"provider_name": "provider-0"}}]));
         assert_eq!(jwt["providers"]["provider-0"]["local_jwks"]["inline_string"], "published");

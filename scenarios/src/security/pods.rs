@@ -162,7 +162,8 @@ async fn look_at(ctx: &ScenarioContext, check: &Check, promised: Promised<'_>, p
         Err(reason) => return check.unknown(reason),
     };
     let has_own_filter = ctx.view().snapshot().nodes.iter().any(|node| node.annotations().contains_key(OWN_FILTER));
-    let (mut seen, mut unseen) = (Vec::new(), BTreeMap::new());
+    let mut seen = Vec::new();
+    let mut unseen = BTreeMap::new();
     for (container, found) in join_all(to_inspect.into_iter().map(|inspected| look(ctx, inspected))).await {
         match found {
             Ok(mut found) => {
@@ -214,7 +215,8 @@ struct InspectedContainer {
 /// # Errors
 /// The containers share a process namespace, so their processes cannot be distinguished.
 fn to_inspect(pod: &Pod) -> Result<Vec<InspectedContainer>, Finding> {
-    let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+    let namespace = pod.namespace().unwrap_or_default();
+    let name = pod.name_any();
     let shares = |spec: &k8s_openapi::api::core::v1::PodSpec| {
         spec.host_pid == Some(true) || spec.share_process_namespace == Some(true)
     };
@@ -249,7 +251,8 @@ fn security_of<'a>(pod: &'a Pod, container: &str) -> Option<&'a SecurityContext>
 /// of which no copy is started.
 fn same_privileges(own: &SecurityContext, process: &Process) -> Option<Value> {
     // The effective ids, which the image or the program may have chosen.
-    let (user, group) = (*process.users.get(1)?, *process.groups.get(1)?);
+    let user = *process.users.get(1)?;
+    let group = *process.groups.get(1)?;
     (own.privileged != Some(true)).then(|| {
         json!({
             "runAsUser": user,
@@ -316,7 +319,8 @@ async fn enter(
     container: &str,
     security: Option<Value>,
 ) -> Result<(), String> {
-    let (access, image) = (ctx.access(), ctx.cluster().agent_image());
+    let access = ctx.access();
+    let image = ctx.cluster().agent_image();
     probe::add_container_beside(access, beside, container, image, LIVES_FOR, security).await?;
     let what = format!("{beside} to run");
     let running = ctx.view().until(&what, RUNNING_WITHIN, ctx.progress(), |snapshot| is_running(snapshot, beside));

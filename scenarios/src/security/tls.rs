@@ -72,7 +72,8 @@ fn promised(deployment: Deployment<'_>) -> Vec<Promised<'_>> {
     let promised = deployment.stores().filter_map(|store| {
         let protocol = driver::of(store).mutual_tls(store)?.clients;
         let workload = deployment.workload(&store.workload.value)?;
-        let (secret, promise) = (store.client_tls.as_ref()?.as_str(), store.promise.as_ref()?.as_str());
+        let secret = store.client_tls.as_ref()?.as_str();
+        let promise = store.promise.as_ref()?.as_str();
         Some(Promised { store, workload, protocol, secret, promise })
     });
     promised.collect()
@@ -179,7 +180,8 @@ async fn served(
 ) -> Served {
     // The semaphore is never closed.
     let _place = free.acquire().await;
-    let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+    let namespace = pod.namespace().unwrap_or_default();
+    let name = pod.name_any();
     let port = Port { namespace: &namespace, pod: &name, number };
     let lifetime = clients.lifetime(ctx.access(), port, protocol, &name).await;
     Served { pod: name, port: number, lifetime }
@@ -196,7 +198,8 @@ struct Asked {
 async fn ask(ctx: &ScenarioContext, clients: &Clients, free: &Semaphore, pod: &Pod, question: Question) -> Asked {
     // The semaphore is never closed.
     let _place = free.acquire().await;
-    let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+    let namespace = pod.namespace().unwrap_or_default();
+    let name = pod.name_any();
     let port = Port { namespace: &namespace, pod: &name, number: question.port };
     let attempt = Attempt {
         protocol: question.protocol,

@@ -228,7 +228,8 @@ enum Evaluation {
 }
 
 fn judge(check: &Check, asked: &[Exchange]) -> CheckResult {
-    let (mut properties, mut requests) = (BTreeSet::new(), BTreeMap::new());
+    let mut properties = BTreeSet::new();
+    let mut requests = BTreeMap::new();
     // Each difference, with the pods that show it.
     let mut found: BTreeMap<(String, u16), Vec<String>> = BTreeMap::new();
     for one in asked {

@@ -101,7 +101,8 @@ impl Streams<'_> {
     /// # Errors
     /// A stream could not be opened, or a job was not accepted.
     async fn judge(&self) -> Result<(), Error> {
-        let (ctx, reach) = (self.ctx, self.events.reach);
+        let ctx = self.ctx;
+        let reach = self.events.reach;
         let pods = self.ready_pods();
         let ports: Vec<Port<'_>> =
             pods.iter().map(|(namespace, pod)| Port { namespace, pod, number: self.events.port }).collect();
@@ -267,7 +268,8 @@ fn last_event_id(text: &str) -> Option<&str> {
 
 /// Holds if every property was seen.
 fn all_present(check: &Check, seen: impl Iterator<Item = (String, bool)>) -> CheckResult {
-    let (mut properties, mut differences) = (Vec::new(), Vec::new());
+    let mut properties = Vec::new();
+    let mut differences = Vec::new();
     for (property, is_present) in seen {
         differences.extend((!is_present).then(|| PropertyDifference::missing(property.clone())));
         properties.push(property);

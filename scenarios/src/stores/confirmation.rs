@@ -58,8 +58,8 @@ async fn confirmed(ctx: &ScenarioContext, planned: &Store, number: usize) -> Res
         return Ok(Err(late.last_seen));
     }
     let asked = store.clone();
-    let (driver, tool) =
-        (driver::of(&asked), Tool::client_beside(ctx, &Client::Store(&asked), &format!("store{number}")).await?);
+    let driver = driver::of(&asked);
+    let tool = Tool::client_beside(ctx, &Client::Store(&asked), &format!("store{number}")).await?;
     let mut words = vec!["store", driver.protocol(), "probe"];
     let addresses = addresses(&pods, store.port.value);
     if driver.follows_addresses() {
@@ -88,7 +88,8 @@ async fn is_replaced(ctx: &ScenarioContext, store: &Store) -> Result<bool, Error
 
 /// The store as it is recognised with the cluster's Secrets, which may hold the names of its user and its database.
 async fn with_live_settings(ctx: &ScenarioContext, planned: &Store) -> Result<Option<Store>, Error> {
-    let (all, mut contract) = (inferred::live_manifests(ctx, planned).await?, ctx.deployment().contract.clone());
+    let all = inferred::live_manifests(ctx, planned).await?;
+    let mut contract = ctx.deployment().contract.clone();
     infer_stores(&mut contract, &Manifests::of(&all), &[SECTION]).map_err(|it| Error::harness(it.to_string()))?;
     // During an upgrade, the planned store is that of the next release.
     let is_same = |store: &Store| {
@@ -101,7 +102,8 @@ async fn with_live_settings(ctx: &ScenarioContext, planned: &Store) -> Result<Op
 /// A proxy speaks the protocol too, and may lead to a store that the run has not deployed. In an image without a shell, the
 /// command or the image has to name the server.
 async fn runs_server(ctx: &ScenarioContext, pod: &Pod, signs: &Inferred) -> Result<(), String> {
-    let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+    let namespace = pod.namespace().unwrap_or_default();
+    let name = pod.name_any();
     let place = ContainerRef { namespace: &namespace, pod: &name, container: &signs.container };
     let listed = exec::exec(ctx.access(), place, &["sh", "-c", PROCESSES], ANSWERS_WITHIN).await;
     let programs = signs.programs.join(" or ");

@@ -111,7 +111,8 @@ impl<R: Roles> Experiment for Failover<'_, R> {
 
 impl<R: Roles> Failover<'_, R> {
     async fn check_rejoins(&self, ctx: &ScenarioContext) {
-        let (started, within) = (Instant::now(), self.rejoins_within);
+        let started = Instant::now();
+        let within = self.rejoins_within;
         let what = format!("{} to be a replica in sync", self.primary);
         let rejoined = ctx.poll_until(&what, within, || self.roles.is_replica(self.primary)).await;
         let check = self.check.named(PRIMARY_REJOINS);

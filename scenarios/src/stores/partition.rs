@@ -62,7 +62,8 @@ impl Scenario for StorePartition {
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let plans = leadership::stores(deployment).map(|(store, leadership)| {
             let run = move |ctx| async move {
-                let (members, primaries) = (Members::of(ctx, store)?, vec![]);
+                let members = Members::of(ctx, store)?;
+                let primaries = vec![];
                 experiment::run(
                     ctx,
                     Partition { members, leadership, primaries, victim: String::new(), limit: None, excused: vec![] },
@@ -110,7 +111,8 @@ impl Partition<'_> {
 
     /// The other members, and what they call, such as the etcd that holds the lease of a primary.
     async fn peers(&self) -> Result<Vec<Party>, Error> {
-        let (Members { ctx, workload, .. }, namespace) = (self.members, self.members.namespace());
+        let Members { ctx, workload, .. } = self.members;
+        let namespace = self.members.namespace();
         let members =
             self.members.names().into_iter().filter(|pod| *pod != self.victim).map(|pod| Party::pod(namespace, pod));
         let dependencies = calls::find(ctx).await?;
@@ -189,7 +191,8 @@ impl Experiment for Partition<'_> {
     }
 
     async fn recover(&mut self, on: &mut Stage<'_>, step: usize, observed: &Observed<()>) -> Result<bool, Error> {
-        let (situation, within) = (self.hit(step), on.ctx.deployment().contract.steady_state.within.0);
+        let situation = self.hit(step);
+        let within = on.ctx.deployment().contract.steady_state.within.0;
         let found = check_one_primary(self.members, self.leadership, &self.check(situation.clone())).await;
         self.excused.extend(may_lose(step, self.limit, observed, now_us()));
         let Some(primaries) = found else { return Ok(false) };
@@ -198,8 +201,10 @@ impl Experiment for Partition<'_> {
     }
 
     fn judge(&self, ctx: &ScenarioContext, record: &Record<()>) {
-        let (store, histories) = (self.members.store, &record.histories);
-        let (driver, client) = (driver::of(store), store.name.value.clone());
+        let store = self.members.store;
+        let histories = &record.histories;
+        let driver = driver::of(store);
+        let client = store.name.value.clone();
         let promised = driver::failover_allowance(ctx.deployment(), store).filter(|(it, _)| it.plain_percent == 0.0);
         let (excused, promise) =
             promised.map_or((self.excused.clone(), HAS_ONE_PRIMARY.id), |(_, promise)| (vec![], promise));

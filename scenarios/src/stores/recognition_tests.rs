@@ -193,7 +193,8 @@ fn only_a_store_with_a_claim_must_keep_its_data() {
     for image in ["postgres", "mariadb", "etcd", "redis"] {
         for has_claim in [true, false] {
             let contract = inferred(&single(image, "[--appendonly, 'yes']", "", has_claim));
-            let (deployment, store) = (contract.deployment(None).unwrap(), &contract.stores[0]);
+            let deployment = contract.deployment(None).unwrap();
+            let store = &contract.stores[0];
             assert_eq!(driver::of(store).allowance(deployment, store).is_some(), has_claim, "{image}");
         }
     }

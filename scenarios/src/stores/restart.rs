@@ -75,7 +75,8 @@ impl Experiment for PodsLost<'_> {
 
     fn judge(&self, ctx: &ScenarioContext, record: &Record<bool>) {
         let store = self.members.store;
-        let (client, promise) = (store.name.as_str(), driver::durability(store));
+        let client = store.name.as_str();
+        let promise = driver::durability(store);
         checks::committed_rows(ctx, &record.histories, store, promise);
         let metric = Some(names::LONGEST_UNAVAILABILITY);
         let served = Served { client, groups: None, window: record.during, limit: self.within, metric };

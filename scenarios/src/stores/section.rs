@@ -39,7 +39,8 @@ fn schema(generator: &mut SchemaGenerator) -> Option<Schema> {
 fn validate(validation: &mut Validation<'_>) {
     let contract = validation.contract;
     for store in &contract.stores {
-        let (driver, name) = (driver::of(store), &store.name.value);
+        let driver = driver::of(store);
+        let name = &store.name.value;
         sizes(store, validation);
         driver.validate(store, validation);
         if store.certificate_days.is_some() && (store.client_tls.is_none() || driver.mutual_tls(store).is_none()) {
@@ -60,7 +61,8 @@ fn sizes(store: &Store, validation: &mut Validation<'_>) {
     for deployment in deployments {
         let members = deployment.workload(&store.workload.value).map(|workload| deployment.replicas(workload));
         if let Some(problem) = members.and_then(|members| driver::of(store).size_problem(members)) {
-            let (name, overlay) = (&store.name.value, deployment.overlay_name);
+            let name = &store.name.value;
+            let overlay = deployment.overlay_name;
             validation.add(&store.workload, format!("store `{name}` in overlay `{overlay}`: {problem}"));
         }
     }

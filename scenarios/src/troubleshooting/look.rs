@@ -102,7 +102,8 @@ impl<'a> Look<'a> {
     }
 
     async fn at_cause(&self, cause: &Cause) -> Result<Seen, Error> {
-        let (namespace, name) = (cause.namespace.as_str(), cause.name.as_str());
+        let namespace = cause.namespace.as_str();
+        let name = cause.name.as_str();
         match self.symptom.seen {
             Sign::NoEndpoints => {
                 let ready = ready_endpoints(&self.slices(namespace, name).await?);
@@ -119,7 +120,9 @@ impl<'a> Look<'a> {
     }
 
     async fn pods(&self, cause: &Cause) -> Result<Seen, Error> {
-        let (kind, namespace, name) = (cause.kind.as_str(), cause.namespace.as_str(), cause.name.as_str());
+        let kind = cause.kind.as_str();
+        let namespace = cause.namespace.as_str();
+        let name = cause.name.as_str();
         let workload =
             restarted(self.ctx.deployment(), cause).unwrap_or_else(|| WorkloadRef::new(kind, namespace, name));
         let snapshot = self.ctx.view().snapshot();
@@ -163,7 +166,8 @@ impl<'a> Look<'a> {
         for service in objects.iter_mut().filter(is_it) {
             service["metadata"]["labels"] = json!(live.metadata.labels);
         }
-        let (slices, snapshot) = (self.slices(namespace, name).await?, self.ctx.view().snapshot());
+        let slices = self.slices(namespace, name).await?;
+        let snapshot = self.ctx.view().snapshot();
         // The slices are those of this Service alone.
         let count = targets(&objects, &Live { slices: &slices, pods: &snapshot.pods }).len();
         Ok(Seen { shows: count == 0, state: format!("monitors lead to {count} pods through {name}") })

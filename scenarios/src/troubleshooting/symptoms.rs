@@ -126,7 +126,8 @@ async fn try_group(
     let looks = absent(ctx, controller, group).await?;
     let symptoms = looks.iter().map(|look| look.symptom.symptom.value.clone()).collect();
     let control = Control::Clean { finding: Finding::from(SymptomsAbsent { symptoms }) };
-    let (mut mistakes, mut nodes) = (Vec::new(), Vec::new());
+    let mut mistakes = Vec::new();
+    let mut nodes = Vec::new();
     for look in &looks {
         match &look.symptom.cause {
             Some(cause) => {

@@ -102,7 +102,8 @@ async fn refusal(
     claim: &PersistentVolumeClaim,
     labels: &Labels,
 ) -> Result<Option<String>, Error> {
-    let (namespace, claim) = (claim.namespace().unwrap_or_default(), claim.name_any());
+    let namespace = claim.namespace().unwrap_or_default();
+    let claim = claim.name_any();
     let mut metadata = json!({"name": "gauntlet-volumes", "namespace": namespace, "labels": labels});
     metadata["labels"][AGENT_LABEL] = "volumes".into();
     let spec = own::idle(ctx.cluster().agent_image(), Some(&claim));
@@ -153,7 +154,8 @@ mod tests {
     #[test]
     fn only_a_refusal_of_the_stranger_alone_shows_that_a_volume_is_closed() {
         let check = Check::new("volumes.promises", "volumes-closed", "p");
-        let (taken, refused) = (None, Some("admission webhook \"validate.kyverno.svc\" denied the request: p"));
+        let taken = None;
+        let refused = Some("admission webhook \"validate.kyverno.svc\" denied the request: p");
         let built_in = Some("ValidatingAdmissionPolicy 'p' with binding 'b' denied request: not the owner");
         for (owner, stranger, engine, expected) in [
             (taken, refused, Engine::Works, Outcome::Held),

@@ -88,7 +88,9 @@ async fn share(
     for (pod, node) in pods.iter().zip(nodes) {
         own.pod(pod, Some(claim), Some(node)).await?;
         if let Err(late) = own.runs(pod).await {
-            let (pod, after_us, last_seen) = (pod.clone(), micros(late.after), late.last_seen);
+            let pod = pod.clone();
+            let after_us = micros(late.after);
+            let last_seen = late.last_seen;
             return Ok(Tried::NotShared(Finding::from(PodNotRunning { pod, after_us, last_seen })));
         }
     }
@@ -107,8 +109,10 @@ async fn share(
         match own.ctx.poll_until(&what, SEEN_WITHIN, look).await {
             Ok(read) => read?,
             Err(late) => {
-                let (reader, writer) = (reader.clone(), writer.clone());
-                let (after_us, last_seen) = (micros(late.after), late.last_seen);
+                let reader = reader.clone();
+                let writer = writer.clone();
+                let after_us = micros(late.after);
+                let last_seen = late.last_seen;
                 return Ok(Tried::NotShared(Finding::from(VolumeNotShared { reader, writer, after_us, last_seen })));
             }
         }

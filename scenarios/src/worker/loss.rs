@@ -79,7 +79,8 @@ impl WorkerLoss {
             let histories = fleet.finish_after_recovery(is_steady).await?;
             checks::jobs(ctx, &histories, client, faults.clone(), promise);
             // Without these, the result is already inconclusive.
-            let (Some(faults), Some(history)) = (faults, histories.of(client)) else { return Ok(()) };
+            let Some(faults) = faults else { return Ok(()) };
+            let Some(history) = histories.of(client) else { return Ok(()) };
             if !interrupted.add_history(history, &faults, &pipeline.done_state) {
                 ctx.record(check.not_judged(RunsNotReported));
                 return Ok(());

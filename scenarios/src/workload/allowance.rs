@@ -22,7 +22,8 @@ pub enum Server {
 
 impl Server {
     pub fn of(ctx: &ScenarioContext, endpoint: &Endpoint) -> Self {
-        let (deployment, rendered) = (ctx.deployment(), Manifest::rendered(ctx.deployed_objects()));
+        let deployment = ctx.deployment();
+        let rendered = Manifest::rendered(ctx.deployed_objects());
         if services_of_stores(ctx.deployed_objects()).contains(&(endpoint.namespace.clone(), endpoint.service.clone()))
         {
             return Self::Store;

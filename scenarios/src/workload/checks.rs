@@ -55,7 +55,8 @@ findings! {
     NoSuchService = "no-such-service" => "the manifests have no such Service";
     NoAddress { host: String } = "no-address" => format!("no controller has published an address for {host}");
     BusyMachine { every_us: u64, intended_us: u64 } = "busy-machine" => {
-        let (every, intended) = (milliseconds(*every_us), milliseconds(*intended_us));
+        let every = milliseconds(*every_us);
+        let intended = milliseconds(*intended_us);
         format!(
             "the machine was too busy for a verdict: the client sent a request every {every} instead of every {intended}"
         )
@@ -113,11 +114,13 @@ pub fn synced_data(
     let check = |check: CheckKind| ctx.check(check, promise).about(Subject::client(&name));
     let input = match (client.model(), client.store()) {
         (Model::Messages, _) => {
-            let (check, stream) = (check(MESSAGES_INTACT), histories.stream.clone());
+            let check = check(MESSAGES_INTACT);
+            let stream = histories.stream.clone();
             CheckInput::Messages(Messages { check, client: name, stream, excused })
         }
         (_, Some(store)) if !is_synced_first(store) => {
-            let (check, has_replicas) = (check("writes".into()), driver::of(store).confirms_by_replica());
+            let check = check("writes".into());
+            let has_replicas = driver::of(store).confirms_by_replica();
             CheckInput::Writes(Writes { check, client: name, has_replicas, allowance, excused })
         }
         _ => return acknowledged_to(ctx, histories, client, allowance, promise),
@@ -147,10 +150,12 @@ pub fn records(
     situations: &[(u64, Situation)],
 ) {
     for records in ctx.deployment().records().filter(|records| histories.of(&records.name).is_some()) {
-        let (client, has_list) = (records.name.value.clone(), records.list.is_some());
+        let client = records.name.value.clone();
+        let has_list = records.list.is_some();
         let check = ctx.check("records", records.promise()).about(Subject::client(&client));
         let only_final_state = !records.visible_within.0.is_zero() && situation != Some(&Situation::NoFault);
-        let (check, situations) = (Check { situation: situation.cloned(), ..check }, situations.to_vec());
+        let check = Check { situation: situation.cloned(), ..check };
+        let situations = situations.to_vec();
         histories.check(ctx, CheckInput::Records(Records { check, client, has_list, only_final_state, situations }));
     }
 }
@@ -212,7 +217,8 @@ pub fn committed_rows(ctx: &ScenarioContext, histories: &Histories, store: &Stor
 pub fn rows(ctx: &ScenarioContext, histories: &Histories, store: &Store, allowance: Allowance, promise: &str) {
     let name = &store.name.value;
     let check = ctx.check("writes", promise).about(Subject::client(name));
-    let (model, has_replicas) = (driver::of(store).model(), driver::of(store).confirms_by_replica());
+    let model = driver::of(store).model();
+    let has_replicas = driver::of(store).confirms_by_replica();
     let input = Writes { check, client: name.clone(), has_replicas, allowance, excused: vec![] };
     histories.check(ctx, CheckInput::Writes(input));
     if model == Model::Revisions {
@@ -245,7 +251,8 @@ pub fn transactions_without_fault(ctx: &ScenarioContext, histories: &Histories) 
 
 /// Checks that every write that the store acknowledged was read at its revision, from any member.
 fn revisions(ctx: &ScenarioContext, histories: &Histories, store: &Store, promise: &str) {
-    let (name, promise) = (&store.name.value, store.durability().map_or(promise, |promise| promise.as_str()));
+    let name = &store.name.value;
+    let promise = store.durability().map_or(promise, |promise| promise.as_str());
     let check = ctx.check(REVISIONS_KEPT, promise).about(Subject::client(name));
     histories.check(ctx, CheckInput::Revisions(Revisions { check, client: name.clone() }));
 }
@@ -264,7 +271,8 @@ pub fn needs_quorum(
 /// Checks that everything that a client published is there once and in order.
 pub fn messages(ctx: &ScenarioContext, histories: &Histories, client: &str, promise: &str) {
     let check = ctx.check(MESSAGES_INTACT, promise).about(Subject::client(client));
-    let (client, stream) = (client.to_owned(), histories.stream.clone());
+    let client = client.to_owned();
+    let stream = histories.stream.clone();
     histories.check(ctx, CheckInput::Messages(Messages { check, client, stream, excused: vec![] }));
 }
 
@@ -283,7 +291,8 @@ pub fn consumer(ctx: &ScenarioContext, histories: &Histories, store: &str, excus
 
 /// Checks that no publish of a client was acknowledged while there was no quorum for it.
 pub fn refusals(ctx: &ScenarioContext, histories: &Histories, client: &str, check: Check, window: TimeWindow) {
-    let (client, stream) = (client.to_owned(), histories.stream.clone());
+    let client = client.to_owned();
+    let stream = histories.stream.clone();
     histories.check(ctx, CheckInput::Refusals(Refusals { check, client, stream, window }));
 }
 
@@ -432,7 +441,8 @@ fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint, closed
     // The client may still be running: requests in flight have neither succeeded nor failed.
     let ended = || history.attempts.iter().rev().filter(|attempt| attempt.completed.is_some());
     let attempts = || ended().filter(|attempt| is_of_it(attempt)).take(LAST);
-    let (all, failed) = (attempts().count() as u64, attempts().filter(|attempt| !attempt.is_ok()).count() as u64);
+    let all = attempts().count() as u64;
+    let failed = attempts().filter(|attempt| !attempt.is_ok()).count() as u64;
     let answers = failed < all && failed * 100 <= all * FAILED_WITHOUT_FAULT_PERCENT;
     ctx.record(if let Some(port) = closed_port.filter(|_| answers) {
         // A port may be closed on purpose, or opened by a policy that is deployed elsewhere, unless it is promised.
@@ -475,7 +485,8 @@ pub fn why_late(attempts: Vec<&Attempt>, endpoint: &Endpoint) -> Option<Finding>
 /// An inconclusive finding if the client fell behind its request rate: it was starved of CPU, and so were the servers.
 fn slowness(begun_us: impl Iterator<Item = u64>, endpoint: &Endpoint) -> Option<Finding> {
     let times: Vec<u64> = begun_us.collect();
-    let (first, last) = (times.iter().min()?, times.iter().max()?);
+    let first = times.iter().min()?;
+    let last = times.iter().max()?;
     // Two workers share the requests. Without responses, too many are in flight to exceed the default rate.
     let usual = Load::SERVICES.pause_ms as f64 / 2.0;
     let configured = endpoint.requests_per_second.map_or(usual, |rate| (1000.0 / f64::from(rate)).max(usual));
@@ -520,7 +531,9 @@ pub fn services_served(
         let is_judged = endpoint.replicas > 1 || objective.is_some_and(|it| it.unavailable_at_most.is_some());
         if is_judged {
             let limit = objective.and_then(|objective| objective.unavailable_at_most).map_or(limit, |limit| limit.0);
-            let (client, groups, metric) = (SERVICES, Some(vec![group]), Some(names::LONGEST_UNAVAILABILITY));
+            let client = SERVICES;
+            let groups = Some(vec![group]);
+            let metric = Some(names::LONGEST_UNAVAILABILITY);
             served(ctx, histories, check(UNAVAILABILITY), Served { client, groups, window, limit, metric });
         } else {
             measure_unavailability(ctx, histories, endpoint, window);
@@ -536,17 +549,21 @@ fn requests_served(
     (limits, window): (RequestLimits, TimeWindow),
     check: impl Fn(CheckKind) -> Check,
 ) {
-    let (client, group) = (SERVICES.to_owned(), OperationGroup::Service(endpoint.name.clone()));
+    let client = SERVICES.to_owned();
+    let group = OperationGroup::Service(endpoint.name.clone());
     match limits.errors_at_most {
         Some(Percent(limit_percent)) => {
-            let (check, client, group) = (check(FEW_REQUESTS_FAIL), client.clone(), group.clone());
+            let check = check(FEW_REQUESTS_FAIL);
+            let client = client.clone();
+            let group = group.clone();
             histories.check(ctx, CheckInput::Failures(input::Failures { check, client, group, window, limit_percent }));
         }
         None => measure_failures(ctx, histories, endpoint, window),
     }
     measure_latency(ctx, histories, endpoint, window, limits.p99.is_none());
     if let Some(limit) = limits.p99 {
-        let (check, limit_us) = (check(ANSWERS_IN_TIME), micros(limit.0));
+        let check = check(ANSWERS_IN_TIME);
+        let limit_us = micros(limit.0);
         histories.check(ctx, CheckInput::Latency(input::Latency { check, client, group, window, limit_us }));
     }
 }
@@ -633,7 +650,9 @@ mod tests {
     #[test]
     fn lagging_client_indicates_a_busy_machine() {
         let asked = |rate: u32| Endpoint { requests_per_second: Some(rate), ..Endpoint::default() };
-        let (usual, rare, often) = (Endpoint::default(), asked(5), asked(100));
+        let usual = Endpoint::default();
+        let rare = asked(5);
+        let often = asked(100);
         for (endpoint, every_ms, requests, is_slow) in [
             (&usual, 50, 50, false),
             (&usual, 90, 50, false),

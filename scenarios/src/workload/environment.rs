@@ -32,7 +32,8 @@ pub fn environment(deployment: Deployment<'_>, client: &Client<'_>, placement: &
         let secret = client.secret(deployment, secret).copy_name();
         json!({"name": variable, "valueFrom": {"secretKeyRef": {"name": secret, "key": key}}})
     };
-    let (mut settings, mut variables) = (settings(client, placement), Vec::new());
+    let mut settings = settings(client, placement);
+    let mut variables = Vec::new();
     match client {
         Client::Store(store) | Client::Pinned(store, _) => {
             let spec = driver::of(store).client(&connection(client, store, placement));
@@ -65,7 +66,8 @@ fn connection<'a>(client: &Client<'a>, store: &'a Store, placement: &'a Placemen
         Client::Pinned(_, endpoint) => (vec![*endpoint], false),
         _ => (store.endpoints.iter().map(|endpoint| endpoint.as_str()).collect(), placement.load.consume),
     };
-    let (pod, identifier) = (placement.pod_name(client), placement.stream());
+    let pod = placement.pod_name(client);
+    let identifier = placement.stream();
     Connection { store, endpoints, pod, fleet: &placement.fleet, identifier, consumes, seed: placement.seed }
 }
 
@@ -121,7 +123,8 @@ fn settings(client: &Client<'_>, placement: &Placement) -> Value {
 fn of_records(records: &Records, placement: &Placement) -> (Value, Value) {
     let Records { name, write, read, list, prepare, headers, basic_auth, writes_per_second, .. } = records;
     let secrets: Value = records.secrets.keys().map(|name| (name.clone(), variable_of(name))).collect();
-    let (addresses, visible_within_ms) = (&placement.addresses, records.visible_within.0.as_millis() as u64);
+    let addresses = &placement.addresses;
+    let visible_within_ms = records.visible_within.0.as_millis() as u64;
     (
         json!({"addresses": addresses, "secrets": secrets, "headers": headers, "basic_auth": basic_auth, "prepare": prepare}),
         json!({"name": name, "write": write, "read": read, "list": list,

@@ -122,7 +122,8 @@ impl<'a> Fleet<'a> {
         let node = ctx.cluster().reserved_node().map(str::to_owned);
         let settled_within = ctx.deployment().contract.objectives.jobs.as_ref().map(|jobs| jobs.settled_within);
         let image = ctx.cluster().agent_image().to_owned();
-        let (run, fleet) = (ctx.run.clone(), format!("{}-{part}", ctx.slug()));
+        let run = ctx.run.clone();
+        let fleet = format!("{}-{part}", ctx.slug());
         let mut addresses = if load.services { addresses(ctx).await? } else { BTreeMap::new() };
         let mut asked = if load.services { ctx.endpoints.to_vec() } else { vec![] };
         for client in &clients {
@@ -428,7 +429,8 @@ impl<'a> Fleet<'a> {
 
     /// Removes the clients and waits until they are gone. Their namespace follows some seconds later.
     async fn remove(&self) -> Result<(), Error> {
-        let (client, name) = (&self.ctx.access().client, self.placement.namespace());
+        let client = &self.ctx.access().client;
+        let name = self.placement.namespace();
         let doing = || format!("cannot remove the clients in namespace {name}");
         let pods: Api<Pod> = Api::namespaced(client.clone(), &name);
         for (_, pod, _) in self.pods() {

@@ -17,7 +17,8 @@ use std::sync::Arc;
 
 /// The pods of the store in the release that runs, the newest first.
 pub fn pods(ctx: &ScenarioContext, store: &Store) -> Vec<Arc<Pod>> {
-    let (snapshot, namespace) = (ctx.view().snapshot(), namespace(ctx.deployment(), store));
+    let snapshot = ctx.view().snapshot();
+    let namespace = namespace(ctx.deployment(), store);
     let workloads = ctx
         .workloads
         .iter()
@@ -44,7 +45,8 @@ pub fn server<'a>(manifests: &'a Manifests<'a>, store: &Store) -> Option<Contain
 /// # Errors
 /// They cannot be read.
 pub async fn live_manifests(ctx: &ScenarioContext, store: &Store) -> Result<Vec<Manifest>, Error> {
-    let (client, namespace) = (&ctx.access().client, namespace(ctx.deployment(), store));
+    let client = &ctx.access().client;
+    let namespace = namespace(ctx.deployment(), store);
     let doing = || format!("cannot read the settings of {namespace}/{}", store.name.value);
     let without_releases = ListParams::default().fields("type!=helm.sh/release.v1");
     let secrets =
@@ -77,7 +79,8 @@ pub async fn login(ctx: &ScenarioContext, store: &Store) -> Result<BTreeMap<&'st
 /// The pods that clients of inferred stores connect to: the members, and those behind the Services of their endpoints.
 pub fn targets(deployment: Deployment<'_>, objects: &[Value]) -> Vec<Endpoint> {
     let all = Manifest::rendered(objects);
-    let (manifests, mut targets) = (Manifests::of(&all), Vec::new());
+    let manifests = Manifests::of(&all);
+    let mut targets = Vec::new();
     for store in deployment.stores().filter(|store| store.is_inferred()) {
         let is_used =
             |service: &Manifest| store.endpoints.iter().any(|it| it.rsplit('.').nth(2) == Some(service.name()));

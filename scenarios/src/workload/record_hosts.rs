@@ -88,9 +88,11 @@ pub async fn login(
     records: &Records,
     namespace: &str,
 ) -> Result<BTreeMap<String, String>, Error> {
-    let (api, mut variables) = (Api::<Secret>::namespaced(ctx.access().client.clone(), namespace), BTreeMap::new());
+    let api = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace);
+    let mut variables = BTreeMap::new();
     for (placeholder, place) in &records.secrets {
-        let (name, key) = (place.secret.as_str(), place.key.as_str());
+        let name = place.secret.as_str();
+        let key = place.key.as_str();
         let secret = api.get(name).await.with_context(|| format!("cannot read the Secret {namespace}/{name}"))?;
         let value = secret.data.and_then(|mut data| String::from_utf8(data.remove(key)?.0).ok());
         let value =

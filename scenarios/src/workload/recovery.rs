@@ -50,7 +50,9 @@ impl<'a> Fleet<'a> {
     /// # Errors
     /// A client could not be started or stopped, or a history could not be fetched.
     pub async fn finish_after_recovery(mut self, is_steady: bool) -> Result<Histories, Error> {
-        let (ctx, part, began) = (self.ctx, self.part.clone(), Instant::now());
+        let ctx = self.ctx;
+        let part = self.part.clone();
+        let began = Instant::now();
         let recovered = match self.recovered.take() {
             Some(recovered) => recovered,
             None if is_steady => self.check_recovery().await?,
@@ -101,7 +103,8 @@ impl<'a> Fleet<'a> {
         // Half of the requests to a Service use an old connection, which may work when no new one does.
         let is_requests = matches!(client, Client::Services(_) | Client::Records(_));
         let may_fail_percent = if is_requests { FAILED_WITHOUT_FAULT_PERCENT } else { FAILED_OPERATIONS_PERCENT };
-        let (name, samples) = (client.name(), Mutex::new(Samples::new(may_fail_percent)));
+        let name = client.name();
+        let samples = Mutex::new(Samples::new(may_fail_percent));
         let look = async || {
             let status = self.status(name).await.map_err(Stalled::NoStatus)?;
             samples.lock().unwrap_or_else(PoisonError::into_inner).update(&status)
@@ -161,7 +164,8 @@ impl Samples {
             let now = (tally["ok"].as_u64().unwrap_or(0), ended(status, &group));
             let start = self.starts.entry(group).or_insert(Some(now));
             let Some(before) = *start else { continue };
-            let (ok, all) = (now.0.saturating_sub(before.0), now.1.saturating_sub(before.1));
+            let ok = now.0.saturating_sub(before.0);
+            let all = now.1.saturating_sub(before.1);
             if ok >= SAMPLE {
                 *start = (all.saturating_sub(ok) * 100 > all * self.may_fail_percent).then_some(now);
             }
@@ -220,13 +224,15 @@ async fn check_new_jobs(
     let failure_in = |histories: &Histories| {
         last_not_done(histories.of(name)?, &pipeline.done_state, SAMPLE, FAILED_WITHOUT_FAULT_PERCENT)
     };
-    let (mut failure, mut samples) = (failure_in(histories), 1);
+    let mut failure = failure_in(histories);
+    let mut samples = 1;
     // The first sample may be from the first seconds, even if reading it took until the limit.
     while failure.is_some() && (samples == 1 || Instant::now() < until) {
         ctx.note(format!("too few new jobs of {name} succeed (sample {samples})"));
         sleep_until(until.min(Instant::now() + FIRST_PAUSE * 2_u32.pow(samples - 1))).await;
         samples += 1;
-        let (part, clients) = (format!("{part}-s{samples}"), vec![Client::Jobs(pipeline)]);
+        let part = format!("{part}-s{samples}");
+        let clients = vec![Client::Jobs(pipeline)];
         let fleet = Fleet::start_clients(ctx, &part, Load::every_ms(50), clients).await?;
         let is_complete = fleet.progress(SAMPLE, SHORTEST_WAIT).await?;
         let histories = fleet.finish().await?;
@@ -260,7 +266,8 @@ mod tests {
             ("some operations of a store may fail", FAILED_OPERATIONS_PERCENT, &[(0, 0), (20, 20)], true),
             ("a store refuses most operations", FAILED_OPERATIONS_PERCENT, &[(0, 0), (20, 200)], false),
         ] {
-            let (mut samples, mut is_recovered) = (Samples::new(may_fail_percent), false);
+            let mut samples = Samples::new(may_fail_percent);
+            let mut is_recovered = false;
             for (ok, failed) in totals {
                 let status = json!({"groups": {"service:web": {"ok": ok, "failed": failed}}});
                 is_recovered = samples.update(&status).is_ok();

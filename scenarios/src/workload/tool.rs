@@ -69,7 +69,8 @@ impl<'a> Tool<'a> {
     /// # Errors
     /// The pod does not start.
     pub async fn on_node(ctx: &'a ScenarioContext, node: &str) -> Result<Self, Error> {
-        let (namespace, name) = (ownership::name(&ctx.run, &format!("{}-tool", ctx.slug())), "gauntlet-witness");
+        let namespace = ownership::name(&ctx.run, &format!("{}-tool", ctx.slug()));
+        let name = "gauntlet-witness";
         let mut container = agent_pod::container("agent", ctx.cluster().agent_image());
         container["args"] = json!(["idle"]);
         let spec = json!({"automountServiceAccountToken": false, "securityContext": agent_pod::security(),

@@ -72,7 +72,8 @@ async fn a_nats_name_mismatch_reports_the_presented_names() {
         host: "nats-0.nats.shop.svc",
         verifies_name: true,
     };
-    let (clients, port) = (clients(nats.pki()), nats.ports(0).0);
+    let clients = clients(nats.pki());
+    let port = nats.ports(0).0;
     let presented = ["DnsName(\"localhost\")", "IpAddress(127.0.0.1)"].map(str::to_owned).to_vec();
     assert_eq!(reply(&clients, port, attempt).await, Reply::NameNotCovered { presented });
     assert_eq!(reply(&clients, port, Attempt { verifies_name: false, ..attempt }).await, Reply::Answered);

@@ -41,7 +41,8 @@ fn shorten(file: &Path, bytes: u64) -> io::Result<u64> {
 
 /// Writes the inverse of the original's last byte. Returns the file size.
 fn change_last_byte(whole: &Path, file: &Path) -> io::Result<u64> {
-    let (mut whole, mut last) = (fs::File::open(whole)?, [0]);
+    let mut whole = fs::File::open(whole)?;
+    let mut last = [0];
     let at = whole.seek(SeekFrom::End(-1))?;
     whole.read_exact(&mut last)?;
     let mut file = fs::File::options().write(true).open(file)?;
@@ -113,7 +114,8 @@ mod tests {
     #[test]
     fn the_largest_file_is_cut_in_half_and_mended_to_the_byte() {
         let root = tempfile::tempdir().unwrap();
-        let (root, path) = (root.path(), Path::new("n-1/A.snapshot"));
+        let root = root.path();
+        let path = Path::new("n-1/A.snapshot");
         let folder = root.join(path);
         fs::create_dir_all(&folder).unwrap();
         fs::write(folder.join("small"), "abcdef").unwrap();
@@ -134,7 +136,8 @@ mod tests {
     fn a_file_can_also_be_emptied_or_get_another_last_byte() {
         for (damage, expected) in [(Damage::Empty, &b""[..]), (Damage::LastByte, &[b'0', b'1', !b'2'])] {
             let root = tempfile::tempdir().unwrap();
-            let (root, path) = (root.path(), Path::new("a"));
+            let root = root.path();
+            let path = Path::new("a");
             fs::write(root.join(path), "012").unwrap();
             for _ in 0..2 {
                 cut(root, path, damage).unwrap();

@@ -107,7 +107,8 @@ impl ConsumerCommand {
     pub async fn run(self, api: &Api) -> Result<()> {
         match self {
             Self::Add(settings) => {
-                let (stream, config) = (&settings.stream, settings.configuration()?);
+                let stream = &settings.stream;
+                let config = settings.configuration()?;
                 let name = config["durable_name"].as_str().context("a consumer name is required")?;
                 let subject = format!("CONSUMER.DURABLE.CREATE.{stream}.{name}");
                 output::json(&api.ask(&subject, json!({"stream_name": stream, "config": config})).await?)

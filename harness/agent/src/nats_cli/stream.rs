@@ -155,7 +155,8 @@ impl StreamCommand {
         let info = async |stream: &str| api.ask(&format!("STREAM.INFO.{stream}"), json!(null)).await;
         match self {
             Self::Add(settings) => {
-                let (name, config) = (settings.name()?, settings.over(json!({}))?);
+                let name = settings.name()?;
+                let config = settings.over(json!({}))?;
                 output::json(&api.ask(&format!("STREAM.CREATE.{name}"), config).await?)
             }
             Self::Edit(settings) => {

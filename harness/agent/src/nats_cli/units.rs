@@ -6,7 +6,8 @@ use std::time::Duration;
 pub(super) fn duration(text: &str) -> Result<Duration, String> {
     const DAY: f64 = 86_400.0;
     let invalid = || format!("{text:?} is not a duration such as 5s, 1h30m or 7d");
-    let (mut rest, mut seconds) = (text, 0.0);
+    let mut rest = text;
+    let mut seconds = 0.0;
     loop {
         let (number, after) = rest.split_at(rest.find(char::is_alphabetic).unwrap_or(rest.len()));
         let (unit, after) = after.split_at(after.find(|c: char| !c.is_alphabetic()).unwrap_or(after.len()));

@@ -152,7 +152,8 @@ mod tests {
     #[test]
     fn a_container_is_held_only_once_it_is_killed() {
         let proc = tempfile::tempdir().unwrap();
-        let (folder, file) = (proc.path().join("7"), proc.path().join("held.json"));
+        let folder = proc.path().join("7");
+        let file = proc.path().join("held.json");
         std::fs::create_dir(&folder).unwrap();
         std::fs::write(folder.join("stat"), "7 (redis-server) S 1").unwrap();
         std::fs::write(folder.join("mountinfo"), "22 1 8:1 /kubelet/pods/u/containers/redis/0a /dev/x rw").unwrap();

@@ -147,7 +147,9 @@ fn container_of(mountinfo: &str) -> Option<Container> {
 fn container_in(path: &str) -> Option<Container> {
     let (_, rest) = path.split_once("/pods/")?;
     let mut parts = rest.split('/');
-    let (pod, folder, container) = (parts.next()?, parts.next()?, parts.next()?);
+    let pod = parts.next()?;
+    let folder = parts.next()?;
+    let container = parts.next()?;
     let is_log = folder == "containers" && parts.next().is_some() && parts.next().is_none();
     (is_log && !pod.is_empty()).then(|| Container { pod: pod.to_owned(), container: container.to_owned() })
 }
@@ -183,7 +185,8 @@ mod tests {
         let seen = |newcomers: &mut Newcomers| -> Vec<i32> {
             newcomers.look(proc.path()).iter().map(|process| process.pid).collect()
         };
-        let (none, redis) = (Vec::<i32>::new(), "/var/lib/kubelet/pods/u/containers/redis/0a");
+        let none = Vec::<i32>::new();
+        let redis = "/var/lib/kubelet/pods/u/containers/redis/0a";
         let mut newcomers = Newcomers::default();
         shows(1, "redis-server", redis);
         newcomers.know(proc.path());

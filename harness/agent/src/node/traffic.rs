@@ -98,7 +98,8 @@ impl Faults {
     pub fn count(&self, id: &str) -> Result<Response> {
         let pods = self.by_id.get(id).with_context(|| format!("there is no fault {id} here"))?;
         let table = self.table(id)?;
-        let (mut seen, mut dropped) = (0, 0);
+        let mut seen = 0;
+        let mut dropped = 0;
         for network in pods.values() {
             let answer = network.nft(&["-j", "list", "counters", "table", "inet", &table], "")?;
             let counters = read_counters(&serde_json::from_str(&answer).context("`nft` printed invalid JSON")?);

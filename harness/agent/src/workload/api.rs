@@ -196,7 +196,8 @@ impl Api {
     /// The request with only the placeholders replaced that are no secrets.
     fn described(&self, request: &Request, own: &Values) -> String {
         let request = request.filled(&self.with_client(own));
-        let ((method, url), body) = (request.target(), body(&request));
+        let (method, url) = request.target();
+        let body = body(&request);
         body.map_or(format!("{method} {url}"), |(_, body)| {
             format!("{method} {url} with `{}`", shortened(&body, QUOTED))
         })
@@ -223,14 +224,15 @@ impl Api {
     }
 
     fn build(&self, request: &Request, own: &Values, over: Over) -> Result<RequestBuilder> {
-        let (mut values, mut headers) = (self.with_client(own), HeaderMap::new());
+        let mut values = self.with_client(own);
+        let mut headers = HeaderMap::new();
         let cookies: Vec<String> = {
             let session = self.session();
             values.extend(session.values.clone());
             session.cookies.iter().map(|(name, value)| format!("{name}={value}")).collect()
         };
-        let (request, has_values) =
-            (request.filled(&values), |text: &&String| placeholders(text).all(|it| values.contains_key(&it)));
+        let request = request.filled(&values);
+        let has_values = |text: &&String| placeholders(text).all(|it| values.contains_key(&it));
         let body = body(&request);
         let implied = body.iter().map(|(kind, _)| (CONTENT_TYPE.to_string(), (*kind).to_owned()));
         let implied = implied.chain((!cookies.is_empty()).then(|| (COOKIE.to_string(), cookies.join("; "))));
@@ -240,7 +242,8 @@ impl Api {
             let invalid = || anyhow!("the header {name} is not valid");
             headers.insert(name.parse::<HeaderName>().map_err(|_| invalid())?, text.parse().map_err(|_| invalid())?);
         }
-        let ((method, url), client) = (request.target(), if over == Over::Kept { &self.kept } else { &self.fresh });
+        let (method, url) = request.target();
+        let client = if over == Over::Kept { &self.kept } else { &self.fresh };
         let mut built = client.request(Method::from_bytes(method.as_bytes())?, url);
         if over == Over::Patient {
             built = built.timeout(PATIENCE);
@@ -285,7 +288,8 @@ async fn receive(request: RequestBuilder) -> reqwest::Result<Response> {
     let text = |(name, value): (&HeaderName, &reqwest::header::HeaderValue)| {
         (name.to_string(), String::from_utf8_lossy(value.as_bytes()).into_owned())
     };
-    let (status, headers) = (answer.status().as_u16(), answer.headers().iter().map(text).collect());
+    let status = answer.status().as_u16();
+    let headers = answer.headers().iter().map(text).collect();
     Ok(Response { status, headers, body: String::from_utf8_lossy(&answer.bytes().await?).into_owned() })
 }
 

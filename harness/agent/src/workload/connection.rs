@@ -168,7 +168,8 @@ impl Service<Uri> for Connector {
     }
 
     fn call(&mut self, _: Uri) -> Self::Future {
-        let (tls, service) = (self.tls.clone(), self.service.clone());
+        let tls = self.tls.clone();
+        let service = self.service.clone();
         async move { tls.connect(&service, HTTP2).await.map(TokioIo::new) }.boxed()
     }
 }

@@ -23,12 +23,15 @@ fn address_replaces_the_host_and_the_scheme_sets_the_default_port() {
 fn a_certificate_is_right_for_its_host_while_it_is_valid() {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let made = || rcgen::generate_simple_self_signed(["shop.example".to_owned()]).unwrap().cert;
-    let (own, other) = (made(), made());
+    let own = made();
+    let other = made();
     let algorithms = ClientConfig::builder().crypto_provider().signature_verification_algorithms;
     let verifier = Verifier { by_host: HashMap::new(), algorithms };
     let one_of = |known: &[&rcgen::Certificate]| ServerCertificate::OneOf(known.iter().map(|it| it.pem()).collect());
     // Certificates of tests are valid from 1975 to 4096.
-    let (early, now, late) = (0, 1_800_000_000, 70_000_000_000);
+    let early = 0;
+    let now = 1_800_000_000;
+    let late = 70_000_000_000;
     for (expected, host, at, wrong) in [
         (ServerCertificate::ForHost, "shop.example", now, None),
         (ServerCertificate::ForHost, "other.example", now, Some("not valid for name")),

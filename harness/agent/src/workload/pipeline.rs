@@ -59,7 +59,8 @@ impl PipelineWorkload {
     }
 
     async fn work(self: Arc<Self>, recorder: Arc<Recorder>, process: u32, running: CancellationToken) -> Result<()> {
-        let (group, mut number) = (OperationGroup::Service("gateway".to_owned()), 0_u64);
+        let group = OperationGroup::Service("gateway".to_owned());
+        let mut number = 0_u64;
         while !running.is_cancelled() {
             number += 1;
             // Doubles as the idempotency key, which has no colons.
@@ -98,7 +99,8 @@ impl PipelineWorkload {
     }
 
     async fn look_up(&self, job: &str) -> Result<Option<JobView>> {
-        let (status, values) = (&self.pipeline.status, values(job, job));
+        let status = &self.pipeline.status;
+        let values = values(job, job);
         let response = self.api.send(status, &values, Over::Kept).await.map_err(|it| anyhow!(it.message()))?;
         if status.is_missing(response.status) {
             return Ok(None);
@@ -140,7 +142,8 @@ impl Workload for PipelineWorkload {
     async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
         let deadline = Instant::now() + self.verify_timeout;
         let mut left: BTreeMap<String, TrackedJob> = jobs(recorder)?;
-        let (mut count, mut last) = (0, String::from("no answer"));
+        let mut count = 0;
+        let mut last = String::from("no answer");
         loop {
             if let Some(error) = self.look_all_up(&mut left, deadline).await {
                 last = error;

@@ -138,7 +138,8 @@ impl ServicesWorkload {
         self.admitted(&service).await;
         // Requests start at a steady rate, regardless of earlier responses, so that one stuck on a dead pod does not
         // hide that other pods respond.
-        let (mut under_way, mut has_succeeded) = (JoinSet::new(), false);
+        let mut under_way = JoinSet::new();
+        let mut has_succeeded = false;
         let mut turns = tokio::time::interval(service.pause_ms.map_or(self.pause, Duration::from_millis));
         turns.set_missed_tick_behavior(MissedTickBehavior::Delay);
         'sending: while !running.is_cancelled() {
@@ -163,7 +164,8 @@ impl ServicesWorkload {
 
     /// Waits until a connection succeeds, or for [`ADMITTED_WITHIN`]. After that, the requests record the failures.
     async fn admitted(&self, service: &ServiceConfig) {
-        let (never, address) = (CancellationToken::new(), address_of(&service.url, service.address));
+        let never = CancellationToken::new();
+        let address = address_of(&service.url, service.address);
         let connect = || TcpStream::connect(address.clone());
         if let Err(error) = lifecycle::reach(&service.name, ADMITTED_WITHIN, &never, connect).await {
             tracing::debug!("{error:#}");
@@ -289,7 +291,8 @@ impl ServicesWorkload {
             Some(("h2", rest)) => (&self.http2, format!("https://{rest}")),
             _ => (&self.http1, service.url.clone()),
         };
-        let (send, begun) = (|keeps| with_header(clients.of(keeps).get(&url), service).send(), Instant::now());
+        let send = |keeps| with_header(clients.of(keeps).get(&url), service).send();
+        let begun = Instant::now();
         let answer = match send(keeps).await {
             Err(error) if keeps && !error.is_connect() && !error.is_timeout() && begun.elapsed() < CROSSED_WITHIN => {
                 send(false).await
@@ -389,7 +392,8 @@ mod tests {
     async fn over_tls_a_server_has_to_show_the_certificate_of_its_host() {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let made = || rcgen::generate_simple_self_signed(["shop.example".to_owned()]).unwrap();
-        let (own, other) = (made(), made().cert.pem());
+        let own = made();
+        let other = made().cert.pem();
         let bound = http_server::bind("127.0.0.1:0".parse().unwrap()).await.unwrap();
         let at = bound.local_addr().unwrap();
         let server = TlsOrPlain::showing(&own, bound, LastClient::default()).unwrap();
@@ -427,7 +431,8 @@ mod tests {
         // Bound but not listening, so that no other process can take the port.
         let closed = tokio::net::TcpSocket::new_v4().unwrap();
         closed.bind("127.0.0.1:0".parse().unwrap()).unwrap();
-        let (silent_at, closed_at) = (silent.local_addr().unwrap(), closed.local_addr().unwrap());
+        let silent_at = silent.local_addr().unwrap();
+        let closed_at = closed.local_addr().unwrap();
         for (at, schemes, within_ms, expected) in [
             (
                 closed_at,
@@ -451,7 +456,9 @@ mod tests {
     async fn go_away(listener: &tokio::net::TcpListener, code: u8) -> TcpStream {
         use tokio::io::{AsyncReadExt, AsyncWriteExt};
         const PREFACE: usize = 24;
-        let (headers, settings, goaway) = (1, 4, 7);
+        let headers = 1;
+        let settings = 4;
+        let goaway = 7;
         let (mut stream, _) = listener.accept().await.unwrap();
         stream.write_all(&[0, 0, 0, settings, 0, 0, 0, 0, 0]).await.unwrap();
         stream.read_exact(&mut [0; PREFACE]).await.unwrap();
@@ -467,14 +474,16 @@ mod tests {
     #[tokio::test]
     async fn only_a_call_that_a_graceful_shutdown_left_unprocessed_is_sent_again_and_only_once() {
         let _ = rustls::crypto::ring::default_provider().install_default();
-        let (no_error, internal_error) = (0, 2);
+        let no_error = 0;
+        let internal_error = 2;
         for (codes, expected) in [
             (vec![no_error], Outcome::Ok),
             (vec![no_error, no_error], Outcome::Unknown),
             (vec![internal_error], Outcome::Unknown),
         ] {
             let bound = http_server::bind("127.0.0.1:0".parse().unwrap()).await.unwrap();
-            let (service, goaway_codes) = (grpc_at(&bound), codes.clone());
+            let service = grpc_at(&bound);
+            let goaway_codes = codes.clone();
             let server = tokio::spawn(async move {
                 let mut open = Vec::new();
                 for code in goaway_codes {

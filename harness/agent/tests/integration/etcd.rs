@@ -56,7 +56,8 @@ fn dataset(cluster: &Cluster, words: &[&str]) {
 
 fn known_keys_have_their_revisions_again_once_restored() {
     require(&PROGRAMS);
-    let (mut cluster, folder) = (Cluster::start(1), tempfile::tempdir().unwrap());
+    let mut cluster = Cluster::start(1);
+    let folder = tempfile::tempdir().unwrap();
     let dump = |cluster: &Cluster| -> RevisionsDump {
         serde_json::from_value(AGENT.json(&["store", "etcd", "dump"], &cluster.env())["revisions"].take()).unwrap()
     };

@@ -16,7 +16,9 @@ fn now_us() -> u64 {
 /// Kills and restarts one worker while another keeps running, and returns the checkers' report.
 fn after_a_loss(worker: &[(&str, &str)]) -> Report {
     require(&["pg_ctlcluster"]);
-    let (database, folder, port) = (Server::start(), tempfile::tempdir().unwrap(), free_port());
+    let database = Server::start();
+    let folder = tempfile::tempdir().unwrap();
+    let port = free_port();
     let url = format!("postgresql://postgres@127.0.0.1:{}/postgres", database.port);
     let settings = [&[("DATABASE_URL", url.as_str()), ("DRAIN_MS", "0")][..], worker].concat();
     let env: Vec<(String, String)> = settings.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
@@ -71,7 +73,9 @@ fn jobs_that_are_run_twice_and_end_once_are_found() {
 /// A restore that creates the tables fails where a worker has created them first.
 fn deleted_tables_come_back_with_a_new_job_and_not_by_an_idle_worker() {
     require(&["pg_ctlcluster"]);
-    let (database, folder, port) = (Server::start(), tempfile::tempdir().unwrap(), free_port());
+    let database = Server::start();
+    let folder = tempfile::tempdir().unwrap();
+    let port = free_port();
     let env = [("DATABASE_URL".to_owned(), format!("postgresql://postgres@127.0.0.1:{}/postgres", database.port))];
     let both = ["listener", &port.to_string(), "--accepts-jobs", "DATABASE_URL", "--does-jobs", "DATABASE_URL"];
     let _program = Process::start("program", folder.path(), PROGRAM, &strings(&both), &env);

@@ -18,7 +18,8 @@ fn migrate(name: &str, folder: &Path, database: &Server, settings: &[(&str, &str
 /// The exit code and the log of a run after one that was killed in the middle of a step.
 fn after_a_kill(settings: &[(&str, &str)]) -> (Option<i32>, String) {
     require(&["pg_ctlcluster"]);
-    let (database, folder) = (Server::start(), tempfile::tempdir().unwrap());
+    let database = Server::start();
+    let folder = tempfile::tempdir().unwrap();
     let mut killed = migrate("killed", folder.path(), &database, &[settings, &[(PAUSE_MS, "60000")]].concat());
     await_that("the migration is half done", Duration::from_secs(20), || {
         let log = killed.log();

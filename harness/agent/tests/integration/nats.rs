@@ -21,7 +21,8 @@ fn death_of_the_streams_leader_loses_nothing_that_was_acknowledged() {
 
     let report = nats::check(&history, "GAUNTLET", 400);
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
-    let (from, to) = (history.attempts[0].invoked.wall_us, history.attempts.last().unwrap().invoked.wall_us);
+    let from = history.attempts[0].invoked.wall_us;
+    let to = history.attempts.last().unwrap().invoked.wall_us;
     let gap = availability::check(&history, from, to, 400, |_| true).overall.longest_gap;
     assert!(gap.length_us() > 500_000, "no election gap, so the leader was not killed: {gap:?}");
 }

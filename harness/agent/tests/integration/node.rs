@@ -127,7 +127,8 @@ fn run(program: &str, args: &[&str]) {
 
 /// Connects the network namespaces of two processes with a veth pair.
 fn connect(a: &Pod, b: &Pod) {
-    let [a, b] = [a.pid.to_string(), b.pid.to_string()];
+    let a = a.pid.to_string();
+    let b = b.pid.to_string();
     run("ip", &["link", "add", "eth0", "netns", &a, "type", "veth", "peer", "name", "eth0", "netns", &b]);
     for (pid, address) in [(&a, "192.0.2.1/24"), (&b, "192.0.2.2/24")] {
         let within = ["--target", pid.as_str(), "--net", "ip"];
@@ -170,7 +171,8 @@ fn await_no_rules(pod: &Pod) {
 fn traffic_is_cut_counted_and_restored() {
     require_all();
     let node = Node::start(60);
-    let (a, b) = (node.pod("a"), node.pod("b"));
+    let a = node.pod("a");
+    let b = node.pod("b");
     connect(&a, &b);
     await_that("b to answer a", SOON, || match node.dial("a", "192.0.2.2:8080") {
         Response::Dialled(Dialled::Open) => Ok(()),
@@ -217,7 +219,8 @@ fn restarted_container_is_stopped_until_released() {
 
 /// Returns a pod whose traffic is cut, and the stopped replacement of a held one.
 fn disturbed(node: &Node) -> (Pod, Pod) {
-    let (a, mut first) = (node.pod("a"), node.pod("b"));
+    let a = node.pod("a");
+    let mut first = node.pod("b");
     assert_eq!(node.ask(&node.cut("a", "192.0.2.1")), Response::Done);
     assert_eq!(node.ask(&Request::Hold(node.container("b"))), Response::Done);
     first.process.exit_code();

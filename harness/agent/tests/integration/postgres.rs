@@ -62,7 +62,8 @@ fn run(server: &Server, program: &str, arguments: &[&str]) {
 
 fn dataset_is_wiped_and_restored_unchanged() {
     require(&["pg_ctlcluster"]);
-    let (server, folder) = (Server::start(), tempfile::tempdir().unwrap());
+    let server = Server::start();
+    let folder = tempfile::tempdir().unwrap();
     let dump = || -> TablesDump {
         let read = AGENT.json(&["store", "postgres", "dump", "--everything"], &server.env())["tables"].take();
         serde_json::from_value(read).unwrap()

@@ -27,7 +27,8 @@ fn failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard() {
     let report = check(&history, NEEDS);
     assert_eq!(report.waited.lost, 0, "{report:?}");
     assert!(report.phantoms.is_empty() && report.insufficient.is_empty(), "{report:?}");
-    let (from, to) = (history.attempts[0].invoked.wall_us, history.attempts.last().unwrap().invoked.wall_us);
+    let from = history.attempts[0].invoked.wall_us;
+    let to = history.attempts.last().unwrap().invoked.wall_us;
     let availability = availability::check(&history, from, to, 100, |_| true);
     assert!(availability.insufficient.is_empty(), "{:?}", availability.insufficient);
     assert_eq!(availability.groups.len(), 3);

@@ -13,7 +13,8 @@ const SOON: Duration = Duration::from_secs(20);
 
 fn plain_stores_respond_while_running() {
     require(&["redis-server", "redis-cli", "nats-server"]);
-    let (mut redis, nats) = (Single::start(), Nats::single());
+    let mut redis = Single::start();
+    let nats = Nats::single();
     let nats_url = nats.env().into_iter().find(|(name, _)| name == "NATS_URL").unwrap().1;
     let services = json!([
         {"name": "redis", "url": format!("redis://127.0.0.1:{}", redis.port)},
@@ -46,7 +47,8 @@ fn plain_stores_respond_while_running() {
 
 fn a_sentinel_leads_to_the_primary() {
     require(&["redis-server", "redis-cli"]);
-    let (redis, port) = (Single::start(), free_port());
+    let redis = Single::start();
+    let port = free_port();
     let folder = tempfile::tempdir().unwrap();
     let config = folder.path().join("sentinel.conf");
     let watched = format!("port {port}\nbind 127.0.0.1\nsentinel monitor main 127.0.0.1 {} 1\n", redis.port);

@@ -107,7 +107,8 @@ fn scripts_make_streams_consumers_and_buckets_and_use_them() {
 /// Mirrors the test of the NATS Helm chart.
 fn a_request_is_answered_through_a_context() {
     require(&["nats-server"]);
-    let (servers, folder) = (Nats::single(), tempfile::tempdir().unwrap());
+    let servers = Nats::single();
+    let folder = tempfile::tempdir().unwrap();
     let env = vec![("XDG_CONFIG_HOME".to_owned(), folder.path().display().to_string())];
     let nats = |args: &[String]| Command::new(PROGRAM).arg("nats").args(args).envs(env.clone()).output().unwrap();
     assert!(nats(&[strings(&["context", "add", "default"]), servers.options()].concat()).status.success());
@@ -152,7 +153,8 @@ fn usage_errors_and_failures_have_different_exit_codes() {
 fn workload_survives_closed_stdout() {
     require(&["redis-server"]);
     let redis = test_servers::redis::Single::start();
-    let (folder, port) = (tempfile::tempdir().unwrap(), free_port());
+    let folder = tempfile::tempdir().unwrap();
+    let port = free_port();
     let config = serde_json::json!({
         "client": "c", "history_dir": folder.path(), "control": format!("127.0.0.1:{port}"),
         "pause_ms": 1, "autostart": true,
@@ -196,7 +198,8 @@ fn http_works_where_there_are_no_certificate_authorities() {
 }
 
 fn listener_answers_http_and_grpc_health_on_every_port_until_term() {
-    let (folder, ports) = (tempfile::tempdir().unwrap(), [free_port(), free_port()]);
+    let folder = tempfile::tempdir().unwrap();
+    let ports = [free_port(), free_port()];
     let args = strings(&["listener", &ports[0].to_string(), &ports[1].to_string()]);
     let env = [("DRAIN_MS".to_owned(), "0".to_owned())];
     let mut listener = Process::start("listener", folder.path(), PROGRAM, &args, &env);

@@ -63,11 +63,13 @@ impl Fault for FailingMigration {
 /// How often the migration has failed, once it has failed halfway and was retried or given up.
 fn failed_attempts(migration: &DatabaseMigration, snapshot: &Snapshot) -> Result<u32, String> {
     let statuses = snapshot.pods.iter().filter_map(|pod| {
-        let (name, status) = (&migration.container(pod)?.name, pod.status.as_ref()?);
+        let name = &migration.container(pod)?.name;
+        let status = pod.status.as_ref()?;
         let mut all = status.init_container_statuses.iter().chain(&status.container_statuses).flatten();
         all.find(|status| status.name == *name)
     });
-    let (mut attempts, mut is_halfway) = (0, false);
+    let mut attempts = 0;
+    let mut is_halfway = false;
     for status in statuses {
         attempts += failures(status);
         is_halfway |= [&status.state, &status.last_state].map(exit_code).contains(&Some(FAILED_HALFWAY.into()));
@@ -122,7 +124,9 @@ mod tests {
         let [namespace, deployment, container, release] = ["shop", "shop", "migrate", "2"].map(str::to_owned);
         let migration = DatabaseMigration::InitContainer { namespace, deployment, container, release };
         let ended = |code: u8| json!({"terminated": {"exitCode": code}});
-        let (halfway, waiting, running) = (ended(FAILED_HALFWAY), json!({"waiting": {}}), json!({"running": {}}));
+        let halfway = ended(FAILED_HALFWAY);
+        let waiting = json!({"waiting": {}});
+        let running = json!({"running": {}});
         for (restarts, state, last, expected) in [
             (0, &halfway, &json!({}), None),
             (0, &waiting, &halfway, None),

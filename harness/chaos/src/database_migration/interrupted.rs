@@ -63,7 +63,8 @@ impl InterruptedMigration {
         let mut last_seen = "no pod has started the migration".to_owned();
         for pod in snapshot.pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none()) {
             let Some(container) = self.migration().container(pod) else { continue };
-            let (namespace, name) = (self.migration().namespace(), pod.name_any());
+            let namespace = self.migration().namespace();
+            let name = pod.name_any();
             let place = ContainerRef { namespace, pod: &name, container: &container.name };
             match exec::logs(access, place, false, Some(1)).await {
                 Ok(log) if log.contains(HALF_DONE) => return Ok(PodId::of(pod)),
@@ -85,7 +86,8 @@ impl Fault for InterruptedMigration {
         let access = fault_context.cluster.access();
         self.release.begin(access).await?;
         // Time of the last poll at which the migration was not yet half done, in milliseconds since `start`.
-        let (start, before_ms) = (Instant::now(), AtomicU64::new(0));
+        let before_ms = AtomicU64::new(0);
+        let start = Instant::now();
         let this: &Self = self;
         let look = async || {
             let now = start.elapsed();

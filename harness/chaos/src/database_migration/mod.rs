@@ -187,7 +187,8 @@ impl Release {
 
     fn of(object: &Value, run: &str, release: String, defect: &Value) -> Option<Self> {
         let text = |value: &Value| value.as_str().map(str::to_owned);
-        let (namespace, workload) = (text(&object["metadata"]["namespace"])?, text(&object["metadata"]["name"])?);
+        let namespace = text(&object["metadata"]["namespace"])?;
+        let workload = text(&object["metadata"]["name"])?;
         let spec = &object["spec"]["template"]["spec"];
         let of = |list: &str| spec[list].as_array()?.iter().position(migrates);
         let variables = [json!({"name": RELEASE, "value": release}), defect.clone()];
@@ -257,8 +258,8 @@ mod tests {
 
     #[test]
     fn jobs_and_init_containers_that_migrate_are_found() {
-        let (migrates, serves) =
-            (container("migrate", &MIGRATES), container("web", &["/gauntlet", "agent", "listener"]));
+        let migrates = container("migrate", &MIGRATES);
+        let serves = container("web", &["/gauntlet", "agent", "listener"]);
         let objects = [
             object("Job", json!({"containers": [serves, migrates]})),
             object("Job", json!({"containers": [serves]})),
@@ -267,9 +268,12 @@ mod tests {
         ];
         let defect = json!({"name": FAILS, "value": "yes"});
         let found = Release::all(&objects, "run", "r", &defect);
-        let (namespace, release) = ("shop".to_owned(), "r-1".to_owned());
+        let namespace = "shop".to_owned();
+        let release = "r-1".to_owned();
         let job = DatabaseMigration::Job { namespace: namespace.clone(), job: "shop-r-1".to_owned(), release };
-        let (deployment, container, release) = ("shop".to_owned(), "migrate".to_owned(), "r-2".to_owned());
+        let deployment = "shop".to_owned();
+        let container = "migrate".to_owned();
+        let release = "r-2".to_owned();
         let init = DatabaseMigration::InitContainer { namespace, deployment, container, release };
         assert_eq!(found.iter().map(|release| &release.migration).collect::<Vec<_>>(), [&job, &init]);
         let job = found[0].job.as_ref().unwrap();
@@ -291,7 +295,9 @@ mod tests {
             Arc::new(serde_json::from_value::<Pod>(pod).unwrap())
         };
         let text = str::to_owned;
-        let (namespace, deployment_name, container) = (text("shop"), text("shop"), text("migrate"));
+        let namespace = text("shop");
+        let deployment_name = text("shop");
+        let container = text("migrate");
         let migration =
             DatabaseMigration::InitContainer { namespace, deployment: deployment_name, container, release: text("2") };
         for (pods, expected) in [

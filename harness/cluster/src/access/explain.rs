@@ -187,7 +187,8 @@ mod tests {
 
     #[test]
     fn every_cause_has_a_message_and_a_hint() {
-        let (https, http) = ("https://there:6443/", "http://there:6443/");
+        let https = "https://there:6443/";
+        let http = "http://there:6443/";
         let page = foreign(503, "<html><body>No server is available</body></html>");
         let date = Some("Jan  1 00:00:00 2020 +00:00");
         for (server, cause, expired, why, hint) in [

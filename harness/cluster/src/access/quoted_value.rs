@@ -8,7 +8,8 @@ const KEPT_UP_TO: usize = 160;
 
 /// The message with `…` in place of each long structure that it quotes.
 pub(crate) fn without_long_values(message: &str) -> String {
-    let (mut shortened, mut rest) = (String::new(), message);
+    let mut shortened = String::new();
+    let mut rest = message;
     while let Some((before, after)) = rest.split_once(MARK) {
         shortened.extend([before, MARK]);
         rest = after;
@@ -23,7 +24,9 @@ pub(crate) fn without_long_values(message: &str) -> String {
 /// The length in bytes of the structure with which the text begins. That is JSON, or in older versions of Kubernetes Go's
 /// syntax, which has the name of a type first.
 fn structure_length(text: &str) -> Option<usize> {
-    let (mut depth, mut is_in_string, mut is_escaped) = (0_usize, false, false);
+    let mut depth = 0_usize;
+    let mut is_in_string = false;
+    let mut is_escaped = false;
     for (at, letter) in text.char_indices() {
         match letter {
             _ if is_escaped => is_escaped = false,

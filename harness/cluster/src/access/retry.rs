@@ -150,7 +150,8 @@ impl<B> Policy<Request<Body>, Response<B>, BoxError> for RetryPolicy {
             Ok(response) => (Reply::Status(StatusCode::as_u16(&response.status())), asked_for(response)),
             Err(_) => (Reply::Nothing, None),
         };
-        let (method, path) = (request.method(), request.uri().path());
+        let method = request.method();
+        let path = request.uri().path();
         if reply == Reply::Status(403) {
             tracing::debug!(%method, path, "not allowed");
         }
@@ -231,7 +232,8 @@ mod tests {
 
     /// Runs an operation whose stream breaks `breaks` times. Returns the attempts, the result and the statistics.
     async fn over(breaks: u32, last: Result<u8, Interrupted>) -> (u32, Result<u8, String>, Option<String>) {
-        let (retry_stats, mut done) = (RetryStats::default(), 0);
+        let retry_stats = RetryStats::default();
+        let mut done = 0;
         let reply = over_broken_streams(&retry_stats, || {
             done += 1;
             let broke = Err(Interrupted::StreamBroke("it broke".to_owned()));

@@ -73,7 +73,8 @@ impl<'a> Live<'a> {
     }
 
     fn of_attempt(&self, attempt: &Attempt) -> Option<Edge> {
-        let (address, port) = (attempt.to.ip(), attempt.to.port());
+        let address = attempt.to.ip();
+        let port = attempt.to.port();
         let text = address.to_string();
         if let Some((_, owner)) = self.pods.get(&address) {
             let obstacle = self.dropped(attempt, owner, &self.end(address), port);
@@ -93,7 +94,9 @@ impl<'a> Live<'a> {
     }
 
     fn through(&self, service: &Manifest, attempt: &Attempt) -> Option<Edge> {
-        let (spec, port, peer) = (&service.object["spec"], attempt.to.port(), Peer::of(service));
+        let spec = &service.object["spec"];
+        let port = attempt.to.port();
+        let peer = Peer::of(service);
         let Some(entry) = list(spec, "ports").find(|it| it["port"] == port) else {
             let obstacle = NoSuchPort { service: service.name().to_owned(), port };
             return self.edge(attempt.from, peer, Some(port), Some(obstacle.into()));

@@ -51,8 +51,8 @@ async fn objects(access: &Access, namespaces: BTreeSet<&str>) -> Result<Vec<Valu
         objects.extend(list::<NetworkPolicy>(Api::namespaced(client(), namespace)).await?);
     }
     // Without the permission to read these, calls to the API server are left out.
-    let (service, slice) =
-        (Api::<Service>::namespaced(client(), "default"), Api::<EndpointSlice>::namespaced(client(), "default"));
+    let service = Api::<Service>::namespaced(client(), "default");
+    let slice = Api::<EndpointSlice>::namespaced(client(), "default");
     objects.extend(service.get("kubernetes").await.ok().map(|it| json!(it)));
     objects.extend(slice.get("kubernetes").await.ok().map(|it| json!(it)));
     Ok(objects)

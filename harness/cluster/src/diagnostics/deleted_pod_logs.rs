@@ -14,7 +14,8 @@ use std::path::Path;
 /// cannot be read and has not been saved before, the error is written instead. A log never replaces a longer one: that of a pod
 /// which is going may already be empty, or be its successor's.
 pub async fn keep_logs(access: &Access, pod: &Pod, folder: &Path, redactor: &Redactor, room: usize) -> usize {
-    let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+    let namespace = pod.namespace().unwrap_or_default();
+    let name = pod.name_any();
     let mut taken = 0;
     for container in logs::started(pod) {
         let place = ContainerRef { namespace: &namespace, pod: &name, container: &container };

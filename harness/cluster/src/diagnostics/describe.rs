@@ -46,7 +46,9 @@ fn text<'a>(object: &'a Value, field: &str) -> &'a str {
 fn conditions(object: &Value, good: impl Fn(&str, &str) -> bool) -> String {
     let bad = list(object, "/status/conditions").filter(|c| !good(text(c, "type"), text(c, "status")));
     let lines = bad.map(|c| {
-        let (kind, status, reason) = (text(c, "type"), text(c, "status"), text(c, "reason"));
+        let kind = text(c, "type");
+        let status = text(c, "status");
+        let reason = text(c, "reason");
         format!("    {kind} is {status} since {}: {reason} {}\n", text(c, "lastTransitionTime"), text(c, "message"))
     });
     lines.collect()
@@ -126,13 +128,16 @@ fn container(container: &Value) -> String {
 }
 
 fn state(state: &Value) -> String {
-    let (running, waiting, ended) = (&state["running"], &state["waiting"], &state["terminated"]);
+    let running = &state["running"];
+    let waiting = &state["waiting"];
+    let ended = &state["terminated"];
     if running.is_object() {
         format!("running since {}", text(running, "startedAt"))
     } else if waiting.is_object() {
         format!("waiting: {} {}", text(waiting, "reason"), text(waiting, "message")).trim_end().to_owned()
     } else if ended.is_object() {
-        let (reason, message) = (text(ended, "reason"), text(ended, "message"));
+        let reason = text(ended, "reason");
+        let message = text(ended, "message");
         format!("ended {} at {}: {reason} {message}", ended["exitCode"], text(ended, "finishedAt"))
             .trim_end()
             .to_owned()
@@ -143,7 +148,9 @@ fn state(state: &Value) -> String {
 
 fn budget(budget: &Value) -> String {
     let number = |field: &str| budget["status"][field].as_i64().unwrap_or(0);
-    let (healthy, wanted, allowed) = (number("currentHealthy"), number("desiredHealthy"), number("disruptionsAllowed"));
+    let healthy = number("currentHealthy");
+    let wanted = number("desiredHealthy");
+    let allowed = number("disruptionsAllowed");
     format!("  {}: {healthy} healthy of {wanted} at least, {allowed} disruptions allowed\n", name(budget))
 }
 
@@ -171,7 +178,8 @@ fn event(event: &Value) -> String {
     let count = event["count"].as_u64().or(event["series"]["count"].as_u64()).filter(|count| *count > 1);
     let times = count.map_or(String::new(), |count| format!(" ({count} times)"));
     let message = event["message"].as_str().or(event["note"].as_str()).unwrap_or_default();
-    let (kind, name) = (text(about, "kind"), text(about, "name"));
+    let kind = text(about, "kind");
+    let name = text(about, "name");
     format!("{at} {} {kind} {name} {}: {message}{times}\n", text(event, "type"), text(event, "reason"))
 }
 

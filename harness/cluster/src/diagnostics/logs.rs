@@ -10,7 +10,8 @@ use kube::ResourceExt;
 pub fn tasks<'a>(scope: Scope<'a>, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task<'a>> {
     for pod in pods {
         for (container, why) in not_running::never_started(pod) {
-            let (namespace, pod) = (pod.namespace().unwrap_or_default(), pod.name_any());
+            let namespace = pod.namespace().unwrap_or_default();
+            let pod = pod.name_any();
             sink.missing(format!("no log of {namespace}/{pod}/{container}"), format!("it never started ({why})"));
         }
     }

@@ -33,7 +33,9 @@ pub fn tasks<'a>(scope: Scope<'a>, found: &Found, pods: &[Pod], sink: &'a Sink<'
     for pod in pods {
         // Completed pods are not reported as missing.
         let is_done = pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Succeeded");
-        if let (Some(why), false) = (not_running::not_running(pod), is_done) {
+        if let Some(why) = not_running::not_running(pod)
+            && !is_done
+        {
             let name = format!("{}/{}", pod.namespace().unwrap_or_default(), pod.name_any());
             sink.missing(format!("the network as {name} sees it"), why);
         }

@@ -70,7 +70,8 @@ impl<'a> Sink<'a> {
         made.into_iter()
             .collect::<Result<(), _>>()
             .map_err(|error| Missing::new(format!("cannot create {}", folder.display()), error))?;
-        let (left, missing) = (Mutex::new(bounds.all), Mutex::new(vec![]));
+        let left = Mutex::new(bounds.all);
+        let missing = Mutex::new(vec![]);
         Ok(Self { folder: folder.to_owned(), redactor, file: bounds.file, all: bounds.all, left, missing })
     }
 

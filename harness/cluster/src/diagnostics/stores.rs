@@ -83,7 +83,10 @@ impl Member<'_> {
 
     /// The password that the contract names, if the store's `cli` reads one.
     async fn password(&self) -> Result<Option<String>, String> {
-        let (Some(named), Some(_)) = (&self.store.password, self.store.kind.password_variable) else { return Ok(None) };
+        let Some(named) = &self.store.password else { return Ok(None) };
+        if self.store.kind.password_variable.is_none() {
+            return Ok(None);
+        }
         let api: Api<Secret> = Api::namespaced(self.scope.access().client.clone(), &self.workload.namespace.value);
         let secret = api
             .get(named.secret.as_str())
@@ -94,7 +97,8 @@ impl Member<'_> {
     }
 
     async fn run(&self, command: &[&str], password: Option<(&str, &str)>) -> Result<String, String> {
-        let (access, container) = (self.scope.access(), self.workload.main_container());
+        let access = self.scope.access();
+        let container = self.workload.main_container();
         let place = ContainerRef { namespace: &self.workload.namespace.value, pod: &self.pod, container };
         let output = match password {
             Some(password) => exec::exec_with_secret(access, place, command, password, ANSWERS_WITHIN).await,

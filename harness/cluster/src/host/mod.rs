@@ -61,7 +61,9 @@ pub async fn ensure_busybox(no_install: bool) {
 
 /// Tries to fetch an optional program. `otherwise` describes the consequence of a failure, which reports also mention.
 async fn try_to_fetch(release: &Release, otherwise: &str, no_install: bool) {
-    if let (Err(error), false) = (Finder::default().ensure(release, no_install).await, no_install) {
+    if let Err(error) = Finder::default().ensure(release, no_install).await
+        && !no_install
+    {
         notice(format!("{error}\nwithout it {otherwise}"));
     }
 }

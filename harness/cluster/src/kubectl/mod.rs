@@ -90,12 +90,14 @@ pub async fn build(folder: &Path) -> Result<Ended, Error> {
 /// Invalid input: it is.
 pub fn check_files(command: &Command, folder: &Path) -> Result<(), Error> {
     let root = folder.canonicalize().with_context(|| format!("cannot read {}", folder.display()))?;
-    let (mut open, mut seen): (Vec<_>, _) = (command.files().map(|file| folder.join(file)).collect(), BTreeSet::new());
+    let mut open: Vec<_> = command.files().map(|file| folder.join(file)).collect();
+    let mut seen = BTreeSet::new();
     while let Some(path) = open.pop() {
         // `kubectl` reports what does not exist.
         let Ok(real) = path.canonicalize() else { continue };
         if !real.starts_with(&root) {
-            let (command, path) = (command.arguments.join(" "), path.display());
+            let command = command.arguments.join(" ");
+            let path = path.display();
             return Err(Error::input(format!("`kubectl {command}` reads {path}, a link out of the contract's folder")));
         }
         if seen.insert(real) {
@@ -117,7 +119,8 @@ async fn ended(mut command: tokio::process::Command, within: Duration) -> Result
     let doing = || "cannot run kubectl";
     // A file preserves the output even if the command is killed.
     let mut output = tempfile::tempfile().with_context(doing)?;
-    let (normal, errors) = (output.try_clone().with_context(doing)?, output.try_clone().with_context(doing)?);
+    let normal = output.try_clone().with_context(doing)?;
+    let errors = output.try_clone().with_context(doing)?;
     let child = command.stdin(Stdio::null()).stdout(normal).stderr(errors).kill_on_drop(true).spawn();
     let mut child =
         child.with_context(doing).map_err(|error| error.hint("install kubectl, or run it without --no-install"))?;

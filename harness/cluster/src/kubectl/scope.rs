@@ -29,7 +29,8 @@ impl Scope {
         if path.to_lowercase().contains("%2") || parts.iter().any(|part| ["", ".", ".."].contains(part)) {
             return Decision::Refuse;
         }
-        let (is_read, drains) = (method == Method::GET, !self.nodes.is_empty());
+        let is_read = method == Method::GET;
+        let drains = !self.nodes.is_empty();
         let resource = match parts.as_slice() {
             ["api", _, resource @ ..] | ["apis", _, _, resource @ ..] => resource,
             ["api" | "apis" | "openapi" | "version" | "livez" | "readyz" | "healthz", ..] => &[],

@@ -60,7 +60,8 @@ pub fn objects(run: &str, image: &str) -> Vec<Value> {
 pub fn all_run(set: &DaemonSet) -> Result<(), String> {
     let status = set.status.clone().unwrap_or_default();
     let is_current = status.observed_generation == set.metadata.generation;
-    let (ready, wanted) = (status.number_ready, status.desired_number_scheduled);
+    let ready = status.number_ready;
+    let wanted = status.desired_number_scheduled;
     if is_current && wanted > 0 && ready == wanted {
         return Ok(());
     }

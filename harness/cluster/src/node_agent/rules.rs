@@ -35,7 +35,8 @@ pub fn by_node(fault: &TrafficFault, snapshot: &Snapshot) -> Result<BTreeMap<Str
         return Err("node agents cannot delay traffic".to_owned());
     }
     let members = |parties: &[Party]| -> Vec<Member> { parties.iter().flat_map(|party| of(party, snapshot)).collect() };
-    let (from, to) = (members(&fault.from), members(&fault.to));
+    let from = members(&fault.from);
+    let to = members(&fault.to);
     let mut rules = BTreeMap::new();
     one_way(fault, &from, &to, &mut rules);
     if fault.both_ways {
@@ -100,7 +101,8 @@ fn of(party: &Party, snapshot: &Snapshot) -> Vec<Member> {
 
 /// The pod as a member, if it is running and has its own network namespace.
 fn member(pod: &Pod) -> Option<Member> {
-    let (spec, status) = (pod.spec.as_ref()?, pod.status.as_ref()?);
+    let spec = pod.spec.as_ref()?;
+    let status = pod.status.as_ref()?;
     if spec.host_network == Some(true) || status.phase.as_deref() != Some("Running") {
         return None;
     }
@@ -158,7 +160,8 @@ mod tests {
 
     #[test]
     fn packets_match_on_ingress_for_pods_and_otherwise_on_egress() {
-        let (a, b) = (Party::pod("ns", "a"), Party::pod("ns", "b"));
+        let a = Party::pod("ns", "a");
+        let b = Party::pod("ns", "b");
         let there = "n2 uid-b Input ip saddr { 10.0.0.1 }";
         assert_eq!(texts(&cut(a.clone(), b.clone())), [there]);
         let both = TrafficFault { both_ways: true, ..cut(a.clone(), b) };
@@ -171,7 +174,8 @@ mod tests {
 
     #[test]
     fn port_faults_match_source_and_destination_ports() {
-        let (a, b) = (Party::pod("ns", "a"), Party::pod("ns", "b"));
+        let a = Party::pod("ns", "a");
+        let b = Party::pod("ns", "b");
         let fault = TrafficFault { both_ways: true, ports: vec![80], ..cut(a, b) };
         let expected = [
             "n1 uid-a Input ip saddr { 10.0.0.2 } meta l4proto { tcp, udp, sctp } th dport { 80 }",

@@ -27,7 +27,8 @@ pub fn text_of(path: &Path) -> Result<String, Error> {
 /// # Errors
 /// They cannot be read, are too large, or have another encoding.
 pub fn text(name: &str, source: impl Read) -> Result<String, Error> {
-    let (mut bytes, most) = (Vec::new(), TEXT_MIB << 20);
+    let mut bytes = Vec::new();
+    let most = TEXT_MIB << 20;
     source.take(most + 1).read_to_end(&mut bytes).map_err(|error| unreadable(name, error))?;
     if bytes.len() as u64 > most {
         return Err(unreadable(name, format!("it is too large: more than {TEXT_MIB} MiB")));
@@ -50,7 +51,8 @@ fn decoded(bytes: Vec<u8>) -> Option<String> {
 /// # Errors
 /// It does not, or one of them is missing.
 pub fn check_inside(root: &Path, path: &Path) -> Result<(), Error> {
-    let (root, target) = (resolved(root)?, resolved(path)?);
+    let root = resolved(root)?;
+    let target = resolved(path)?;
     if target.starts_with(&root) {
         return Ok(());
     }
@@ -65,7 +67,8 @@ pub(crate) fn check_links(root: &Path) -> Result<(), Error> {
         let failed = |error: io::Error| unreadable(folder.display(), error);
         for entry in std::fs::read_dir(&folder).map_err(failed)? {
             let entry = entry.map_err(failed)?;
-            let (kind, path) = (entry.file_type().map_err(failed)?, entry.path());
+            let kind = entry.file_type().map_err(failed)?;
+            let path = entry.path();
             if kind.is_dir() {
                 folders.insert(path);
             } else if kind.is_symlink() && path.exists() {
@@ -78,7 +81,8 @@ pub(crate) fn check_links(root: &Path) -> Result<(), Error> {
 
 /// The innermost folder that has both paths.
 pub(crate) fn shared_folder(one: &Path, other: &Path) -> Result<PathBuf, Error> {
-    let (one, other) = (resolved(one)?, resolved(other)?);
+    let one = resolved(one)?;
+    let other = resolved(other)?;
     Ok(one.components().zip(other.components()).take_while(|(a, b)| a == b).map(|(part, _)| part).collect())
 }
 

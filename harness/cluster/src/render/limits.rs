@@ -69,13 +69,15 @@ impl Limits {
         arguments: impl IntoIterator<Item: AsRef<OsStr>>,
     ) -> io::Result<Result<Output, Exceeded>> {
         // `ulimit` fails if a lower limit is in force. That of CPU time ends a renderer that outlives this process.
-        let (kib, cpu_seconds) = (self.memory_mib << 10, 4 * self.time.as_secs().max(1));
+        let kib = self.memory_mib << 10;
+        let cpu_seconds = 4 * self.time.as_secs().max(1);
         let script = format!(r#"ulimit -d {kib} 2>/dev/null; ulimit -t {cpu_seconds} 2>/dev/null; exec "$0" "$@""#);
         let mut command = Command::new("/bin/sh");
         command.args(["-c", &script]).arg(gauntlet_programs::find(program).unwrap_or_else(|| program.into()));
         command.args(arguments).envs(ENVIRONMENT).kill_on_drop(true);
         let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
-        let (stdout, stderr) = (child.stdout.take(), child.stderr.take());
+        let stdout = child.stdout.take();
+        let stderr = child.stderr.take();
         let ended = async {
             let (stdout, stderr) = tokio::try_join!(self.read(stdout), self.read(stderr))?;
             io::Result::Ok(Output { status: child.wait().await?, stdout, stderr })
@@ -91,7 +93,8 @@ impl Limits {
     }
 
     async fn read(self, pipe: Option<impl AsyncRead + Unpin>) -> io::Result<Vec<u8>> {
-        let (mut bytes, most) = (Vec::new(), self.output_mib << 20);
+        let mut bytes = Vec::new();
+        let most = self.output_mib << 20;
         pipe.ok_or(io::ErrorKind::BrokenPipe)?.take(most + 1).read_to_end(&mut bytes).await?;
         if bytes.len() as u64 > most { Err(io::ErrorKind::FileTooLarge.into()) } else { Ok(bytes) }
     }

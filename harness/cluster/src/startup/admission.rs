@@ -108,7 +108,8 @@ mod tests {
             "status": {"containerStatuses": [status]}});
         let snapshot = Snapshot { pods: vec![Arc::new(serde_json::from_value(pod).unwrap())], ..Snapshot::default() };
         let policy = json!({"metadata": {"name": "p", "namespace": "shop"}, "spec": policy});
-        let (pod, container) = (Some("migrate".to_owned()), Some("main".to_owned()));
+        let pod = Some("migrate".to_owned());
+        let container = Some("main".to_owned());
         let cause = StartupCause::JobFailed { message: String::new() };
         let problem = Problem { workload: WorkloadRef::new("Job", "shop", "migrate"), pod, container, cause };
         may_be_too_early(&problem, &snapshot, &[serde_json::from_value(policy).unwrap()])
@@ -132,7 +133,8 @@ mod tests {
 
     #[test]
     fn a_policy_concerns_the_pods_that_it_selects_and_those_that_it_lets_in() {
-        let (migrate, db) = (json!({"matchLabels": {"app": "migrate"}}), json!({"matchLabels": {"app": "db"}}));
+        let migrate = json!({"matchLabels": {"app": "migrate"}});
+        let db = json!({"matchLabels": {"app": "db"}});
         let elsewhere = json!({"matchLabels": {"kubernetes.io/metadata.name": "other"}});
         let admits = |peer: Value| json!({"podSelector": db, "ingress": [{"from": [peer]}]});
         for (policy, expected) in [

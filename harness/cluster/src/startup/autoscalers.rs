@@ -15,8 +15,10 @@ pub const SCALED_WITHIN: Duration = Duration::from_secs(45);
 /// disable autoscaling.
 pub fn below_minimum(objects: &[Value], snapshot: &Snapshot) -> Vec<String> {
     let below = |autoscaler: &Value| {
-        let (spec, namespace) = (&autoscaler["spec"], autoscaler["metadata"]["namespace"].as_str());
-        let (kind, name) = (spec["scaleTargetRef"]["kind"].as_str()?, spec["scaleTargetRef"]["name"].as_str()?);
+        let spec = &autoscaler["spec"];
+        let namespace = autoscaler["metadata"]["namespace"].as_str();
+        let kind = spec["scaleTargetRef"]["kind"].as_str()?;
+        let name = spec["scaleTargetRef"]["name"].as_str()?;
         let (_, replicas) = counts(kind, (namespace.unwrap_or("default"), name), snapshot)?;
         let minimum = spec["minReplicas"].as_i64()?;
         let is_below = (1..minimum).contains(&replicas.into());

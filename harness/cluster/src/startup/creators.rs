@@ -34,7 +34,8 @@ impl Creators {
             // A container lacks a key of one of these.
             _ => vec!["ConfigMap", "Secret"],
         };
-        let (manifests, namespace) = (Manifests::of(known), pod.namespace().unwrap_or_default());
+        let manifests = Manifests::of(known);
+        let namespace = pod.namespace().unwrap_or_default();
         let place = &problem.workload.namespace;
         kinds.into_iter().any(|kind| rights::may_create(&manifests, (namespace.as_str(), account), kind, place))
     }

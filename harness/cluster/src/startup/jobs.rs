@@ -164,7 +164,8 @@ mod tests {
     #[test]
     fn a_running_job_with_a_stand_in_is_not_awaited() {
         let real = json!(["sh", "-c", "until nc -z db 5432; do sleep 1; done"]);
-        let (ends, stays) = (json!([PROGRAM, "agent", "listener", ENDS]), json!([PROGRAM, "standin", "worker"]));
+        let ends = json!([PROGRAM, "agent", "listener", ENDS]);
+        let stays = json!([PROGRAM, "standin", "worker"]);
         for (containers, is_awaited) in [
             (vec![("main", real.clone(), true)], true),
             (vec![("main", ends.clone(), true)], true),
@@ -180,8 +181,10 @@ mod tests {
 
     #[test]
     fn a_job_that_runs_is_in_order_a_while_after_everything_else() {
-        let (job, web) = (WorkloadRef::new("Job", "shop", "migrate"), WorkloadRef::new("Deployment", "shop", "web"));
-        let (work, start) = (json!(["backup"]), Instant::now());
+        let job = WorkloadRef::new("Job", "shop", "migrate");
+        let web = WorkloadRef::new("Deployment", "shop", "web");
+        let work = json!(["backup"]);
+        let start = Instant::now();
         for (workloads, runs, after, is_in_order) in [
             (vec![job.clone()], true, 44, false),
             (vec![job.clone()], true, 45, true),
@@ -189,7 +192,8 @@ mod tests {
             (vec![job.clone()], false, 45, false),
             (vec![job, web], true, 300, false),
         ] {
-            let (snapshot, mut awaited) = (snapshot(&[("main", work.clone(), runs)]), AwaitedJobs::default());
+            let snapshot = snapshot(&[("main", work.clone(), runs)]);
+            let mut awaited = AwaitedJobs::default();
             assert!(!awaited.unmet_conditions(start, &workloads, &snapshot, now()).is_empty());
             let unmet = awaited.unmet_conditions(start + Duration::from_secs(after), &workloads, &snapshot, now());
             assert_eq!(unmet.is_empty(), is_in_order, "{workloads:?} after {after} s: {unmet:?}");
@@ -241,10 +245,11 @@ mod tests {
             (json!(["sh", "-c", "sleep infinity & wait -n"]), None),
             (json!(["sleep", "3600"]), None),
         ] {
-            let (job, web) =
-                (WorkloadRef::new("Job", "shop", "migrate"), WorkloadRef::new("Deployment", "shop", "web"));
-            let (snapshot, existing, start) =
-                (snapshot(&[("main", command, true)]), Existing::default(), Instant::now());
+            let job = WorkloadRef::new("Job", "shop", "migrate");
+            let web = WorkloadRef::new("Deployment", "shop", "web");
+            let snapshot = snapshot(&[("main", command, true)]);
+            let existing = Existing::default();
+            let start = Instant::now();
             let look = |workloads: &[WorkloadRef]| {
                 let mut startup = Startup::new(false, Duration::from_secs(300));
                 assert!(startup.still(start, workloads, &snapshot, &existing).is_empty());

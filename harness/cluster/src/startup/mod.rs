@@ -189,7 +189,8 @@ impl Startup {
     }
 
     fn stands(&self, now: Instant, workloads: &[WorkloadRef], snapshot: &Snapshot, problems: &[Problem]) -> Stands {
-        let (standstill, progress) = (&self.standstill, self.standstill.progress());
+        let standstill = &self.standstill;
+        let progress = self.standstill.progress();
         let is_starting = |workload: &&WorkloadRef| {
             workload.is_pending(snapshot)
                 && !standstill.has_failed_after(workload, progress)

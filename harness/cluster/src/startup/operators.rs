@@ -57,7 +57,9 @@ impl Operators<'_> {
     /// # Errors
     /// An API request failed.
     pub async fn await_created(&self, begun: Instant) -> Result<Created, Error> {
-        let (mut count, mut since, started) = (0, Instant::now(), Instant::now());
+        let mut count = 0;
+        let mut since = Instant::now();
+        let started = Instant::now();
         loop {
             let created = self.created().await?;
             if created.len() != count {
@@ -85,8 +87,8 @@ impl Operators<'_> {
         for ((group, kind), place) in
             KINDS.into_iter().flat_map(|kind| places.iter().map(move |place| (kind, place))).collect::<Vec<_>>()
         {
-            let (client, resource) =
-                (self.access.client.clone(), ApiResource::from_gvk(&GroupVersionKind::gvk(group, "v1", kind)));
+            let client = self.access.client.clone();
+            let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, "v1", kind));
             let api: Api<DynamicObject> = match place {
                 Some(namespace) => Api::namespaced_with(client, namespace, &resource),
                 None => Api::all_with(client, &resource),

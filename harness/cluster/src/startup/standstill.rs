@@ -63,7 +63,8 @@ impl Standstill {
     pub fn observe(&mut self, now: Instant, workloads: &[WorkloadRef], snapshot: &Snapshot) {
         self.begun.get_or_insert(now);
         for workload in workloads {
-            let (seen, steps) = (self.workloads.entry(workload.clone()).or_default(), steps(workload, snapshot));
+            let seen = self.workloads.entry(workload.clone()).or_default();
+            let steps = steps(workload, snapshot);
             seen.reached.retain(|step, _| steps.contains(step));
             for step in steps {
                 seen.reached.entry(step).or_insert(now);

@@ -47,7 +47,8 @@ fn seconds(seconds: u64) -> Duration {
 
 /// The causes that are certain after these observations, each at its second.
 fn certain(is_simulated: bool, existing: &Existing, looks: &[(u64, &Value, bool)]) -> Vec<StartupCause> {
-    let (workloads, start) = (both(), Instant::now());
+    let workloads = both();
+    let start = Instant::now();
     let mut startup = Startup::new(is_simulated, seconds(300));
     let mut found = Vec::new();
     for (at, container, is_db_ready) in looks {
@@ -61,7 +62,10 @@ fn certain(is_simulated: bool, existing: &Existing, looks: &[(u64, &Value, bool)
 #[test]
 fn a_crash_loop_is_certain_after_a_crash_beside_everything_else() {
     let crash = |restarts| waiting("CrashLoopBackOff", restarts);
-    let (one, two, three, four) = (crash(1), crash(2), crash(3), crash(4));
+    let one = crash(1);
+    let two = crash(2);
+    let three = crash(3);
+    let four = crash(4);
     let none = Existing::default();
     let cause = |restarts| vec![StartupCause::CrashLoop { restarts, exit_code: Some(3) }];
     assert_eq!(certain(false, &none, &[(0, &one, true), (9, &two, true)]), cause(2));
@@ -74,10 +78,13 @@ fn a_crash_loop_is_certain_after_a_crash_beside_everything_else() {
 #[test]
 fn a_crash_loop_with_stale_dns_answers_is_certain_only_after_they_have_expired() {
     for (kind, expected) in [(DelayKind::DnsCache, Some(71)), (DelayKind::ImagePull, Some(11))] {
-        let (workloads, start, mut startup) = (both(), Instant::now(), Startup::new(true, seconds(300)));
+        let workloads = both();
+        let start = Instant::now();
+        let mut startup = Startup::new(true, seconds(300));
         let met = [Delay { kind, of: "db.shop.svc".to_owned(), us: 9 }];
         let is_certain = |(at, restarts): &(u64, i32)| {
-            let (now, snapshot) = (start + seconds(*at), snapshot(&waiting("CrashLoopBackOff", *restarts), true));
+            let now = start + seconds(*at);
+            let snapshot = snapshot(&waiting("CrashLoopBackOff", *restarts), true);
             let problems = problems(&workloads, &snapshot, &Existing::default());
             let certain = startup.certain(now, &workloads, &snapshot, &problems);
             certain.iter().any(|problem| !startup.is_excused(now, problem, &met))
@@ -90,7 +97,9 @@ fn a_crash_loop_with_stale_dns_answers_is_certain_only_after_they_have_expired()
 #[test]
 fn a_crash_loop_is_certain_once_starting_workloads_stall() {
     let crash = |restarts| waiting("CrashLoopBackOff", restarts);
-    let (one, two, three) = (crash(1), crash(2), crash(3));
+    let one = crash(1);
+    let two = crash(2);
+    let three = crash(3);
     for (is_simulated, looks, expected) in [
         (true, [(0, &one, false), (59, &two, false)], None),
         (true, [(0, &one, false), (60, &two, false)], Some(2)),
@@ -133,7 +142,9 @@ fn not_ready_reports_the_time_since_the_start() {
         json!({"name": "main", "image": "shop:1", "imageID": "", "ready": false, "restartCount": restarts,
             "state": {"running": {}}})
     };
-    let (workloads, start, mut startup) = (both(), Instant::now(), Startup::new(true, seconds(300)));
+    let workloads = both();
+    let start = Instant::now();
+    let mut startup = Startup::new(true, seconds(300));
     let mut look = |at, restarts| {
         startup.still(start + seconds(at), &workloads, &snapshot(&running(restarts), true), &Existing::default())
     };
@@ -149,7 +160,8 @@ fn on_a_simulated_cluster_a_probe_has_a_minute_to_succeed() {
             "state": {"running": {}}})
     };
     let is_found = |is_simulated, looks: &[(u64, i32)]| {
-        let (workloads, start) = (both(), Instant::now());
+        let workloads = both();
+        let start = Instant::now();
         let mut startup = Startup::new(is_simulated, seconds(300));
         let found = looks.iter().map(|(at, restarts)| {
             startup.still(start + seconds(*at), &workloads, &snapshot(&running(*restarts), true), &Existing::default())
@@ -168,7 +180,9 @@ fn on_a_simulated_cluster_a_probe_has_a_minute_to_succeed() {
 fn an_unknown_program_may_take_minutes_to_start() {
     let running = json!({"name": "main", "image": "shop:1", "imageID": "", "ready": false, "restartCount": 0,
         "state": {"running": {}}});
-    let (workloads, start, none) = (both(), Instant::now(), Existing::default());
+    let workloads = both();
+    let start = Instant::now();
+    let none = Existing::default();
     let mut startup = Startup::new(true, seconds(300)).with_unknown_programs(true);
     for at in [0, 250] {
         assert!(startup.still(start + seconds(at), &workloads, &snapshot(&running, true), &none).is_empty());
@@ -358,12 +372,15 @@ fn with_migration(mut snapshot: Snapshot, migration: Migration) -> Snapshot {
 
 /// The second at which the wait ends, if `web` crashes with the kubelet's back-off beside this job.
 fn fails_at(job: &WorkloadRef, migration: impl Fn(u64) -> Migration) -> Option<u64> {
-    let (workloads, existing) = ([both(), vec![job.clone()]].concat(), Existing::default());
-    let (mut startup, start) = (Startup::new(true, seconds(300)), Instant::now());
+    let workloads = [both(), vec![job.clone()]].concat();
+    let existing = Existing::default();
+    let mut startup = Startup::new(true, seconds(300));
+    let start = Instant::now();
     (0..300).find(|at| {
         let restarts = [10, 30, 70, 150].iter().filter(|restart| *restart <= at).count();
         let web = waiting("CrashLoopBackOff", i32::try_from(restarts).unwrap());
-        let (now, snapshot) = (start + seconds(*at), with_migration(snapshot(&web, true), migration(*at)));
+        let now = start + seconds(*at);
+        let snapshot = with_migration(snapshot(&web, true), migration(*at));
         if let Migration::Runs(line) = migration(*at) {
             startup.read_log(now, job, &line(*at));
         }

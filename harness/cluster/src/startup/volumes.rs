@@ -78,7 +78,8 @@ mod tests {
     #[test]
     fn a_volume_is_kept_by_a_ready_pod_of_the_workload_on_another_node() {
         let in_use = |is_update| Some(StartupCause::VolumeInUse { claim: "data".into(), pod: "a".into(), is_update });
-        let (waits, runs) = (json!({"waiting": {"reason": "ContainerCreating"}}), json!({"running": {}}));
+        let waits = json!({"waiting": {"reason": "ContainerCreating"}});
+        let runs = json!({"running": {}});
         for (revision, node, state, mode, has_event, is_other_ready, expected) in [
             ("1", "n2", &waits, "ReadWriteOnce", true, true, in_use(false)),
             ("2", "n2", &waits, "ReadWriteOnce", true, true, in_use(true)),

@@ -49,7 +49,8 @@ impl Sample {
     pub fn of(values: &[f64]) -> Self {
         let mut values = values.to_vec();
         values.sort_by(f64::total_cmp);
-        let (Some(least), Some(most)) = (values.first(), values.last()) else { return Self::default() };
+        let Some(least) = values.first() else { return Self::default() };
+        let Some(most) = values.last() else { return Self::default() };
         Self {
             count: u32::try_from(values.len()).unwrap_or(u32::MAX),
             median: median(&values),
@@ -153,7 +154,8 @@ impl Pair<'_> {
 /// Compares `new` with `old`. `level` is the probability of any false alarm over all metrics together. Scenarios that were
 /// not run are left out.
 pub fn compare(old: &[Measurement], new: &[Measurement], level: f64) -> Vec<MetricComparison> {
-    let (before, now) = (by_key(old), by_key(new));
+    let before = by_key(old);
+    let now = by_key(new);
     let ran: BTreeSet<(&str, &str, &str, &str)> = now.keys().map(of_scenario).collect();
     let keys: BTreeSet<&MetricKey> =
         before.keys().filter(|key| ran.contains(&of_scenario(key))).chain(now.keys()).collect();

@@ -60,7 +60,8 @@ fn too_few_values_say_how_many_would_do() {
 
 #[test]
 fn more_metrics_make_the_level_stricter() {
-    let (mut old, mut new) = (of("a", "f", Unit::Seconds, &TEN), of("a", "f", Unit::Seconds, &[20.0, 21.0]));
+    let mut old = of("a", "f", Unit::Seconds, &TEN);
+    let mut new = of("a", "f", Unit::Seconds, &[20.0, 21.0]);
     assert_eq!(compare(&old, &new, LEVEL)[0].change, Change::Regressed);
     for n in 0..5 {
         let name = format!("g{n}");
@@ -73,7 +74,8 @@ fn more_metrics_make_the_level_stricter() {
 
 #[test]
 fn constant_metrics_do_not_count_as_tests() {
-    let (mut old, mut new) = (of("a", "f", Unit::Seconds, &TEN), of("a", "f", Unit::Seconds, &[20.0, 21.0]));
+    let mut old = of("a", "f", Unit::Seconds, &TEN);
+    let mut new = of("a", "f", Unit::Seconds, &[20.0, 21.0]);
     for n in 0..5 {
         let name = format!("g{n}");
         old.extend(of("a", &name, Unit::Percent, &[0.0; 10]));

@@ -160,7 +160,8 @@ mod tests {
 
     #[test]
     fn the_file_is_in_order_whatever_was_added_first_and_the_same_run_counts_once() {
-        let (a, b) = (measurement("failover-time", "r2", 9.5), measurement("failover-time", "r1", 9.0));
+        let a = measurement("failover-time", "r2", 9.5);
+        let b = measurement("failover-time", "r1", 9.0);
         let other = measurement("rejoin-time", "r1", 5.0);
         let again = measurement("failover-time", "r2", 9.6);
         let text = render(&[other.clone(), a, b.clone(), again.clone()]);

@@ -22,7 +22,8 @@ pub fn larger(old: &[f64], new: &[f64]) -> f64 {
 
 /// The smallest probability possible with these sample sizes: all new values above all old ones.
 pub fn smallest(old: usize, new: usize) -> f64 {
-    let (old, new) = (old as f64, new as f64);
+    let old = old as f64;
+    let new = new as f64;
     let mut n = 1.0;
     let mut choices = 1.0;
     while n <= new {
@@ -97,7 +98,8 @@ mod tests {
         let old: Vec<f64> = (0..20).map(f64::from).collect();
         for new in 1..6_u32 {
             let above: Vec<f64> = (0..new).map(|n| 100.0 + f64::from(n)).collect();
-            let (counted, computed) = (larger(&old, &above), smallest(old.len(), above.len()));
+            let counted = larger(&old, &above);
+            let computed = smallest(old.len(), above.len());
             assert!((counted / computed - 1.0).abs() < 1e-9, "{counted} {computed}");
         }
         assert!(near(smallest(20, 1), 1.0 / 21.0));

@@ -85,14 +85,18 @@ impl Evictions {
     pub fn check(&self) -> Vec<CheckResult> {
         let granted: Vec<&Eviction> = self.requested.iter().filter(|one| one.refused.is_none()).collect();
         let refusal = self.requested.iter().find_map(|one| one.refused.clone());
-        let (limit, number) = (self.limit as usize, granted.len());
+        let limit = self.limit as usize;
+        let number = granted.len();
         let one_too_many = granted.get(limit).map(|one| one.at_us / 1000);
         let within_us = granted.last().zip(granted.first()).map_or(0, |(last, first)| last.at_us - first.at_us);
-        let (granted, allowed, replicas) = (u32::try_from(number).unwrap_or(u32::MAX), self.limit, self.replicas);
+        let granted = u32::try_from(number).unwrap_or(u32::MAX);
+        let allowed = self.limit;
+        let replicas = self.replicas;
         let finding = || Granted { granted, allowed, replicas, within_us, other_pods: self.other_pods.clone() };
         let too_few = || {
-            let (operations, seen, needed) =
-                (Counted::Evictions, self.requested.len() as u64, u64::from(self.limit) + 1);
+            let operations = Counted::Evictions;
+            let seen = self.requested.len() as u64;
+            let needed = u64::from(self.limit) + 1;
             Finding::from(Shortfall::TooFew { operations, seen, needed })
         };
 
@@ -181,8 +185,11 @@ impl Quorum {
             Some((Situation::PodsEvicted(pods), time)) => format!("{time} into the evictions of {pods} "),
             _ => String::new(),
         };
-        let (ready, of, quorum) = (moment.ready, self.members, self.quorum);
-        let (were, are) = (was(ready.into()), is(quorum.into()));
+        let ready = moment.ready;
+        let of = self.members;
+        let quorum = self.quorum;
+        let were = was(ready.into());
+        let are = is(quorum.into());
         let summary = format!("{into}only {ready} of {of} {{subject}} {were} ready; {quorum} {are} a quorum");
         Finding::from(FewestReady { ready, of, quorum, leaving: moment.leaving.clone() }).summarized(summary)
     }

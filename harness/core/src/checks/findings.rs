@@ -22,7 +22,9 @@ findings! {
         => losses(*lost, *acknowledged, *allowed, examples)
         => {
             let by = if *by_replica { "a replica" } else { "it" };
-            let (were, lost, all) = (was(*lost), count(*lost), count(*acknowledged));
+            let were = was(*lost);
+            let lost = count(*lost);
+            let all = count(*acknowledged);
             format!("{lost} of {all} writes to {{subject}} that {by} had acknowledged {were} lost; {allowed} may be")
         };
     #[derive(Deserialize)]
@@ -37,17 +39,22 @@ findings! {
         => format!("unavailable for up to {}{}", seconds_beside(*us, *limit_us), words::allowed(Some(*limit_us)))
         => {
             let whose = group.as_ref().map_or(String::new(), |group| format!(" ({})", group.title()));
-            let (took, allowed) = (seconds_beside(*us, *limit_us), seconds(*limit_us));
+            let took = seconds_beside(*us, *limit_us);
+            let allowed = seconds(*limit_us);
             format!("{client} did not serve its clients for {took}{whose}; {allowed} are allowed")
         };
     /// Unavailability that exceeded the limit only because DNS was stale for `stale_us` while the name's pod was ready.
     pub StaleAddress { client: String, name: String, us: u64, stale_us: u64, limit_us: u64 } = "stale-address"
         => {
-            let (took, allowed, stale) = (seconds_beside(*us, *limit_us), seconds(*limit_us), seconds(*stale_us));
+            let took = seconds_beside(*us, *limit_us);
+            let allowed = seconds(*limit_us);
+            let stale = seconds(*stale_us);
             format!("unavailable for {took}, {allowed} allowed; for {stale} of it DNS lacked the new address of {name}")
         }
         => {
-            let (took, allowed, stale) = (seconds_beside(*us, *limit_us), seconds(*limit_us), seconds(*stale_us));
+            let took = seconds_beside(*us, *limit_us);
+            let allowed = seconds(*limit_us);
+            let stale = seconds(*stale_us);
             format!(
                 "DNS lacked the new address of {name} for {stale} after its pod was ready again, so that clients did not \
                  reach {client} for {took}; {allowed} are allowed"
@@ -67,16 +74,20 @@ findings! {
     } = "failed-requests"
         => format!("{} of {} requests failed, {} % allowed", count(*failed), count(*of), number(*limit_percent))
         => {
-            let (failed, all, allowed) = (count(*failed), count(*of), number(*limit_percent));
+            let failed = count(*failed);
+            let all = count(*of);
+            let allowed = number(*limit_percent);
             format!("{failed} of {all} requests to {{subject}} failed{{during}}; {allowed} % are allowed")
         };
     pub RequestLatency { p99_us: u64, requests: u64, limit_us: u64 } = "request-latency"
         => {
-            let (took, allowed) = (milliseconds(*p99_us), milliseconds(*limit_us));
+            let took = milliseconds(*p99_us);
+            let allowed = milliseconds(*limit_us);
             format!("p99 latency of {} requests was {took}, {allowed} allowed", count(*requests))
         }
         => {
-            let (took, allowed) = (milliseconds(*p99_us), milliseconds(*limit_us));
+            let took = milliseconds(*p99_us);
+            let allowed = milliseconds(*limit_us);
             format!("99 % of the requests to {{subject}} took up to {took}{{during}}; {allowed} are allowed")
         };
     /// Outcomes of publishes that must not be acknowledged. The unanswered ones timed out or lost their connection.

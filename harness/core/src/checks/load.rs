@@ -127,7 +127,8 @@ impl Writes {
             _ => finding,
         };
 
-        let (lost, allowed) = (report.lost_waited.len() as u64, self.allowance.replicated);
+        let lost = report.lost_waited.len() as u64;
+        let allowed = self.allowance.replicated;
         let with_outcome = outcome(lost > allowed);
         let examples = Anomalies::of(&report.lost_waited);
         let losses = Finding::from(Losses {
@@ -145,7 +146,8 @@ impl Writes {
         let allowed = self.allowance.plain_percent;
         let with_outcome = outcome(percent > allowed);
         let examples = Anomalies::of(&report.lost_plain);
-        let (lost, acked) = (report.plain.lost, report.plain.acked);
+        let lost = report.plain.lost;
+        let acked = report.plain.acked;
         let losses = Finding::from(Losses {
             lost,
             acknowledged: acked,
@@ -245,7 +247,8 @@ impl Records {
             (RECORDS_ONCE, &report.duplicated, &of_list, self.has_list),
         ];
         let judged = kinds.into_iter().filter(|(.., is_judged)| *is_judged).map(|(kind, found, insufficient, _)| {
-            let (check, conclusion) = (self.check.named(kind), Conclusion::of(&found.anomalies, insufficient));
+            let check = self.check.named(kind);
+            let conclusion = Conclusion::of(&found.anomalies, insufficient);
             // A write that was not acknowledged may be stored twice too.
             let written = match kind == RECORDS_ONCE {
                 true => (report.written, "written records of {subject}"),
@@ -279,7 +282,8 @@ impl Unavailability {
             (Some(groups), Some(group)) => groups.contains(group),
             (Some(_), None) => false,
         };
-        let (from_us, to_us) = (self.window.from_us, self.window.to_us);
+        let from_us = self.window.from_us;
+        let to_us = self.window.to_us;
         let is_service = |group: &OperationGroup| matches!(group, OperationGroup::Service(_));
         let report = match self.groups.iter().flatten().any(is_service) {
             true => availability::check_workers(history, from_us, to_us, concerned),
@@ -305,7 +309,8 @@ impl Unavailability {
             reported = unexplained.max_by_key(|(_, gap)| gap.length_us()).unwrap_or(reported);
         }
         let result = self.judge(history, reported, self.stale_name(&with_lookups, &reported.1));
-        let (seconds, limit) = (worst.longest_gap.length_us() as f64 / 1e6, self.limit_us as f64 / 1e6);
+        let seconds = worst.longest_gap.length_us() as f64 / 1e6;
+        let limit = self.limit_us as f64 / 1e6;
         self.metric.iter().map(|id| Metric::seconds(id, seconds).limit(limit)).fold(result, CheckResult::with)
     }
 
@@ -322,7 +327,8 @@ impl Unavailability {
         (group, gap): (Option<&OperationGroup>, Gap),
         stale: Option<(&str, u64)>,
     ) -> CheckResult {
-        let (us, limit_us) = (gap.length_us(), self.limit_us);
+        let us = gap.length_us();
+        let limit_us = self.limit_us;
         let (client, group_named) = match group {
             // One client queries many Services, so report the Service's name.
             Some(OperationGroup::Service(name)) => (name.clone(), None),
@@ -471,7 +477,9 @@ impl NeedsQuorum {
         let arrived = |attempt: &&Attempt| matches!(attempt.outcome, OperationOutcome::Ok | OperationOutcome::Unknown);
         let tried: Vec<&Attempt> = history.attempts.iter().filter(tried).filter(is_in_time).filter(arrived).collect();
         let mut succeeded = tried.iter().filter(|attempt| attempt.is_ok());
-        let (count, first, of) = (succeeded.clone().count() as u64, succeeded.next(), tried.len() as u64);
+        let count = succeeded.clone().count() as u64;
+        let first = succeeded.next();
+        let of = tried.len() as u64;
         let requests = if self.check.is(READS_NEED_QUORUM) { "linearizable reads" } else { "writes" };
         let summary = format!("{count} of {of} {requests} of {{subject}} succeeded{{during}}; none may");
         let finding = Finding::from(MustFail { succeeded: count, of }).summarized(summary);
@@ -510,7 +518,8 @@ impl Transactions {
             let checks = std::iter::once(whole).chain(current);
             return checks.map(|check| check.unknown(no_history(&self.client))).collect();
         };
-        let (seen, totals) = ((history, self.client.as_str()), transfers::check(history, NEEDED));
+        let seen = (history, self.client.as_str());
+        let totals = transfers::check(history, NEEDED);
         let whole = concluded(&whole, seen, totals.conclude(), (totals.reads, "reads of {subject}"));
         let current = current.map(|check| {
             let report = registers::check(history, NEEDED);
@@ -540,7 +549,8 @@ fn unanswered(client: &str, history: &History, limit_us: u64) -> Option<Finding>
     let (group, worst) = report.worst();
     let us = worst.longest_gap.length_us();
     if us > limit_us {
-        let (client, group) = (client.to_owned(), group.cloned());
+        let client = client.to_owned();
+        let group = group.cloned();
         return Some(Finding::from(Unavailable { client, group, us, limit_us }));
     }
     (!report.insufficient.is_empty()).then_some(Finding::from(Insufficient { reasons: report.insufficient }))

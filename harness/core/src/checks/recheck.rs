@@ -50,7 +50,8 @@ impl Recheck {
 /// Replaces the recorded results with the new ones. Results without a saved input are carried over.
 pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Checked]) -> Recheck {
     let new: Vec<CheckResult> = checked.iter().flat_map(|checked| &checked.results).cloned().collect();
-    let (mut rows, mut kept) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut kept = Vec::new();
     for pair in pairs(&seen.checks, &new) {
         match pair {
             (old, Some(new)) => rows.push(Row { old: old.cloned(), new: counted_as(old, new) }),

@@ -31,7 +31,9 @@ fn check(name: &'static str) -> Check {
 
 fn writes() -> CheckInput {
     let allowance = Allowance { plain_percent: 1.0, replicated: 0 };
-    let (check, client, excused) = (check("writes"), "redis".to_owned(), vec![]);
+    let check = check("writes");
+    let client = "redis".to_owned();
+    let excused = vec![];
     CheckInput::Writes(Writes { check, client, has_replicas: true, allowance, excused })
 }
 
@@ -153,7 +155,8 @@ fn unavailability_breaks_when_it_exceeds_the_limit() {
 /// The finding for a client of a member that is ready at a new address from `back_us` on. The client that
 /// `looked_up` still got the old one at 3.4 s.
 fn finding_with_stale_dns(mut history: History, back_us: u64, looked_up: &str, depends_on: &[&str]) -> Finding {
-    let (name, addresses) = ("r-1.redis".to_owned(), vec!["10.0.0.1".to_owned()]);
+    let name = "r-1.redis".to_owned();
+    let addresses = vec!["10.0.0.1".to_owned()];
     let mut other = History::default();
     let observations = if looked_up == "redis" { &mut history.observations } else { &mut other.observations };
     observations.push(Observation::Lookup { name, addresses, at_us: 3_400_000 });
@@ -319,7 +322,8 @@ fn publishes_without_an_answer_are_unacknowledged_but_not_refused() {
 }
 
 fn needs_quorum() -> CheckInput {
-    let (client, group) = ("etcd".to_owned(), OperationGroup::Service("writes".into()));
+    let client = "etcd".to_owned();
+    let group = OperationGroup::Service("writes".into());
     let window = TimeWindow { from_us: 100, to_us: 200 };
     CheckInput::NeedsQuorum(NeedsQuorum { check: check("writes-need-quorum"), client, group, window })
 }
@@ -346,7 +350,9 @@ fn without_a_quorum_no_request_may_succeed() {
 }
 
 fn messages() -> CheckInput {
-    let (check, client, stream) = (check("messages"), "nats".to_owned(), "S".to_owned());
+    let check = check("messages");
+    let client = "nats".to_owned();
+    let stream = "S".to_owned();
     CheckInput::Messages(Messages { check, client, stream, excused: vec![] })
 }
 
@@ -358,7 +364,8 @@ fn messages_that_are_gone_are_found() {
             (1..=30).filter(|n| *n != missing).map(|n| message(n, &format!("m{n}"))).collect();
         history(attempts, there, stream())
     };
-    let (whole, lossy) = (of(0), of(7));
+    let whole = of(0);
+    let lossy = of(7);
     assert_eq!(outcomes(&messages().check(|_| Some(&whole))), [Outcome::Held]);
     let result = messages().check(|_| Some(&lossy)).results.remove(0);
     assert_eq!(result.outcome, Outcome::Broken);
@@ -371,7 +378,8 @@ fn messages_that_are_gone_are_found() {
 #[test]
 fn writes_acknowledged_in_an_excused_window_may_be_lost() {
     // Write 3 is acknowledged at 35 us, message 7 at 12 us.
-    let (lossy, missing) = (written(&["p3"]), [7_u64]);
+    let lossy = written(&["p3"]);
+    let missing = [7_u64];
     let attempts = (1..=30).map(|n| publish(&format!("m{n}"), n, OperationOutcome::Ok)).collect();
     let there = (1..=30).filter(|n| !missing.contains(n)).map(|n| message(n, &format!("m{n}"))).collect();
     let messages_left = history(attempts, there, stream());
@@ -394,7 +402,8 @@ fn control() -> CheckInput {
 
 #[test]
 fn a_control_is_clean_only_where_every_client_was() {
-    let (clean, lossy) = (written(&[]), written(&["p1"]));
+    let clean = written(&[]);
+    let lossy = written(&["p1"]);
     let is_clean = |history| control().check(|_| history).control.unwrap().is_clean();
     assert!(is_clean(Some(&clean)));
     assert!(!is_clean(Some(&lossy)));
@@ -410,7 +419,8 @@ fn a_control_is_clean_only_where_replicas_replicate() {
         history(attempts, keys.iter().map(|key| value(key, Some("v"))).collect(), Dump::Values)
     };
     let is_clean = |history| control().check(|_| Some(history)).control.unwrap().is_clean();
-    let (replicated, alone) = (answered_by(1), answered_by(0));
+    let replicated = answered_by(1);
+    let alone = answered_by(0);
     assert!(is_clean(&replicated));
     assert!(!is_clean(&alone), "no replica answered any `WAIT 1`");
 }

@@ -35,7 +35,8 @@ pub fn workloads<'a>(manifests: &Manifests<'a>) -> Vec<Workload<'a>> {
 pub fn graph(manifests: &Manifests<'_>) -> Graph {
     let policies = Policies::of(manifests.all.iter().map(|manifest| &manifest.object));
     let calls = Calls { manifests, workloads: workloads(manifests), policies };
-    let (mut graph, mut shared) = (Graph::default(), Vec::new());
+    let mut graph = Graph::default();
+    let mut shared = Vec::new();
     for caller in &calls.workloads {
         let mut uses_names = calls.is_meant_to_call(caller);
         for mention in mentions::of(manifests, caller) {
@@ -74,7 +75,8 @@ impl<'a> Calls<'a, '_> {
             Some((service, pod)) => self.through(caller, mention, service, pod),
             None if mention.is_certain => {
                 let missing = names.iter().find(|name| self.is_expected(caller, name, &mention.host)).map(|name| {
-                    let (service, namespace) = (name.service.to_owned(), name.namespace.to_owned());
+                    let service = name.service.to_owned();
+                    let namespace = name.namespace.to_owned();
                     NoService { call: call(mention), service, namespace }.into()
                 });
                 vec![edge(caller, Peer::host(&mention.host), mention.port.filter(|_| missing.is_none()), missing)]
@@ -140,7 +142,9 @@ impl<'a> Calls<'a, '_> {
                 ports.iter().filter_map(|it| Some((callee.port(target_port(it))?, protocol(it)))).collect();
             if let Some(called) = mention.port.filter(|port| is_direct && targets.iter().all(|(it, _)| it != port)) {
                 let is_served = self.manifests.ports(callee).iter().any(|(_, port)| *port == called);
-                if let (Some((port, _)), false) = (targets.first(), is_served) {
+                if let Some((port, _)) = targets.first()
+                    && !is_served
+                {
                     let obstacle =
                         NotTranslated { call: call(mention), service: service.name().to_owned(), port: *port };
                     return Some(edge(caller, Peer::of(callee.manifest), mention.port, Some(obstacle.into())));

@@ -75,7 +75,8 @@ pub(super) fn of(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Ment
         variables.extend(names.map(|name| (name.to_owned(), workload.namespace.to_owned())));
         for (name, value) in variables.iter().filter(|(name, _)| !is_disabled(name, &variables)) {
             let may_be_shared = !list(container, "env").any(|it| it["name"] == *name);
-            let (setting, value) = (format!("variable {name}"), expanded(value, &variables));
+            let setting = format!("variable {name}");
+            let value = expanded(value, &variables);
             let mut mentions = in_line(name, &value, port_beside(name, &variables), &setting);
             if let Some((host, port)) = in_connection_string(&value).filter(|_| may_be_called(&name.to_lowercase())) {
                 mentions.retain(|it| it.host != host || it.port.is_some());
@@ -164,7 +165,9 @@ fn in_text(text: &str, setting: &str) -> Vec<Mention> {
 
 /// The addresses in the value of the setting `name`. Options and keys within it name the words that follow them.
 fn in_line(name: &str, line: &str, port: Option<u16>, setting: &str) -> Vec<Mention> {
-    let (mut key, mut is_first, mut found) = (name.to_lowercase(), true, Vec::new());
+    let mut key = name.to_lowercase();
+    let mut is_first = true;
+    let mut found = Vec::new();
     let line = line.replace("\":", ":").replace(" = ", "=");
     for word in address::words(&line) {
         let (named, value) = match word.split("://").next().and_then(|start| start.rfind('=')) {
@@ -187,7 +190,8 @@ fn in_line(name: &str, line: &str, port: Option<u16>, setting: &str) -> Vec<Ment
 /// `is_host` and `is_address` are what the name of its setting says about the word.
 fn mention(word: &str, port: Option<u16>, is_host: bool, is_address: bool, setting: &str) -> Option<Mention> {
     let address = Address::parse(word.strip_prefix("dns:///").unwrap_or(word))?;
-    let (host, port) = (address.host, address.port.or(port));
+    let host = address.host;
+    let port = address.port.or(port);
     let is_mail = address.scheme.is_none() && address.port.is_none() && word.contains('@');
     let is_name =
         host.starts_with(|c: char| c.is_ascii_alphabetic()) && !["localhost", "true", "false"].contains(&host);

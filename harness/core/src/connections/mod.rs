@@ -111,7 +111,8 @@ mod tests {
 
     #[test]
     fn an_observation_outweighs_the_manifests_in_either_order() {
-        let (from, to) = (Peer::host("web"), Peer::dns());
+        let from = Peer::host("web");
+        let to = Peer::dns();
         let seen = Edge { from, to, port: Some(53), setting: None, is_observed: true, obstacles: vec![] };
         let merged = Edge { setting: Some("arguments".into()), ..seen.clone() };
         let declared = Edge { is_observed: false, obstacles: vec![Finding::quote("blocked")], ..merged.clone() };

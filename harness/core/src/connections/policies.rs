@@ -79,7 +79,8 @@ pub struct Policies {
 impl Policies {
     /// The NetworkPolicies and Namespaces among these objects. Other namespaces may have any label, except `kube-system`.
     pub fn of<'a>(objects: impl IntoIterator<Item = &'a Value>) -> Self {
-        let (mut items, mut namespaces) = (Vec::new(), BTreeMap::from([("kube-system".to_owned(), Labels::new())]));
+        let mut items = Vec::new();
+        let mut namespaces = BTreeMap::from([("kube-system".to_owned(), Labels::new())]);
         for object in objects {
             if object["kind"] == "Namespace" {
                 namespaces.insert(name(object), labels(object));
@@ -210,12 +211,14 @@ fn is_port(wanted: &Value, to: &End, port: u16, protocol: Protocol) -> bool {
 /// Whether an address lies in `address/length`.
 fn is_within(cidr: &str, address: IpAddr) -> bool {
     let Some((network, length)) = cidr.split_once('/') else { return false };
-    let (Ok(network), Ok(length)) = (network.parse::<IpAddr>(), length.parse::<u32>()) else { return false };
+    let Ok(network) = network.parse::<IpAddr>() else { return false };
+    let Ok(length) = length.parse::<u32>() else { return false };
     let bits = |address: IpAddr| match address {
         IpAddr::V4(v4) => (32_u32, u128::from(v4.to_bits())),
         IpAddr::V6(v6) => (128_u32, v6.to_bits()),
     };
-    let ((width, network), (own_width, address)) = (bits(network), bits(address));
+    let (width, network) = bits(network);
+    let (own_width, address) = bits(address);
     let shift = |number: u128| number.checked_shr(width.saturating_sub(length)).unwrap_or(0);
     width == own_width && length <= width && shift(network) == shift(address)
 }

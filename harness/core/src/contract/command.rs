@@ -305,7 +305,8 @@ mod tests {
 
     #[test]
     fn other_namespaces_and_nodes_are_beyond_a_run() {
-        let (namespaces, nodes) = (["shop".to_owned()].into(), ["a".to_owned()]);
+        let namespaces = ["shop".to_owned()].into();
+        let nodes = ["a".to_owned()];
         for (text, is_beyond) in [
             ("kubectl delete configmap cache -n shop", false),
             ("kubectl apply -k deploy", false),

@@ -233,11 +233,14 @@ impl Network {
         if let Some(peer) = self.peers.iter().filter(|peer| peer.unconfirmed).find(is_party) {
             return Expected::Open(format!("unconfirmed: the peer {}", peer.name.value));
         }
-        let (rules, restricted) = (&self.egress, &self.restricted_egress);
+        let rules = &self.egress;
+        let restricted = &self.restricted_egress;
         let leaves = self.end(&Side { rules, restricted, party: question.from, column: |rule| &rule.from }, question);
-        let (rules, restricted) = (&self.ingress, &self.restricted_ingress);
+        let rules = &self.ingress;
+        let restricted = &self.restricted_ingress;
         let enters = self.end(&Side { rules, restricted, party: question.to, column: |rule| &rule.to }, question);
-        let (from, to) = (question.from.unwrap_or("a stranger"), question.to.unwrap_or("a stranger"));
+        let from = question.from.unwrap_or("a stranger");
+        let to = question.to.unwrap_or("a stranger");
         match (leaves, enters) {
             (End::NotListed, _) => Expected::Denied(format!("no egress row of {from} lists it")),
             (_, End::NotListed) => Expected::Denied(format!("no ingress row of {to} lists it")),

@@ -537,7 +537,8 @@ mod tests {
 
     #[test]
     fn budgets_with_extreme_factors_stay_within_their_bounds() {
-        let (plus, at_most) = (HumanDuration::from_secs(1), HumanDuration::from_secs(30));
+        let plus = HumanDuration::from_secs(1);
+        let at_most = HumanDuration::from_secs(30);
         for (node_timeout_factor, expected) in [(1e300, at_most), (-1.0, plus), (f64::NAN, plus)] {
             assert_eq!(FailoverBudget { node_timeout_factor, plus, at_most }.for_node_timeout(plus.0), expected.0);
         }

@@ -61,7 +61,8 @@ fn dataset(comparison: &DatasetComparison) -> String {
     }
     let added = if *added == 0 { String::new() } else { format!(", {added} are new") };
     let places: Vec<String> = places.iter().map(|(place, n)| format!("{n} of {place}")).collect();
-    let (places, examples) = (places.join(", "), examples.iter().map(difference).collect::<Vec<String>>().join("; "));
+    let places = places.join(", ");
+    let examples = examples.iter().map(difference).collect::<Vec<String>>().join("; ");
     format!("of {all}, {missing} are missing and {changed} differ{added} ({places}): {examples}")
 }
 

@@ -105,8 +105,11 @@ impl Compared {
                 (DatasetItems::TablesAndSequences, before.relations.len(), before.against(now))
             }
         };
-        let (mut missing, mut changed, mut added) = (0, 0, 0);
-        let (mut counted, mut places) = (BTreeSet::new(), BTreeMap::new());
+        let mut missing = 0;
+        let mut changed = 0;
+        let mut added = 0;
+        let mut counted = BTreeSet::new();
+        let mut places = BTreeMap::new();
         for difference in &differences {
             // Count a stream once, even if several of its properties differ.
             if !counted.insert((&difference.place, &difference.what)) {

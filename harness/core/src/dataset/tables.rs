@@ -126,7 +126,8 @@ mod tests {
 
     fn dump(relations: &[(&str, bool, &str, Contents)]) -> TablesDump {
         let relation = |(name, in_dataset, definition, contents): &(&str, bool, &str, Contents)| {
-            let (schema, definition) = ("s".to_owned(), (*definition).to_owned());
+            let schema = "s".to_owned();
+            let definition = (*definition).to_owned();
             ((*name).to_owned(), Relation { schema, in_dataset: *in_dataset, definition, contents: contents.clone() })
         };
         TablesDump { relations: relations.iter().map(relation).collect() }

@@ -29,7 +29,8 @@ pub fn scaling(manifest: &Manifest) -> Option<Cow<'_, Value>> {
 pub fn unknown_target(scaling: &Value) -> Option<Finding> {
     const GROUP: &str = "apps";
     let target = &scaling["scaleTargetRef"];
-    let (version, kind) = (target["apiVersion"].as_str()?, target["kind"].as_str()?);
+    let version = target["apiVersion"].as_str()?;
+    let kind = target["kind"].as_str()?;
     let (group, _) = version.split_once('/')?;
     let is_unknown =
         ["Deployment", "StatefulSet", "ReplicaSet"].contains(&kind) && group != GROUP && is_of_kubernetes(group);

@@ -36,7 +36,8 @@ pub fn entries_naming<'a>(ingress: &'a Value, host: &str) -> Vec<&'a Value> {
 
 /// Whether a pattern matches a host, exactly or with `*` in place of its leading labels.
 pub fn covers(pattern: &str, host: &str) -> bool {
-    let (pattern, host) = (pattern.to_ascii_lowercase(), host.to_ascii_lowercase());
+    let pattern = pattern.to_ascii_lowercase();
+    let host = host.to_ascii_lowercase();
     pattern.strip_prefix('*').map_or(pattern == host, |end| host.ends_with(end))
 }
 
@@ -78,8 +79,9 @@ mod tests {
     #[test]
     fn only_the_first_certificate_of_a_file_is_taken() {
         let block = |what: &str, text: &str| format!("-----BEGIN {what}-----\n{text}\n-----END {what}-----\n");
-        let (own, issuer, key) =
-            (block("CERTIFICATE", "own"), block("CERTIFICATE", "issuer"), block("PRIVATE KEY", "key"));
+        let own = block("CERTIFICATE", "own");
+        let issuer = block("CERTIFICATE", "issuer");
+        let key = block("PRIVATE KEY", "key");
         for (file, expected) in [
             (format!("{own}{issuer}"), Some(own.clone())),
             (format!("{key}{own}{key}"), Some(own.clone())),

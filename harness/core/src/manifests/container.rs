@@ -114,7 +114,8 @@ impl<'a> Container<'a> {
     }
 
     fn texts(&self) -> Vec<Given> {
-        let (mut line, mut is_value) = (String::new(), false);
+        let mut line = String::new();
+        let mut is_value = false;
         for item in self.arguments() {
             let quote = if is_value && !item.starts_with('-') { "\"" } else { "" };
             line.extend([" ", quote, item, quote]);

@@ -62,7 +62,8 @@ impl Endpoint {
     /// Whether clients reach the endpoint from outside, by an Ingress or Gateway host, rather than by Service name or
     /// pod address.
     pub fn is_outside(&self) -> bool {
-        let (host, inside) = (self.host(), format!("{}.{}", self.service, self.namespace));
+        let host = self.host();
+        let inside = format!("{}.{}", self.service, self.namespace);
         let is_service = host == self.service || host == inside || host.starts_with(&format!("{inside}."));
         !is_service && host.parse::<Ipv4Addr>().is_err()
     }
@@ -152,7 +153,8 @@ pub fn endpoints(objects: &[Value]) -> Vec<Endpoint> {
                 && workload.initial_replicas() > 0
                 && manifests.services(workload).any(|own| std::ptr::eq(own, service))
         })?;
-        let (namespace, name) = (service.namespace(), service.name());
+        let namespace = service.namespace();
+        let name = service.name();
         let is_free = taken.insert(name);
         Some(Endpoint {
             name: if is_free { name.to_owned() } else { format!("{name}.{namespace}") },
@@ -212,7 +214,8 @@ fn url(service: &Manifest, workload: &Workload<'_>) -> Option<String> {
     let at = |port: &Value| port["port"].as_u64();
     let host = format!("{}.{}.svc", service.name(), service.namespace());
     let probed = ports().find_map(|port| {
-        let (to, port) = (sent_to(port)?, at(port)?);
+        let to = sent_to(port)?;
+        let port = at(port)?;
         let http = workload.http_path(to).map(|path| format!("http://{host}:{port}{path}"));
         let https = || workload.https_path(to).map(|path| format!("https://{host}:{port}{path}"));
         http.or_else(https).or_else(|| workload.speaks_grpc(to).then(|| format!("grpc://{host}:{port}")))

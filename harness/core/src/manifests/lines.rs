@@ -132,7 +132,10 @@ fn own_name<'a>(lines: &[Numbered<'a>]) -> Option<Numbered<'a>> {
 
 /// The deepest line of the field's path, and whether that is the field itself with its rendered value.
 fn follow(document: &Document<'_>, field: &Field) -> (usize, bool) {
-    let (lines, mut at, mut number, mut is_whole) = (&document.lines, 0, document.named_on, false);
+    let lines = &document.lines;
+    let mut at = 0;
+    let mut number = document.named_on;
+    let mut is_whole = false;
     let mut last_key = "";
     for step in field.path.split('.').filter(|step| !step.is_empty()) {
         let (key, item) = step.split_once('[').map_or((step, None), |(key, item)| (key, item.strip_suffix(']')));
@@ -156,7 +159,8 @@ fn follow(document: &Document<'_>, field: &Field) -> (usize, bool) {
 
 /// The index after the lines that belong to the key or the list item at `start`; that of the whole document if `is_all`.
 fn block_end(lines: &[Numbered<'_>], start: usize, is_all: bool) -> usize {
-    let (own, is_item) = (indent(lines[start].1), lines[start].1.trim_start().starts_with('-'));
+    let own = indent(lines[start].1);
+    let is_item = lines[start].1.trim_start().starts_with('-');
     let ends = |line: &str| {
         let text = line.trim_start();
         // The items of a list may be indented like its key.
@@ -179,7 +183,8 @@ fn item_named(lines: &[Numbered<'_>], list: usize, name: &str) -> Option<usize> 
 
 /// The line of an inline or JSON patch that gives the field its rendered value.
 fn line_in_patch(text: &str, field: &Field) -> Option<usize> {
-    let (key, value) = (field.path.rsplit('.').next()?, field.value.as_ref()?);
+    let key = field.path.rsplit('.').next()?;
+    let value = field.value.as_ref()?;
     let lines: Vec<&str> = text.lines().collect();
     let has = |line: &str, key| values(line, key).any(|it| it == value);
     let sets = |at: &usize| {

@@ -169,7 +169,9 @@ impl<'a> Manifests<'a> {
     /// defined, and waits for the replica counts without them.
     pub fn scaled_by_keda(&self) -> Self {
         let scaled = self.workloads.iter().map(|workload| workload.scaled_by(self.all.iter().copied()));
-        let (all, nameless, unusable) = (self.all.clone(), self.nameless.clone(), self.unusable.clone());
+        let all = self.all.clone();
+        let nameless = self.nameless.clone();
+        let unusable = self.unusable.clone();
         Self { workloads: scaled.collect(), all, nameless, unusable }
     }
 
@@ -274,7 +276,8 @@ impl<'a> Manifests<'a> {
 
     /// The Services in front of a workload.
     pub fn services(&self, workload: &Workload<'a>) -> impl Iterator<Item = &'a Manifest> {
-        let (namespace, labels) = (workload.namespace, workload.labels());
+        let namespace = workload.namespace;
+        let labels = workload.labels();
         self.of_kind("Service").filter(move |service| {
             service.namespace() == namespace && selector::service_selects(&service.object["spec"]["selector"], &labels)
         })

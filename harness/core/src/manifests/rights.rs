@@ -58,7 +58,8 @@ pub fn may_watch(manifests: &Manifests<'_>, (namespace, account): (&str, &str), 
 /// The role that a binding grants, if the manifests define its rules.
 fn role<'a>(manifests: &Manifests<'a>, binding: &Manifest) -> Option<&'a Value> {
     let named = &binding.object["roleRef"];
-    let (kind, name) = (named["kind"].as_str()?, named["name"].as_str()?);
+    let kind = named["kind"].as_str()?;
+    let name = named["name"].as_str()?;
     let is_it =
         |role: &&Manifest| role.name() == name && (kind == "ClusterRole" || role.namespace() == binding.namespace());
     let found = manifests.of_kind(kind).find(is_it)?;

@@ -32,7 +32,8 @@ fn limits(strategy: &Value, replicas: u64) -> RolloutLimits {
         let percent = value.as_str().and_then(|text| text.strip_suffix('%')?.parse().ok()).unwrap_or(DEFAULT_PERCENT);
         value.as_u64().map_or(replicas.saturating_mul(percent), |pods| pods.saturating_mul(100))
     };
-    let (surge, unavailable) = (hundredths("maxSurge").div_ceil(100), hundredths("maxUnavailable") / 100);
+    let surge = hundredths("maxSurge").div_ceil(100);
+    let unavailable = hundredths("maxUnavailable") / 100;
     // If both round to zero, the controller stops one pod so that the rollout can progress.
     RolloutLimits { surge, unavailable: unavailable.max(u64::from(surge == 0)).min(replicas) }
 }

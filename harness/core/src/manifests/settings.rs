@@ -21,9 +21,12 @@ impl Settings {
         if let Some(rest) = text.strip_prefix("--") {
             text = rest.to_owned();
         }
-        let (commands, mut files) = (text.len(), Vec::new());
+        let commands = text.len();
+        let mut files = Vec::new();
         for variable in workload.all_containers().flat_map(|container| list(container, "env")) {
-            if let (Some(name), Some(value)) = (variable["name"].as_str(), variable["value"].as_str()) {
+            if let Some(name) = variable["name"].as_str()
+                && let Some(value) = variable["value"].as_str()
+            {
                 let _ = write!(text, "\n{name}={value}");
             }
         }

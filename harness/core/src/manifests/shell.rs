@@ -29,7 +29,8 @@ const RESERVED: [&str; 18] = [
 /// Tokenizes a script up to the first unsupported construct.
 pub fn tokens(script: &str) -> Vec<Token> {
     let script = script.replace("\\\n", " ");
-    let (mut rest, mut tokens): (_, Vec<Token>) = (script.chars().peekable(), Vec::new());
+    let mut rest = script.chars().peekable();
+    let mut tokens: Vec<Token> = Vec::new();
     while let Some(next) = rest.peek().copied() {
         match next {
             '\n' | ';' | '&' | '|' | '(' | ')' => {
@@ -118,7 +119,8 @@ fn push(next: char, rest: &mut Peekable<Chars<'_>>, word: &mut String) -> Option
 
 /// The commands that must succeed before a script continues: the conditions of loops that it always reaches.
 pub fn awaited(tokens: &[Token]) -> Vec<Vec<&str>> {
-    let (mut rest, mut found) = (tokens, Vec::new());
+    let mut rest = tokens;
+    let mut found = Vec::new();
     loop {
         rest = match rest {
             [End | Background, after @ ..] => after,
@@ -156,7 +158,9 @@ fn waiting(tokens: &[Token]) -> Option<(Vec<&str>, &[Token])> {
         _ => None,
     });
     let words = words.collect::<Option<Vec<&str>>>()?;
-    let (body, mut depth, mut begins) = (&condition[end + 1..], 0_usize, true);
+    let body = &condition[end + 1..];
+    let mut depth = 0_usize;
+    let mut begins = true;
     for (index, token) in body.iter().enumerate() {
         match token {
             Word(word) if begins && word == "do" => depth += 1,

@@ -52,7 +52,8 @@ pub fn undeclared_ports(objects: &[Value], is_stand_in_on: impl Fn(&Value, u16) 
             if declared.is_empty() || declared.contains(&port) || !is_stand_in() {
                 continue;
             }
-            let (namespace, workload) = (workload.namespace.to_owned(), workload.name.to_owned());
+            let namespace = workload.namespace.to_owned();
+            let workload = workload.name.to_owned();
             let undeclared = UndeclaredPort { namespace, workload, port, named_by };
             if !found.contains(&undeclared) {
                 found.push(undeclared);
@@ -67,7 +68,9 @@ fn named_ports<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Vec<(u
     let mut named = Vec::new();
     for service in manifests.services(workload) {
         for port in list(&service.object["spec"], "ports").filter(|port| is_tcp(port)) {
-            if let (Some(target), Some(own)) = (number(target_port(port)), port["port"].as_u64()) {
+            if let Some(target) = number(target_port(port))
+                && let Some(own) = port["port"].as_u64()
+            {
                 named.push((target, NamedBy::Service { name: service.name().to_owned(), port: own }));
             }
         }
@@ -145,8 +148,9 @@ mod tests {
     #[test]
     fn undeclared_ports_of_stand_ins_are_found() {
         let http = json!([{"name": "http", "containerPort": 8080}]);
-        let (none, right, wrong) =
-            (json!(null), json!({"port": 80, "targetPort": 8080}), json!({"port": 80, "targetPort": 8081}));
+        let none = json!(null);
+        let right = json!({"port": 80, "targetPort": 8080});
+        let wrong = json!({"port": 80, "targetPort": 8081});
         let probe = |port: u16| json!({"httpGet": {"port": port}});
         for (declared, service_port, probe, is_stand_in, ports) in [
             (&http, &right, &none, true, vec![]),
@@ -179,7 +183,9 @@ mod tests {
             ("tcp://10.244.1.2:80", false),
             ("http://shop.example", false),
         ] {
-            let (service, namespace, url) = ("front".to_owned(), "shop".to_owned(), url.to_owned());
+            let service = "front".to_owned();
+            let namespace = "shop".to_owned();
+            let url = url.to_owned();
             let endpoint = Endpoint { service, namespace, url, ..Endpoint::default() };
             assert_eq!(port.is_behind(&endpoint), expected, "{endpoint:?}");
         }

@@ -224,7 +224,8 @@ impl<'a> Workload<'a> {
         }
         for container in self.all_containers() {
             for variable in list(container, "env") {
-                let (secret, map) = (&variable["valueFrom"]["secretKeyRef"], &variable["valueFrom"]["configMapKeyRef"]);
+                let secret = &variable["valueFrom"]["secretKeyRef"];
+                let map = &variable["valueFrom"]["configMapKeyRef"];
                 need("Secret", secret, "name", secret["key"].as_str());
                 need("ConfigMap", map, "name", map["key"].as_str());
             }

@@ -92,7 +92,8 @@ pub fn judge(
         ways.iter().filter(|(probed, way)| is_broken(probed, *way)).map(|(probed, _)| *probed).collect();
     if let Some(first) = broken.first() {
         let small = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
-        let (count, of) = (small(broken.len()), small(probes.len()));
+        let count = small(broken.len());
+        let of = small(probes.len());
         let finding = CellFinding::Unexpected { count, of, example: first.way.clone(), seen: first.seen };
         return (Some(Outcome::Broken), Some(finding));
     }
@@ -201,7 +202,8 @@ mod tests {
 
     #[test]
     fn a_closed_documented_port_is_a_broken_promise() {
-        let (allowed, denied) = (Expected::Allowed(String::new()), Expected::Denied(String::new()));
+        let allowed = Expected::Allowed(String::new());
+        let denied = Expected::Denied(String::new());
         for (expected, must_listen, seen, control, enforcement, outcome) in [
             (&allowed, true, Refused, CLOSED, Drops, Some(Broken)),
             // The control probes show that the target listens.

@@ -116,7 +116,8 @@ mod tests {
 
     fn cell(from: &str, expected: Expected, seen: Seen) -> ProbedCell {
         let control = ControlProbes { before: Some(Seen::Open), after: Some(Seen::Open) };
-        let (to, way) = ("db".to_owned(), format!("{from}-0 → 10.0.0.1:5432"));
+        let to = "db".to_owned();
+        let way = format!("{from}-0 → 10.0.0.1:5432");
         ProbedCell {
             from: from.to_owned(),
             to,

@@ -86,7 +86,9 @@ pub fn policies(cell: &Cell) -> Vec<String> {
 
 /// A connection that is not as promised, in the list of those of one source.
 pub(super) fn unexpected(cell: &Cell) -> String {
-    let (port, expected, seen) = (port(cell), cell.expected.word(), seen(cell));
+    let port = port(cell);
+    let expected = cell.expected.word();
+    let seen = seen(cell);
     let finding = finding(cell.finding.as_ref());
     let policies = policies(cell).join("; ");
     let policies = if policies.is_empty() { policies } else { format!(" ({policies})") };
@@ -95,7 +97,9 @@ pub(super) fn unexpected(cell: &Cell) -> String {
 
 /// One sentence about the first connection of a source that is not as promised.
 pub(super) fn reached(first: &Cell, others: usize) -> String {
-    let (from, to, port) = (&first.from, &first.to, port(first));
+    let from = &first.from;
+    let to = &first.to;
+    let port = port(first);
     let more = if others > 0 { format!("; {others} more of its connections went wrong") } else { String::new() };
     match first.expected {
         Expected::Allowed(_) => format!("{from} got no answer from {to} on {port}, which a rule allows{more}"),

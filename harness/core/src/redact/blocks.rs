@@ -114,7 +114,8 @@ pub fn found(text: &str) -> Vec<Span> {
 /// The lines of secrets written as YAML block scalars.
 fn block_scalars(text: &str) -> Vec<Span> {
     let of_block = |name: regex::Captures<'_>| {
-        let (depth, start) = (name[1].len(), name.get_match().end());
+        let depth = name[1].len();
+        let start = name.get_match().end();
         let lines = LINE.captures_iter(&text[start..]).filter(|line| !line[2].is_empty());
         let lines = lines.take_while(move |line| line[1].len() > depth).filter_map(|line| line.get(2));
         lines.filter(|line| !harmless::is_reference(line.as_str())).map(move |line| shifted(&line.range(), start))

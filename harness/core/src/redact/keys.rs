@@ -122,8 +122,8 @@ mod tests {
             redactor.learn([object]);
             (redactor.object(object.clone()).pointer(place).unwrap().as_str().unwrap().to_owned(), redactor.text(value))
         };
-        let ((variable, log), (entry, _)) =
-            (of(&pod, "/spec/containers/0/env/0/value"), of(&map, &format!("/data/{name}")));
+        let (variable, log) = of(&pod, "/spec/containers/0/env/0/value");
+        let (entry, _) = of(&map, &format!("/data/{name}"));
         [variable, entry, log]
     }
 

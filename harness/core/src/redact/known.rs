@@ -158,7 +158,8 @@ impl Known {
 
     /// Matches the text verbatim and with wrapped lines joined.
     fn read(&self, text: &[u8]) -> Vec<Span> {
-        let (Some(finder), Some(broken)) = (&self.finder, &self.broken) else { return vec![] };
+        let Some(finder) = &self.finder else { return vec![] };
+        let Some(broken) = &self.broken else { return vec![] };
         let mut spans = matches(finder, text);
         if let Some(view) = view::joined(text) {
             spans.extend(matches(broken, &view.bytes).iter().map(|part| view.in_text(part)));

@@ -58,7 +58,8 @@ pub fn redacted(mut object: Value, text: &dyn Fn(&str) -> String) -> Value {
 /// Visits every string of an object with its classification. References to secrets stored elsewhere do not count as
 /// secrets.
 pub fn walk(object: &mut Value, visit: &mut Visit<'_>) {
-    let (secret, kind) = (is_secret(object), object["kind"].clone());
+    let secret = is_secret(object);
+    let kind = object["kind"].clone();
     let is_data = |field: &str| ["data", "stringData"].contains(&field);
     let Some(fields) = object.as_object_mut() else { return within(object, visit) };
     for (field, value) in fields {
@@ -94,7 +95,8 @@ fn within(value: &mut Value, visit: &mut Visit<'_>) {
 
 /// Visits a list as a command line, where a flag may mark the next argument as a secret.
 fn arguments(list: &mut [Value], command: names::Command, visit: &mut Visit<'_>) {
-    let (mut is_next, mut may_be_next) = (false, false);
+    let mut is_next = false;
+    let mut may_be_next = false;
     for value in list {
         let announces = value.as_str().is_some_and(|word| command.announces_secret(word));
         let may_announce = value.as_str().is_some_and(|word| command.may_announce_secret(word));

@@ -35,7 +35,8 @@ pub fn is_in_text(text: &str, is_key: IsKey<'_>) -> bool {
 fn is_in_line(line: &str, is_key: IsKey<'_>) -> bool {
     let bare = |text: &str| text.trim().trim_end_matches([',', ';']).trim_matches(['"', '\'']).to_owned();
     let is_set = line.split_once([':', '=']).is_some_and(|(name, value)| {
-        let (name, value) = (bare(name.trim_start_matches("- ").trim_start_matches("export ")), bare(value));
+        let name = bare(name.trim_start_matches("- ").trim_start_matches("export "));
+        let value = bare(value);
         let is_own = is_key(&name);
         (is_own || names::is_sure(&name)) && is_secret_value(&name, &value, is_own)
     });

@@ -67,7 +67,8 @@ fn planted() -> Vec<Planted> {
     };
     let mut all: Vec<Planted> = ALONE.into_iter().flat_map(alone).collect();
     for (number, (kind, document)) in DOCUMENTS.into_iter().enumerate() {
-        let (mut value, mut printed) = (document.to_owned(), vec![]);
+        let mut value = document.to_owned();
+        let mut printed = vec![];
         while value.contains("{}") {
             let secret = format!("k{}dz{number}Qpw{}", printed.len() + 4, 91 - number);
             value = value.replacen("{}", &secret, 1);

@@ -36,9 +36,11 @@ static TYPE: LazyLock<Regex> = LazyLock::new(|| compiled(r"^[A-Z]?[a-z]+(?:[A-Z]
 
 /// The spans of secrets in these log lines.
 pub fn found(lines: &str) -> Vec<Span> {
-    let (mut spans, mut from) = (Vec::new(), 0);
+    let mut spans = Vec::new();
+    let mut from = 0;
     while let Some(captures) = KEYWORD_AND_VALUE.captures_at(lines, from) {
-        let (Some(what), Some(word)) = (captures.get(1), captures.get(2)) else { break };
+        let Some(what) = captures.get(1) else { break };
+        let Some(word) = captures.get(2) else { break };
         let value = word.as_str().trim_end_matches([',', ';', ':', '.', ')', ']', '}']);
         let end = word.start() + value.len();
         // "Unexpected token" is a parser error.

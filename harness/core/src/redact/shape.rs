@@ -59,7 +59,8 @@ fn in_lines(lines: &str, words: u32) -> Vec<Span> {
 
 /// The secrets that follow a name. A match that starts with a colon is not a value and is rescanned for another name.
 fn following(lines: &str, pattern: &Regex) -> Vec<Span> {
-    let (mut spans, mut from) = (Vec::new(), 0);
+    let mut spans = Vec::new();
+    let mut from = 0;
     while let Some(found) = pattern.captures_at(lines, from) {
         let whole = found.get_match().range();
         let value = found.get(2).map_or(whole.end..whole.end, |value| value.range());

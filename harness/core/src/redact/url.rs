@@ -20,8 +20,8 @@ pub fn found(line: &str) -> Vec<Span> {
     let mut spans = Vec::new();
     let mut from = 0;
     while let Some(url) = URL.captures_at(line, from) {
-        let (scheme, rest) =
-            (url.get(1).map_or("", |part| part.as_str()), url.get(2).map_or(0..0, |part| part.range()));
+        let scheme = url.get(1).map_or("", |part| part.as_str());
+        let rest = url.get(2).map_or(0..0, |part| part.range());
         let end = NEXT.find(&line[rest.clone()]).map_or(rest.end, |next| rest.start + next.start());
         spans.extend(secret(scheme, &line[rest.start..end]).map(|span| shifted(&span, rest.start)));
         from = end.max(rest.start + 1);

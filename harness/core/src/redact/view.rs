@@ -25,7 +25,8 @@ impl View {
     /// `None` if decoding changes nothing.
     fn of(text: &[u8], step: impl Fn(&[u8], usize) -> Option<Step>) -> Option<Self> {
         let mut view = Self { bytes: Vec::new(), jumps: Vec::new() };
-        let (mut copied, mut at) = (0, 0);
+        let mut copied = 0;
+        let mut at = 0;
         while at < text.len() {
             let Some((read, taken)) = step(text, at) else {
                 at += 1;

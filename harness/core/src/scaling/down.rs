@@ -65,7 +65,8 @@ impl ScaleDown {
 
     /// The seconds that the policies need to scale from `pods` down to `least`.
     fn removing(&self, mut pods: u64, least: u64) -> u64 {
-        let (mut now, mut removed) = (0, Vec::new());
+        let mut now = 0;
+        let mut removed = Vec::new();
         while pods > least {
             let allowed = self.policies.iter().map(|policy| policy.leaves(pods, &removed, now));
             let allowed = if self.takes_least { allowed.max() } else { allowed.min() };
@@ -174,7 +175,8 @@ mod tests {
     fn removes_no_more_pods_in_a_period_than_its_policies_allow() {
         let tenth = json!({"type": "Percent", "value": 10, "periodSeconds": 60});
         let two = json!({"type": "Pods", "value": 2, "periodSeconds": 60});
-        let (slow, either) = (json!({"policies": [tenth]}), json!({"policies": [tenth, two]}));
+        let slow = json!({"policies": [tenth]});
+        let either = json!({"policies": [tenth, two]});
         let both = json!({"policies": [tenth, two], "selectPolicy": "Min"});
         let at_once = json!({"policies": [tenth], "stabilizationWindowSeconds": 0});
         for (rules, course, expected) in [
@@ -195,7 +197,8 @@ mod tests {
     #[test]
     fn scales_down_to_the_minimum_after_the_window() {
         let by_default = json!(null);
-        let (at_once, never) = (json!({"stabilizationWindowSeconds": 0}), json!({"selectPolicy": "Disabled"}));
+        let at_once = json!({"stabilizationWindowSeconds": 0});
+        let never = json!({"selectPolicy": "Disabled"});
         for (rules, course, now, expected) in [
             (&by_default, &[(0, 6)][..], 300, None),
             (&by_default, &[(0, 6), (290, 2)], 290, Some(ScaledDown::ToMinimum(seconds(290)))),

@@ -31,7 +31,8 @@ impl Policy {
     /// The policies of `scaleUp` or `scaleDown`, or the defaults if there are none.
     fn all(rules: &Value, defaults: &[Self]) -> Vec<Self> {
         let policy = |policy: &Value| {
-            let (value, period) = (policy["value"].as_u64()?, policy["periodSeconds"].as_u64()?);
+            let value = policy["value"].as_u64()?;
+            let period = policy["periodSeconds"].as_u64()?;
             (value > 0).then_some(Self { is_percent: policy["type"] == "Percent", value, period })
         };
         let policies: Vec<Self> = list(rules, "policies").filter_map(policy).collect();

@@ -65,7 +65,8 @@ impl ScaleUp {
         // A sync just before the end of the period adds no pods.
         let after = Duration::from_secs(longest + SYNC_PERIOD) + PACE_TOLERANCE;
         let at = since + after;
-        let (pods, due) = (pods_at(course, at)?, self.allowed(|_| before).min(most));
+        let pods = pods_at(course, at)?;
+        let due = self.allowed(|_| before).min(most);
         (at <= now && pods < due).then_some(OffPace::TooSlow { before, pods, due, after, at })
     }
 
@@ -97,7 +98,8 @@ mod tests {
         let seconds = Duration::from_secs;
         let doubles = json!({"policies": [{"type": "Percent", "value": 100, "periodSeconds": 15}]});
         let one_a_minute = json!({"policies": [{"type": "Pods", "value": 1, "periodSeconds": 60}]});
-        let (by_default, least) = (json!(null), json!({"selectPolicy": "Min"}));
+        let by_default = json!(null);
+        let least = json!({"selectPolicy": "Min"});
         let patient = json!({"stabilizationWindowSeconds": 60});
         let fast = |pods, allowed| Some(OffPace::TooFast { pods, allowed });
         let slow =

@@ -36,7 +36,8 @@ const STEP_MS: u64 = 1000;
 /// The whole client first, then its groups where there is more than one.
 pub fn series(history: &History, client: &str, part: &str) -> Vec<Series> {
     let ends = history.attempts.iter().map(end_ms);
-    let (Some(first), Some(last)) = (ends.clone().min(), ends.max()) else { return vec![] };
+    let Some(first) = ends.clone().min() else { return vec![] };
+    let Some(last) = ends.max() else { return vec![] };
     let from_ms = first / STEP_MS * STEP_MS;
     let steps = usize::try_from((last - from_ms) / STEP_MS + 1).unwrap_or(0);
     let mut by_group: BTreeMap<Option<&OperationGroup>, Vec<&Attempt>> = BTreeMap::new();
@@ -60,7 +61,9 @@ fn end_ms(attempt: &Attempt) -> u64 {
 }
 
 fn fold(attempts: &[&Attempt], client: &str, part: &str, from_ms: u64, steps: usize) -> Series {
-    let (mut ok, mut failed, mut unknown) = (vec![0_u32; steps], vec![0_u32; steps], vec![0_u32; steps]);
+    let mut ok = vec![0_u32; steps];
+    let mut failed = vec![0_u32; steps];
+    let mut unknown = vec![0_u32; steps];
     let mut latencies: Vec<Vec<u64>> = vec![vec![]; steps];
     for attempt in attempts {
         let step = usize::try_from((end_ms(attempt) - from_ms) / STEP_MS).unwrap_or(0).min(steps - 1);
@@ -69,7 +72,9 @@ fn fold(attempts: &[&Attempt], client: &str, part: &str, from_ms: u64, steps: us
             Outcome::Refused | Outcome::Failed => failed[step] += 1,
             Outcome::Unknown => unknown[step] += 1,
         }
-        if let (Outcome::Ok, Some(completed)) = (attempt.outcome, attempt.completed) {
+        if attempt.outcome == Outcome::Ok
+            && let Some(completed) = attempt.completed
+        {
             latencies[step].push(completed.mono_us.saturating_sub(attempt.invoked.mono_us));
         }
     }

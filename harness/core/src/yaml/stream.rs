@@ -25,7 +25,8 @@ fn documents(text: &str) -> Result<Vec<Value>, Error> {
     // Each repair parses the text again.
     let repairs = ((32 << 20) / (text.len() + 1)).clamp(4, 1_000);
     let parsed = |text: &str| serde_saphyr::from_multiple_with_options(text, manifest_options());
-    let (mut text, mut result) = (Cow::Borrowed(text), parsed(text));
+    let mut result = parsed(text);
+    let mut text = Cow::Borrowed(text);
     for _ in 0..repairs {
         let Some(better) = result.as_ref().err().and_then(|error| repaired(&text, error)) else { break };
         result = parsed(&better);
@@ -85,11 +86,16 @@ fn repaired(text: &str, error: &Error) -> Option<String> {
 fn listed(mut document: Value) -> Vec<Value> {
     let kind = document["kind"].as_str().and_then(|kind| kind.strip_suffix("List")).map(str::to_owned);
     let is_empty = kind.as_deref() == Some("") && document["items"].is_null();
-    let (Some(kind), true) = (kind, document["items"].is_array() || is_empty) else { return vec![document] };
+    let Some(kind) = kind else { return vec![document] };
+    if !(document["items"].is_array() || is_empty) {
+        return vec![document];
+    }
     let version = document["apiVersion"].clone();
     let Value::Array(items) = document["items"].take() else { return vec![] };
     let whole = |mut item: Value| {
-        if let (Some(object), false) = (item.as_object_mut(), kind.is_empty()) {
+        if let Some(object) = item.as_object_mut()
+            && !kind.is_empty()
+        {
             object.entry("kind").or_insert_with(|| kind.as_str().into());
             object.entry("apiVersion").or_insert_with(|| version.clone());
         }

@@ -35,7 +35,8 @@ pub trait Api: Send + Sync {
         known: Object,
         change: &(dyn for<'a> Fn(&'a mut Value) + Sync),
     ) -> Result<Object> {
-        let (namespace, name) = (object::namespace(&known), object::name(&known));
+        let namespace = object::namespace(&known);
+        let name = object::name(&known);
         let mut current = known.clone();
         for _ in 0..ATTEMPTS {
             let mut changed = Value::clone(&current);

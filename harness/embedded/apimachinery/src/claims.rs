@@ -30,6 +30,8 @@ pub fn check_owner(pod: &Value, volume: &Value, claim: &Value) -> Result<(), Str
     if !is_ephemeral(volume) || object::is_controlled_by(claim, pod) {
         return Ok(());
     }
-    let (namespace, claim, pod) = (object::namespace(pod), object::name(claim), object::name(pod));
+    let namespace = object::namespace(pod);
+    let claim = object::name(claim);
+    let pod = object::name(pod);
     Err(format!("PVC {namespace}/{claim} was not created for pod {namespace}/{pod} (pod is not owner)"))
 }

@@ -51,7 +51,8 @@ impl Client {
         let served = ApiResource::from_gvk_with_plural(&kind, resource.resource);
         let api = kube::Api::<DynamicObject>::all_with(self.kube.clone(), &served);
         let mut events = std::pin::pin!(watcher::watcher(api, watcher::Config::default()));
-        let (mut list, mut listed) = (Vec::new(), Some(listed));
+        let mut list = Vec::new();
+        let mut listed = Some(listed);
         // The items of a list have no type.
         let typed = |object: DynamicObject| {
             let mut object = json!(object);

@@ -107,7 +107,8 @@ mod tests {
 
     #[test]
     fn times_follow_from_seed_and_label_and_stay_within_their_limits() {
-        let (shortest, longest) = (Duration::from_millis(50), Duration::from_millis(1200));
+        let shortest = Duration::from_millis(50);
+        let longest = Duration::from_millis(1200);
         let drawn = |seed| -> Vec<Duration> {
             (0..100).map(|n| Draw { seed }.evenly(&format!("pod-{n}"), shortest, longest)).collect()
         };
@@ -128,8 +129,8 @@ mod tests {
 
     #[test]
     fn repeated_delays_keep_the_longest_duration() {
-        let (met, delay) =
-            (MetDelays::default(), |of: &str, ms| Delay { kind: DelayKind::DnsCache, of: of.into(), ms });
+        let met = MetDelays::default();
+        let delay = |of: &str, ms| Delay { kind: DelayKind::DnsCache, of: of.into(), ms };
         for (of, ms) in [("db", 5), ("cache", 9), ("db", 7), ("db", 6)] {
             met.note("shop", "web", delay(of, ms));
         }

@@ -76,7 +76,8 @@ impl Store {
 
     /// Stores an object. One of the same name and another uid counts as deleted first.
     pub fn put(&self, resource: &GroupResource, object: Value) -> Object {
-        let (key, object) = (ObjectKey::of(&object), Object::new(object));
+        let key = ObjectKey::of(&object);
+        let object = Object::new(object);
         let mut inner = self.inner.write();
         match inner.objects.entry(*resource).or_default().insert(key, object.clone()) {
             Some(before) if before == object => {}

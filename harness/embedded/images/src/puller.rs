@@ -33,7 +33,8 @@ impl Puller {
     /// # Errors
     /// An archive cannot be read.
     pub async fn new(settings: Settings, cache: Cache, names: &[String]) -> Result<Self, Failure> {
-        let (scratch, room) = (cache.scratch(), cache.room(settings.cache_limit));
+        let scratch = cache.scratch();
+        let room = cache.room(settings.cache_limit);
         let mut archives = try_join_all(settings.archives.iter().map(|path| Archive::at(path, &scratch, room))).await?;
         let names: Vec<Reference> = names.iter().filter_map(|name| name.parse().ok()).collect();
         archives.iter_mut().for_each(|archive| archive.complete_names(&names));
@@ -150,7 +151,9 @@ impl Puller {
         if !slot.is_filled() {
             let limit = self.settings.cache_limit;
             if blob.size > self.cache.room(limit) {
-                let (name, mebibytes, room) = (&blob.location, blob.size >> 20, self.cache.room(limit) >> 20);
+                let name = &blob.location;
+                let mebibytes = blob.size >> 20;
+                let room = self.cache.room(limit) >> 20;
                 return Err(Failure::Unusable(format!(
                     "layer {name} has a size of {mebibytes} MiB, and there is room for {room}"
                 )));

@@ -26,7 +26,8 @@ pub type Answer = (String, Result<Image, Failure>);
 /// Answers the requests of a cluster, side by side, until the cluster ends.
 pub async fn serve(puller: &Puller, mut cluster: UnixStream) -> io::Result<()> {
     let (requests, mut answers) = cluster.split();
-    let (mut requests, mut pulls) = (BufReader::new(requests).lines(), FuturesUnordered::new());
+    let mut requests = BufReader::new(requests).lines();
+    let mut pulls = FuturesUnordered::new();
     loop {
         tokio::select! {
             line = requests.next_line() => {
@@ -49,7 +50,8 @@ pub async fn serve(puller: &Puller, mut cluster: UnixStream) -> io::Result<()> {
 /// The cluster's side: passes requests on, and calls `answered` for each. If the service has ended, every image is unavailable.
 pub async fn ask(mut service: UnixStream, mut requests: mpsc::UnboundedReceiver<Request>, answered: impl Fn(Answer)) {
     let (answers, mut to_service) = service.split();
-    let (mut answers, mut open) = (BufReader::new(answers).lines(), Vec::new());
+    let mut answers = BufReader::new(answers).lines();
+    let mut open = Vec::new();
     loop {
         tokio::select! {
             Some(request) = requests.recv() => {

@@ -47,7 +47,8 @@ impl Addresses {
     /// The ranges in nftables syntax.
     pub fn texts(&self) -> impl Iterator<Item = String> {
         self.ranges.iter().map(|(first, last)| {
-            let (first, last) = (Ipv4Addr::from_bits(*first), Ipv4Addr::from_bits(*last));
+            let first = Ipv4Addr::from_bits(*first);
+            let last = Ipv4Addr::from_bits(*last);
             if first == last { first.to_string() } else { format!("{first}-{last}") }
         })
     }

@@ -26,7 +26,8 @@ pub(super) fn etcd() -> Vec<String> {
 }
 
 fn any_api_server(at: SocketAddr, more: &str) -> Vec<String> {
-    let (address, port) = (at.ip(), at.port());
+    let address = at.ip();
+    let port = at.port();
     flags(&format!(
         "etcd-servers=unix://{ETCD_SOCKET} bind-address={address} advertise-address={address} secure-port={port}
         tls-cert-file=server.crt tls-private-key-file=server.key client-ca-file=ca.crt authorization-mode=Node,RBAC

@@ -92,7 +92,8 @@ async fn serve(etcd: &Path, api_server: &Path) -> Result<()> {
         answer(Ok(path));
         std::future::pending().await
     };
-    let (mut lifeline, mut sink) = (tokio::io::stdin(), tokio::io::sink());
+    let mut lifeline = tokio::io::stdin();
+    let mut sink = tokio::io::sink();
     let ended = tokio::select! {
         failed = run => failed,
         Some(error) = died.recv() => Err(error),

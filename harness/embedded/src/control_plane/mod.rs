@@ -61,7 +61,8 @@ pub(crate) struct ControlPlane {
 impl ControlPlane {
     /// Prepares it for the API server at the URL `server`. The receiver gets the error of a program that ends by itself.
     pub async fn new(config: &Config, network: NetNs, server: &str) -> Result<(Self, mpsc::UnboundedReceiver<Error>)> {
-        let (folder, programs) = (config.paths().control_plane(), &config.kubernetes);
+        let folder = config.paths().control_plane();
+        let programs = &config.kubernetes;
         std::fs::DirBuilder::new().mode(0o711).create(&folder).doing(|| format!("create {}", folder.display()))?;
         let addresses = [KUBERNETES_SERVICE, CONTROL_PLANE].map(|address| address.to_string());
         let pki = Pki::generate(&folder, &[&API_NAMES.map(str::to_owned)[..], &addresses].concat())?;

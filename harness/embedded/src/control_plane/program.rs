@@ -44,10 +44,12 @@ impl Program {
         if running.is_some() {
             return Ok(());
         }
-        let (name, log) = (self.name, self.place.folder.join(format!("{}.log", self.name)));
+        let name = self.name;
+        let log = self.place.folder.join(format!("{}.log", self.name));
         let spawned = File::options().create(true).append(true).open(&log).and_then(|log| self.command(log)?.spawn());
         let mut child = spawned.doing(|| format!("start {name} from {}", self.path.display()))?;
-        let (stop, deaths) = (CancellationToken::new(), self.place.deaths.clone());
+        let stop = CancellationToken::new();
+        let deaths = self.place.deaths.clone();
         let stopped = stop.clone();
         let watch = tokio::spawn(async move {
             match stopped.run_until_cancelled(child.wait()).await {

@@ -254,7 +254,8 @@ async fn a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned() -> Out
 
 async fn a_program_that_does_not_start_is_quoted() -> Outcome {
     let sandbox = Sandbox::new()?;
-    let (before, mut config) = (Host::look(&sandbox), sandbox.config("a"));
+    let before = Host::look(&sandbox);
+    let mut config = sandbox.config("a");
     // It knows none of the API server's flags.
     config.kubernetes.api_server = config.kubernetes.scheduler.clone();
     match launch(config, DEADLINE).await {
@@ -358,7 +359,8 @@ async fn a_detached_cluster_outlives_its_launcher() -> Outcome {
 async fn two_clusters_do_not_disturb_each_other() -> Outcome {
     let sandbox = Sandbox::new()?;
     let (a, b) = tokio::join!(launch(sandbox.config("a"), DEADLINE), launch(sandbox.config("b"), DEADLINE));
-    let (a, b) = (a?, b?);
+    let a = a?;
+    let b = b?;
     a.stop(DEADLINE).await?;
     Client::new(b.admin_socket()).info().await?;
     Ok(b.stop(DEADLINE).await?)
@@ -438,7 +440,8 @@ async fn a_wrong_configuration_is_refused() -> Outcome {
 }
 
 async fn the_control_plane_has_more_cpu_weight_than_pods() -> Outcome {
-    let (first, unified) = ("/sys/fs/cgroup/cpu", "/sys/fs/cgroup");
+    let first = "/sys/fs/cgroup/cpu";
+    let unified = "/sys/fs/cgroup";
     let read = |path: String| std::fs::read_to_string(path).unwrap_or_default();
     let is_unified = read(format!("{unified}/cgroup.controllers")).split_whitespace().any(|name| name == "cpu");
     live_test::require(is_unified || !read(format!("{first}/cpu.shares")).is_empty(), "needs the cpu controller");

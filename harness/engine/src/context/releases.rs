@@ -167,7 +167,8 @@ impl ScenarioContext {
     /// Runs a command of Helm, and records its success. Returns what it has rendered.
     async fn helm(&self, release: &Release, step: Step, chart: &Package) -> Result<Vec<Value>, NotUp> {
         let namespaces = diagnostics::namespaces(&release.system);
-        let (start, provider) = (self.start(release, &namespaces), self.provider.as_ref());
+        let start = self.start(release, &namespaces);
+        let provider = self.provider.as_ref();
         let helm = HelmRun { start, step, chart, provider, run: &self.run, progress: self.progress() };
         self.note(helm.command());
         let rendered = helm.finish().boxed().await?;

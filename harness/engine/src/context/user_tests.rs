@@ -122,7 +122,8 @@ impl ScenarioContext {
         let mut has_met_fault = state(&self.view().snapshot(), &run).is_ok_and(|state| state.terminated.is_none());
         let mut has_paused = false;
         loop {
-            let (test, (result, ended)) = (run.test, self.finish_test(run, DURING_FAULT).await?);
+            let test = run.test;
+            let (result, ended) = self.finish_test(run, DURING_FAULT).await?;
             if result.outcome != Outcome::Held || (has_met_fault && is_observed.is_cancelled()) {
                 self.record(result);
                 return Ok(());

@@ -85,7 +85,9 @@ fn refused<'a>(mut conditions: impl Iterator<Item = &'a Value>, kinds: &[&str]) 
             && !NOT_YET.contains(&text(condition, "reason"))
     };
     let found = conditions.find(is_refusal)?;
-    let (kind, reason, message) = (text(found, "type"), text(found, "reason"), text(found, "message"));
+    let kind = text(found, "type");
+    let reason = text(found, "reason");
+    let message = text(found, "message");
     Some(format!("is not {}: {reason}: {message}", kind.to_lowercase()))
 }
 

@@ -36,7 +36,8 @@ fn condition(kind: &str, status: &str, reason: &str) -> Value {
 #[test]
 fn a_route_leads_in_by_its_gateway_with_the_certificates_of_the_listeners() {
     let gateways = [gateway(&json!([]))];
-    let (none, all) = (json!([]), Value::Null);
+    let none = json!([]);
+    let all = Value::Null;
     for (host, names, section, secrets) in [
         ("shop.example", json!(["shop.example"]), &all, Some(vec!["infra/shop-tls"])),
         ("shop.example", json!(["shop.example"]), &json!("http"), Some(vec![])),

@@ -139,7 +139,8 @@ mod tests {
             (crashes(), 30, 100, Outcome::Broken),
             (StartupCause::MissingObject { object: "Secret key".into() }, 60, 100, Outcome::Broken),
         ] {
-            let (pod, container, cause) = (None, None, cause);
+            let pod = None;
+            let container = None;
             let finding = Finding::from(NotStarted {
                 pod,
                 container,

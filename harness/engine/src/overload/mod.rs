@@ -156,7 +156,8 @@ mod tests {
     pub fn readings_from(busy_from: u64, runnable: u64) -> Readings {
         let mut readings = Readings::default();
         for second in 0..=60 {
-            let (at_us, ticks) = (second * 1_000_000, second * 200);
+            let at_us = second * 1_000_000;
+            let ticks = second * 200;
             let runnable = if second < busy_from { 1 } else { runnable };
             readings.add(Reading { at_us, waited_us: at_us, ticks, stolen: 0, runnable, processors: 2 });
         }
@@ -165,8 +166,10 @@ mod tests {
 
     #[test]
     fn only_probe_timeouts_under_overload_are_excused() {
-        let (busy, overloaded) = (5, 21);
-        let (runs, none) = (json!({"running": {}}), json!({}));
+        let busy = 5;
+        let overloaded = 21;
+        let runs = json!({"running": {}});
+        let none = json!({});
         let ended = |code: i32, reason: &str| json!({"terminated": {"exitCode": code, "reason": reason, "finishedAt": "1970-01-01T00:00:41Z"}});
         let late = event("Warning", "Unhealthy", TIMEOUT);
         let killed = event("Normal", "Killing", "Container main failed liveness probe, will be restarted");

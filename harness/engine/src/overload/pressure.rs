@@ -106,7 +106,8 @@ impl Readings {
         let first = self.0.partition_point(|reading| reading.at_us <= from_us).saturating_sub(1);
         let end = self.0.partition_point(|reading| reading.at_us < to_us).saturating_add(1).min(self.0.len());
         let readings = self.0.get(first..end)?;
-        let (first, last) = (readings.first()?, readings.last()?);
+        let first = readings.first()?;
+        let last = readings.last()?;
         let lasted_us = last.at_us.saturating_sub(first.at_us);
         if lasted_us < SHORTEST_US / 2 {
             return None;

@@ -37,7 +37,9 @@ fn late(events: &[Event], pod: &Pod, since: Timestamp, now: Timestamp) -> Option
         let about = &event.involved_object;
         about.kind.as_deref() == Some("Pod") && about.name == pod.metadata.name && about.namespace == pod.namespace()
     };
-    let (mut times, mut killed, mut is_backing_off) = (Vec::new(), 0, false);
+    let mut times = Vec::new();
+    let mut killed = 0;
+    let mut is_backing_off = false;
     for event in events.iter().filter(is_its) {
         let Some((first, last)) = times_of(event).filter(|(_, last)| *last >= since) else { continue };
         let message = event.message.as_deref().unwrap_or_default();
@@ -63,7 +65,8 @@ fn late(events: &[Event], pod: &Pod, since: Timestamp, now: Timestamp) -> Option
     if times.is_empty() && is_being_created(pod) {
         times.push((since, now));
     }
-    let (first, last) = (times.iter().map(|(first, _)| *first).min()?, times.iter().map(|(_, last)| *last).max()?);
+    let first = times.iter().map(|(first, _)| *first).min()?;
+    let last = times.iter().map(|(_, last)| *last).max()?;
     let us = |time: Timestamp| u64::try_from(time.as_microsecond()).unwrap_or(0);
     // Event times have a resolution of one second and mark the end of an attempt.
     let waited = u64::try_from(timeout.as_micros()).unwrap_or(0);

@@ -64,8 +64,8 @@ impl HelmRun<'_> {
         };
         let helm = Helm { step, chart, access: start.access(), run, timeout: self.timeout(), change: &change };
         start.view.complete().await;
-        let (hooks, processors) =
-            (Hooks::after(&start.view.snapshot(), start.namespaces), Processors::of(start.cluster));
+        let hooks = Hooks::after(&start.view.snapshot(), start.namespaces);
+        let processors = Processors::of(start.cluster);
         let Ended { objects, failure } = tokio::select! {
             ended = helm.finish() => ended?,
             problem = self.await_failure(&hooks) => return Err(self.judge(problem, &hooks, &processors).await),
@@ -103,13 +103,15 @@ impl HelmRun<'_> {
 
     /// Waits for a problem of a hook that will not resolve by itself. Those of other workloads may, by a later hook.
     async fn await_failure(&self, hooks: &Hooks<'_>) -> Problem {
-        let (mut startup, mut logs) = (self.start.startup(self.timeout()), StartLogs::default());
+        let mut startup = self.start.startup(self.timeout());
+        let mut logs = StartLogs::default();
         let mut waiting = Waiting::start(self.command(), self.timeout(), self.progress);
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
             let existing = Existing::read(self.start.access(), self.start.namespaces).await;
             let snapshot = self.start.view.snapshot();
-            let (workloads, created) = (self.watched(hooks, &snapshot), hooks.created(&snapshot));
+            let workloads = self.watched(hooks, &snapshot);
+            let created = hooks.created(&snapshot);
             let start = Start { workloads: &workloads, ..self.start };
             logs.read_progress(&start, &snapshot, &mut startup).await;
             let mut certain =
@@ -145,10 +147,12 @@ impl HelmRun<'_> {
         if let Err(error) = learn_secrets(self.start.access(), self.start.redactor, self.start.namespaces).await {
             return Error::harness(error).into();
         }
-        let (snapshot, hook) = (self.start.view.snapshot(), problem.workload.clone());
+        let snapshot = self.start.view.snapshot();
+        let hook = problem.workload.clone();
         let events = hooks.created(&snapshot).remove(&hook).unwrap_or_default();
         let is_open = hook.is_undecided(&snapshot) || self.lacks_secret_of_user(&problem.cause);
-        let (workloads, after) = (self.watched(hooks, &snapshot), Some(hooks.begun.elapsed()));
+        let workloads = self.watched(hooks, &snapshot);
+        let after = Some(hooks.begun.elapsed());
         let start = Start { workloads: &workloads, ..self.start };
         let mut judged = match start.system.known_deployment() {
             Ok(deployment) => start.judge(deployment, vec![problem], after, processors).await,
@@ -157,7 +161,8 @@ impl HelmRun<'_> {
         if let NotUp::Broken(results) = &mut judged
             && let Some(result) = results.first_mut()
         {
-            let (hook, cause) = (format!("{} {}", hook.kind, hook.name), result.finding.clone());
+            let hook = format!("{} {}", hook.kind, hook.name);
+            let cause = result.finding.clone();
             (result.check, result.finding) = (self.check(), Finding::from(HookFailed { hook, events, cause }));
             if is_open {
                 result.outcome = Outcome::Unknown;
@@ -193,7 +198,8 @@ impl<'a> Hooks<'a> {
     fn created(&self, snapshot: &Snapshot) -> BTreeMap<WorkloadRef, String> {
         let hook = |(kind, it): (&str, &ObjectMeta)| {
             let namespace = it.namespace.as_ref().filter(|name| self.namespaces.contains(*name))?;
-            let (events, name) = (it.annotations.as_ref()?.get(HOOK)?, it.name.as_ref()?);
+            let events = it.annotations.as_ref()?.get(HOOK)?;
+            let name = it.name.as_ref()?;
             let is_new = !self.earlier.contains(&it.uid) && it.deletion_timestamp.is_none();
             (is_new && it.owner_references.is_none()).then(|| (WorkloadRef::new(kind, namespace, name), events.clone()))
         };
@@ -202,7 +208,8 @@ impl<'a> Hooks<'a> {
 
     /// Why one has not succeeded. Helm runs one at a time.
     fn unfinished(&self, snapshot: &Snapshot, existing: &Existing) -> Option<Problem> {
-        let (hooks, after) = (Vec::from_iter(self.created(snapshot).into_keys()), self.begun.elapsed());
+        let hooks = Vec::from_iter(self.created(snapshot).into_keys());
+        let after = self.begun.elapsed();
         // A pod that runs is ready, and so has no problem as a workload.
         let running = hooks.iter().filter_map(|hook| {
             let pod = hook.pods(snapshot).find(|pod| !ready::is_finished(pod))?;

@@ -129,7 +129,8 @@ impl Start<'_> {
     pub async fn finish(&self, progress: &dyn Progress) -> Result<(), NotUp> {
         let deployment = self.system.known_deployment().map_err(NotUp::Error)?;
         let within = self.system.contract.steady_state.within.0;
-        let (mut jobs, begun) = (AwaitedJobs::default(), Instant::now());
+        let mut jobs = AwaitedJobs::default();
+        let begun = Instant::now();
         let processors = Processors::of(self.cluster);
         let condition = |snapshot: &Snapshot| {
             let mut lacking = match self.system.has_promises() {
@@ -159,7 +160,8 @@ impl Start<'_> {
 
     /// Why the workloads are not up, for a caller that has waited for them itself, up to `within`.
     pub async fn explain(&self, deployment: Deployment<'_>, within: Duration, processors: &Processors) -> NotUp {
-        let (snapshot, existing) = (self.view.snapshot(), Existing::read(self.access(), self.namespaces).await);
+        let snapshot = self.view.snapshot();
+        let existing = Existing::read(self.access(), self.namespaces).await;
         let mut found = self.problems(&snapshot, &existing);
         found.extend(unready(self.workloads, &snapshot, &existing, &found, within));
         self.judge(deployment, jobs_first(found), None, processors).await
@@ -181,7 +183,8 @@ impl Start<'_> {
     /// The cluster lacks the driver of a volume.
     async fn await_certainty(&self, within: Duration, progress: &dyn Progress) -> Result<Vec<Problem>, Error> {
         let mut startup = self.startup(within);
-        let (mut logs, begun) = (StartLogs::default(), Instant::now());
+        let mut logs = StartLogs::default();
+        let begun = Instant::now();
         self.view.complete().await;
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -248,7 +251,8 @@ impl Start<'_> {
             Some(after) => self.others(&problems, after).await,
             None => vec![],
         };
-        let (policies, snapshot) = (late_policies(self.cluster).await, self.view.snapshot());
+        let policies = late_policies(self.cluster).await;
+        let snapshot = self.view.snapshot();
         let all = problems.drain(..).map(|problem| (problem, Outcome::Broken));
         let all = all.chain(others.into_iter().map(|problem| (problem, Outcome::Unknown)));
         let mut all: Vec<(Problem, Outcome)> = all.collect();
@@ -287,7 +291,8 @@ impl Start<'_> {
 
     /// Why a container that crashes or does not become ready might run elsewhere.
     async fn excuse(&self, problem: &Problem, snapshot: &Snapshot, log: &[String]) -> Option<Error> {
-        let (name, pod) = (problem.pod.as_ref()?, json!(problem.pod_in(snapshot)?));
+        let name = problem.pod.as_ref()?;
+        let pod = json!(problem.pod_in(snapshot)?);
         let pod = json!({"kind": "Pod", "spec": pod["spec"]});
         let message = match &problem.cause {
             StartupCause::CrashLoop { .. } | StartupCause::JobFailed { .. } => None,
@@ -346,7 +351,8 @@ impl Start<'_> {
 /// The last log lines of the problem's container. Falls back to the previous instance's log, then to the termination
 /// message.
 pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redactor, problem: &Problem) -> Vec<String> {
-    let (Some(pod), Some(container)) = (&problem.pod, &problem.container) else { return vec![] };
+    let Some(pod) = &problem.pod else { return vec![] };
+    let Some(container) = &problem.container else { return vec![] };
     let place = ContainerRef { namespace: &problem.workload.namespace, pod, container };
     for previous in [false, true] {
         let text = exec::logs(access, place, previous, Some(READ_LINES)).await;

@@ -132,7 +132,8 @@ pub fn worst_share(
     let mut requests: Vec<(u64, u64)> = selected.map(|it| (it.invoked.wall_us, u64::from(!it.is_ok()))).collect();
     requests.sort_unstable();
     let mut worst = Share { failed: requests.iter().map(|(_, failed)| failed).sum(), of: requests.len() as u64 };
-    let (mut first, mut failed) = (0, 0);
+    let mut first = 0;
+    let mut failed = 0;
     for (last, (at, is_failed)) in requests.iter().enumerate() {
         failed += is_failed;
         while at - requests[first].0 > span_us {
@@ -210,7 +211,8 @@ fn longest_untried(attempts: &[&Attempt], gap: &Gap) -> u64 {
         .filter(|(begin, end)| *begin < gap.to_us && *end > gap.from_us)
         .collect();
     under_way.sort_unstable();
-    let (mut longest, mut tried_until) = (0, gap.from_us);
+    let mut longest = 0;
+    let mut tried_until = gap.from_us;
     for (begin, end) in under_way.into_iter().chain([(gap.to_us, gap.to_us)]) {
         longest = longest.max(begin.saturating_sub(tried_until));
         tried_until = tried_until.max(end);

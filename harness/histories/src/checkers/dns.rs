@@ -52,7 +52,9 @@ pub fn stalest<'a>(history: &'a History, pods: &[PodAddress], gap: &Gap) -> Opti
 
 /// `None` if these periods of wrong answers, by their beginning and end, are not those of a cache that caused the gap.
 fn stale<'a>(name: &'a str, periods: &BTreeMap<u64, u64>, gap: &Gap) -> Option<Stale<'a>> {
-    let (mut us, mut longest_us, mut last_us) = (0, 0, gap.from_us);
+    let mut us = 0;
+    let mut longest_us = 0;
+    let mut last_us = gap.from_us;
     for (ready_us, until_us) in periods {
         if until_us - ready_us > CACHED_AT_MOST_US {
             return None;

@@ -193,7 +193,8 @@ mod tests {
             ("SUCCEEDED", vec![cut_off(10), ended(50, 60)], Outcome::Unknown, true),
             ("SUCCEEDED", vec![cut_off(210), ended(250, 260)], Outcome::Unknown, true),
         ] {
-            let (terminal, state) = (state != "RUNNING", Some(state.to_owned()));
+            let terminal = state != "RUNNING";
+            let state = Some(state.to_owned());
             let seen = Observation::JobState { job: "1".into(), state, terminal, ends: 1, runs: runs.clone() };
             let mut jobs = InterruptedJobs::default();
             let has_runs = jobs.add_history(&history(vec![], vec![seen], Dump::Jobs), &faults, "succeeded");

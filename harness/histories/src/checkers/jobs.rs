@@ -108,9 +108,11 @@ pub fn refusal(history: &History) -> Option<&str> {
 pub fn not_done(history: &History, done: &str, within: Duration) -> Option<Finding> {
     let accepted = Report::default().accept(history);
     let limit_us = micros(within);
-    let (mut states, mut late) = (BTreeMap::<String, u64>::new(), 0);
+    let mut states = BTreeMap::<String, u64>::new();
+    let mut late = 0;
     for (job, end) in ends(history).iter().filter(|(_, end)| end.terminal) {
-        let (Some(acked_us), Some(state)) = (accepted.get(job), end.state) else { continue };
+        let Some(acked_us) = accepted.get(job) else { continue };
+        let Some(state) = end.state else { continue };
         if !state.eq_ignore_ascii_case(done) {
             *states.entry(state.to_owned()).or_default() += 1;
         } else if end.ended_us.is_some_and(|ended_us| ended_us.saturating_sub(*acked_us) > limit_us) {
@@ -132,7 +134,8 @@ pub fn last_not_done(history: &History, done: &str, last: u64, may_fail_percent:
     let mut accepted: Vec<(&str, u64)> = Report::default().accept(history).into_iter().collect();
     accepted.sort_by_key(|(_, acked_us)| Reverse(*acked_us));
     accepted.truncate(usize::try_from(last).unwrap_or(usize::MAX));
-    let (ends, mut states) = (ends(history), BTreeMap::<String, u64>::new());
+    let ends = ends(history);
+    let mut states = BTreeMap::<String, u64>::new();
     let seen = accepted.iter().map(|(job, _)| ends.get(job).and_then(|end| end.state).unwrap_or("unknown"));
     for state in seen.filter(|state| !state.eq_ignore_ascii_case(done)) {
         *states.entry(state.to_owned()).or_default() += 1;
@@ -212,7 +215,8 @@ impl Report {
             ends.iter().filter(|(job, end)| !accepted.contains_key(*job) && end.state.is_some()).collect();
         if unacknowledged.len() as u64 > self.unknown {
             let ids = unacknowledged.iter().map(|(job, _)| (**job).to_owned()).collect();
-            let (what, found) = (Item::JobList, Item::Jobs { ids });
+            let what = Item::JobList;
+            let found = Item::Jobs { ids };
             self.findings.push(Anomaly::Phantom { what, found, refused: false });
         }
         for (job, end) in unacknowledged {

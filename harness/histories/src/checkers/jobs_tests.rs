@@ -86,7 +86,8 @@ fn a_job_is_done_only_in_the_promised_state_and_time() {
         let submitted = submit("n", "1", 0, Outcome::Ok);
         let acked_us = submitted.completed.unwrap_or_default().wall_us;
         let run = |s: u64| JobRun { began_us: acked_us, ended_us: Some(acked_us + s * 1_000_000), given_back_us: None };
-        let (state, runs) = (Some(state.to_owned()), took_s.map(run).into_iter().collect());
+        let state = Some(state.to_owned());
+        let runs = took_s.map(run).into_iter().collect();
         let seen = Observation::JobState { job: "1".into(), state, terminal, ends: 1, runs };
         let history = history(vec![submitted], vec![seen], Dump::Jobs);
         assert_eq!(not_done(&history, "succeeded", Duration::from_secs(30)), expected, "{took_s:?}");
@@ -95,7 +96,9 @@ fn a_job_is_done_only_in_the_promised_state_and_time() {
 
 #[test]
 fn only_the_allowed_share_of_the_last_jobs_may_fail() {
-    let (done, failed, lost) = (Some("DONE"), Some("FAILED"), None);
+    let done = Some("DONE");
+    let failed = Some("FAILED");
+    let lost = None;
     for (states, holds) in [
         (&[failed, failed, failed, done, done, done][..], true),
         (&[done, done, failed], false),
@@ -105,7 +108,8 @@ fn only_the_allowed_share_of_the_last_jobs_may_fail() {
         (&[], false),
     ] {
         let jobs = states.iter().zip(0..).map(|(state, at)| {
-            let (job, state) = (format!("job-{at}"), state.map(str::to_owned));
+            let job = format!("job-{at}");
+            let state = state.map(str::to_owned);
             let submitted = submit(&job, &job, at, Outcome::Ok);
             (submitted, Observation::JobState { job, state, terminal: true, ends: 1, runs: vec![] })
         });
@@ -117,7 +121,8 @@ fn only_the_allowed_share_of_the_last_jobs_may_fail() {
 #[test]
 fn a_last_job_that_was_not_looked_up_has_not_failed() {
     for (state_of_other, is_open) in [("done", true), ("failed", false)] {
-        let (job, state) = ("b".to_owned(), Some(state_of_other.to_owned()));
+        let job = "b".to_owned();
+        let state = Some(state_of_other.to_owned());
         let seen = vec![Observation::JobState { job, state, terminal: true, ends: 1, runs: vec![] }];
         let submitted = vec![submit("a", "a", 0, Outcome::Ok), submit("b", "b", 1, Outcome::Ok)];
         let finding = last_not_done(&history(submitted, seen, Dump::Jobs), "done", 4, 25).unwrap();

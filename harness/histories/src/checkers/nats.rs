@@ -137,7 +137,8 @@ impl Report {
             // `None`: it was never published.
             let refused = refused.get(msg_id).copied();
             if refused != Some(false) {
-                let (what, found) = (Item::Sequence { sequence: sequences[0] }, message(msg_id));
+                let what = Item::Sequence { sequence: sequences[0] };
+                let found = message(msg_id);
                 self.findings.push(Anomaly::Phantom { what, found, refused: refused.is_some() });
             }
             if sequences.len() > 1 {
@@ -159,7 +160,8 @@ impl Report {
         placed.sort_by_key(|(sequence, ..)| *sequence);
         let mut begun_last: Option<(&str, &Attempt)> = None;
         for (_, msg_id, attempt) in placed {
-            if let (Some((before_id, before)), Some(completed)) = (begun_last, attempt.completed)
+            if let Some((before_id, before)) = begun_last
+                && let Some(completed) = attempt.completed
                 && completed.wall_us < before.invoked.wall_us
             {
                 self.findings.push(Anomaly::Reordered { earlier: message(msg_id), later: message(before_id) });

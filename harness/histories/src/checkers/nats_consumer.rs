@@ -88,7 +88,9 @@ struct Confirmed {
 fn confirmed(given: &[(u64, &Attempt)], excused: &[TimeWindow]) -> BTreeMap<u64, Confirmed> {
     let mut times: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
     for (sequence, attempt) in given {
-        if let (true, Some(at)) = (attempt.is_ok(), attempt.completed) {
+        if attempt.is_ok()
+            && let Some(at) = attempt.completed
+        {
             times.entry(*sequence).or_default().push(at.wall_us);
         }
     }
@@ -113,7 +115,8 @@ fn prefixes(given: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) -> 
     for (sequence, _) in given {
         *deliveries.entry(*sequence).or_default() += 1;
     }
-    let (mut since, mut excused_us) = (0, 0);
+    let mut since = 0;
+    let mut excused_us = 0;
     let mut prefixes = Vec::new();
     for (sequence, times) in deliveries {
         match confirmed.get(&sequence) {
@@ -132,7 +135,8 @@ fn prefixes(given: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) -> 
 
 impl Report {
     fn judge_redelivered(&mut self, given: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) {
-        let (mut reported, mut forgotten) = (BTreeSet::new(), BTreeSet::new());
+        let mut reported = BTreeSet::new();
+        let mut forgotten = BTreeSet::new();
         for (sequence, attempt) in given {
             let at_us = attempt.invoked.wall_us;
             let Some(confirmed) = confirmed.get(sequence).filter(|confirmed| confirmed.first_us < at_us) else {

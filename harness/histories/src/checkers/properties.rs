@@ -43,7 +43,9 @@ fn took_effect(kind: Kind) -> bool {
 
 fn redis_history(kinds: &[Kind]) -> History {
     let write = |(n, kind): (usize, &Kind)| -> Attempt {
-        let (key, text, begin) = (format!("k{n}"), format!("v{n}"), n as u64 * 10);
+        let key = format!("k{n}");
+        let text = format!("v{n}");
+        let begin = n as u64 * 10;
         match kind {
             Kind::Waited => set_wait(&key, &text, begin, 1),
             kind => set(&key, &text, begin, outcome(*kind)),
@@ -123,7 +125,8 @@ proptest! {
 
     #[test]
     fn swapped_messages_are_found(kinds in kinds(), pick: usize) {
-        let (first, second) = (acked(&kinds, pick), acked(&kinds, pick.wrapping_add(1)));
+        let first = acked(&kinds, pick);
+        let second = acked(&kinds, pick.wrapping_add(1));
         prop_assume!(first != second);
         let mut history = nats_history(&kinds);
         for seen in &mut history.observations {

@@ -61,8 +61,10 @@ struct Seen<'a> {
 
 /// Judges every write; at least `needed` must be acknowledged and read. With `only_final_state`, reads before the end do not count.
 pub fn check(history: &History, needed: u64, only_final_state: bool) -> Report {
-    let (mut report, mut by_value) = (Report::default(), seen(history, only_final_state));
-    let (mut unread, mut unlisted) = (0, 0);
+    let mut report = Report::default();
+    let mut by_value = seen(history, only_final_state);
+    let mut unread = 0;
+    let mut unlisted = 0;
     for write in &history.attempts {
         let Operation::WriteRecord { id, value } = &write.op else { continue };
         let id = if let Some(Reply::WriteRecord { id }) = &write.reply { id } else { id };
@@ -78,7 +80,9 @@ pub fn check(history: &History, needed: u64, only_final_state: bool) -> Report {
 fn seen(history: &History, only_final_state: bool) -> HashMap<&str, Seen<'_>> {
     let mut by_value: HashMap<&str, Seen<'_>> = HashMap::new();
     for read in history.attempts.iter().filter(|_| !only_final_state) {
-        if let (Operation::ReadRecord { value }, Some(Reply::ReadRecord { found })) = (&read.op, &read.reply) {
+        if let Operation::ReadRecord { value } = &read.op
+            && let Some(Reply::ReadRecord { found }) = &read.reply
+        {
             by_value.entry(value).or_default().reads.push((read, found.as_deref()));
         }
     }
@@ -109,7 +113,8 @@ impl Report {
         let acked_us = write.completed.unwrap_or_default().wall_us;
         let mut texts = seen.reads.iter().map(|(_, found)| *found).chain(seen.last).flatten();
         if let Some(found) = texts.find(|found| *found != value) {
-            let (written, found) = (value.to_owned(), found.to_owned());
+            let written = value.to_owned();
+            let found = found.to_owned();
             self.wrong.add(write, Anomaly::WrongValue { what: what.clone(), written, found });
         }
         match (seen.last, seen.reads.iter().find(|(_, found)| found.is_none())) {
@@ -165,7 +170,8 @@ mod tests {
 
     #[test]
     fn lost_stale_wrong_and_duplicated_records_are_distinguished() {
-        let (v, w) = (Some("v"), Some("w"));
+        let v = Some("v");
+        let w = Some("w");
         for (outcome, read, last, listed, expected) in [
             (Outcome::Ok, v, v, 1, [0, 0, 0, 0]),
             (Outcome::Ok, v, None, 0, [1, 0, 0, 0]),

@@ -61,15 +61,18 @@ impl Writes {
 
 /// Judges every read of a register. Fewer than `needed` reads after an acknowledged write are insufficient.
 pub fn check(history: &History, needed: u64) -> Report {
-    let (writes, mut report) = (writes(history), Report::default());
+    let writes = writes(history);
+    let mut report = Report::default();
     let nothing = Writes::default();
     for attempt in &history.attempts {
-        let (Operation::ReadRegister { register }, Some(Reply::Register { version })) = (&attempt.op, &attempt.reply)
-        else {
+        let Operation::ReadRegister { register } = &attempt.op else {
             continue;
         };
-        let (of_it, what) =
-            (writes.get(register.as_str()).unwrap_or(&nothing), Item::Register { name: register.clone() });
+        let Some(Reply::Register { version }) = &attempt.reply else {
+            continue;
+        };
+        let of_it = writes.get(register.as_str()).unwrap_or(&nothing);
+        let what = Item::Register { name: register.clone() };
         if let Some(version) = version
             && of_it.refused.get(version) != Some(&false)
         {
@@ -85,7 +88,8 @@ pub fn check(history: &History, needed: u64) -> Report {
         }
     }
     if report.reads < needed {
-        let (operations, seen) = (Counted::Reads, report.reads);
+        let operations = Counted::Reads;
+        let seen = report.reads;
         report.insufficient.push(Shortfall::TooFew { operations, seen, needed });
     }
     report

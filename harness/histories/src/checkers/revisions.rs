@@ -38,7 +38,10 @@ pub fn check(history: &History, needed: u64) -> Report {
         }
     };
     for attempt in &history.attempts {
-        let (Operation::Read { key }, Some(Reply::Read { revision })) = (&attempt.op, &attempt.reply) else {
+        let Operation::Read { key } = &attempt.op else {
+            continue;
+        };
+        let Some(Reply::Read { revision }) = &attempt.reply else {
             continue;
         };
         let Some(write) = written.get(key.as_str()).filter(|(_, acked)| acked.mono_us <= attempt.invoked.mono_us)
@@ -57,7 +60,8 @@ pub fn check(history: &History, needed: u64) -> Report {
     }
     report.findings = wrong.into_values().collect();
     if report.reads < needed {
-        let (operations, seen) = (Counted::Reads, report.reads);
+        let operations = Counted::Reads;
+        let seen = report.reads;
         report.insufficient.push(Shortfall::TooFew { operations, seen, needed });
     }
     report

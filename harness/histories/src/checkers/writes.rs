@@ -166,7 +166,8 @@ impl Report {
     fn judge_key(&mut self, key: &str, writes: &[Write<'_>], found: Option<&str>) {
         let source = found.map(|value| (value, writes.iter().find(|write| write.value == value)));
         if let Some((value, None)) = source {
-            let (what, found) = (Item::Key { key: key.to_owned() }, Item::Value { value: value.to_owned() });
+            let what = Item::Key { key: key.to_owned() };
+            let found = Item::Value { value: value.to_owned() };
             self.phantoms.push(Anomaly::Phantom { what, found, refused: false });
             return;
         }
@@ -174,7 +175,8 @@ impl Report {
         if let Some(write) = source
             && write.attempt.outcome.is_without_effect()
         {
-            let (what, found) = (Item::Key { key: key.to_owned() }, Item::Value { value: write.value.to_owned() });
+            let what = Item::Key { key: key.to_owned() };
+            let found = Item::Value { value: write.value.to_owned() };
             self.phantoms.push(Anomaly::Phantom { what, found, refused: true });
         }
         for write in writes.iter().filter(|write| write.attempt.is_ok()) {
@@ -205,7 +207,8 @@ impl Report {
     }
 
     fn require(&mut self, needs: Needs, history: &History) {
-        let (counts, unread) = ([self.plain.acked, self.waited.acked], self.unread);
+        let counts = [self.plain.acked, self.waited.acked];
+        let unread = self.unread;
         let mut lacks = |shortfall| self.insufficient.push(shortfall);
         if !history.is_complete(&Dump::Values) {
             lacks(Shortfall::NotReadToEnd { what: Item::Store { name: "the store".into() } });

@@ -74,7 +74,8 @@ async fn apt_get(arguments: &[&str]) -> Result<(), Error> {
 /// Runs a program of apt, and again while it fails for a lock that another program holds.
 async fn when_unlocked(program: &str, arguments: &[&str], within: Duration) -> Result<(), Error> {
     let command = format!("{program} {}", arguments.join(" "));
-    let (until, mut has_waited) = (Instant::now() + within, false);
+    let until = Instant::now() + within;
+    let mut has_waited = false;
     loop {
         let output = Command::new(program)
             .args(arguments)

@@ -34,7 +34,8 @@ impl Source for Pypi {
     async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), Error> {
         let doing = || format!("cannot write in {}", folder.display());
         let scratch = tempfile::tempdir_in(folder).with_context(doing)?;
-        let (requirements, target) = (scratch.path().join("requirements.txt"), scratch.path().join("target"));
+        let requirements = scratch.path().join("requirements.txt");
+        let target = scratch.path().join("target");
         let hashes: String = self.hashes.iter().map(|hash| format!(" --hash=sha256:{hash}")).collect();
         std::fs::write(&requirements, format!("{}=={}{hashes}\n", self.project, release.version))
             .with_context(doing)?;

@@ -54,7 +54,8 @@ impl Upstream {
         let published = self.get(checksums).await?.text().await.map_err(|error| failed(checksums, error))?;
         let expected = checksum(&published, name);
         let expected = expected.ok_or_else(|| Error::harness(format!("{checksums} has no SHA-256 of {name}")))?;
-        let (mut response, mut digest) = (self.get(url).await?, Sha256::new());
+        let mut response = self.get(url).await?;
+        let mut digest = Sha256::new();
         while let Some(chunk) = response.chunk().await.map_err(|error| failed(url, error))? {
             digest.update(&chunk);
             file.write_all(&chunk).with_context(|| format!("cannot save {name}"))?;
@@ -134,7 +135,8 @@ pub(crate) mod tests {
     /// Upstream's release of `file` on a mirror on loopback, which publishes the checksum of `signed`. Counts downloads.
     pub async fn serving(file: &str, content: Vec<u8>, signed: &[u8]) -> (Box<Upstream>, Arc<AtomicUsize>) {
         let sum: String = Sha256::digest(signed).iter().map(|byte| format!("{byte:02x}")).collect();
-        let (sums, downloads) = (format!("{sum}  {file}\n"), Arc::new(AtomicUsize::new(0)));
+        let sums = format!("{sum}  {file}\n");
+        let downloads = Arc::new(AtomicUsize::new(0));
         let count = downloads.clone();
         let download = async move || {
             count.fetch_add(1, Ordering::Relaxed);

@@ -79,7 +79,8 @@ impl Proposed {
         if let Some(block) = peer["ipBlock"]["cidr"].as_str() {
             return addresses(block, &peer["ipBlock"]["except"]);
         }
-        let (pods, spaces) = (&peer["podSelector"], &peer["namespaceSelector"]);
+        let pods = &peer["podSelector"];
+        let spaces = &peer["namespaceSelector"];
         if !spaces.is_null() && is_dns {
             return Some(vec![named("dns")]);
         }
@@ -88,7 +89,8 @@ impl Proposed {
             return Some(vec![named("anywhere")]);
         }
         let space = if spaces.is_null() { policy.namespace() } else { namespace_meant(spaces)? };
-        let (labels, has_more) = (peers::labels(pods), list(pods, "matchExpressions").next().is_some());
+        let labels = peers::labels(pods);
+        let has_more = list(pods, "matchExpressions").next().is_some();
         let found: Vec<Party<'m, 'a>> = manifests.selected(space, pods).map(Party::Workload).collect();
         if found.is_empty() && has_more {
             return None;

@@ -41,7 +41,8 @@ impl Peers {
         let wanted = label.map_or_else(|| format!("pods-of-{namespace}"), |label| format!("{namespace}-{label}"));
         let name = self.free(&wanted);
         self.taken.insert(name.clone());
-        let (namespace, from) = (namespace.to_owned(), policy.origin());
+        let namespace = namespace.to_owned();
+        let from = policy.origin();
         self.known.push(Peer { name: name.clone(), namespace, labels, from });
         name
     }

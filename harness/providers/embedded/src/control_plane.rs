@@ -24,7 +24,8 @@ impl ControlPlane {
     /// # Errors
     /// They cannot be had. The error says what to download.
     pub async fn programs(&self, version: Option<Kubernetes>) -> Result<Programs, Error> {
-        let (finder, version) = (Finder::default(), version.unwrap_or(self.version));
+        let finder = Finder::default();
+        let version = version.unwrap_or(self.version);
         let mut found = finder.ensure(&releases::kubernetes(version), self.no_install).await?;
         found.extend(finder.ensure(&releases::etcd(), self.no_install).await?);
         let names = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];

@@ -223,7 +223,8 @@ impl Provider for Embedded {
                 return Err(failure);
             }
         };
-        let (handle, dns_cache_seconds) = (Mutex::new(Some(handle)), Some(dns_cache_seconds));
+        let handle = Mutex::new(Some(handle));
+        let dns_cache_seconds = Some(dns_cache_seconds);
         Ok(Box::new(Running { handle, dns_cache_seconds, ..self.running(info, access) }))
     }
 

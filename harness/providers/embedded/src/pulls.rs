@@ -86,8 +86,8 @@ impl Pulled {
                 _puller: None,
             });
         }
-        let (cache, names) =
-            (cache(state_dir, host_access).map_err(convert_error)?, Vec::from_iter(wanted.keys().cloned()));
+        let cache = cache(state_dir, host_access).map_err(convert_error)?;
+        let names = Vec::from_iter(wanted.keys().cloned());
         let puller =
             Puller::new(settings.clone(), cache, &names).await.map_err(|failure| Error::input(failure.to_string()))?;
         if !names.is_empty() && !settings.archives.is_empty() && !names.iter().any(|name| puller.is_archived(name)) {

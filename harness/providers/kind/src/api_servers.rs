@@ -87,7 +87,8 @@ crictl() { case $1 in ps) cat container ;; stop) : > container ;; esac; }
     fn a_static_pod_is_stopped_until_its_kubelet_gives_up_and_both_scripts_can_be_repeated() {
         for (restarts, is_stopped) in [(0, true), (2, true), (10, false)] {
             let node = tempfile::tempdir().unwrap();
-            let (folder, manifest) = (node.path(), node.path().join("manifests/api.yaml"));
+            let folder = node.path();
+            let manifest = node.path().join("manifests/api.yaml");
             std::fs::create_dir(folder.join("manifests")).unwrap();
             std::fs::write(&manifest, "").unwrap();
             std::fs::write(folder.join("container"), "id").unwrap();

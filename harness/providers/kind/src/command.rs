@@ -75,7 +75,9 @@ impl Call {
     /// # Errors
     /// The program cannot be started, times out, or fails; a failure includes the tail of its output.
     pub async fn run(self) -> Result<String, Error> {
-        let (command_line, within, holds_file) = (self.command_line(), self.within, self.held.is_some());
+        let command_line = self.command_line();
+        let within = self.within;
+        let holds_file = self.held.is_some();
         // Drop the command at once: it would keep open the file that only the program should hold.
         let child = self.command().spawn();
         let child = child.map_err(|error| Error::harness(format!("cannot run {command_line}: {error}")))?;

@@ -63,7 +63,8 @@ pub async fn of(docker: &Path, name: &str) -> Result<Vec<Container>, Error> {
 
 /// The names of all kind clusters that have containers, including those not created by Gauntlet.
 pub async fn clusters(docker: &Path) -> Result<BTreeSet<String>, Error> {
-    let (filter, format) = (format!("label={CLUSTER_LABEL}"), format!("{{{{.Label \"{CLUSTER_LABEL}\"}}}}"));
+    let filter = format!("label={CLUSTER_LABEL}");
+    let format = format!("{{{{.Label \"{CLUSTER_LABEL}\"}}}}");
     let list = ["ps", "--all", "--filter", &filter, "--format", &format];
     let found = Call::new(docker, list, ANSWERS_WITHIN).run().await?;
     Ok(found.split_whitespace().map(str::to_owned).collect())

@@ -80,7 +80,8 @@ impl StaticPods {
 
     /// Copies the snapshot from the first node to the others.
     async fn distribute(&self) -> Result<(), Error> {
-        let (copy, on) = (self.copy.to_string_lossy(), |node| format!("{node}:/var/lib/etcd/gauntlet/snapshot.db"));
+        let copy = self.copy.to_string_lossy();
+        let on = |node| format!("{node}:/var/lib/etcd/gauntlet/snapshot.db");
         run_docker(&self.docker, &["cp", &on(&self.nodes[0]), &copy]).await?;
         for node in &self.nodes[1..] {
             run_docker(&self.docker, &["cp", &copy, &on(node)]).await?;
@@ -121,7 +122,8 @@ impl ControlPlane for StaticPods {
     }
 
     async fn save_snapshot(&self) -> Result<(), Error> {
-        let (doing, first) = ("save a snapshot of etcd", &self.nodes[0]);
+        let doing = "save a snapshot of etcd";
+        let first = &self.nodes[0];
         try_join_all(self.nodes.iter().map(|node| self.run(node, doing, "rm -rf $own; mkdir $own", &[]))).await?;
         let peers = parse_peers(&self.run(first, doing, "etcdctl member list --write-out json", &[]).await?)?;
         self.run(first, doing, "etcdctl snapshot save $own/snapshot.db", &[]).await?;

@@ -13,7 +13,8 @@ pub async fn remark(docker: &Path, cluster: &str) -> Result<Option<String>, Erro
 fn describe(ports: &str) -> Option<String> {
     ports.lines().find_map(|line| {
         let (node, ports) = line.trim().split_once(' ')?;
-        let (http, https) = (published(ports, "80/tcp"), published(ports, "443/tcp"));
+        let http = published(ports, "80/tcp");
+        let https = published(ports, "443/tcp");
         let urls: Vec<String> = [http.map(|at| format!("http://{at}")), https.map(|at| format!("https://{at}"))]
             .into_iter()
             .flatten()

@@ -192,7 +192,8 @@ impl Kind {
         let nodes = nodes::choose_of_own(&list.items);
         let found = discovery::discover(&access, &nodes).await;
         let with_etcd = list.items.iter().filter(|node| node.labels().contains_key(nodes::CONTROL_PLANE));
-        let (record, docker) = (Record::of(&self.state_dir, &id), programs.docker.clone());
+        let record = Record::of(&self.state_dir, &id);
+        let docker = programs.docker.clone();
         let api_servers = ApiServers { nodes: with_etcd.map(ResourceExt::name_any).collect(), docker: docker.clone() };
         let control_plane = StaticPods::on(api_servers.nodes.clone(), &docker, &record);
         let pod_metrics = PodMetrics::start(&access, run_of(&id));

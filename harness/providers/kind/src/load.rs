@@ -59,7 +59,8 @@ pub async fn build(
     if std::fs::hard_link(program, &copy).is_err() {
         tokio::fs::copy(program, &copy).await.with_context(doing)?;
     }
-    let (base_argument, run) = (format!("BASE={base}"), format!("RUN={run}"));
+    let base_argument = format!("BASE={base}");
+    let run = format!("RUN={run}");
     let arguments = ["build", "--tag", tag, "--build-arg", &base_argument, "--build-arg", &run];
     let built = Call::new(docker, arguments, BUILT_WITHIN).with([context]).run().await;
     let removed = std::fs::remove_dir_all(context).with_context(doing);

@@ -156,7 +156,8 @@ impl Publisher {
 
     async fn write(&self, pod: &Pod, metrics: Value) -> Result<(), Error> {
         let resource = ApiResource::from_gvk_with_plural(&GroupVersionKind::gvk(GROUP, VERSION, "PodMetrics"), "pods");
-        let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+        let namespace = pod.namespace().unwrap_or_default();
+        let name = pod.name_any();
         let api = Api::<DynamicObject>::namespaced_with(self.access.client.clone(), &namespace, &resource);
         let written = api.patch(&name, &PatchParams::apply("gauntlet").force(), &Patch::Apply(metrics)).await;
         written.map(drop).map_err(|error| Error::harness(format!("{namespace}/{name}: {}", error_message(&error))))

@@ -121,7 +121,8 @@ fn judge(needed: &Needed, text: &str) -> Result<Version, String> {
     let name = needed.name;
     let found = version_in(text).ok_or_else(|| format!("{name} printed no version, only: {}", text.trim()))?;
     if found < needed.oldest {
-        let (found, oldest) = (dotted(found), dotted(needed.oldest));
+        let found = dotted(found);
+        let oldest = dotted(needed.oldest);
         return Err(format!("{name} {found} is too old: {oldest} or later is needed ({})", needed.because));
     }
     Ok(found)

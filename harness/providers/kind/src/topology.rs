@@ -226,11 +226,10 @@ mod tests {
     fn requested_images_override_the_file_and_pinned_images_set_the_oldest_kind() {
         let mine = "example.com/mine:1";
         let own = "example.com/node:1";
-        let (some, all) = (
-            json!([{"role": "control-plane"}, {"role": "worker", "image": own}]),
-            json!([{"role": "control-plane", "image": own}, {"role": "worker", "image": own}]),
-        );
-        let (default, old) = (":v1.36.", ":v1.30.");
+        let some = json!([{"role": "control-plane"}, {"role": "worker", "image": own}]);
+        let all = json!([{"role": "control-plane", "image": own}, {"role": "worker", "image": own}]);
+        let default = ":v1.36.";
+        let old = ":v1.30.";
         for (nodes, image, images, oldest_kind) in [
             (&some, NodeImage::Default, [default, own], (0, 33, 0)),
             (&some, NodeImage::Of("1.30"), [old, old], (0, 25, 0)),

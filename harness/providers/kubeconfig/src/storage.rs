@@ -173,7 +173,9 @@ mod tests {
         ] {
             let error = enough(&counts(&[("", 11), ("fast", 3)]), &free).err();
             assert_eq!(error.is_some(), problem.is_some(), "{free:?}");
-            if let (Some(error), Some(problem)) = (error, problem) {
+            if let Some(error) = error
+                && let Some(problem) = problem
+            {
                 assert!(error.message.contains(problem), "{error}");
             }
         }

@@ -19,7 +19,8 @@ const SHOWN: usize = 40;
 /// Renders all faults, broken promises and unavailability, and the actions and pod changes that differ.
 pub fn render(text: &mut String, before: Side<'_>, after: Side<'_>) {
     broken(text, before, after);
-    let (before, after) = (before.timeline, after.timeline);
+    let before = before.timeline;
+    let after = after.timeline;
     faults(text, before, after);
     unserved(text, before, after);
     let mut all = pairs(&actions(before), &actions(after));
@@ -52,7 +53,9 @@ fn broken(text: &mut String, before: Side<'_>, after: Side<'_>) {
             moment.map(|(_, moment)| since(moment.at_ms, side.timeline.zero_ms()))
         };
         let pair = (at(before, old), at(after, new));
-        if let (Some(result), (Some(_), _) | (_, Some(_))) = (new.or(old), pair) {
+        if let Some(result) = new.or(old)
+            && (pair.0.is_some() || pair.1.is_some())
+        {
             let pair = Pair { name: result.check.title(), before: pair.0, after: pair.1 };
             let _ = writeln!(text, "  broken: {}", pair.describe());
         }
@@ -68,7 +71,8 @@ fn faults(text: &mut String, before: &ScenarioTimeline, after: &ScenarioTimeline
         })
     };
     for n in 0..before.faults.len().max(after.faults.len()) {
-        let (old, new) = (before.faults.get(n), after.faults.get(n));
+        let old = before.faults.get(n);
+        let new = after.faults.get(n);
         let mut names: Vec<String> = [old, new].into_iter().flatten().map(|it| it.description.clone()).collect();
         names.dedup();
         let _ = writeln!(
@@ -188,7 +192,8 @@ impl Unserved {
 }
 
 fn unserved(text: &mut String, before: &ScenarioTimeline, after: &ScenarioTimeline) {
-    let (old, new) = (longest(before), longest(after));
+    let old = longest(before);
+    let new = longest(after);
     let mut clients: Vec<&String> = old.keys().chain(new.keys()).collect();
     clients.sort();
     clients.dedup();
@@ -294,9 +299,11 @@ mod tests {
             let zero_ms = run.timeline(A).unwrap().zero_ms();
             at_ms.map(|ms| Check::new(A, "served", "p").broken(AsExpected).at(zero_ms + ms)).into_iter().collect()
         };
-        let (old, new) = (broken(before, old_ms), broken(after, new_ms));
+        let old = broken(before, old_ms);
+        let new = broken(after, new_ms);
         let mut text = String::new();
-        let (before, after) = (before.timeline(A).unwrap(), after.timeline(A).unwrap());
+        let before = before.timeline(A).unwrap();
+        let after = after.timeline(A).unwrap();
         render(&mut text, Side { timeline: before, results: &old }, Side { timeline: after, results: &new });
         text
     }

@@ -24,7 +24,8 @@ pub(super) struct Inputs<'a> {
 
 impl<'a> Inputs<'a> {
     pub fn of(run: &'a RunModel) -> Self {
-        let (header, digest) = (run.header.as_ref(), run.deployed.as_ref().map(|(digest, _)| digest));
+        let header = run.header.as_ref();
+        let digest = run.deployed.as_ref().map(|(digest, _)| digest);
         let images = run.supplies.iter().filter_map(|(name, supply)| match supply {
             Supply::Real { digest, .. } => {
                 Some((format!("image {name}"), abbreviated(digest.trim_start_matches("sha256:")).to_owned()))

@@ -78,7 +78,8 @@ pub type Recorded = (RunModel, Option<String>);
 /// One history for each system, overlay and provider. It shows the `last` runs; a first bad run may be an earlier one.
 pub fn of(mut runs: Vec<Recorded>, last: usize) -> Vec<History> {
     runs.sort_by_key(|(run, _)| run.started_ms);
-    let (mut groups, mut ids): (BTreeMap<[String; 3], Vec<Recorded>>, _) = (BTreeMap::new(), BTreeSet::new());
+    let mut groups: BTreeMap<[String; 3], Vec<Recorded>> = BTreeMap::new();
+    let mut ids = BTreeSet::new();
     for recorded in runs {
         // A run may have been copied.
         let Some(header) = recorded.0.header.as_ref().filter(|header| ids.insert(header.run.clone())) else { continue };
@@ -124,7 +125,8 @@ fn row(scenario: &str, runs: &[Recorded], inputs: &[Inputs<'_>], from: usize) ->
     let worst = |at| ["failed", "inconclusive", "passed", "skipped"].into_iter().find(|word| has(at, word));
     let with = |word| (from..runs.len()).filter(move |at| has(*at, word));
     let is_flaky = with("failed").any(|bad| with("passed").any(|good| inputs[good].is_same(&inputs[bad])));
-    let (mut regressions, mut last_good): (Vec<Regression>, Option<usize>) = (Vec::new(), None);
+    let mut regressions: Vec<Regression> = Vec::new();
+    let mut last_good: Option<usize> = None;
     for (at, (run, _)) in runs.iter().enumerate() {
         let open = regressions.last_mut().filter(|it| it.next_good.is_none());
         match (worst(at), open) {
@@ -193,7 +195,8 @@ impl History {
 
     /// One sentence about a regression of a scenario.
     pub fn sentence(&self, row: &Row, regression: &Regression) -> String {
-        let (scenario, bad) = (&row.scenario, self.named(&regression.first_bad));
+        let scenario = &row.scenario;
+        let bad = self.named(&regression.first_bad);
         let end = regression
             .next_good
             .as_ref()

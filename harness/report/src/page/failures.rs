@@ -88,8 +88,8 @@ pub fn failures(run: &RunModel) -> Vec<Failure> {
 
 fn explained(run: &RunModel, broken: &Broken<'_>) -> Explained {
     let end = |file: &DiagnosticsFile| {
-        let (lines, name): (Vec<&str>, _) =
-            (file.excerpt.lines().collect(), file.path.rsplit('/').next().unwrap_or_default());
+        let lines: Vec<&str> = file.excerpt.lines().collect();
+        let name = file.path.rsplit('/').next().unwrap_or_default();
         let whose = if file.path.contains("/gone/") { "a pod that is gone" } else { "a container that has failed" };
         let text = lines[lines.len().saturating_sub(LOG_LINES)..].join("\n");
         LogEnd { title: format!("Log of {whose}: {name}"), link: FileView::of(file).link, text }

@@ -125,8 +125,8 @@ fn placed<'a>(matrix: &'a Matrix, sources: &[&str], columns: &[Column<'_>]) -> V
         columns.iter().enumerate().map(|(column, (to, port))| ((*to, port.as_str()), column)).collect();
     let mut grid = vec![vec![None; columns.len()]; sources.len()];
     for cell in &matrix.cells {
-        if let (Some(row), Some(column)) =
-            (rows.get(cell.from.as_str()), places.get(&(cell.to.as_str(), port(cell).as_str())))
+        if let Some(row) = rows.get(cell.from.as_str())
+            && let Some(column) = places.get(&(cell.to.as_str(), port(cell).as_str()))
         {
             grid[*row][*column] = Some(cell);
         }

@@ -341,7 +341,8 @@ impl Searched {
 
 /// Formats `part of whole`, without repeating an identical unit.
 fn share(part: u64, whole: u64) -> String {
-    let ((number, unit), (_, unit_of_whole)) = (scaled(part), scaled(whole));
+    let (number, unit) = scaled(part);
+    let (_, unit_of_whole) = scaled(whole);
     let part = if unit == unit_of_whole { number } else { size(part) };
     format!("{part} of {}", size(whole))
 }

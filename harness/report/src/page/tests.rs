@@ -40,7 +40,8 @@ fn headline(page: &str) -> &str {
 
 #[test]
 fn the_headline_states_the_runs_result() {
-    let (held, broken) = (observations(Outcome::Held), observations(Outcome::Broken));
+    let held = observations(Outcome::Held);
+    let broken = observations(Outcome::Broken);
     for (events, expected) in [
         (vec![header(&["a"]), finished("a", broken.judge(), broken)], "1 promise was broken, in 1 of 1 scenario."),
         (
@@ -85,7 +86,8 @@ fn the_headline_says_that_promises_held_unless_all_are_only_configured() {
 
 #[test]
 fn skipped_scenarios_share_a_table_behind_those_that_ran() {
-    let (held, nothing) = (observations(Outcome::Held), Observations::default);
+    let held = observations(Outcome::Held);
+    let nothing = Observations::default;
     let stopped = Verdict::Skipped { reason: SkipReason::Stopped };
     let page = page(vec![
         header(&["a", "b", "c", "d"]),
@@ -310,7 +312,8 @@ fn a_run_without_events_is_a_page_too() {
 
 #[test]
 fn repetitions_of_a_scenario_have_a_rate_and_stand_side_by_side_where_they_differ() {
-    let (held, broken) = (observations(Outcome::Held), observations(Outcome::Broken));
+    let held = observations(Outcome::Held);
+    let broken = observations(Outcome::Broken);
     let repetitions = |second: Observations| {
         page(vec![
             header(&["a", "a#2"]),

@@ -291,14 +291,18 @@ impl Group {
             for (to, from) in
                 [(&mut self.ok, &series.ok), (&mut self.failed, &series.failed), (&mut self.unknown, &series.unknown)]
             {
-                if let (Some(to), Some(from)) = (to.get_mut(at), from.get(n)) {
+                if let Some(to) = to.get_mut(at)
+                    && let Some(from) = from.get(n)
+                {
                     *to = Some(to.unwrap_or(0) + from);
                 }
             }
             for (to, from) in
                 [(&mut self.p50, &series.p50_ms), (&mut self.p95, &series.p95_ms), (&mut self.p99, &series.p99_ms)]
             {
-                if let (Some(to), Some(from)) = (to.get_mut(at), from.get(n).copied().flatten()) {
+                if let Some(to) = to.get_mut(at)
+                    && let Some(from) = from.get(n).copied().flatten()
+                {
                     *to = Some(from);
                 }
             }

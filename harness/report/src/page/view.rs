@@ -170,7 +170,8 @@ fn stage((stage, detail, took): &(gauntlet_core::event::Stage, String, Option<u6
 }
 
 fn repeat(repeated: Repeated) -> RepeatView {
-    let (rate, differs) = (repeated.rate(), repeated.differs);
+    let rate = repeated.rate();
+    let differs = repeated.differs;
     let repetitions = if differs { repeated.repetitions } else { vec![] };
     RepeatView {
         name: repeated.scenario,
@@ -191,7 +192,8 @@ fn times(run: &RunModel, outcome: &ScenarioOutcome) -> TimesRow {
 }
 
 fn caveats(run: &RunModel) -> Vec<String> {
-    let (known, warnings) = (run.caveats(), run.warnings());
+    let known = run.caveats();
+    let warnings = run.warnings();
     let notes = known.iter().filter(|text| !warnings.contains(*text)).map(String::as_str);
     // The first unexpected input is shown as the main limit.
     run.unexpected().skip(1).chain(notes).map(sentence).collect()
@@ -259,7 +261,8 @@ fn headline(run: &RunModel) -> (&'static str, String) {
         promises => format!(" except for {promises} with accepted failures"),
     };
     let what = if is_only_configured(run, &held) { format!("is {}", text::promise::CONFIGURED) } else { "held".into() };
-    let (checks, manifests) = (plural(held.len(), "check"), run.passed_what());
+    let checks = plural(held.len(), "check");
+    let manifests = run.passed_what();
     let warnings = match run.warnings().len() {
         0 => String::new(),
         count => format!(", {}", plural(count, "warning")),

@@ -68,7 +68,9 @@ pub fn progress(event: &Event) -> Option<String> {
                 .part_of
                 .as_ref()
                 .map_or(scenarios.clone(), |whole| format!("{scenarios} in shard {}", whole.shard));
-            let (system, overlay, provider) = (&header.system, &header.overlay, &header.provider);
+            let system = &header.system;
+            let overlay = &header.overlay;
+            let provider = &header.provider;
             Some(format!(
                 "run {}: {system} {overlay}{mutant} on {provider}, seed {}, {scenarios}",
                 header.run, header.seed
@@ -120,7 +122,8 @@ pub fn verbose(event: &Event, header: Option<&RunHeader>) -> Option<String> {
 /// The line for a waiting event: the condition, the elapsed time and the last observation.
 pub fn waiting(event: &Event) -> Option<String> {
     let Event::Waiting { scenario, what, last_seen, waited_ms, deadline_ms } = event else { return None };
-    let (waited, limit) = (span(*waited_ms), span(*deadline_ms));
+    let waited = span(*waited_ms);
+    let limit = span(*deadline_ms);
     Some(format!("{}waiting for {what} ({waited} of {limit}): {last_seen}", tag(scenario.as_ref())))
 }
 

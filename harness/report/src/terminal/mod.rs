@@ -177,7 +177,8 @@ impl Live {
     }
 
     fn say(&mut self, scenario: Option<&str>, text: &str) {
-        let (lines, is_shown) = (&self.lines, self.is_shown);
+        let lines = &self.lines;
+        let is_shown = self.is_shown;
         let line = self.others.entry(scenario.map(str::to_owned)).or_insert_with(|| {
             Self::add(
                 lines,

@@ -75,7 +75,8 @@ mod tests {
     fn only_scenarios_that_run_are_counted_and_the_time_left_follows_the_pace() {
         let Event::RunStarted(mut header) = header(&["a", "b", "c", "never"]) else { unreachable!("a header") };
         header.expected_ms = ["a", "b", "c"].map(|name| (name.to_owned(), 600_000)).into();
-        let (mut progress, held) = (Progress::default(), observations(Outcome::Held));
+        let mut progress = Progress::default();
+        let held = observations(Outcome::Held);
         progress.add(&Record::new(0, Event::RunStarted(header)));
         assert_eq!(progress.text(0).unwrap(), "0 of 3 done, about 30m left");
         progress.add(&Record::new(0, finished("c", skipped(), Observations::default())));

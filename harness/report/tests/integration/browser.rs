@@ -153,7 +153,8 @@ fn keys_move_and_zoom_the_timeline() {
     assert_eq!(loaded.console, Vec::<String>::new());
     let seen = loaded.json("keys");
     let number = |name: &str| seen[name].as_f64().unwrap();
-    let (mut zero_ms, mut moment_ms) = (0, 0);
+    let mut zero_ms = 0;
+    let mut moment_ms = 0;
     for record in records() {
         match record.event {
             Event::FaultInjecting { .. } => zero_ms = record.at_ms,

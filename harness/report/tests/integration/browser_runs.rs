@@ -60,7 +60,8 @@ fn repetitions() -> Vec<Record> {
         let second = match record.event.clone() {
             Event::ScenarioFinished { mut observations, took_ms, rerun, diagnostics, .. } => {
                 observations.checks.iter_mut().for_each(|check| check.outcome = Outcome::Held);
-                let (scenario, verdict) = ("redis.failover#2".into(), observations.judge());
+                let scenario = "redis.failover#2".into();
+                let verdict = observations.judge();
                 assert!(matches!(verdict, Verdict::Passed(_)), "{verdict:?}");
                 Some(Event::ScenarioFinished { scenario, verdict, observations, took_ms, rerun, diagnostics })
             }

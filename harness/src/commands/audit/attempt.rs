@@ -34,7 +34,8 @@ pub async fn events_of(
     let mut child = command.spawn().with_context(doing)?;
     let id = child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw);
     let output = child.stdout.take().ok_or_else(|| Error::harness("this program has no standard output"))?;
-    let (to_end, decided) = (interrupted.child_token(), CancellationToken::new());
+    let to_end = interrupted.child_token();
+    let decided = CancellationToken::new();
     let end = async {
         to_end.cancelled().await;
         if let Some(id) = id {
@@ -60,8 +61,10 @@ pub async fn events_of(
 /// Reads events to the end of the stream, even after an invalid line, so that the writer never blocks. A last line that
 /// a crash truncated is ignored.
 async fn read(output: impl AsyncRead + Unpin, on_event: impl Fn(&[Record])) -> Result<Vec<Record>, Error> {
-    let (mut output, mut line) = (BufReader::new(output), String::new());
-    let (mut records, mut unreadable) = (Vec::new(), None);
+    let mut output = BufReader::new(output);
+    let mut line = String::new();
+    let mut records = Vec::new();
+    let mut unreadable = None;
     while output.read_line(&mut line).await.with_context(|| "cannot read the events of a run")? > 0 {
         match Record::from_line(&line) {
             Ok(record) => {

@@ -19,7 +19,9 @@ pub fn is_decided(one: &Try, records: &[Record]) -> bool {
     if one.effort == Effort::Manifests || !matches!(last, Some(Event::Checked { .. } | Event::FaultProven { .. })) {
         return false;
     }
-    let (mut injected, mut proven, mut broken) = (0, 0, Vec::new());
+    let mut injected = 0;
+    let mut proven = 0;
+    let mut broken = Vec::new();
     for record in records {
         match &record.event {
             Event::FaultInjecting { .. } => injected += 1,
@@ -133,7 +135,8 @@ mod tests {
     }
 
     fn finished(verdict: Verdict, observations: Observations) -> RunModel {
-        let (scenario, rerun) = ("a.b".to_owned(), String::new());
+        let scenario = "a.b".to_owned();
+        let rerun = String::new();
         let event = Event::ScenarioFinished { scenario, verdict, observations, took_ms: 1, rerun, diagnostics: None };
         RunModel::of(&[Record::new(0, event)])
     }
@@ -163,7 +166,8 @@ mod tests {
         ] {
             assert_eq!(result_of(&one(target), &run(outcome), false), (grade, why.to_owned()));
         }
-        let (message, hints) = ("no overlay".to_owned(), vec!["name one".to_owned()]);
+        let message = "no overlay".to_owned();
+        let hints = vec!["name one".to_owned()];
         let run = RunModel::of(&[Record::new(0, Event::Error { stage: Stage::Start, message, hints })]);
         assert_eq!(result_of(&one(Target::Healthy), &run, false), (Grade::Unclear, "error: no overlay".to_owned()));
     }
@@ -204,7 +208,8 @@ mod tests {
         let fault = || FaultId::new("hold-container", 1);
         let injecting = Event::FaultInjecting { scenario: scenario(), fault: fault(), description: "".into() };
         let proven = |proof| Event::FaultProven { scenario: scenario(), fault: fault(), proof };
-        let (shown, missing) = (Proof::Shown(gauntlet_core::Finding::quote("seen")), Proof::not_looked_at());
+        let shown = Proof::Shown(gauntlet_core::Finding::quote("seen"));
+        let missing = Proof::not_looked_at();
         let checked = |check: Check| Event::Checked { scenario: scenario(), result: check.broken(AsExpected) };
         let check = Check::new("a.b", "takeover", "p");
         let other = Check::new("a.b", "takeover", "q");

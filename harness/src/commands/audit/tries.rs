@@ -121,7 +121,8 @@ objectives: {}
 
     pub fn mutant(scenario: &str, promise: Option<&str>, check: Option<&str>) -> Mutant {
         let [promise, check] = [promise, check].map(|id| id.map(str::to_owned));
-        let (scenario, name) = (scenario.to_owned(), "m".to_owned());
+        let scenario = scenario.to_owned();
+        let name = "m".to_owned();
         Mutant { scenario, name, folder: PathBuf::new(), promise, check, overlay: None }
     }
 

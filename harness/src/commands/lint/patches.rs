@@ -74,9 +74,11 @@ fn take(
 }
 
 fn is_same(old: &Located, new: &Located, renames: bool) -> bool {
-    let ((old_kind, old_name), (new_kind, new_name)) = (kind_and_name(&old.object), kind_and_name(&new.object));
+    let (old_kind, old_name) = kind_and_name(&old.object);
+    let (new_kind, new_name) = kind_and_name(&new.object);
     let is_named = if renames { new_name.contains(old_name) } else { new_name == old_name };
-    let (old_problem, new_problem) = (&old.problem, &new.problem);
+    let old_problem = &old.problem;
+    let new_problem = &new.problem;
     // The object that the mistakes refer to may have been renamed too.
     let is_about = renames || old_problem.about == new_problem.about;
     old_kind == new_kind && is_named && old.breaks == new.breaks && old_problem.is_alike(new_problem) && is_about

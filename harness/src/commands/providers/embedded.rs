@@ -20,7 +20,8 @@ impl CommandLineProvider for Embedded {
             return Ok(());
         }
         let tools: Vec<Tool> = on_cluster.iter().flat_map(|scenario| scenario.tools()).copied().collect();
-        let (arguments, contract) = (run.arguments, &run.system.contract);
+        let arguments = run.arguments;
+        let contract = &run.system.contract;
         let settings = arguments.images.settings(contract.packaged_programs && arguments.image.is_empty())?;
         let can_pull = settings.policy != Policy::Never;
         host::ensure_cluster(arguments.no_install).await?;
@@ -28,7 +29,8 @@ impl CommandLineProvider for Embedded {
         for version in run.scenarios.iter().map(|planned| planned.kubernetes).collect::<BTreeSet<_>>() {
             self.control_plane.programs(version).await?;
         }
-        let (mut wanted, mut objects) = (Wanted::default(), Vec::new());
+        let mut wanted = Wanted::default();
+        let mut objects = Vec::new();
         for system in std::iter::once(run.system).chain(run.system.previous.as_deref()) {
             let adapted = self.adapt(system.all_objects().await?, &system.contract.images);
             wanted.add(&adapted, &system.contract.images);

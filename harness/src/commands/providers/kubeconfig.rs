@@ -164,7 +164,8 @@ fn check_confined(procedure: &Procedure, namespaces: &BTreeSet<String>, system: 
             .filter(|_| command.applied_folder().is_none())
             .map(|it| format!("its file has an object in the namespace {it}"));
         if let Some(why) = command.reach_beyond(namespaces, &[CHOSEN.to_owned()]).or(foreign) {
-            let (line, printed) = (printed.line, printed.trim());
+            let line = printed.line;
+            let printed = printed.trim();
             return Err(Error::input(format!(
                 "line {line} of the contract: `{printed}` reaches outside of the run: {why}"
             ))

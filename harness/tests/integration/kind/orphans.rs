@@ -10,7 +10,8 @@ const STRANGE: &str = "20260101-000000-abcd-1-1";
 
 fn clusters_without_a_record_are_deleted_only_with_yes() {
     let machine = Machine::new(NOWHERE);
-    let (strange, mine) = (format!("gauntlet-{STRANGE}"), "gauntlet-mine");
+    let strange = format!("gauntlet-{STRANGE}");
+    let mine = "gauntlet-mine";
     machine.has_cluster(&strange);
     machine.has_cluster(mine);
     for arguments in [&["clean"][..], &["clean", "--cluster", "kind"]] {
@@ -31,8 +32,10 @@ fn clusters_without_a_record_are_deleted_only_with_yes() {
 fn unrecorded_clusters_of_local_dead_runs_are_deleted() {
     let machine = Machine::new(NOWHERE);
     let run = RunId::new(0, 1);
-    let (id, kept) = (format!("{run}-1-1"), RunId::new(0, 2));
-    let (name, kept_name) = (format!("gauntlet-{id}"), format!("gauntlet-{kept}-1-1"));
+    let id = format!("{run}-1-1");
+    let kept = RunId::new(0, 2);
+    let name = format!("gauntlet-{id}");
+    let kept_name = format!("gauntlet-{kept}-1-1");
     let state = machine.place.path("state");
     drop(RunRecord::create(&state, &run, "kind", false).expect("a record"));
     drop(RunRecord::create(&state, &kept, "kind", true).expect("a record"));
@@ -48,8 +51,10 @@ fn unrecorded_clusters_of_local_dead_runs_are_deleted() {
 
 fn clean_reports_a_damaged_journal_and_does_the_rest() {
     let machine = Machine::new(NOWHERE);
-    let (run, state) = (RunId::new(0, 1), machine.place.path("state"));
-    let (id, name) = (format!("{run}-1-1"), format!("gauntlet-{run}-1-1"));
+    let run = RunId::new(0, 1);
+    let state = machine.place.path("state");
+    let id = format!("{run}-1-1");
+    let name = format!("gauntlet-{run}-1-1");
     let record = RunRecord::create(&state, &run, "kind", false).expect("a record");
     let cordon = NodeCordoned { node: "node-1".to_owned() };
     record.journal().expect("a journal").begin(&id, &cordon).expect("it is on record");

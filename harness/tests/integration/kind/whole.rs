@@ -67,14 +67,16 @@ fn a_retained_cluster_is_listed_and_deleted_by_name() {
 }
 
 fn two_clusters_run_in_parallel_and_both_are_deleted() {
-    let (one, two) = (Elsewhere::start(), Elsewhere::start());
+    let one = Elsewhere::start();
+    let two = Elsewhere::start();
     let machine = Machine::new(&one.kubeconfig);
     // Neither `kind create` returns until both clusters exist.
     let variables = [("FAKE_AT_ONCE", "2"), ("FAKE_KUBECONFIG_2", two.kubeconfig.as_str())];
     let ended = machine.run(&["--parallel", "2", "--repeat", "2"], &variables);
     assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);
     assert!(ended.stdout.contains("no other node reported its view of the cluster"), "{}", ended.stdout);
-    let (calls, created) = (machine.calls(), machine.created());
+    let calls = machine.calls();
+    let created = machine.created();
     let log = calls.join("\n");
     assert_eq!(created.len(), 2, "{log}");
     assert_ne!(created[0], created[1]);

@@ -159,7 +159,8 @@ fn matrix(place: &Place) -> Ended {
 fn a_broken_unconfirmed_promise_fails_only_once_confirmed() {
     live_test::require_root();
     let place = Place::new();
-    let (manifests, contract) = (place.path("shop.yaml"), place.path("gauntlet/system.yaml"));
+    let manifests = place.path("shop.yaml");
+    let contract = place.path("gauntlet/system.yaml");
     write(&manifests, SHOP);
     assert_eq!(place.gauntlet(&["init", "shop.yaml"]).code, 0);
     let open = SHOP.replace("from: [{podSelector: {matchLabels: {app: front}}}]", "from: []");

@@ -108,7 +108,9 @@ fn image() -> &'static str {
 }
 
 fn run_example(more: &[&str]) -> Ended {
-    let (chart, board, image) = (example("chart"), example("board.yaml"), image());
+    let chart = example("chart");
+    let board = example("board.yaml");
+    let image = image();
     Place::new().gauntlet(&[&["run", &chart, &board], more, &["--image-archive", image]].concat())
 }
 
@@ -128,7 +130,8 @@ fn a_budget_that_an_operator_never_releases_fails_the_drain() {
 }
 
 fn helm_installs_a_chart_whose_rule_and_webhooks_are_enforced() {
-    let (image, place) = (image(), Place::new());
+    let image = image();
+    let place = Place::new();
     tokio::runtime::Runtime::new().unwrap().block_on(host::ensure_renderer(false)).unwrap();
     assert_says(&place.gauntlet(&["cluster", "up", "--ideal", "--image-archive", image]), 0, &[]);
     let script = r#"set -e; "$HELM" install boards "$CHART" --wait --timeout 3m; "$KUBECTL" apply -f "$BOARD"

@@ -62,13 +62,16 @@ impl Crate {
     }
 
     fn graph(&self) -> Graph {
-        let (re_exports, mut graph) = (self.re_exports(), Graph::new());
+        let re_exports = self.re_exports();
+        let mut graph = Graph::new();
         for (module, tokens) in &self.0 {
             for written in imports(tokens) {
                 let path = resolved(module, &written);
                 let path = (1..=path.len()).find_map(|length| re_exports.get(&path[..length])).unwrap_or(&path);
                 let common = module.iter().zip(path).take_while(|(a, b)| a == b).count();
-                if let (Some(from), Some(to)) = (module.get(..=common), path.get(..=common).filter(|to| self.has(to))) {
+                if let Some(from) = module.get(..=common)
+                    && let Some(to) = path.get(..=common).filter(|to| self.has(to))
+                {
                     let import = || format!("{} uses {}", module.join("::"), written.join("::"));
                     graph.entry(from.to_vec()).or_default().entry(to.to_vec()).or_insert_with(import);
                 }
@@ -79,7 +82,9 @@ impl Crate {
 
     /// Cycles as text, so many that every module which is part of one is named.
     fn cycles(&self) -> Vec<String> {
-        let (graph, mut named, mut texts) = (self.graph(), Vec::new(), Vec::new());
+        let graph = self.graph();
+        let mut named = Vec::new();
+        let mut texts = Vec::new();
         for start in graph.keys() {
             let Some(cycle) = shortest_cycle(&graph, start).filter(|_| !named.contains(&start)) else { continue };
             let names: Vec<String> = cycle.iter().map(|module| module.join("::")).collect();
@@ -93,7 +98,8 @@ impl Crate {
 
 /// The shortest way from a module back to itself, with the module at both ends.
 fn shortest_cycle<'a>(graph: &'a Graph, start: &'a ItemPath) -> Option<Vec<&'a ItemPath>> {
-    let (mut ways, mut reached) = (VecDeque::from([vec![start]]), Vec::new());
+    let mut ways = VecDeque::from([vec![start]]);
+    let mut reached = Vec::new();
     while let Some(way) = ways.pop_front() {
         for next in graph.get(*way.last()?).into_iter().flat_map(BTreeMap::keys) {
             let longer = [way.as_slice(), &[next]].concat();

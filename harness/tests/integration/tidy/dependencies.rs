@@ -54,7 +54,8 @@ fn licence(tokens: &mut Tokens<'_>, accepted: &[String]) -> bool {
 
 fn dependencies_have_accepted_licences_and_sources() {
     let configuration = std::fs::read_to_string(root().join("deny.toml")).unwrap();
-    let (accepted, banned) = (listed(&configuration, "allow"), listed(&configuration, "deny"));
+    let accepted = listed(&configuration, "allow");
+    let banned = listed(&configuration, "deny");
     let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned());
     let target = ["--filter-platform", "x86_64-unknown-linux-gnu"];
     let output = Command::new(cargo).args(["metadata", "--format-version", "1", "--locked"]).args(target).output();
@@ -64,7 +65,8 @@ fn dependencies_have_accepted_licences_and_sources() {
     let packages = metadata["packages"].as_array().unwrap();
     assert!(packages.len() > 100, "the dependencies were not found");
     for package in packages {
-        let (name, license) = (package["name"].as_str().unwrap(), package["license"].as_str().unwrap_or("no licence"));
+        let name = package["name"].as_str().unwrap();
+        let license = package["license"].as_str().unwrap_or("no licence");
         assert!(is_accepted(license, &accepted), "{name}: {license} is not accepted by deny.toml");
         assert!(!banned.iter().any(|banned| banned == name), "{name} is banned by deny.toml");
         let source = package["source"].as_str();
@@ -83,7 +85,8 @@ fn compiled(arguments: &[&str]) -> BTreeSet<String> {
 }
 
 fn tests_compile_nothing_again_that_the_program_has_compiled() {
-    let (program, tests) = (compiled(&["--edges=no-dev"]), compiled(&["--workspace"]));
+    let program = compiled(&["--edges=no-dev"]);
+    let tests = compiled(&["--workspace"]);
     assert!(program.len() > 100, "the dependencies were not found");
     let again: Vec<&String> = program.difference(&tests).collect();
     assert!(again.is_empty(), "tests have further features of these; give them to the program, too: {again:#?}");

@@ -27,7 +27,8 @@ struct Page {
 fn pages() -> Vec<Page> {
     let files = markdown_files();
     let page_of = |info: Info| {
-        let (name, sources) = (info.name, root().join("scenarios/src"));
+        let name = info.name;
+        let sources = root().join("scenarios/src");
         let file = files.iter().find(|file| file.starts_with(&sources) && file.ends_with(format!("{name}.md")));
         let file = file.unwrap_or_else(|| panic!("write {name}.md in the scenario's folder below scenarios/src"));
         let path = file.strip_prefix(root()).unwrap().display().to_string();
@@ -66,7 +67,9 @@ fn reference_page(Page { info, path, summary, body }: &Page) -> String {
     };
     let needs: Vec<String> = info.needs.iter().map(|capability| format!("`{capability}`")).collect();
     let needs = if needs.is_empty() { "none".to_owned() } else { needs.join(", ") };
-    let (name, contract, deadline) = (info.name, needs_contract(info), info.deadline);
+    let name = info.name;
+    let contract = needs_contract(info);
+    let deadline = info.deadline;
     with_relative_links(&format!(
         "<!-- Generated from {path}: edit that file. -->\n# {name}\n\n{summary}\n\n\
          | needs a contract | cluster | capabilities | time limit for each subject |\n|---|---|---|---|\n\
@@ -94,7 +97,8 @@ fn assert_published(file: &Path, text: &str) {
 }
 
 fn the_reference_has_the_current_page_of_every_scenario_and_no_other() {
-    let (folder, pages) = (root().join(REFERENCE), pages());
+    let folder = root().join(REFERENCE);
+    let pages = pages();
     for page in &pages {
         assert_published(&folder.join(format!("{}.md", page.info.name)), &reference_page(page));
     }

@@ -135,7 +135,8 @@ mod tests {
     fn an_incomplete_backup_neither_succeeds_nor_looks_like_one() {
         let ended = |succeeded| Ended { succeeded, why: "W".into(), started: String::new(), ended: String::new() };
         let check = Check::new("s", "incomplete", "p");
-        let (nothing, something) = (Ok(BTreeSet::new()), Ok(BTreeSet::from(["r.rdb".to_owned()])));
+        let nothing = Ok(BTreeSet::new());
+        let something = Ok(BTreeSet::from(["r.rdb".to_owned()]));
         for (ended, left, expected) in [
             (Some(ended(true)), &nothing, Outcome::Broken),
             (Some(ended(true)), &something, Outcome::Broken),

@@ -138,7 +138,9 @@ impl<'a> BackupTrial<'a> {
     }
 
     async fn full_volume(&self, healthy: &Healthy) -> Result<(), Error> {
-        let (ctx, namespace, name) = (self.ctx, self.target.namespace(), self.job("full"));
+        let ctx = self.ctx;
+        let namespace = self.target.namespace();
+        let name = self.job("full");
         let room = VolumeSize { bytes: checks::too_small(healthy.need), tried: healthy.need };
         let job = room::job(ctx, self.target, &name, room).await?;
         let fault = SmallVolume { namespace: namespace.to_owned(), name: name.clone(), job, need: healthy.need };
@@ -229,7 +231,8 @@ impl<'a> BackupTrial<'a> {
             Ok(dump) => Err(dump.summary()),
         };
         let unreadable = self.ctx.poll_until(&what, UNREADABLE_WITHIN, look).await;
-        let (check, is_unreadable) = (self.check(DATA_UNREADABLE).when(outage.situation.clone()), unreadable.is_ok());
+        let check = self.check(DATA_UNREADABLE).when(outage.situation.clone());
+        let is_unreadable = unreadable.is_ok();
         self.ctx.record(match unreadable {
             Ok(why) => check.held(Finding::quote(why)),
             Err(late) => check.unknown(late.finding(None)),
@@ -296,7 +299,8 @@ impl BackupTrial<'_> {
         let before = before.map_err(|why| Error::harness(format!("cannot read the store's data: {why}")))?;
         self.ctx.note(format!("test dataset: {filled}"));
         let (taken, measured) = tokio::join!(self.take("control"), self.measure());
-        let ((ended, entries), measured) = (taken?, measured?);
+        let (ended, entries) = taken?;
+        let measured = measured?;
         let check = self.check(BACKUP_JOB).when(Situation::NoFault);
         let time = match self.time(ended.as_ref(), &entries) {
             Ok(time) => time,

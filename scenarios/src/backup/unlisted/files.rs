@@ -51,7 +51,8 @@ pub async fn written(ctx: &ScenarioContext, namespace: &str, spec: &Value, job: 
         if is_shared(ctx, namespace, claim) {
             return Err(not_listed("other workloads use it too"));
         }
-        let (image, run) = (ctx.cluster().agent_image().to_owned(), ctx.run.clone());
+        let image = ctx.cluster().agent_image().to_owned();
+        let run = ctx.run.clone();
         let claim =
             Claim { namespace: namespace.to_owned(), claim: claim.to_owned(), image, run, security: security(spec) };
         files.extend(take::entries(ctx, &claim).await.map_err(|error| not_listed(&error.message))?);

@@ -125,7 +125,8 @@ fn is_named_backup(cron_job: &WorkloadEntry) -> bool {
 }
 
 async fn run(ctx: &ScenarioContext, workload: &WorkloadEntry) -> Result<(), Error> {
-    let (namespace, name) = (workload.namespace.as_str(), workload.name.as_str());
+    let namespace = workload.namespace.as_str();
+    let name = workload.name.as_str();
     let cron_job = jobs::cron_job(ctx.access(), namespace, name).await?;
     let cron_job = cron_job.ok_or_else(|| Error::harness(format!("there is no CronJob {namespace}/{name}")))?;
     match Trial::of(ctx, workload, cron_job) {
@@ -156,8 +157,10 @@ struct Trial<'a> {
 impl<'a> Trial<'a> {
     /// The error is the reason why the CronJob is not tried.
     fn of(ctx: &'a ScenarioContext, workload: &'a WorkloadEntry, cron_job: CronJob) -> Result<Self, Finding> {
-        let (deployment, rendered) = (ctx.deployment(), Manifest::rendered(ctx.deployed_objects()));
-        let (manifests, name) = (Manifests::of(&rendered), || workload.name.value.clone());
+        let deployment = ctx.deployment();
+        let rendered = Manifest::rendered(ctx.deployed_objects());
+        let manifests = Manifests::of(&rendered);
+        let name = || workload.name.value.clone();
         let deployed = |of: &WorkloadEntry| {
             let place = (of.kind.as_str(), of.namespace.as_str(), of.name.as_str());
             let mut all = manifests.workloads.iter().chain(manifests.unusable.iter().map(|(it, _)| it));
@@ -206,9 +209,11 @@ impl<'a> Trial<'a> {
 
     /// Runs the job without a fault, and returns the files that it is known to have written. `None` if the trial ends here.
     async fn control(&self) -> Result<Option<Vec<Entry>>, Error> {
-        let (ctx, (name, mut job), within) = (self.ctx, self.job("control"), five_minutes().0);
-        let (spec, workload) =
-            (job["spec"]["template"]["spec"].clone(), startup::WorkloadRef::new("Job", self.namespace, &name));
+        let ctx = self.ctx;
+        let (name, mut job) = self.job("control");
+        let within = five_minutes().0;
+        let spec = job["spec"]["template"]["spec"].clone();
+        let workload = startup::WorkloadRef::new("Job", self.namespace, &name);
         ctx.phase(Phase::Control);
         // A pod that is restarted in place is deleted, with its log, once it reaches the limit.
         job["spec"]["backoffLimit"] = json!(if spec["restartPolicy"] == "OnFailure" { RETRIES + 2 } else { RETRIES });
@@ -239,7 +244,8 @@ impl<'a> Trial<'a> {
 
     /// Runs the job while all servers are down.
     async fn outage(&self, good: &[Entry], within: Duration) -> Result<(), Error> {
-        let (ctx, (name, job)) = (self.ctx, self.job("outage"));
+        let ctx = self.ctx;
+        let (name, job) = self.job("outage");
         let check = self.check(INCOMPLETE_BACKUP_REPORTED, Situation::PodDown(self.stores.clone()));
         if self.servers.is_empty() {
             ctx.without_fault();

@@ -13,7 +13,8 @@ pub struct Script {
 
 impl Script {
     pub fn of(manifests: &Manifests<'_>, job: &Workload<'_>) -> Self {
-        let (mut text, mut files) = (without_comments(&job.commands()), mounted_files(manifests, job));
+        let mut text = without_comments(&job.commands());
+        let mut files = mounted_files(manifests, job);
         // One script may call another, and a ConfigMap may also hold those of other jobs.
         while let Some(at) = files.iter().position(|(name, _)| names_file(&text, name)) {
             text = format!("{text}\n{}", without_comments(files.swap_remove(at).1));

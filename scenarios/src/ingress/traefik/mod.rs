@@ -156,7 +156,9 @@ impl IngressRoute<'_> {
         let mut last_seen = silent(self.ctx, self.proxy, &own).await;
         for rule in &self.rules {
             // Traefik's own response only says that the route does not exist.
-            if let (RuleStatus::Refused(why), Some(seen)) = (&rule.status, last_seen.get_mut(&rule.route.url())) {
+            if let RuleStatus::Refused(why) = &rule.status
+                && let Some(seen) = last_seen.get_mut(&rule.route.url())
+            {
                 seen.clone_from(why);
             }
         }

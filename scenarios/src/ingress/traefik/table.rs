@@ -217,7 +217,8 @@ impl Reader<'_> {
         references: impl Iterator<Item = &'v Value>,
         depth: u8,
     ) -> Result<(String, String), RuleStatus> {
-        let (mut weighted, mut first) = (Vec::new(), None);
+        let mut weighted = Vec::new();
+        let mut first = None;
         for reference in references {
             let (service, address) = self.service(from, reference, depth)?;
             let weight = reference["weight"].as_u64().unwrap_or(1);
@@ -287,7 +288,8 @@ impl Reader<'_> {
                 if owners.iter().all(|owner| owner.group().contains('.'))
                     && !(self.is_running)(service.namespace(), &selector) =>
             {
-                let (resource, name) = (owner.kind().to_owned(), owner.name().to_owned());
+                let resource = owner.kind().to_owned();
+                let name = owner.name().to_owned();
                 Err(RuleStatus::Untested(UntestedRoute::NoController { resource, name }))
             }
             _ => Ok(()),
@@ -301,7 +303,8 @@ const MAX_DEPTH: u8 = 8;
 /// A host and a path that match a rule. `None` if the rule matches on anything else.
 fn example(rule: &str) -> Option<(Option<String>, String)> {
     let mut parts = rule.split('`');
-    let (mut host, mut path) = (None, None);
+    let mut host = None;
+    let mut path = None;
     while let Some(before) = parts.next() {
         let asks = before.rsplit_once('(').map_or(before, |(before, _)| before);
         let asks = asks.trim_start_matches([')', ' ', '&', '|', ',', '(']);

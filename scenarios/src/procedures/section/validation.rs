@@ -43,7 +43,8 @@ pub(super) fn effect(validation: &mut Validation<'_>, procedure: &Procedure) {
     for name in procedure.expect.workloads() {
         validation.known("workload", name, &known);
         let found = workloads.iter().find(|workload| workload.name.value == name.value).map(|workload| workload.kind);
-        if let (Some(wanted), Some(found)) = (wanted, found)
+        if let Some(wanted) = wanted
+            && let Some(found) = found
             && wanted != found
         {
             validation.add(

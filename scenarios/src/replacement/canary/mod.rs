@@ -123,7 +123,8 @@ impl<'a> Live<'a> {
     }
 
     async fn read(&self) -> Result<Value, Error> {
-        let (kind, name) = (&self.deployed["kind"], self.deployed["metadata"]["name"].as_str().unwrap_or_default());
+        let kind = &self.deployed["kind"];
+        let name = self.deployed["metadata"]["name"].as_str().unwrap_or_default();
         Ok(json!(self.api.get(name).await.with_context(|| format!("cannot read the {kind} {name}"))?))
     }
 }
@@ -140,7 +141,8 @@ struct Release<'a> {
 
 impl<'a> Release<'a> {
     async fn find(ctx: &'a ScenarioContext, canary: &'a Canary) -> Result<Self, Error> {
-        let (namespace, name) = (canary.namespace.as_str(), canary.rollout.as_str());
+        let namespace = canary.namespace.as_str();
+        let name = canary.rollout.as_str();
         let is_it = |it: &&Value| {
             it["kind"] == "Rollout" && it["metadata"]["name"] == name && it["metadata"]["namespace"] == namespace
         };
@@ -170,7 +172,8 @@ impl<'a> Release<'a> {
     }
 
     async fn judge(&self) -> Result<(), Error> {
-        let (ctx, completes) = (self.ctx, self.check(CANARY_COMPLETES));
+        let ctx = self.ctx;
+        let completes = self.check(CANARY_COMPLETES);
         ctx.phase(Phase::Control);
         let before = match self.await_complete(ctx.deployment().contract.steady_state.within.0).await {
             Ok(rollout) => rollout,

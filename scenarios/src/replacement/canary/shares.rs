@@ -59,7 +59,8 @@ impl<'a> Routing<'a> {
     }
 
     fn backend(&self, own_namespace: &str, service: &Value, part: f64, depth: u8) -> Vec<Backend<'a>> {
-        let (kind, name) = (service["kind"].as_str().unwrap_or("Service"), service["name"].as_str().unwrap_or(""));
+        let kind = service["kind"].as_str().unwrap_or("Service");
+        let name = service["name"].as_str().unwrap_or("");
         let place = service["namespace"].as_str().unwrap_or(own_namespace);
         let found = self
             .objects
@@ -83,7 +84,8 @@ impl<'a> Routing<'a> {
 
 /// The share of new pods, and that of Services without a pod if there is one. A Service uses its pods evenly.
 fn in_percent(backends: &[Backend<'_>], is_new: impl Fn(&Pod) -> bool) -> String {
-    let (mut new, mut unserved) = (0.0, 0.0);
+    let mut new = 0.0;
+    let mut unserved = 0.0;
     for Backend { part, pods } in backends {
         match pods.len() {
             0 => unserved += part,

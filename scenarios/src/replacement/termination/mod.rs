@@ -113,7 +113,8 @@ async fn check_requests(
         let Some(begun_us) = terminations.borrow().of(&pod).map(|it| it.begun_us) else { continue };
         let check = ctx.check(SERVES_WHILE_TERMINATING, allowance::promise(ctx, service, &Situation::Restarted));
         let check = check.about(Subject::client(&service.name)).when(Situation::Restarted);
-        let (all, is_its) = (histories.of(SERVICES).into_iter().flat_map(|it| &it.attempts), checks::is_of(&direct));
+        let all = histories.of(SERVICES).into_iter().flat_map(|it| &it.attempts);
+        let is_its = checks::is_of(&direct);
         let attempts: Vec<&Attempt> = all.filter(|it| is_its(it)).collect();
         let result = requests::judge(&check, &pod.name_any(), &attempts, begun_us);
         ctx.record(match checks::why_late(attempts, &direct).filter(|_| result.is_broken()) {

@@ -41,9 +41,10 @@ pub struct Termination {
 
 impl Terminations {
     pub fn see(&mut self, pod: Pod, at_us: u64) {
-        let (Some(uid), Some(deadline)) = (pod.uid(), &pod.metadata.deletion_timestamp) else { return };
-        let (deadline, grace_seconds) =
-            (deadline.0.as_second(), pod.metadata.deletion_grace_period_seconds.unwrap_or(0));
+        let Some(uid) = pod.uid() else { return };
+        let Some(deadline) = &pod.metadata.deletion_timestamp else { return };
+        let deadline = deadline.0.as_second();
+        let grace_seconds = pod.metadata.deletion_grace_period_seconds.unwrap_or(0);
         // The node's final deletion changes both.
         if let Some(known) = self.0.get_mut(&uid) {
             known.pod = pod;

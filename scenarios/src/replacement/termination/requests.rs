@@ -39,11 +39,13 @@ pub fn judge(check: &Check, pod: &str, attempts: &[&Attempt], begun_us: u64) -> 
     let routed = attempts.iter().copied().filter(|it| it.invoked.wall_us < begun_us + ROUTED_FOR_US);
     let (control, late): (Vec<&Attempt>, Vec<&Attempt>) =
         routed.partition(|it| ended_before(it, begun_us.saturating_sub(SEEN_LATE_US)));
-    let (pod, requests) = (pod.to_owned(), late.iter().filter(|it| !ended_before(it, begun_us)).count());
+    let pod = pod.to_owned();
+    let requests = late.iter().filter(|it| !ended_before(it, begun_us)).count();
     let is_controlled = control.last().is_some_and(|it| it.is_ok());
     match late.iter().find(|it| !it.is_ok()) {
         Some(failed) if is_controlled => {
-            let (was_refused, error) = (failed.outcome == Outcome::Refused, failed.error.clone().unwrap_or_default());
+            let was_refused = failed.outcome == Outcome::Refused;
+            let error = failed.error.clone().unwrap_or_default();
             let finding = Finding::from(FailedWhileTerminating { pod, was_refused, error });
             check.broken(finding.hint(PRE_STOP_PAUSE)).at(failed.invoked.wall_us.max(begun_us) / 1000)
         }
@@ -76,7 +78,8 @@ mod tests {
 
     #[test]
     fn a_pod_must_answer_what_it_has_and_what_it_gets_in_the_first_second() {
-        let (ok, refused) = (|ms| (ms, ms, Outcome::Ok), |ms| (ms, ms, Outcome::Refused));
+        let ok = |ms| (ms, ms, Outcome::Ok);
+        let refused = |ms| (ms, ms, Outcome::Refused);
         for (why, requests, expected) in [
             ("it pauses", vec![ok(1000), ok(5900), refused(6100)], Held),
             ("it exits at once", vec![ok(1000), refused(5100)], Broken),

@@ -84,7 +84,8 @@ impl SecurityAccess {
 }
 
 async fn look_at(ctx: &ScenarioContext, promised: &AccountAccess) -> Result<CheckResult, Error> {
-    let (namespace, name) = (promised.namespace.as_str(), promised.account.as_str());
+    let namespace = promised.namespace.as_str();
+    let name = promised.account.as_str();
     let check = ctx.check(PERMISSIONS, promised.promise.as_str());
     let check = check.about(Subject::object(format!("ServiceAccount {name}"))).when(Situation::NoFault);
     // A missing account would be denied everything.

@@ -43,7 +43,8 @@ pub(super) struct IdlePod<'a> {
 impl<'a> IdlePod<'a> {
     /// Describes the pod; `None` if the workload is not deployed.
     pub(super) fn of(ctx: &'a ScenarioContext, workload: &WorkloadEntry) -> Option<Self> {
-        let (name, namespace) = (workload.name.value.as_str(), workload.namespace.value.as_str());
+        let name = workload.name.value.as_str();
+        let namespace = workload.namespace.value.as_str();
         let all = Manifest::rendered(ctx.deployed_objects());
         let mut deployed = all.iter().filter_map(manifests::workload::Workload::from_manifest);
         let job = deployed.find(|it| (it.kind, it.namespace, it.name) == (workload.kind.as_str(), namespace, name))?;
@@ -58,7 +59,8 @@ impl<'a> IdlePod<'a> {
     /// # Errors
     /// The pod was refused, or does not run.
     pub(super) async fn start(&self) -> Result<Result<Arc<Pod>, String>, Error> {
-        let (ctx, objects) = (self.ctx, vec![self.object.clone()]);
+        let ctx = self.ctx;
+        let objects = vec![self.object.clone()];
         own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::Any, RUNNING_WITHIN, ctx.progress()).await?;
         let runs = |snapshot: &Snapshot| match self.find(snapshot) {
             Some(pod) if ready::is_ready(&pod) => Ok(Ok(pod)),
@@ -165,7 +167,8 @@ mod tests {
 
     #[test]
     fn an_idle_pod_has_the_privileges_of_the_template_and_none_of_its_work() {
-        let (token, mount) = (json!({"name": "token", "projected": {}}), json!({"name": "token", "mountPath": "/t"}));
+        let token = json!({"name": "token", "projected": {}});
+        let mount = json!({"name": "token", "mountPath": "/t"});
         let template = json!({
             "serviceAccountName": "backup",
             "securityContext": {"runAsUser": 7},

@@ -16,7 +16,8 @@ const ROUTE_SCHEMES: [&str; 3] = ["nats", "nats-route", "tls"];
 
 /// The host names that pods of the manifests dial over TLS, and that a Service routes to this port of the pod.
 pub(super) fn names(objects: &[Value], pod: &Pod, port: u16) -> Vec<String> {
-    let (all, pod) = (Manifest::rendered(objects), Manifest { object: json!(pod), file: String::new() });
+    let all = Manifest::rendered(objects);
+    let pod = Manifest { object: json!(pod), file: String::new() };
     let manifests = Manifests::of(&all);
     let Some(server) = Workload::from_pod(&pod) else { return vec![] };
     let mut names = Vec::new();
@@ -38,10 +39,12 @@ pub(super) fn names(objects: &[Value], pod: &Pod, port: u16) -> Vec<String> {
 /// The host names by which the routes of a NATS server lead to this port of its own pod. Its peers are taken to have the
 /// same commands and ConfigMaps. There are none if it accepts any name of a peer.
 pub(super) fn routes(objects: &[Value], pod: &Pod, port: u16) -> BTreeSet<String> {
-    let (all, pod) = (Manifest::rendered(objects), Manifest { object: json!(pod), file: String::new() });
+    let all = Manifest::rendered(objects);
+    let pod = Manifest { object: json!(pod), file: String::new() };
     let manifests = Manifests::of(&all);
     let Some(server) = Workload::from_pod(&pod) else { return BTreeSet::new() };
-    let (needs, commands) = (server.needs(), server.commands());
+    let needs = server.needs();
+    let commands = server.commands();
     let is_used = |map: &&Manifest| {
         map.namespace() == server.namespace && needs.iter().any(|it| (it.kind, it.name) == ("ConfigMap", map.name()))
     };
@@ -74,7 +77,8 @@ fn accepts_any_peer(lines: &[&str]) -> bool {
 
 /// Each word of a NATS configuration, after the names of the blocks that it is in, outermost first.
 fn words_in_blocks<'a>(lines: &[&'a str]) -> Vec<(Vec<&'a str>, &'a str)> {
-    let (mut blocks, mut words) = (Vec::new(), Vec::new());
+    let mut blocks = Vec::new();
+    let mut words = Vec::new();
     for part in lines.iter().copied().flat_map(|line| line.split_inclusive(['{', '}'])) {
         let found = part.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty());
         words.extend(found.map(|word| (blocks.clone(), word)));

@@ -32,7 +32,9 @@ pub(super) fn expired(check: &Check, asked: &[Asked]) -> CheckResult {
 
 /// Certificates have to cover every name by which clients know their pods.
 pub(super) fn names(check: &Check, asked: &[Asked]) -> CheckResult {
-    let (mut certificates, mut unseen, mut covered) = (Vec::new(), BTreeMap::new(), 0);
+    let mut certificates = Vec::new();
+    let mut unseen = BTreeMap::new();
+    let mut covered = 0;
     for one in asked {
         let Some(name) = &one.question.name else { continue };
         let why = match &one.reply {
@@ -59,7 +61,9 @@ pub(super) fn names(check: &Check, asked: &[Asked]) -> CheckResult {
 
 /// Every certificate that is served has to be valid for at least `days` in all.
 pub(super) fn lifetimes(check: &Check, days: u32, served: &[Served]) -> CheckResult {
-    let (mut properties, mut differences, mut unseen) = (Vec::new(), Vec::new(), BTreeMap::new());
+    let mut properties = Vec::new();
+    let mut differences = Vec::new();
+    let mut unseen = BTreeMap::new();
     for one in served {
         let property = format!("validity in days of the certificate of {} on port {}", one.pod, one.port);
         match &one.lifetime {
@@ -97,7 +101,8 @@ enum Seen {
 }
 
 fn judge(check: &Check, asked: &[Asked], concerns: impl Fn(Credentials) -> bool) -> CheckResult {
-    let (mut properties, mut unseen) = (BTreeSet::new(), BTreeMap::new());
+    let mut properties = BTreeSet::new();
+    let mut unseen = BTreeMap::new();
     // Each difference, with the pods that show it.
     let mut found: BTreeMap<(String, Difference), Vec<String>> = BTreeMap::new();
     for one in asked.iter().filter(|one| one.question.name.is_none() && concerns(one.question.credentials)) {

@@ -146,7 +146,8 @@ impl<'a, V: Voters> Consensus<'a, V> {
         let is_running = |pod: &Pod| pod.status.as_ref().is_some_and(|it| it.phase.as_deref() == Some("Running"));
         let snapshot = on.ctx.view().snapshot();
         let of_system = snapshot.pods.iter().filter(|pod| is_running(pod)).filter_map(|pod| {
-            let (namespace, name) = (pod.namespace()?, pod.name_any());
+            let namespace = pod.namespace()?;
+            let name = pod.name_any();
             let is_member = namespace == self.members.namespace() && members.contains(&name);
             (namespaces.contains(&namespace.as_str()) && !is_member).then_some((namespace, name))
         });
@@ -184,7 +185,8 @@ impl<V: Voters> Experiment for Consensus<'_, V> {
 
     async fn observe(&mut self, on: &Stage<'_>, step: usize) -> Result<(), Error> {
         let Limits { resume, margin, successes, .. } = self.voters.limits();
-        let (loss, patience) = (&self.losses[step], resume + margin);
+        let loss = &self.losses[step];
+        let patience = resume + margin;
         match loss {
             Loss::Member(_) => {
                 on.fleet.await_service(successes, patience).await?;
@@ -202,7 +204,8 @@ impl<V: Voters> Experiment for Consensus<'_, V> {
 
     async fn recover(&mut self, on: &mut Stage<'_>, step: usize, observed: &Observed<()>) -> Result<bool, Error> {
         let Limits { resume, restore, margin, successes } = self.voters.limits();
-        let (loss, injected_us) = (self.losses[step].clone(), observed.injected_us);
+        let loss = self.losses[step].clone();
+        let injected_us = observed.injected_us;
         let was_without_quorum = matches!(loss, Loss::Quorum(_) | Loss::FromPeers(_));
         let (served, limit) = if was_without_quorum {
             on.fleet.await_service(successes, restore + margin).await?;

@@ -47,7 +47,8 @@ impl<'a> Survivors<'a> {
 
     /// How long a server must be without quorum for a liveness probe that depends on quorum to kill it.
     pub fn patience(&self) -> Duration {
-        let (pods, name) = (self.members.pods(), self.members.workload.main_container());
+        let pods = self.members.pods();
+        let name = self.members.workload.main_container();
         let containers = pods.iter().flat_map(|pod| &pod.spec).flat_map(|spec| &spec.containers);
         let probes = containers.filter(|container| container.name == name).flat_map(|it| &it.liveness_probe);
         probes.map(time_to_fail).max().map_or(WITHOUT_PROBE, |longest| longest + LOST_QUORUM + ACTS_WITHIN)

@@ -65,7 +65,9 @@ impl EtcdStatus {
             return Err(format!("{} does not answer: {why}", member.pod()));
         }
         let distinct = |of: fn(&Member) -> &str| self.members.iter().map(of).collect::<BTreeSet<&str>>();
-        let (clusters, ids, leaders) = (distinct(|it| &it.cluster), distinct(|it| &it.id), distinct(|it| &it.leader));
+        let clusters = distinct(|it| &it.cluster);
+        let ids = distinct(|it| &it.id);
+        let leaders = distinct(|it| &it.leader);
         if clusters.len() > 1 {
             return Err(format!("they are {} clusters", clusters.len()));
         }

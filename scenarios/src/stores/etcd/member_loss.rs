@@ -130,7 +130,8 @@ impl Terms<'_> {
 
 impl Voters for Terms<'_> {
     fn limits(&self) -> Limits {
-        let (resume, restore) = (self.resumes_within, self.restored_within);
+        let resume = self.resumes_within;
+        let restore = self.restored_within;
         Limits { resume, restore, margin: resume.max(RESUMES_WITHIN), successes: AT_WORK }
     }
 
@@ -151,7 +152,9 @@ impl Voters for Terms<'_> {
     }
 
     async fn check_return(&self, on: &Stage<'_>, situation: &Situation) -> bool {
-        let (ctx, started, within) = (on.ctx, Instant::now(), self.whole_within);
+        let ctx = on.ctx;
+        let started = Instant::now();
+        let within = self.whole_within;
         let catch_up = CatchUp::default();
         let look = async || catch_up.check(&self.ask(on).await?, self.members);
         let caught_up = ctx.poll_until("all members to catch up", within, look).await;
@@ -175,7 +178,8 @@ impl Voters for Terms<'_> {
             let served = Served { client, groups: None, window: window.served, limit: window.limit, metric };
             checks::served(ctx, histories, check(SERVED_AFTER_FAULT), served);
             if matches!(window.loss, Loss::Quorum(_)) {
-                let (writes, reads) = (OperationGroup::writes("etcd"), OperationGroup::reads("etcd"));
+                let writes = OperationGroup::writes("etcd");
+                let reads = OperationGroup::reads("etcd");
                 checks::needs_quorum(ctx, histories, client, check(WRITES_NEED_QUORUM), (window.during, writes));
                 checks::needs_quorum(ctx, histories, client, check(READS_NEED_QUORUM), (window.during, reads));
             }

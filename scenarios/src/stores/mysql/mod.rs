@@ -63,7 +63,9 @@ impl Driver for Mysql {
     }
 
     fn client(&self, connection: &Connection<'_>) -> ClientSpec {
-        let ((host, port), database, user) = (connection.host_and_port(), self.database.clone(), self.user.clone());
+        let (host, port) = connection.host_and_port();
+        let database = self.database.clone();
+        let user = self.user.clone();
         ClientSpec {
             variables: vec![
                 ("MYSQL_HOST", host),

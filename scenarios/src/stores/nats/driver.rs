@@ -49,8 +49,8 @@ impl Driver for JetStream {
         let mut endpoints = connection.endpoints.clone();
         endpoints.sort_by_key(|endpoint| connection.seed.derive(endpoint).0);
         let servers: Vec<String> = endpoints.iter().map(|endpoint| format!("{scheme}://{endpoint}")).collect();
-        let (subject, consumer) =
-            (format!("gauntlet.{}.data", connection.fleet), connection.consumes.then_some(CONSUMER));
+        let subject = format!("gauntlet.{}.data", connection.fleet);
+        let consumer = connection.consumes.then_some(CONSUMER);
         ClientSpec {
             variables: vec![("NATS_URL", servers.join(",")), ("NATS_JS_REPLICAS", self.stream_replicas.to_string())],
             password: None,

@@ -209,7 +209,8 @@ mod tests {
 
     #[test]
     fn a_stream_needs_a_leader_and_every_replica_current() {
-        let [b, c] = [fine("b"), fine("c")];
+        let b = fine("b");
+        let c = fine("c");
         for (leader, followers, consumer, expected) in [
             (Some("a"), vec![b.clone(), c.clone()], vec![], None),
             (None, vec![b.clone(), c.clone()], vec![], Some("S has no leader")),
@@ -241,7 +242,8 @@ mod tests {
             // The leader has not heard from it.
             (vec![fine("c"), lags(0)], false),
         ] {
-            let (mut caught_up, mut lacking) = (CaughtUp::default(), vec![]);
+            let mut caught_up = CaughtUp::default();
+            let mut lacking = vec![];
             for peer in &polls {
                 // The same server is current in another group, which must not count.
                 let mut status = answer(Some("a"), &[fine("b"), peer.clone()], &[fine("c")]);
@@ -284,7 +286,9 @@ mod tests {
             {"endpoint": "tls://n-2.n.svc:4222", "error": "nats does not answer", "other_names": ["DnsName(\"redis\")"]},
             {"endpoint": "tls://n-3.n.svc:4222", "error": "nats does not answer", "other_names": null}
         ]}"#;
-        let (server, name, covers) = ("n-2".to_owned(), "n-2.n.svc".to_owned(), vec!["redis".to_owned()]);
+        let server = "n-2".to_owned();
+        let name = "n-2.n.svc".to_owned();
+        let covers = vec!["redis".to_owned()];
         assert_eq!(NatsStatus::parse(text).unwrap().not_covered(), [NameNotCovered { server, name, covers }]);
     }
 

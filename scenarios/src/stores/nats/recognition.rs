@@ -12,7 +12,8 @@ const SIGNS: Signs = Signs { programs: &["nats-server"], names: &["nats"], probe
 /// Without JetStream, NATS stores nothing.
 pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     let mut candidate = voting(server, SIGNS.candidate(server)?);
-    let (settings, servers) = (Settings::of(server.manifests, server.workload), server.workload.replicas());
+    let settings = Settings::of(server.manifests, server.workload);
+    let servers = server.workload.replicas();
     let interval = settings.sync_interval().unwrap_or(DEFAULT_SYNC_INTERVAL);
     candidate.kind = json!({"nats-jetstream":
         {"servers": servers, "streamReplicas": servers.min(3), "streams": [], "syncInterval": interval}});

@@ -74,7 +74,8 @@ impl Voters for Peers<'_> {
     /// The leader of the stream under load.
     async fn leader(&self, on: &Stage<'_>) -> Result<Option<String>, Error> {
         let Some(pods) = self.pods_by_server(on).await? else { return Ok(None) };
-        let (status, stream) = (self.check_stream_replicas(on).await?, on.fleet.stream());
+        let status = self.check_stream_replicas(on).await?;
+        let stream = on.fleet.stream();
         let leader = status.leader_of(&stream).and_then(|server| Some((server, pods.get(server)?)));
         let (server, pod) = leader.ok_or_else(|| Error::harness(format!("no pod is the leader of {stream}")))?;
         on.ctx.note(format!("{pod} leads {:?}", status.led_by(server)));
@@ -82,7 +83,8 @@ impl Voters for Peers<'_> {
     }
 
     async fn check_return(&self, on: &Stage<'_>, situation: &Situation) -> bool {
-        let (within, started) = (self.objective.whole_within.0, Instant::now());
+        let within = self.objective.whole_within.0;
+        let started = Instant::now();
         let current = self.await_current(on, within).await;
         let took = started.elapsed();
         let check = self.check(on.ctx, REPLICAS_CURRENT).when(situation.clone());
@@ -158,7 +160,8 @@ impl<'a> Peers<'a> {
         if self.jetstream.streams.is_empty() {
             return Ok(answer);
         }
-        let (expected, streams) = (self.jetstream.stream_replicas, answer.replicas(&self.jetstream.streams));
+        let expected = self.jetstream.stream_replicas;
+        let streams = answer.replicas(&self.jetstream.streams);
         let is_kept = streams.values().all(|replicas| *replicas == Some(expected));
         let check = on.ctx.check(STREAM_REPLICAS, self.durability()).about(Subject::store(self.name()));
         let finding = Finding::from(StreamReplicas { expected, streams });

@@ -128,7 +128,8 @@ impl Scenario for PostgresFailover {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let plans = terms(deployment).into_iter().map(|terms| {
-            let (subject, promise) = (Subject::store(&terms.store.name.value), terms.promise);
+            let subject = Subject::store(&terms.store.name.value);
+            let promise = terms.promise;
             Plan::new(move |ctx| run(ctx, terms, self.loss)).about(subject).judges([promise])
         });
         any_of(plans, NoFailover { store_type: "PostgreSQL" })
@@ -141,7 +142,8 @@ impl Scenario for PostgresFailover {
 
 async fn run(ctx: &ScenarioContext, terms: Terms<'_>, loss: Loss) -> Result<(), Error> {
     let members = Members::of(ctx, terms.store)?;
-    let (servers, answers) = (Servers(members), Answers::default());
+    let servers = Servers(members);
+    let answers = Answers::default();
     let Some(primary) = await_primary(ctx, &servers, &terms).await else { return Ok(()) };
     if terms.allowance.is_some_and(|allowance| allowance.plain_percent == 0.0) {
         check_confirmations(ctx, &servers, &terms, &primary).await;

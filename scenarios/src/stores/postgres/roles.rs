@@ -145,7 +145,8 @@ mod tests {
 
     #[test]
     fn there_is_one_primary_and_the_others_copy_it() {
-        let (lead, copy) = (Ok(state(true, "a")), Ok(state(false, "a")));
+        let lead = Ok(state(true, "a"));
+        let copy = Ok(state(false, "a"));
         let alone = Ok(State { is_streaming: false, ..state(false, "a") });
         let down = Err("it is down".to_owned());
         let other = |why: &str| Err(Disorder::Other(why.to_owned()));

@@ -47,7 +47,8 @@ impl Scenario for RedisFailover {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let plans = deployment.stores().filter_map(|store| {
-            let (name, objective) = (store.name.as_str(), deployment.failover(&store.name.value)?);
+            let name = store.name.as_str();
+            let objective = deployment.failover(&store.name.value)?;
             let plan = match driver::of_kind::<Cluster>(store) {
                 Some(cluster) if store.is_inferred() && cluster.replicas_per_primary == 0 => return None,
                 Some(cluster) => Plan::new(move |ctx| run(ctx, store, cluster, objective)),
@@ -111,9 +112,11 @@ impl Roles for Shard<'_> {
     }
 
     fn judge(&self, ctx: &ScenarioContext, histories: &Histories, check: &Check, window: TimeWindow) {
-        let (client, objective) = (self.nodes.0.store.name.as_str(), self.objective);
+        let client = self.nodes.0.store.name.as_str();
+        let objective = self.objective;
         let shard = |group: &OperationGroup| matches!(group, OperationGroup::Shard(owner) if self.victim.owns(owner));
-        let (groups, metric) = (Some(histories.groups(client, shard)), Some(names::FAILOVER_TIME));
+        let groups = Some(histories.groups(client, shard));
+        let metric = Some(names::FAILOVER_TIME);
         let served = Served { client, groups, window, limit: self.budget, metric };
         checks::served(ctx, histories, check.named(SHARD_SERVED), served);
         let allowance =
@@ -198,7 +201,8 @@ fn check_takeover(
     });
     let small = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
     let agree = small(views.iter().filter(|view| view.serves_all()).count());
-    let (check, finding) = (check.named(SLOTS_SERVED), Finding::from(MembersAgree { agree, of: small(views.len()) }));
+    let check = check.named(SLOTS_SERVED);
+    let finding = Finding::from(MembersAgree { agree, of: small(views.len()) });
     ctx.record(match topology::all_served(views) {
         true => check.held(finding),
         false => check.broken(finding).at(deadline_ms),

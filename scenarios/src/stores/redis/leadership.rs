@@ -31,7 +31,8 @@ impl Leadership for Sentinel {
 impl Leadership for Cluster {
     /// A node accepts writes by its own view.
     async fn primaries(&self, members: Members<'_>) -> Vec<Vec<String>> {
-        let (nodes, pods) = (Nodes(members), members.names());
+        let nodes = Nodes(members);
+        let pods = members.names();
         let views = join_all(pods.iter().map(|pod| nodes.views_of(std::slice::from_ref(pod)))).await;
         let mut by_first_slot: BTreeMap<(u16, u16), Vec<String>> = BTreeMap::new();
         for (pod, views) in pods.iter().zip(&views) {

@@ -35,7 +35,8 @@ impl<'a> PlacedCluster<'a> {
     /// # Errors
     /// No member answers, or a primary announces an address that no pod has.
     pub async fn find(members: Nodes<'a>, replicas_per_primary: u32) -> Result<Option<Self>, Error> {
-        let (ctx, store) = (members.0.ctx, members.0.store);
+        let ctx = members.0.ctx;
+        let store = members.0.store;
         let Some(objective) = ctx.deployment().failover(&store.name.value) else { return Ok(None) };
         if ctx.cluster().workers().len() < FEWEST_NODES
             || !replication::check(&members, replicas_per_primary, &objective.promise).await
@@ -68,7 +69,8 @@ impl driver::replication::Placement for PlacedCluster<'_> {
 
     /// `redis.failover` judges how long a failover takes. Records nothing if the lost nodes had no primary.
     async fn check_served(&self, lost: &[String], situation: &Situation) {
-        let (ctx, placement) = (self.members.0.ctx, &self.placement);
+        let ctx = self.members.0.ctx;
+        let placement = &self.placement;
         if !placement.topology.primaries().any(|primary| placement.is_lost(primary, lost)) {
             return;
         }
@@ -112,7 +114,8 @@ impl Placement {
     /// Why no replica can take over if these nodes are lost: a primary has none elsewhere, or the remaining primaries
     /// are not the majority that elects it.
     fn obstacle(&self, lost: &[String]) -> Option<String> {
-        let (all, nodes) = (self.topology.primaries().count(), lost.join(" and "));
+        let all = self.topology.primaries().count();
+        let nodes = lost.join(" and ");
         let gone: Vec<&Node> = self.topology.primaries().filter(|primary| self.is_lost(primary, lost)).collect();
         let has_successor = |primary: &Node| {
             let mut replicas = self.topology.nodes.iter().filter(|it| it.primary.as_ref() == Some(&primary.id));

@@ -31,7 +31,8 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     candidate.kind = json!({"redis": {"appendOnly": append_only}});
     candidate.password = password(server);
     candidate.cli = cli(server, &candidate);
-    let (pods, sentinel) = (server.workload.replicas(), sentinel_of(server));
+    let pods = server.workload.replicas();
+    let sentinel = sentinel_of(server);
     if is("cluster-enabled", "yes") || server.variable(&["REDIS_NODES", "VALKEY_NODES"]).is_some() {
         let timeout_ms = directive("cluster-node-timeout").and_then(|it| it.parse().ok()).unwrap_or(NODE_TIMEOUT_MS);
         as_cluster(server, &mut candidate, append_only, timeout_ms);
@@ -60,7 +61,8 @@ fn as_cluster(server: &Container<'_>, candidate: &mut Candidate, append_only: bo
     let mut jobs = jobs.map(|job| (job.name, Settings::of(manifests, job)));
     let job = jobs.find(|(_, it)| it.text.contains("cluster create") && it.text.contains(workload.name));
     let stated = job.as_ref().and_then(|(_, it)| it.word_after("cluster-replicas")?.parse::<u16>().ok());
-    let (pods, replicas) = (workload.replicas(), u64::from(stated.unwrap_or(1)));
+    let pods = workload.replicas();
+    let replicas = u64::from(stated.unwrap_or(1));
     let primaries = pods / (replicas + 1);
     if primaries < 3 || !pods.is_multiple_of(replicas + 1) {
         candidate.doubt = Some(format!("{pods} members are not three or more primaries with {replicas} replicas each"));
@@ -126,7 +128,8 @@ pub fn login(server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
 /// The container reads the password itself, so that no command has it.
 fn cli(server: &Container<'_>, candidate: &Candidate) -> Vec<String> {
     let is_valkey = server.starts(&["valkey-server"]) || server.image() == "valkey";
-    let (program, port) = (if is_valkey { "valkey-cli" } else { "redis-cli" }, candidate.port.to_string());
+    let program = if is_valkey { "valkey-cli" } else { "redis-cli" };
+    let port = candidate.port.to_string();
     let script = candidate.password.as_ref().map(|it| format!(r#"REDISCLI_AUTH={} exec "$0" "$@""#, it.shell));
     let shell = script.iter().flat_map(|script| ["sh", "-c", script.as_str()]);
     shell.chain([program, "-p", &port]).map(str::to_owned).collect()

@@ -20,13 +20,15 @@ struct Running {
 pub fn correct(store: &mut Store, probed: &str) -> Result<(), String> {
     let running: Running =
         serde_json::from_str(probed).map_err(|error| format!("cannot parse the agent's output: {error}"))?;
-    let (append_only, saves) = (running.append_only && !store.is_cache(), running.saves && !store.is_cache());
+    let append_only = running.append_only && !store.is_cache();
+    let saves = running.saves && !store.is_cache();
     let replicas = (running.members / running.primaries.max(1)).saturating_sub(1);
     store.kind = if driver::is::<Cluster>(store) {
         if running.timeout_ms.is_none() {
             store.cli.clear();
         }
-        let (primaries, node_timeout_ms) = (running.primaries, running.timeout_ms.unwrap_or_default());
+        let primaries = running.primaries;
+        let node_timeout_ms = running.timeout_ms.unwrap_or_default();
         bind(Cluster { primaries, replicas_per_primary: replicas, node_timeout_ms, append_only })
     } else if driver::is::<Sentinel>(store) {
         bind(Sentinel { replicas, append_only, down_after: running.timeout_ms.map(Duration::from_millis) })

@@ -41,7 +41,8 @@ pub fn node_timeout<'a>(ms: u64, deployment: Deployment<'a>, store: &'a Store) -
 /// # Errors
 /// A node does not return a setting.
 pub async fn check(nodes: &Nodes<'_>) -> Result<(), Error> {
-    let (Members { ctx, store, workload }, pods) = (nodes.0, nodes.0.names());
+    let Members { ctx, store, workload } = nodes.0;
+    let pods = nodes.0.names();
     for setting in driver::of(store).settings(ctx.deployment(), store) {
         let Some(promise) = setting.promise else { continue };
         let values = join_all(pods.iter().map(async |pod| nodes.setting(pod, setting.name).await)).await;
@@ -58,7 +59,8 @@ fn judged<'a>(
     setting: &Setting<'_>,
     values: impl Iterator<Item = (&'a String, &'a String)>,
 ) -> CheckResult {
-    let (mut properties, mut differences) = (Vec::new(), Vec::new());
+    let mut properties = Vec::new();
+    let mut differences = Vec::new();
     for (pod, found) in values {
         let property = format!("{} of {pod}", setting.name);
         if !setting.is_met_by(found) {

@@ -76,7 +76,8 @@ async fn view(agent: &dyn Agent) -> Result<Value, String> {
 
 /// Why a node may still receive data: it is loading its files, or syncing from its primary.
 fn moving(node: &Value) -> Option<String> {
-    let (address, link) = (node["address"].as_str().unwrap_or("a node"), node["master_link_status"].as_str());
+    let address = node["address"].as_str().unwrap_or("a node");
+    let link = node["master_link_status"].as_str();
     match node["error"].as_str() {
         Some(why) => Some(format!("{address}: {why}")),
         None => link.filter(|link| *link != "up").map(|link| format!("the link of {address} to its primary is {link}")),

@@ -171,7 +171,8 @@ mod tests {
 
     #[test]
     fn a_successor_needs_the_majority() {
-        let (before, after) = (view(&[A, B_DEAD, C, D]), view(&[A, B_LOST, C, D_PROMOTED]));
+        let before = view(&[A, B_DEAD, C, D]);
+        let after = view(&[A, B_LOST, C, D_PROMOTED]);
         let slots = [(5461, 10922)];
         assert_eq!(successor(&[before.clone(), before.clone(), after.clone()], "bbb", &slots), None);
         assert_eq!(successor(&[before, after.clone(), after], "bbb", &slots).as_deref(), Some("ddd"));

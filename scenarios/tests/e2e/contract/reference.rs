@@ -70,7 +70,8 @@ impl<'a> Reference<'a> {
 
     fn add_sections(&mut self, path: &str, schema: &'a Value) {
         for (name, key) in keys(schema) {
-            let (path, schema) = (format!("{path}{name}"), self.element(key));
+            let path = format!("{path}{name}");
+            let schema = self.element(key);
             let has_section = schema.get("properties").or(schema.get("oneOf")).is_some();
             if has_section && self.section(schema).is_none() {
                 // The keys of an alternative are listed below it.
@@ -176,7 +177,8 @@ impl<'a> Reference<'a> {
 
     /// The page after its introduction, and what its keys lack.
     fn page(&self) -> (String, Vec<String>) {
-        let (mut page, mut gaps) = ("\n## Top level\n".to_owned(), Vec::new());
+        let mut page = "\n## Top level\n".to_owned();
+        let mut gaps = Vec::new();
         self.write_keys(&mut page, "", "", self.root, &mut gaps);
         for Section { path, schema, key } in &self.sections {
             let (level, name) = path.rsplit_once('.').map_or(("##", path.as_str()), |(_, name)| ("###", name));

@@ -90,7 +90,8 @@ fn bundled_contracts_name_the_schema_in_their_first_line() {
 
 fn every_part_of_the_schema_refuses_unknown_keys() {
     let schema = schema();
-    let (mut parts, mut closed) = (vec![&schema], 0);
+    let mut parts = vec![&schema];
+    let mut closed = 0;
     while let Some(part) = parts.pop() {
         if part.get("properties").is_some() {
             assert_eq!(part["additionalProperties"], false, "{part}");

@@ -27,7 +27,8 @@ pub async fn access(real: &Access, pods_stay: bool) -> Result<Access, Error> {
 }
 
 fn dry(mut request: Request<Body>, pods_stay: bool) -> Request<Body> {
-    let (path, query) = (request.uri().path().to_owned(), request.uri().query().unwrap_or_default().to_owned());
+    let path = request.uri().path().to_owned();
+    let query = request.uri().query().unwrap_or_default().to_owned();
     let is_without_effect = is_without_effect(request.method(), &path) || (pods_stay && replaces_pods(&request, &path));
     // A DELETE with a body reads its options from the body only.
     if is_without_effect && request.method() == Method::DELETE {

@@ -206,7 +206,8 @@ impl EtcdClient {
     /// # Errors
     /// No member returns the keys.
     pub async fn list(&self, prefix: &str) -> Result<Vec<KeyValue>> {
-        let (mut from, end) = (prefix.as_bytes().to_vec(), STANDARD.encode(prefix_end(prefix)));
+        let mut from = prefix.as_bytes().to_vec();
+        let end = STANDARD.encode(prefix_end(prefix));
         let mut all = Vec::new();
         loop {
             let question = json!({"key": STANDARD.encode(&from), "range_end": end, "limit": PAGE.to_string()});

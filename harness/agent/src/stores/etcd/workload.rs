@@ -93,8 +93,10 @@ struct Writer {
 
 impl Writer {
     async fn run(mut self, running: CancellationToken) -> Result<()> {
-        let (writes, reads) = (OperationGroup::writes("etcd"), OperationGroup::reads("etcd"));
-        let (client, mut written) = (self.workload.client.clone(), 0_u64);
+        let writes = OperationGroup::writes("etcd");
+        let reads = OperationGroup::reads("etcd");
+        let client = self.workload.client.clone();
+        let mut written = 0_u64;
         while !running.is_cancelled() {
             written += 1;
             let key = format!("{}:{}:{written}", self.recorder.client(), self.process);

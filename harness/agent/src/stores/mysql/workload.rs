@@ -55,7 +55,9 @@ impl MysqlWorkload {
             !table.is_empty() && table.chars().all(is_plain),
             "store.table {table:?} must consist of a-z, 0-9 and _"
         );
-        let (pause, op_timeout, verify_timeout) = (config.pause(), config.op_timeout(), config.verify_timeout());
+        let pause = config.pause();
+        let op_timeout = config.op_timeout();
+        let verify_timeout = config.verify_timeout();
         Ok(Self { server: Server::from_env(op_timeout)?, table, pause, op_timeout, verify_timeout })
     }
 
@@ -84,7 +86,8 @@ impl MysqlWorkload {
 
     /// One sequential worker.
     async fn write(self: Arc<Self>, recorder: Arc<Recorder>, process: u32, running: CancellationToken) -> Result<()> {
-        let (group, mut kept) = (OperationGroup::writes("mysql"), None);
+        let group = OperationGroup::writes("mysql");
+        let mut kept = None;
         for number in (1_u64..).take_while(|_| !running.is_cancelled()) {
             let key = format!("{}:{process}:{number}", recorder.client());
             let value = format!("v:{key}");

@@ -144,7 +144,8 @@ impl ConsumerClient {
 
     /// Fetches and acknowledges one batch.
     async fn consume_batch(&self, known: &mut Option<PullConsumer>) -> Result<()> {
-        let (stream, durable) = (self.stream.clone(), self.durable.clone());
+        let stream = self.stream.clone();
+        let durable = self.durable.clone();
         let op = Operation::Fetch { stream: stream.clone(), consumer: durable.clone() };
         let id = self.recorder.invoke(self.first_process, &self.group(), op)?;
         if known.is_none() {
@@ -183,7 +184,8 @@ impl ConsumerClient {
     /// Acknowledges a message. Avoids the client library's confirmed ack, which treats "no responders" as a
     /// confirmation.
     async fn ack(&self, message: &Message, process: u32) -> Result<()> {
-        let (Some(reply), Ok(info)) = (message.reply.clone(), message.info()) else { return Ok(()) };
+        let Some(reply) = message.reply.clone() else { return Ok(()) };
+        let Ok(info) = message.info() else { return Ok(()) };
         let op = Operation::Ack {
             stream: self.stream.clone(),
             consumer: self.durable.clone(),

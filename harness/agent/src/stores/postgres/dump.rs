@@ -25,7 +25,10 @@ pub async fn dump(everything: bool) -> Result<()> {
     let mut relations = BTreeMap::new();
     for row in rows(&client, RELATIONS).await? {
         let column = |number: usize| row.get(number).context("a column is missing from the result");
-        let (schema, name, kind, path) = (column(0)?, column(1)?, column(2)?, column(3)?);
+        let schema = column(0)?;
+        let name = column(1)?;
+        let kind = column(2)?;
+        let path = column(3)?;
         let in_dataset = schema == OWN || name == OWN;
         if !in_dataset && !everything {
             continue;

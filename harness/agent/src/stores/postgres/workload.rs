@@ -116,7 +116,8 @@ impl PostgresWorkload {
     }
 
     async fn drop_tables(&self) -> Result<()> {
-        let (client, table) = (self.connect().await.map_err(with_cause)?, &self.config.table);
+        let client = self.connect().await.map_err(with_cause)?;
+        let table = &self.config.table;
         let drop = format!("DROP TABLE IF EXISTS {table}, {table}_registers, {table}_accounts");
         client.batch_execute(&drop).await.map_err(with_cause)
     }
@@ -138,7 +139,8 @@ impl Workload for PostgresWorkload {
         .await?;
         recorder.expect(OperationGroup::reads("postgres"));
         recorder.expect(OperationGroup::transactions("postgres"));
-        let (mut workers, rows) = (Workers::new(), self.config.workers);
+        let mut workers = Workers::new();
+        let rows = self.config.workers;
         for process in 0..rows {
             let session = Session::new(self.clone());
             let writer = Writer { workload: self.clone(), recorder: recorder.clone(), process, session };
@@ -171,7 +173,8 @@ struct Writer {
 
 impl Writer {
     async fn run(mut self, running: CancellationToken) -> Result<()> {
-        let (group, mut written) = (OperationGroup::writes("postgres"), 0_u64);
+        let group = OperationGroup::writes("postgres");
+        let mut written = 0_u64;
         while !running.is_cancelled() {
             written += 1;
             let key = format!("{}:{}:{written}", self.recorder.client(), self.process);

@@ -113,7 +113,8 @@ async fn query_node(router: &Router, address: &str) -> Result<NodeView> {
 }
 
 fn read(address: &str, replication: &str, info: &str, nodes: &str, node_timeout_ms: Option<u64>) -> NodeView {
-    let (replication, info) = (fields(replication), fields(info));
+    let replication = fields(replication);
+    let info = fields(info);
     let text = |map: &BTreeMap<&str, &str>, name: &str| map.get(name).map(|value| (*value).to_owned());
     let role = text(&replication, "role").unwrap_or_default();
     let offset = if role == "slave" { "slave_repl_offset" } else { "master_repl_offset" };

@@ -43,7 +43,8 @@ fn now_ms() -> u64 {
 }
 
 async fn scan(connection: &mut MultiplexedConnection, prefix: &str) -> Result<Vec<String>> {
-    let (mut cursor, mut found) = (0_u64, Vec::new());
+    let mut cursor = 0_u64;
+    let mut found = Vec::new();
     loop {
         let mut scan = redis::cmd("SCAN");
         scan.arg(cursor).arg("MATCH").arg(format!("{prefix}*")).arg("COUNT").arg(1000);

@@ -17,7 +17,8 @@ pub async fn probe(members: &[String]) -> Result<()> {
     let settings = RedisSettings::from_env(env)?;
     let router = Router::new(settings.clone(), Timeouts { connect: TIMEOUT, response: TIMEOUT });
     router.refresh().await?;
-    let (map, mut own) = (router.map(), Vec::new());
+    let map = router.map();
+    let mut own = Vec::new();
     ensure!(map.covered() >= usize::from(SLOTS), "{} of {SLOTS} slots have an owner", map.covered());
     for member in members {
         own.push(info(&router, member, "run_id").await?);

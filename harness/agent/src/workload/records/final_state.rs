@@ -71,7 +71,8 @@ impl RecordsWorkload {
         self.api.log_in().await;
         let mut all: Vec<Pending> = attempts.iter().filter_map(|it| Pending::of(it, &self.config.write)).collect();
         let last_error = self.read_all(&mut all).await;
-        let (count, unread) = (all.len(), all.iter().filter(|it| it.found.is_none()).count());
+        let count = all.len();
+        let unread = all.iter().filter(|it| it.found.is_none()).count();
         for Pending { record, found, .. } in all {
             let seen = found.map(|value| Observation::Value { key: record.value, value, revision: None });
             seen.into_iter().try_for_each(|seen| recorder.observe(seen))?;
@@ -89,7 +90,8 @@ impl RecordsWorkload {
 
     /// Reads until every record is settled, or nothing has changed for long enough. Returns the last error.
     async fn read_all(&self, all: &mut [Pending]) -> String {
-        let (mut changed, mut last_error) = (Instant::now(), "no response".to_owned());
+        let mut changed = Instant::now();
+        let mut last_error = "no response".to_owned();
         loop {
             let open: Vec<&mut Pending> = all.iter_mut().filter(|it| !it.is_settled()).collect();
             let reads: Vec<_> =
@@ -159,7 +161,8 @@ impl RecordsWorkload {
         if placeholders.contains("value") {
             return self.search(list, records).await;
         }
-        let (mut listed, mut previous) = (Listed::default(), None);
+        let mut listed = Listed::default();
+        let mut previous = None;
         for page in 1..=if placeholders.contains("page") { MOST_PAGES } else { 1 } {
             let values: Values = [("page".to_owned(), page.to_string())].into();
             let response = match self.api.send(list, &values, Over::Kept).await {

@@ -75,7 +75,8 @@ impl RecordsWorkload {
     async fn work(self: Arc<Self>, recorder: Arc<Recorder>, running: CancellationToken) -> Result<()> {
         let pause = Duration::from_secs(1) / self.config.writes_per_second.max(1);
         let waiting = self.visible_within.div_duration_f32(pause) as usize;
-        let (mut turns, mut under_way) = (tokio::time::interval(pause), JoinSet::new());
+        let mut turns = tokio::time::interval(pause);
+        let mut under_way = JoinSet::new();
         turns.set_missed_tick_behavior(MissedTickBehavior::Delay);
         while running.run_until_cancelled(turns.tick()).await.is_some() {
             while let Some(ended) = under_way.try_join_next() {
@@ -93,7 +94,8 @@ impl RecordsWorkload {
 
     /// After a write that is not acknowledged, an earlier record is read: an API must not deny it while it cannot write.
     async fn write_and_read(self: Arc<Self>, recorder: Arc<Recorder>) -> Result<()> {
-        let (record, name) = (Record::new(), &self.config.name);
+        let record = Record::new();
+        let name = &self.config.name;
         let operation = Operation::WriteRecord { id: record.id.clone(), value: record.value.clone() };
         let number = recorder.invoke(WRITER, &OperationGroup::writes(name), operation)?;
         let last = || self.last.lock().unwrap_or_else(PoisonError::into_inner);

@@ -102,7 +102,8 @@ mod tests {
 
     #[test]
     fn a_response_has_the_value_another_one_or_none() {
-        let (record, other) = (Record::new(), Record::new().value);
+        let record = Record::new();
+        let other = Record::new().value;
         let own = record.value.as_str();
         for (part, status, body, expected) in [
             (Some("/text"), 200, json!({"text": format!("<p>{own}</p>")}), Some(own)),

@@ -64,7 +64,8 @@ async fn list(State(notes): State<Shared>, Query(query): Query<HashMap<String, S
 /// Runs the workload with these changes of its templates. `meanwhile` changes the notes after the tenth.
 async fn run(changes: Value, meanwhile: fn(&mut Notes)) -> anyhow::Result<Report> {
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let (notes, listener) = (Shared::default(), tokio::net::TcpListener::bind("127.0.0.1:0").await?);
+    let notes = Shared::default();
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
     let router = Router::new().route("/login", post(log_in)).route("/notes", post(write).get(list));
     let router = router.route("/notes/{id}", get(read)).with_state(notes.clone());
     let site = format!("http://web:{}/", listener.local_addr()?.port());
@@ -77,8 +78,10 @@ async fn run(changes: Value, meanwhile: fn(&mut Notes)) -> anyhow::Result<Report
     let login = json!({"post": "SITElogin", "form": {"password": "a&b"}, "save": {"token": "/token"}, "login": true});
     let api = json!({"addresses": {"web": "127.0.0.1"}, "headers": {"X-Token": "{token}"}, "prepare": [login]});
     let text = json!({"op_timeout_ms": 30_000, "api": api, "records": templates}).to_string().replace("SITE", &site);
-    let (config, folder): (Config, _) = (serde_json::from_str(&text)?, tempfile::tempdir()?);
-    let (workload, running) = (Arc::new(RecordsWorkload::new(&config)?), CancellationToken::new());
+    let config: Config = serde_json::from_str(&text)?;
+    let folder = tempfile::tempdir()?;
+    let workload = Arc::new(RecordsWorkload::new(&config)?);
+    let running = CancellationToken::new();
     let recorder = Arc::new(Recorder::create(folder.path(), "c", false)?);
     let workers = workload.clone().start(recorder.clone(), running.clone(), Duration::from_secs(30)).await?;
     for (count, change) in [(10, meanwhile), (40, |_| {})] {

@@ -29,8 +29,9 @@ impl RecordsWorkload {
 
     /// A record that appears late is the system's defect, which the control finds.
     async fn try_read(&self, record: &Record, within: Duration, running: &CancellationToken) -> Result<()> {
-        let (read, values, deadline) =
-            (&self.config.read, record.values(), Instant::now() + self.visible_within + LAGS_AT_MOST);
+        let read = &self.config.read;
+        let values = record.values();
+        let deadline = Instant::now() + self.visible_within + LAGS_AT_MOST;
         loop {
             let response = patiently(within, running, || self.api.send(read, &values, Over::New)).await?;
             if record.found_in(read, &response).as_ref() == Some(&record.value) {
@@ -44,7 +45,8 @@ impl RecordsWorkload {
     }
 
     async fn try_miss(&self, record: &Record, within: Duration, running: &CancellationToken) -> Result<()> {
-        let (read, values) = (&self.config.read, record.values());
+        let read = &self.config.read;
+        let values = record.values();
         let answered = patiently(within, running, || self.api.send(read, &values, Over::New)).await;
         let response = answered.context("if this status means that there is no such record, add it to `missing`")?;
         if record.found_in(read, &response).is_some() {

@@ -41,7 +41,9 @@ pub(super) async fn admitted(
             return Err(refused("which was not confirmed, since `helm template` does not show it")
                 .hint("turn it off in the values, or use a cluster of the run's own"));
         }
-        if let (Some((resource, _)), Some(name)) = (&kind, object["metadata"]["name"].as_str()) {
+        if let Some((resource, _)) = &kind
+            && let Some(name) = object["metadata"]["name"].as_str()
+        {
             let api = api_for(access, resource, is_namespaced.then_some(namespace), is_namespaced);
             let found = api.get_opt(name).await.with_context(doing)?;
             if let Some(found) = &found

@@ -110,7 +110,8 @@ fn copy(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;
-        let (path, target) = (entry.path(), to.join(entry.file_name()));
+        let path = entry.path();
+        let target = to.join(entry.file_name());
         // Dependencies are written to `charts`, so that must not be a link.
         let is_folder = entry.file_type()?.is_dir() || (entry.file_name() == "charts" && path.is_dir());
         match is_folder {

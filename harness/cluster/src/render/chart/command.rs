@@ -67,7 +67,8 @@ impl Helm<'_> {
     /// # Errors
     /// Helm cannot be run or cannot use the cluster, or it has rendered an object that the run must not create.
     pub async fn finish(&self) -> Result<Ended, Error> {
-        let (folder, doing) = (scratch()?, || format!("cannot run helm {}", self.step));
+        let folder = scratch()?;
+        let doing = || format!("cannot run helm {}", self.step);
         let mut child = self.command(folder.path())?.spawn().with_context(doing)?;
         let (from, to) = child.stdout.take().zip(child.stdin.take()).ok_or_else(|| Error::harness(doing()))?;
         let ended = async { child.wait_with_output().await.with_context(doing) };
@@ -113,7 +114,8 @@ impl Helm<'_> {
 
     /// Answers the plugin, if Helm starts it. Helm refuses an empty answer.
     async fn post_render(&self, from: ChildStdout, mut to: ChildStdin) -> Result<Vec<Value>, Error> {
-        let (mut text, doing) = (Vec::new(), || "cannot exchange manifests with helm");
+        let mut text = Vec::new();
+        let doing = || "cannot exchange manifests with helm";
         let mut from = BufReader::new(from.take(render::limits::TEXT_MIB << 20));
         from.read_until(0, &mut text).await.with_context(doing)?;
         match text.pop() {

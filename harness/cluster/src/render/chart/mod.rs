@@ -166,7 +166,8 @@ pub async fn render(chart: &Path, settings: &Settings, namespace: Option<&str>) 
     let file = folder.path().join("chart.tgz");
     write(&file, &archive)?;
     let name = metadata(&file).await.map_err(failed)?["name"].as_str().unwrap_or("release").to_owned();
-    let (namespace, set) = (namespace.map(str::to_owned), settings.set.clone());
+    let namespace = namespace.map(str::to_owned);
+    let set = settings.set.clone();
     let mut package = Package { name, namespace, archive, values, set, ..Package::default() };
     let mut documents = documents(&shown, &package.output(&["template", "--include-crds"]).await.map_err(failed)?)?;
     package.sort(&mut documents);
@@ -276,7 +277,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_chart_with_a_link_to_a_file_outside_is_refused() {
-        let (chart, private) = (tempfile::tempdir().unwrap(), tempfile::NamedTempFile::new().unwrap());
+        let chart = tempfile::tempdir().unwrap();
+        let private = tempfile::NamedTempFile::new().unwrap();
         std::os::unix::fs::symlink(private.path(), chart.path().join("key")).unwrap();
         let error = render(chart.path(), &Settings::default(), None).await.unwrap_err();
         assert!(error.message.contains("key leads to"), "{error}");

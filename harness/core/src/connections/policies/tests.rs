@@ -42,14 +42,17 @@ fn both_ends_are_explained_by_the_policies_that_decide() {
         policy("db-nothing", json!({"podSelector": db, "policyTypes": ["Ingress"]})),
         policy("api-out", json!({"podSelector": {"matchLabels": {"app": "api"}}, "policyTypes": ["Egress"]})),
     ]);
-    let (api, web) = (pod("shop", "api", "10.0.0.1"), pod("shop", "web", "10.0.0.2"));
-    let (db, elsewhere) = (pod("shop", "db", "10.0.0.3"), pod("other", "db", "10.0.0.4"));
+    let api = pod("shop", "api", "10.0.0.1");
+    let web = pod("shop", "web", "10.0.0.2");
+    let db = pod("shop", "db", "10.0.0.3");
+    let elsewhere = pod("other", "db", "10.0.0.4");
     let explain = |from: &End, to: &End, port: u16| policies.explain(from, to, port, Protocol::Tcp);
     let of = |end, effect, policies: &[&str]| {
         let policies = policies.iter().map(|name| (*name).to_owned()).collect();
         PolicyEffect { end, effect, policies }
     };
-    let (source, destination) = (ConnectionEnd::Source, ConnectionEnd::Destination);
+    let source = ConnectionEnd::Source;
+    let destination = ConnectionEnd::Destination;
     let denied_and_allowed = [of(source, Effect::Denied, &["api-out"]), of(destination, Effect::Allowed, &["db-in"])];
     assert_eq!(explain(&api, &db, 5432), denied_and_allowed);
     let denied = of(destination, Effect::Denied, &["db-in", "db-nothing"]);
@@ -68,7 +71,8 @@ fn rule_admits(rule: Value, from: &End, port: u16, protocol: Protocol) -> bool {
 #[test]
 fn a_rule_admits_by_peer_and_port() {
     use Protocol::{Tcp, Udp};
-    let (api, foreign) = (pod("shop", "api", "10.0.0.1"), pod("other", "api", "10.0.9.1"));
+    let api = pod("shop", "api", "10.0.0.1");
+    let foreign = pod("other", "api", "10.0.9.1");
     let outside = End { pod: None, address: "192.0.2.7".parse().ok() };
     let labelled = json!({"matchLabels": {"app": "api"}});
     let team = json!({"matchLabels": {"team": "b"}});

@@ -197,7 +197,8 @@ fn has_port(workload: &WorkloadEntry, port: u16) -> bool {
 
 fn autoscalers(validation: &mut Validation<'_>) {
     for scaler in &validation.contract.autoscalers {
-        let (Some(min), Some(max)) = (&scaler.min, scaler.max) else { continue };
+        let Some(min) = &scaler.min else { continue };
+        let Some(max) = scaler.max else { continue };
         if min.value > max {
             validation.add(min, format!("`{}` scales from {} up to {max}", scaler.workload.value, min.value));
         }

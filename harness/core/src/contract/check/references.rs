@@ -153,7 +153,8 @@ fn promises(validation: &mut Validation<'_>) {
     let any: Vec<&str> = known.iter().copied().chain(expected).collect();
     for entry in &c.accepted {
         validation.known("promise or expectation", &entry.promise, &any);
-        let (id, promise) = (entry.promise.as_str(), c.promise_of(&entry.promise));
+        let id = entry.promise.as_str();
+        let promise = c.promise_of(&entry.promise);
         if promise != id {
             let message = format!("`{id}` is judged as the promise `{promise}`");
             validation.add_hinted(&entry.promise, message, "accept that promise, or one `check` of it");

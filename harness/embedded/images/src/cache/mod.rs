@@ -79,7 +79,8 @@ impl Cache {
 
     /// Leases a layer, and waits for another process that is writing it.
     pub(crate) async fn slot(&self, layer: &str) -> Result<Slot, Failure> {
-        let (path, layer) = (self.folder.join("index").join(digest::digits(layer)?), layer.to_owned());
+        let path = self.folder.join("index").join(digest::digits(layer)?);
+        let layer = layer.to_owned();
         let doing = format!("cannot lock {}", path.display());
         let lock = move || loop {
             let open = |path: &Path| File::options().read(true).append(true).create(true).open(path);
@@ -228,7 +229,8 @@ async fn send(
     size: u64,
     advance: impl Fn(u64),
 ) -> io::Result<()> {
-    let (mut sent, mut last) = (0, Vec::new());
+    let mut sent = 0;
+    let mut last = Vec::new();
     loop {
         let piece = content
             .fill_buf()

@@ -120,7 +120,8 @@ fn set_attributes(entry: &mut Entry<'_, impl Read>, path: &Path) -> io::Result<(
     let header = entry.header().clone();
     // Some builders leave these fields empty.
     let [uid, gid] = [header.uid(), header.gid()].map(|id| u32::try_from(id.unwrap_or(0)).map_err(io::Error::other));
-    let (uid, gid) = (uid?, gid?);
+    let uid = uid?;
+    let gid = gid?;
     let unmapped =
         |error| io::Error::other(format!("cannot give it to {uid}:{gid}; only root's clusters have all ids: {error}"));
     if (uid, gid) != (0, 0) {

@@ -59,7 +59,8 @@ struct Saved {
 impl Archive {
     /// Reads which images are at `path`. A compressed file is first expanded in the folder `scratch`, to `limit` bytes.
     pub async fn at(path: &Path, scratch: &Path, limit: u64) -> Result<Self, Failure> {
-        let (own, scratch) = (path.to_owned(), scratch.to_owned());
+        let own = path.to_owned();
+        let scratch = scratch.to_owned();
         let files = move || match own.is_dir() {
             true => Ok(Files::Folder(own)),
             false => Files::of_tar(uncompressed(File::open(own)?, &scratch, limit)?),
@@ -179,7 +180,8 @@ impl Source for Archive {
 impl Files {
     fn of_tar(mut file: File) -> io::Result<Self> {
         file.rewind()?;
-        let (mut places, mut links) = (HashMap::new(), Vec::new());
+        let mut places = HashMap::new();
+        let mut links = Vec::new();
         for entry in tar::Archive::new(&file).entries_with_seek()? {
             // The library's error quotes the bytes that it has read.
             let entry = entry.map_err(|_| {

@@ -65,7 +65,8 @@ fn of_secret(host: &str, secret: &str) -> Vec<RegistryAuth> {
 fn is_for(key: &str, host: &str) -> bool {
     let key = key.rsplit("://").next().and_then(|rest| rest.split('/').next()).unwrap_or(key);
     let key = if ["index.docker.io", "registry-1.docker.io"].contains(&key) { DEFAULT_LOGIN.0 } else { key };
-    let (pattern, labels): (Vec<&str>, Vec<&str>) = (key.split('.').collect(), host.split('.').collect());
+    let pattern: Vec<&str> = key.split('.').collect();
+    let labels: Vec<&str> = host.split('.').collect();
     pattern.len() == labels.len() && pattern.iter().zip(labels).all(|(pattern, label)| ["*", label].contains(pattern))
 }
 

@@ -105,7 +105,8 @@ fn offer(digest: String, origin: Origin, config: &[u8], blobs: Vec<Blob>) -> Res
     }
     let layers = file.rootfs.diff_ids;
     if layers.len() != blobs.len() || layers.len() > MOST_LAYERS {
-        let (listed, described) = (blobs.len(), layers.len());
+        let listed = blobs.len();
+        let described = layers.len();
         let why = format!(
             "its manifest has {listed} layers and its configuration {described}; at most {MOST_LAYERS} can be used"
         );

@@ -160,7 +160,8 @@ impl Repository {
     }
 
     fn failure(&self, error: &OciDistributionError) -> Failure {
-        let (host, words) = (self.reference.registry(), self.words(error));
+        let host = self.reference.registry();
+        let words = self.words(error);
         match error {
             _ if is_absence(error) => Failure::Missing(format!("{host} says: {words}")),
             OciDistributionError::DigestError(_) => Failure::Unusable(format!("{host} sent a wrong manifest: {words}")),

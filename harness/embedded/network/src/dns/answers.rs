@@ -90,7 +90,8 @@ impl Answers {
     /// The answer at this time and its age: the cached one, or else the up-to-date answer `right`, which is then
     /// cached.
     fn keep(&self, name: &str, kind: RecordType, right: &Answer, now: Instant) -> (Answer, Duration) {
-        let (mut kept, key) = (self.cache.kept.lock(), (name.to_owned(), kind));
+        let mut kept = self.cache.kept.lock();
+        let key = (name.to_owned(), kind);
         let age = |known: &Kept| now.saturating_duration_since(known.since);
         if let Some(known) = kept.get(&key).filter(|known| age(known) < self.lasts) {
             return (known.answer.clone(), age(known));
@@ -129,7 +130,8 @@ impl Answers {
     }
 
     fn pod_at(&self, client: IpAddr) -> Option<Object> {
-        let (address, pods) = (client.to_string(), self.store.list(&PODS, None));
+        let address = client.to_string();
+        let pods = self.store.list(&PODS, None);
         let has_ended = |pod: &Object| matches!(str_at(pod, "/status/phase"), "Succeeded" | "Failed");
         let is_it = |pod: &Object| {
             str_at(pod, "/status/podIP") == address && !bool_at(pod, "/spec/hostNetwork") && !has_ended(pod)
@@ -185,7 +187,8 @@ mod tests {
     #[test]
     fn an_answer_is_given_until_it_expires() {
         let (_, answers) = answers(Duration::from_secs(30));
-        let (start, there) = (Instant::now(), Answer { exists: true, ..Answer::default() });
+        let start = Instant::now();
+        let there = Answer { exists: true, ..Answer::default() };
         for (seconds, right, exists, age) in
             [(0, &Answer::default(), false, 0), (29, &there, false, 29), (30, &there, true, 0), (31, &there, true, 1)]
         {

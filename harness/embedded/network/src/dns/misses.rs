@@ -36,7 +36,8 @@ impl Misses {
 
     /// The names within the cluster, as programs wrote them, that even now resolve with no suffix of the search path.
     pub fn unresolved(&self, store: &Store) -> BTreeSet<(IpAddr, String)> {
-        let (queries, pods) = (self.queries.lock().clone(), store.list(&PODS, None));
+        let queries = self.queries.lock().clone();
+        let pods = store.list(&PODS, None);
         let unresolved = |(client, query): &(IpAddr, String)| {
             let address = client.to_string();
             let namespace = object::namespace(pods.iter().find(|pod| str_at(pod, "/status/podIP") == address)?);
@@ -69,7 +70,8 @@ mod tests {
 
     #[test]
     fn steps_of_the_search_path_and_external_hosts_are_not_unresolved_names() {
-        let (store, misses) = (Store::default(), Misses::default());
+        let store = Store::default();
+        let misses = Misses::default();
         store.add(&PODS, "ns", json!({"metadata": {"name": "web"}, "status": {"podIP": "10.244.1.2"}}));
         store.add(&SERVICES, "ns", json!({"metadata": {"name": "db"}, "spec": {"clusterIP": "10.96.0.20"}}));
         for name in ["db", "db.ns.svc", "example.com", "cart", "mq.ns.svc", "mq"] {

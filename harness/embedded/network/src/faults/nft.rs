@@ -144,7 +144,8 @@ mod tests {
         let drops = |addresses: &str, limit: &str| {
             format!("{addresses} counter name seen limit name {limit} counter name dropped drop")
         };
-        let (there, back) = ("ip saddr @from ip daddr @to", "ip saddr @to ip daddr @from");
+        let there = "ip saddr @from ip daddr @to";
+        let back = "ip saddr @to ip daddr @from";
         assert_eq!(rules, [drops(there, "there"), drops(back, "back")]);
         assert!(text.contains("table ip fault-x {"), "{text}");
         assert!(text.contains("limit back {\n\t\trate over 100 kbytes/second"), "{text}");

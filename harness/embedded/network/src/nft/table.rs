@@ -161,7 +161,8 @@ mod tests {
 
     #[test]
     fn a_chain_with_other_rules_is_another_chain() {
-        let (before, after) = (table(&[], "accept"), table(&[], "drop"));
+        let before = table(&[], "accept");
+        let after = table(&[], "drop");
         let name = |table: &Table| table.chains.keys().next().cloned().unwrap();
         let expected = format!(
             "table ip t {{\n\tchain {} {{\n\t\tdrop\n\t}}\n}}\ndelete chain ip t {}\n",

@@ -75,8 +75,10 @@ pub(crate) struct Network<'a> {
 /// Keeps the network's rules in sync with its policies, until `shutdown`.
 pub(crate) async fn run(store: Arc<Store>, network: Network<'_>, delays: Delays, shutdown: CancellationToken) {
     let _enforcing = network.coverage.enforce();
-    let (mut watcher, mut changes) = (store.watch(&[NETWORK_POLICIES, NAMESPACES, PODS]), Vec::new());
-    let (mut known, mut table) = (Known::default(), LoadedTable::new(WHAT));
+    let mut watcher = store.watch(&[NETWORK_POLICIES, NAMESPACES, PODS]);
+    let mut changes = Vec::new();
+    let mut known = Known::default();
+    let mut table = LoadedTable::new(WHAT);
     let mut newcomers = Newcomers::new(delays.peer_delay, delays.draw);
     let mut membership = network.coverage.membership();
     loop {
@@ -152,7 +154,8 @@ impl Known {
         let any = |resource: GroupResource, pointer: &str| {
             changes.iter().any(|change| change.resource == resource && differs(change, pointer))
         };
-        let (policies, namespaces) = (any(NETWORK_POLICIES, "/spec"), any(NAMESPACES, "/metadata/labels"));
+        let policies = any(NETWORK_POLICIES, "/spec");
+        let namespaces = any(NAMESPACES, "/metadata/labels");
         if policies {
             self.cluster.policies =
                 store.list(&NETWORK_POLICIES, None).into_iter().map(|policy| Policy::of(&policy)).collect();

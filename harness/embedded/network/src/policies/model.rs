@@ -166,7 +166,8 @@ impl Policy {
 impl Rule {
     fn of(rule: &Value, peers: &str) -> Self {
         let all_if_empty = |list: &'_ [Value]| !list.is_empty();
-        let (peers, ports) = (list_at(rule, peers), list_at(rule, "/ports"));
+        let peers = list_at(rule, peers);
+        let ports = list_at(rule, "/ports");
         Self {
             peers: all_if_empty(peers).then(|| peers.iter().filter_map(Peer::of).collect()),
             ports: all_if_empty(ports).then(|| ports.iter().filter_map(Port::of).collect()),

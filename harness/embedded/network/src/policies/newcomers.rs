@@ -113,7 +113,8 @@ mod tests {
 
     #[test]
     fn a_pod_is_a_peer_some_time_after_its_start() {
-        let (mut newcomers, start) = (newcomers(LONGEST), Instant::now());
+        let mut newcomers = newcomers(LONGEST);
+        let start = Instant::now();
         let delay = self::newcomers(LONGEST).delay("web-");
         let late = Duration::from_secs(60);
         for (after, has_started, has_changed, is_new, next) in [

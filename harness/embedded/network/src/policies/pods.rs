@@ -109,7 +109,8 @@ mod tests {
     #[test]
     fn only_what_policies_see_counts_as_a_change() {
         let mut pods = AttachedPods::default();
-        let (web, db) = (json!({"app": "web"}), json!({"app": "db"}));
+        let web = json!({"app": "web"});
+        let db = json!({"app": "db"});
         assert!(!pods.take_in(&change(None, pod("u", web.clone(), "Pending"))), "it is not attached yet");
         assert!(pods.set_attached(vec![("u".into(), ADDRESS)]));
         assert!(!pods.set_attached(vec![("u".into(), ADDRESS)]));
@@ -121,7 +122,8 @@ mod tests {
     #[test]
     fn a_pod_has_started_when_one_of_its_containers_has() {
         let waiting = json!({"state": {"waiting": {"reason": "PodInitializing"}}});
-        let (running, ended) = (json!({"state": {"running": {}}}), json!({"state": {"terminated": {"exitCode": 0}}}));
+        let running = json!({"state": {"running": {}}});
+        let ended = json!({"state": {"terminated": {"exitCode": 0}}});
         for (status, expected) in [
             (json!({}), false),
             (json!({"containerStatuses": [waiting]}), false),

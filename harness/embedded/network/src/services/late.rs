@@ -54,8 +54,10 @@ mod tests {
 
     #[test]
     fn simulated_delays_do_not_make_an_update_late() {
-        let (min_sync_period, sync_latency) = (Duration::from_secs(1), Duration::from_millis(130));
-        let (late, delays) = (LateUpdates::default(), Delays { min_sync_period, sync_latency, ..Delays::default() });
+        let min_sync_period = Duration::from_secs(1);
+        let sync_latency = Duration::from_millis(130);
+        let late = LateUpdates::default();
+        let delays = Delays { min_sync_period, sync_latency, ..Delays::default() };
         for update in [update(0, 2_130), update(3_000, 5_131), update(9_000, 6_000)] {
             late.note(update, delays);
         }

@@ -45,7 +45,8 @@ pub async fn run(store: Arc<Store>, namespace: NetNs, delays: Delays, late: Late
     for update in 0_u64.. {
         watcher.drain();
         let [services, slices] = [SERVICES, ENDPOINT_SLICES].map(|resource| store.list(&resource, None));
-        let (mut retry, next) = (Duration::MAX, Instant::now() + delays.min_sync_period);
+        let mut retry = Duration::MAX;
+        let next = Instant::now() + delays.min_sync_period;
         if let Err(error) = table.load(&namespace, nft::table(&frontends::compile(&services, &slices))).await {
             tracing::error!(%error, "services are not up to date");
             retry = RETRY;

@@ -133,7 +133,8 @@ async fn an_update_of_service_rules_that_was_held_up_is_recorded_as_late() {
     const HELD_UP: Duration = Duration::from_secs(2);
     let cluster = Cluster::start_with(Delays { sync_latency: Duration::from_millis(400), ..Delays::default() }).await;
     cluster.attach("client", node(1)).await.unwrap();
-    let (one, two) = (cluster.attach("one", node(1)).await.unwrap(), cluster.attach("two", node(2)).await.unwrap());
+    let one = cluster.attach("one", node(1)).await.unwrap();
+    let two = cluster.attach("two", node(2)).await.unwrap();
     greet(&one, "one").await;
     greet(&two, "two").await;
     let web = SocketAddr::from((WEB, 80));
@@ -206,7 +207,8 @@ async fn dns_answers_pods_through_its_service() {
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
 async fn clusters_with_equal_addresses_do_not_meet() {
-    let (a, b) = (Cluster::start().await, Cluster::start().await);
+    let a = Cluster::start().await;
+    let b = Cluster::start().await;
     for (cluster, name) in [(&a, "a"), (&b, "b")] {
         cluster.attach("client", node(1)).await.unwrap();
         let pod = cluster.attach("pod", node(1)).await.unwrap();
@@ -249,7 +251,9 @@ async fn the_host_is_not_changed_and_a_sweep_leaves_nothing() {
     network.add_node("node-1", node(1)).await.unwrap();
     let shutdown = CancellationToken::new();
     let running = {
-        let (network, store, shutdown) = (network.clone(), Arc::new(Store::default()), shutdown.clone());
+        let network = network.clone();
+        let store = Arc::new(Store::default());
+        let shutdown = shutdown.clone();
         tokio::spawn(async move { network.run(store, Delays::default(), shutdown).await.unwrap() })
     };
     let pod = network.attach("pod", node(1)).await.unwrap();

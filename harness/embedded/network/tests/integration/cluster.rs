@@ -33,7 +33,8 @@ impl Cluster {
         let cluster =
             Self { directory, network, store: Arc::new(Store::default()), shutdown: CancellationToken::new() };
         cluster.make(&NAMESPACES, "", json!({"metadata": {"name": "ns"}}));
-        let (network, store) = (cluster.network.clone(), cluster.store.clone());
+        let network = cluster.network.clone();
+        let store = cluster.store.clone();
         let shutdown = cluster.shutdown.clone();
         tokio::spawn(async move { network.run(store, delays, shutdown).await.unwrap() });
         cluster

@@ -86,7 +86,8 @@ fn cells(world: &World, pods: &[PodAttachment]) -> Vec<Cell> {
 async fn connections_match_a_naive_reading_of_random_policies() {
     let cluster = Cluster::start().await;
     let mut runner = TestRunner::deterministic();
-    let (mut open, mut shut) = (0, 0);
+    let mut open = 0;
+    let mut shut = 0;
     for round in 0..WORLDS {
         let mut world = random::world().new_tree(&mut runner).unwrap().current();
         for (name, labels) in &world.namespaces {

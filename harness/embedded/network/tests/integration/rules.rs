@@ -223,7 +223,9 @@ fn a_change_touches_only_what_differs() {
         policy(json!({"podSelector": {"matchLabels": {"app": "db"}}, "ingress": [{"ports": [{"port": port}]}]}))
     };
     let with = |policies: &[Value]| table(&compiled(&small(policies)));
-    let (none, one, two) = (with(&[]), with(&[rule(1)]), with(&[rule(2)]));
+    let none = with(&[]);
+    let one = with(&[rule(1)]);
+    let two = with(&[rule(2)]);
     assert_eq!(one.update(&one), "");
     let verbs = |text: &str| -> Vec<String> {
         let short = |word: &str| word.split_once("gress-").map_or(word, |(start, _)| start).to_owned();

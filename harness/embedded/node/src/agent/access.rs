@@ -83,7 +83,8 @@ impl NodeAgent {
     fn answers(&self, pod: &Value, what: &str) -> Result<(), Status> {
         let node = self.nodes.get(object::str_at(pod, "/spec/nodeName"));
         let Some(node) = node.filter(|node| node.power.phase() != Phase::On) else { return Ok(()) };
-        let (namespace, name) = (object::namespace(pod), object::name(pod));
+        let namespace = object::namespace(pod);
+        let name = object::name(pod);
         let at = SocketAddr::new(node.address, port::PORT);
         let text = format!("Get \"https://{at}/{what}/{namespace}/{name}\": dial tcp {at}: i/o timeout");
         Err(Status::internal(text))

@@ -89,8 +89,10 @@ impl Node {
 
     /// The volumes of a pod on this node, none of them mounted yet.
     pub fn volumes_of(&self, pod: &Value) -> Volumes {
-        let (machine, uid) = (&self.machine, object::uid(pod));
-        let (directory, mounts) = (self.directory_of(uid).join("volumes"), machine.directory.join("mounts").join(uid));
+        let machine = &self.machine;
+        let uid = object::uid(pod);
+        let directory = self.directory_of(uid).join("volumes");
+        let mounts = machine.directory.join("mounts").join(uid);
         Volumes::new(&self.name, pod, machine.host_paths.clone(), machine.synced.clone(), directory, mounts)
     }
 

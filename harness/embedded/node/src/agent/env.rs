@@ -105,7 +105,8 @@ fn reference(
         (None, Some(reference)) => (Kind::Secret, reference),
         (None, None) => return Ok(None),
     };
-    let (name, key) = (object::str_at(reference, "/name"), object::str_at(reference, "/key"));
+    let name = object::str_at(reference, "/name");
+    let key = object::str_at(reference, "/key");
     let namespace = object::namespace(pod);
     let value = match kind.find(name, lookup) {
         Ok(found) => kind

@@ -40,9 +40,11 @@ pub async fn run(machine: &Machine, handler: &Value, target: &ProbeTarget) -> Re
 /// Runs a container's `postStart`; the container is killed when it fails.
 pub async fn post_start(worker: &mut Worker, index: usize, container: &Value) {
     let Some(handler) = container.pointer("/lifecycle/postStart") else { return };
-    let (Some(running), Some(sandbox)) = (worker.slots[index].running().cloned(), &worker.sandbox) else { return };
+    let Some(running) = worker.slots[index].running().cloned() else { return };
+    let Some(sandbox) = &worker.sandbox else { return };
     let target = ProbeTarget::new(sandbox.attachment.address, running.id.clone(), container);
-    let (machine, name) = (worker.node.machine.clone(), worker.slots[index].name.clone());
+    let machine = worker.node.machine.clone();
+    let name = worker.slots[index].name.clone();
     let mut hook = Box::pin(run(&machine, handler, &target));
     let result = loop {
         tokio::select! {

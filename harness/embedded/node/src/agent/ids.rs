@@ -28,7 +28,8 @@ pub fn missing(of: &str, id: u32) -> String {
 fn lacks(map: &str, id: u32) -> bool {
     let has = |line: &str| {
         let mut numbers = line.split_whitespace().map(str::parse::<u64>);
-        let (Some(Ok(first)), Some(Ok(length))) = (numbers.next(), numbers.nth(1)) else { return false };
+        let Some(Ok(first)) = numbers.next() else { return false };
+        let Some(Ok(length)) = numbers.nth(1) else { return false };
         (first..first + length).contains(&u64::from(id))
     };
     !map.trim().is_empty() && !map.lines().any(has)

@@ -82,7 +82,8 @@ pub fn pull(node: &Node, pod: &Value, container: &Value, slot: &mut Slot) -> Res
         event("Warning", "Failed", "Error: InvalidImageName".into());
         return Err(NotStarted { reason: "InvalidImageName", message });
     }
-    let (lookup, waited) = (node.machine.catalogue.ask(image, || pull_secrets(node, pod)), slot.pulls_since.take());
+    let lookup = node.machine.catalogue.ask(image, || pull_secrets(node, pod));
+    let waited = slot.pulls_since.take();
     if let Lookup::Found(found) = lookup {
         if policy == "Always" && waited.is_none() {
             event("Normal", "Pulling", format!("Pulling image \"{image}\""));

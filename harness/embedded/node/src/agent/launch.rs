@@ -195,7 +195,8 @@ fn arguments(container: &Value, image: &ImageSpec, known: impl Fn(&str) -> Optio
         let texts = object::list_at(container, pointer).iter().filter_map(Value::as_str);
         texts.map(|text| env::expand(text, known)).collect()
     };
-    let (command, args) = (list("/command"), list("/args"));
+    let command = list("/command");
+    let args = list("/args");
     let tail = if args.is_empty() && command.is_empty() { image.cmd.clone() } else { args };
     let head = if command.is_empty() { image.entrypoint.clone() } else { command };
     head.into_iter().chain(tail).collect()

@@ -88,7 +88,8 @@ impl NodeAgent {
     }
 
     async fn measure_once(&self, before: &HashMap<String, Sample>) -> HashMap<String, Sample> {
-        let (usage, at) = (self.machine.runtime.usage().await, Utc::now());
+        let usage = self.machine.runtime.usage().await;
+        let at = Utc::now();
         let samples = usage.into_iter().map(|(id, usage)| (id, Sample { usage, at }));
         let samples: HashMap<String, Sample> = samples.collect();
         let on = self.nodes.values().filter(|node| node.power.phase() == Phase::On);
@@ -138,7 +139,8 @@ impl NodeAgent {
 
 /// The metrics of a pod or a node, which have its name and labels.
 fn object(kind: &str, of: &Value, field: &str, usage: Value, at: DateTime<Utc>) -> Value {
-    let (of, at) = (&of["metadata"], timestamp::format(at));
+    let of = &of["metadata"];
+    let at = timestamp::format(at);
     let mut metadata = json!({"name": of["name"], "creationTimestamp": at});
     for key in ["namespace", "labels"].into_iter().filter(|key| !of[key].is_null()) {
         metadata[key] = of[key].clone();

@@ -67,7 +67,8 @@ pub fn of_pod(directory: &Path, pod: &Value, address: IpAddr, container: &Value)
     let files = [("hosts", hosts(pod, address)), ("hostname", hostname(pod) + "\n"), ("resolv.conf", resolver(pod))];
     let mut mounts = Vec::new();
     for (name, text) in files {
-        let (source, target) = (directory.join(name), Path::new("/etc").join(name));
+        let source = directory.join(name);
+        let target = Path::new("/etc").join(name);
         if !source.exists() {
             fs::write(&source, text)?;
         }
@@ -129,7 +130,8 @@ fn resolver(pod: &Value) -> String {
     servers.extend(list("/spec/dnsConfig/nameservers"));
     searches.extend(list("/spec/dnsConfig/searches"));
     for option in object::list_at(pod, "/spec/dnsConfig/options") {
-        let (name, value) = (object::str_at(option, "/name"), object::str_at(option, "/value"));
+        let name = object::str_at(option, "/name");
+        let value = object::str_at(option, "/value");
         options.retain(|known| known.split(':').next() != Some(name));
         options.push(if value.is_empty() { name.to_owned() } else { format!("{name}:{value}") });
     }

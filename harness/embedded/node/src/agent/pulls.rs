@@ -47,7 +47,8 @@ mod tests {
 
     #[test]
     fn only_the_first_containers_of_a_node_wait_for_an_image() {
-        let (longest, now) = (Duration::from_secs(4), Instant::now());
+        let longest = Duration::from_secs(4);
+        let now = Instant::now();
         let pulls = Pulls::new(longest, Draw { seed: 1 }, MetDelays::default());
         let there = pulls.ask("a", "redis:7", now).unwrap();
         assert!((SHORTEST..=longest).contains(&(there - now)));

@@ -82,7 +82,8 @@ async fn run(node: &Node, mut pod: Object, mut pending: mpsc::UnboundedReceiver<
 
 /// `pod` is the last state that this task has seen, which may be newer than that in the store.
 async fn write(node: &Node, pod: &mut Object, wanted: &Wanted) -> Result<()> {
-    let (api, name) = (&node.machine.api, object::name(pod));
+    let api = &node.machine.api;
+    let name = object::name(pod);
     let cached = node.machine.store.get(&PODS, object::namespace(pod), name);
     let cached = cached.filter(|cached| object::uid(cached) == object::uid(pod));
     let cached = cached.ok_or_else(|| Status::not_found(&PODS, name))?;

@@ -16,7 +16,8 @@ pub fn user(pod: &Value, container: &Value, image_user: &str, accounts: &Account
     let named = asked.map_or_else(|| image_user.to_owned(), |uid| uid.to_string());
     let (user, group) = named.split_once(':').map_or((named.as_str(), None), |(user, group)| (user, Some(group)));
     let user = if user.is_empty() { "0" } else { user };
-    let (account, number) = (accounts.user(user), user.parse::<u32>().ok());
+    let account = accounts.user(user);
+    let number = user.parse::<u32>().ok();
     if number.is_none_or(|uid| uid == 0)
         && setting(pod, container, "runAsNonRoot").and_then(Value::as_bool) == Some(true)
     {

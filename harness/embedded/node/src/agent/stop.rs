@@ -29,7 +29,8 @@ impl Worker {
         };
         let of_pod = || object::int_at(&self.pod, "/spec/terminationGracePeriodSeconds").unwrap_or(30);
         let grace = seconds(grace.unwrap_or_else(of_pod));
-        let (node, runtime) = (self.node.clone(), self.node.machine.runtime.clone());
+        let node = self.node.clone();
+        let runtime = self.node.machine.runtime.clone();
         let pre_stop = self.pre_stop(&[name.to_owned()]);
         let stop = async move {
             let mut exit = running.exit;
@@ -176,7 +177,9 @@ impl Worker {
             .collect();
         async move {
             let run = |(name, id): (String, String)| {
-                let (machine, node, pod) = (machine.clone(), node.clone(), pod.clone());
+                let machine = machine.clone();
+                let node = node.clone();
+                let pod = pod.clone();
                 async move {
                     let container = slot::container(&pod, &name)?;
                     let handler = container.pointer("/lifecycle/preStop").filter(|_| !removed)?;

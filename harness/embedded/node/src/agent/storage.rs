@@ -44,7 +44,9 @@ pub fn watch(node: &Arc<Node>, pod: &Object, outbox: &mpsc::UnboundedSender<Mess
     if !is_limited(pod) {
         return None;
     }
-    let (node, pod, outbox) = (node.clone(), pod.clone(), outbox.clone());
+    let node = node.clone();
+    let pod = pod.clone();
+    let outbox = outbox.clone();
     Some(AbortOnDropHandle::new(tokio::spawn(async move {
         let look = async {
             loop {
@@ -120,7 +122,8 @@ async fn measure(node: &Node, pod: &Value) -> io::Result<Usage> {
     let output = du.stdin(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true).output().await?;
     let mut usage = Usage::default();
     for (bytes, path) in String::from_utf8_lossy(&output.stdout).lines().filter_map(|line| line.split_once('\t')) {
-        let (path, bytes) = (PathBuf::from(path), bytes.parse::<u64>().unwrap_or(0));
+        let path = PathBuf::from(path);
+        let bytes = bytes.parse::<u64>().unwrap_or(0);
         if let Some(name) = volumes.remove(&path) {
             usage.volumes.insert(name.to_owned(), bytes);
         } else if let Some(name) = containers.get(&path) {

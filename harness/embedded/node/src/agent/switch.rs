@@ -78,7 +78,8 @@ impl NodeAgent {
         }
         // The kubelet first: it freezes the containers that it is just starting.
         node.power.switch(Phase::Frozen);
-        let (runtime, containers) = (&self.machine.runtime, self.containers_of(name));
+        let runtime = &self.machine.runtime;
+        let containers = self.containers_of(name);
         node.still.lock().extend(containers.iter().cloned());
         let frozen = join_all(containers.iter().map(|id| runtime.freeze(id))).await;
         match frozen.into_iter().find_map(Result::err) {

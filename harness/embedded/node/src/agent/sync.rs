@@ -339,13 +339,16 @@ impl Worker {
     /// Watches a container that has just started: waits for its exit and runs its probes.
     fn watch(&mut self, index: usize, pod: &Value, container: &Value) {
         let slot = &mut self.slots[index];
-        let (Some(running), Some(sandbox)) = (slot.running().cloned(), &self.sandbox) else { return };
-        let (name, id) = (slot.name.clone(), running.id.clone());
+        let Some(running) = slot.running().cloned() else { return };
+        let Some(sandbox) = &self.sandbox else { return };
+        let name = slot.name.clone();
+        let id = running.id.clone();
         let probed =
             ["startupProbe", "readinessProbe", "livenessProbe"].iter().any(|kind| container.get(*kind).is_some());
         slot.started = container.get("startupProbe").is_none();
         slot.ready = slot.started && container.get("readinessProbe").is_none();
-        let (outbox, mut exit) = (self.outbox.clone(), running.exit);
+        let outbox = self.outbox.clone();
+        let mut exit = running.exit;
         let exited = Message::Exited { container: name.clone(), id: id.clone() };
         tokio::spawn(async move {
             let _ = exit.wait_for(Option::is_some).await;
@@ -355,8 +358,10 @@ impl Worker {
             return;
         }
         let target = ProbeTarget::new(sandbox.attachment.address, id.clone(), container);
-        let (container, outbox) = (container.clone(), self.outbox.clone());
-        let (node, machine) = (self.node.clone(), self.node.machine.clone());
+        let container = container.clone();
+        let outbox = self.outbox.clone();
+        let node = self.node.clone();
+        let machine = self.node.machine.clone();
         tracing::debug!("probing container {name} of pod {}", object::name(pod));
         let probing = tokio::spawn(async move {
             let (sender, mut reports) = tokio::sync::mpsc::unbounded_channel();

@@ -26,7 +26,8 @@ impl Tokens {
         let mut due = kinds(pod);
         due.retain(|kind| !matches!(self.0.get(kind), Some((Ok(_), at)) if *at > Instant::now()));
         for kind in &due {
-            let (namespace, account) = (object::namespace(pod), str_at(pod, "/spec/serviceAccountName"));
+            let namespace = object::namespace(pod);
+            let account = str_at(pod, "/spec/serviceAccountName");
             let next = match (api.token(namespace, account, request(pod, kind)).await, self.0.remove(kind)) {
                 (Ok(token), _) => (Ok(token), Duration::from_secs(kind.1.unsigned_abs() / 5 * 4).min(LONGEST)),
                 (Err(_), Some((Ok(old), _))) => (Ok(old), RETRY),
@@ -73,7 +74,8 @@ mod tests {
         for (seconds, is_due) in [(600, false), (0, true)] {
             let source = json!({"serviceAccountToken": {"audience": "vault", "expirationSeconds": seconds}});
             let pod = json!({"spec": {"volumes": [{"projected": {"sources": [source]}}]}});
-            let (mut tokens, api) = (Tokens::default(), Store::default());
+            let mut tokens = Tokens::default();
+            let api = Store::default();
             assert!(tokens.renew(&api, &pod).await);
             assert_eq!(tokens.get("vault", seconds), Ok("token".to_owned()));
             assert_eq!(tokens.renew(&api, &pod).await, is_due);

@@ -73,8 +73,10 @@ pub(super) enum Next {
 
 /// The time until the node starts this pod. It is the first of the pod's recorded delays.
 fn start_delay(node: &Node, pod: &Object) -> Duration {
-    let (namespace, name) = (object::namespace(pod), object::name(pod));
-    let (met, delay) = (&node.machine.pulls.met, node.machine.speeds.start_delay(&node.name));
+    let namespace = object::namespace(pod);
+    let name = object::name(pod);
+    let met = &node.machine.pulls.met;
+    let delay = node.machine.speeds.start_delay(&node.name);
     met.forget(namespace, name);
     if !delay.is_zero() {
         met.note(namespace, name, Delay::new(DelayKind::PodStart, name, delay));
@@ -361,7 +363,8 @@ fn has_claim(pod: &Object) -> bool {
 
 /// Marks everything written before readiness as on disk: here faults come soon after startup, in production after days.
 async fn keep_written(node: &Arc<Node>) {
-    let (synced, name) = (node.machine.synced.clone(), node.name.clone());
+    let synced = node.machine.synced.clone();
+    let name = node.name.clone();
     if let Err(error) = tokio::task::spawn_blocking(move || synced.keep_written(&name)).await {
         tracing::error!("files of persistent volumes: {error}");
     }

@@ -106,7 +106,9 @@ pub fn additions(image: &str, may_set_node: bool) -> ImageSpec {
         additions.scripts = scripts(tools, &COMMANDS);
     }
     // Its `sh` has `pipefail`, `[[`, `source` and `echo -e`. Debian's has not, and Debian's BusyBox would not look for replacements.
-    if let (Ok(bash), Ok(sh)) = (Path::new("/bin/bash").canonicalize(), Path::new("/bin/sh").canonicalize()) {
+    if let Ok(bash) = Path::new("/bin/bash").canonicalize()
+        && let Ok(sh) = Path::new("/bin/sh").canonicalize()
+    {
         additions.files.extend((bash != sh).then_some(RecipeFile { host: bash, container: sh }));
     }
     if may_set_node {

@@ -89,7 +89,8 @@ mod tests {
     #[test]
     fn pgbouncer_proxies_to_the_database_in_its_environment() {
         // Where the program is installed, there is such a file.
-        let (usual, none) = ("/etc/pgbouncer/pgbouncer.ini", "/no/such/pgbouncer.ini");
+        let usual = "/etc/pgbouncer/pgbouncer.ini";
+        let none = "/no/such/pgbouncer.ini";
         let script = &include_str!("entrypoints/pgbouncer.sh").replace(usual, none);
         for (env, expected) in [
             (&[("DB_HOST", "db"), ("DB_PORT", "6000")][..], "* = host=db port=6000\n"),

@@ -41,7 +41,8 @@ impl Scripted {
 impl ContainerRuntime for Scripted {
     async fn exec(&self, id: &str, _: &ExecOptions) -> Result<ExecSession, RuntimeError> {
         let code = self.exit_codes.lock().pop_front().ok_or_else(|| RuntimeError::NotRunning(id.to_owned()))?;
-        let ((printing, output), (ending, exit)) = (mpsc::channel(1), oneshot::channel());
+        let (printing, output) = mpsc::channel(1);
+        let (ending, exit) = oneshot::channel();
         let _ = printing.try_send(ExecOutput::Stdout(Bytes::from(format!("exit {code}"))));
         let _ = ending.send(Ok(code));
         Ok(ExecSession { stdin: None, output, resize: None, exit })

@@ -119,7 +119,8 @@ pub fn healthy(kind: &str) -> &'static str {
 }
 
 pub fn lease(spec: &NodeSpec, uid: &str, now: &str) -> Value {
-    let (node, duration) = (&spec.name, (spec.heartbeat * 4).as_secs().max(1));
+    let node = &spec.name;
+    let duration = (spec.heartbeat * 4).as_secs().max(1);
     json!({
         "apiVersion": "coordination.k8s.io/v1",
         "kind": "Lease",

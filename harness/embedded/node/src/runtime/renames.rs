@@ -46,7 +46,9 @@ impl Name {
 /// The memory or the files of the process cannot be read, or it has exited.
 pub fn replacing(process: u32, [from, to]: [Name; 2]) -> io::Result<Option<File>> {
     let find = |name| Ok::<_, io::Error>(located(process, name)?.and_then(|(root, path)| find_in(&root, &path)));
-    let (Some(_), Some(found)) = (find(to)?, find(from)?) else { return Ok(None) };
+    let replaced = find(to)?;
+    let found = find(from)?;
+    let Some(found) = replaced.and(found) else { return Ok(None) };
     let place = format!("/proc/self/fd/{}", found.as_raw_fd());
     // Opening anything else may block or have side effects.
     if fs::metadata(&place)?.is_file() { File::open(place).map(Some) } else { Ok(None) }

@@ -116,7 +116,8 @@ fn accounts(text: &str) -> String {
 /// name.
 fn name_user(passwd: &Path, user: &User) -> io::Result<()> {
     let mut text = fs::read_to_string(passwd).unwrap_or_default();
-    let (uid, gid) = (user.uid, user.gid);
+    let uid = user.uid;
+    let gid = user.gid;
     let is_known = text.lines().any(|line| line.split(':').nth(2) == Some(&uid.to_string()));
     if is_known {
         return Ok(());
@@ -136,7 +137,8 @@ fn programs(root: &Path, directory: &Path, targets: &[&Path]) -> io::Result<Vec<
     fs::create_dir_all(within(directory))?;
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
-        let (path, kind) = (entry.path(), entry.file_type()?);
+        let path = entry.path();
+        let kind = entry.file_type()?;
         if kind.is_symlink() {
             symlink(fs::read_link(&path)?, within(&path))?;
         } else if kind.is_dir() {

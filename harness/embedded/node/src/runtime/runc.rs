@@ -87,7 +87,9 @@ impl Runc {
         if cgroups.is_none() {
             tracing::warn!("cgroups cannot be written here: containers run without limits of CPU and memory");
         }
-        let (launcher, logs, containers) = (Arc::new(launcher), Logs::default(), Mutex::default());
+        let launcher = Arc::new(launcher);
+        let logs = Logs::default();
+        let containers = Mutex::default();
         Ok(Self { program, directory, cgroups, launcher, logs, containers })
     }
 
@@ -171,8 +173,10 @@ impl Runc {
     ) -> Result<(i32, Ends), RuntimeError> {
         let io = || RuntimeError::io(format!("starting container {}", config.id));
         let pipe = || nix::unistd::pipe2(nix::fcntl::OFlag::O_CLOEXEC).map_err(|errno| io()(errno.into()));
-        let ((out, out_write), (err, err_write)) = (pipe()?, pipe()?);
-        let (pid_file, log) = (bundle.join("pid"), bundle.join("runtime.log"));
+        let (out, out_write) = pipe()?;
+        let (err, err_write) = pipe()?;
+        let pid_file = bundle.join("pid");
+        let log = bundle.join("runtime.log");
         let mut command = self.command();
         command.arg("--log").arg(&log).args(["run", "--detach", "--bundle"]).arg(bundle);
         // A session keyring for each container would count against the kernel's quota of 200 keys for each user
@@ -223,16 +227,20 @@ impl Runc {
         match ends.output {
             Output::Terminal(terminal) => {
                 let file = || std::io::Result::Ok(File::from_std(terminal.try_clone()?.into()));
-                let (input, out, terminal) = (file()?, file()?, Arc::new(terminal));
+                let input = file()?;
+                let out = file()?;
+                let terminal = Arc::new(terminal);
                 let streams = streams(exec::feed(input), Some(terminal));
                 let copy = log.copy(streams.shown(out, ExecOutput::Stdout), tokio::io::empty());
                 Ok((tokio::spawn(copy), Some(streams)))
             }
             Output::Pipes(out, err) => {
-                let (out, err) = (pipe::Receiver::from_owned_fd(out)?, pipe::Receiver::from_owned_fd(err)?);
+                let out = pipe::Receiver::from_owned_fd(out)?;
+                let err = pipe::Receiver::from_owned_fd(err)?;
                 let Some(stdin) = ends.stdin else { return Ok((tokio::spawn(log.copy(out, err)), None)) };
                 let streams = streams(exec::feed(stdin), None);
-                let (out, err) = (streams.shown(out, ExecOutput::Stdout), streams.shown(err, ExecOutput::Stderr));
+                let out = streams.shown(out, ExecOutput::Stdout);
+                let err = streams.shown(err, ExecOutput::Stderr);
                 Ok((tokio::spawn(log.copy(out, err)), Some(streams)))
             }
         }
@@ -241,7 +249,9 @@ impl Runc {
     /// Applies the pod's PID limit. The pod's cgroup exists once the runtime has created the container's.
     fn limit_processes(&self, config: &ContainerConfig) {
         let pod = Path::new(&config.cgroup).parent().map(|pod| pod.to_string_lossy().into_owned());
-        if let (Some(cgroups), Some(pod), Some(limit)) = (&self.cgroups, pod, config.limits.pod_processes)
+        if let Some(cgroups) = &self.cgroups
+            && let Some(pod) = pod
+            && let Some(limit) = config.limits.pod_processes
             && let Err(error) = cgroups.limit_processes(&pod, limit)
         {
             tracing::warn!("container {}: cannot set its pod's PID limit: {error}", config.id);
@@ -280,7 +290,8 @@ impl Runc {
     /// Reports the container's exit once its remaining output is logged.
     fn wait(&self, config: &ContainerConfig, pid: i32, output: JoinHandle<()>) -> watch::Receiver<Option<Exit>> {
         let (sender, receiver) = watch::channel(None);
-        let (cgroups, cgroup) = (self.cgroups.clone(), config.cgroup.clone());
+        let cgroups = self.cgroups.clone();
+        let cgroup = config.cgroup.clone();
         let (reaped, end) = oneshot::channel();
         let wait = move || {
             let _ = reaped.send((reap(pid), SystemTime::now()));
@@ -401,7 +412,9 @@ impl ContainerRuntime for Runc {
                 _ => {}
             }
         }
-        if let (Some(cgroups), Some(container)) = (&self.cgroups, container) {
+        if let Some(cgroups) = &self.cgroups
+            && let Some(container) = container
+        {
             cgroups.remove(&container.config.cgroup);
         }
         Ok(())

@@ -44,7 +44,8 @@ fn entry(file: &Path, key: &str) -> Option<u64> {
 /// CPU time.
 pub fn of_processes() -> HashMap<PathBuf, Usage> {
     let unit = |variable| sysconf(variable).ok().flatten().and_then(|value| u64::try_from(value).ok()).unwrap_or(1);
-    let (ticks, page) = (unit(SysconfVar::CLK_TCK), unit(SysconfVar::PAGE_SIZE));
+    let ticks = unit(SysconfVar::CLK_TCK);
+    let page = unit(SysconfVar::PAGE_SIZE);
     let mut usage: HashMap<PathBuf, Usage> = HashMap::new();
     for entry in fs::read_dir("/proc").into_iter().flatten().flatten() {
         let process = entry.path();
@@ -69,7 +70,8 @@ fn time(stat: &str) -> Option<u64> {
 /// Parses `/proc/PID/statm`: the resident pages that are not file-backed.
 fn pages(statm: &str) -> Option<u64> {
     let mut fields = statm.split_whitespace().skip(1).map(|field| field.parse::<u64>().ok());
-    let (resident, shared) = (fields.next()??, fields.next()??);
+    let resident = fields.next()??;
+    let shared = fields.next()??;
     Some(resident.saturating_sub(shared))
 }
 

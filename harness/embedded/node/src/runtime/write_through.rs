@@ -62,7 +62,8 @@ mod tests {
 
     #[test]
     fn a_file_is_found_once_it_exists() {
-        let (dir, mut awaited) = (tempfile::tempdir().unwrap(), Awaited::default());
+        let dir = tempfile::tempdir().unwrap();
+        let mut awaited = Awaited::default();
         let path = dir.path().join("object");
         let text = CString::new(path.as_os_str().as_bytes()).unwrap();
         awaited.add(std::process::id(), Name::at(0, text.as_ptr() as u64)).unwrap();

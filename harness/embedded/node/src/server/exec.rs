@@ -27,7 +27,8 @@ pub(super) async fn exec(
     parameters: Parameters,
     request: Request,
 ) -> Result<Response, Refusal> {
-    let (pod, options) = (agent.pod(&namespace, &pod)?, options(container, &parameters));
+    let pod = agent.pod(&namespace, &pod)?;
+    let options = options(container, &parameters);
     Ok(accept(request, &options.clone(), async move { agent.exec(&pod, options).await })?)
 }
 
@@ -37,7 +38,8 @@ pub(super) async fn attach(
     parameters: Parameters,
     request: Request,
 ) -> Result<Response, Refusal> {
-    let (pod, options) = (agent.pod(&namespace, &pod)?, options(container, &parameters));
+    let pod = agent.pod(&namespace, &pod)?;
+    let options = options(container, &parameters);
     Ok(accept(request, &options.clone(), async move { agent.attach(&pod, options).await })?)
 }
 
@@ -86,15 +88,18 @@ async fn run(mut streams: Streams, session: Result<ExecSession>) {
 /// Returns the exit code.
 async fn converse(streams: &mut Streams, session: ExecSession) -> Result<i32> {
     let ExecSession { stdin, mut output, resize, exit } = session;
-    let (typed, sizes) = (streams.remove("stdin"), streams.remove("resize"));
+    let typed = streams.remove("stdin");
+    let sizes = streams.remove("resize");
     let input = async move {
-        let (Some(mut typed), Some(stdin)) = (typed, stdin) else { return };
+        let Some(mut typed) = typed else { return };
+        let Some(stdin) = stdin else { return };
         while let Some(bytes) = typed.input.recv().await
             && stdin.send(bytes).await.is_ok()
         {}
     };
     let resize = async move {
-        let (Some(mut sizes), Some(resize)) = (sizes, resize) else { return };
+        let Some(mut sizes) = sizes else { return };
+        let Some(resize) = resize else { return };
         while let Some(bytes) = sizes.input.recv().await {
             if let Some(size) = terminal_size(&bytes) {
                 // The command may have ended.

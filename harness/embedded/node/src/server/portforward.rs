@@ -33,9 +33,11 @@ pub(super) async fn forward(
 
 /// One connection to each port. Each stream begins with its port's number.
 async fn over_websocket(agent: NodeAgent, pod: Object, ports: Vec<u16>, streams: Vec<Stream>) {
-    let (mut streams, mut connections) = (streams.into_iter(), JoinSet::new());
+    let mut streams = streams.into_iter();
+    let mut connections = JoinSet::new();
     for port in ports {
-        let (Some(data), Some(error)) = (streams.next(), streams.next()) else { break };
+        let Some(data) = streams.next() else { break };
+        let Some(error) = streams.next() else { break };
         data.output.send(port.to_le_bytes().to_vec()).await;
         error.output.send(port.to_le_bytes().to_vec()).await;
         connections.spawn(connect(agent.clone(), pod.clone(), port, data, error));
@@ -45,7 +47,8 @@ async fn over_websocket(agent: NodeAgent, pod: Object, ports: Vec<u16>, streams:
 
 /// The client opens the two streams of each connection with the same `requestid`.
 async fn over_spdy(agent: NodeAgent, pod: Object, mut opened: spdy::Opened) {
-    let (mut waiting, mut connections) = (HashMap::new(), JoinSet::new());
+    let mut waiting = HashMap::new();
+    let mut connections = JoinSet::new();
     while let Some((headers, stream)) = opened.recv().await {
         let header = |name: &str| headers.get(name).map_or("", String::as_str);
         let Some(first) = waiting.remove(header("requestid")) else {

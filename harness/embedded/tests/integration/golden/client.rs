@@ -56,7 +56,8 @@ impl Client {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let text = std::fs::read_to_string(path)?;
         let config: Value = serde_saphyr::from_str(&text)?;
-        let (cluster, user) = (&config["clusters"][0]["cluster"], &config["users"][0]["user"]);
+        let cluster = &config["clusters"][0]["cluster"];
+        let user = &config["users"][0]["user"];
         let material = |from: &Value, name: &str| -> Result<Vec<u8>, Failed> {
             let text = from[name].as_str().ok_or_else(|| format!("{}: no {name}", path.display()))?;
             Ok(STANDARD.decode(text)?)
@@ -84,7 +85,8 @@ impl Client {
     /// Sends a request and reads the whole answer.
     pub async fn request(&self, request: &Request<'_>) -> Result<Answer, Failed> {
         let response = self.send(request, REQUEST_TIMEOUT).await?;
-        let (status, headers) = (response.status().as_u16(), response.headers().clone());
+        let status = response.status().as_u16();
+        let headers = response.headers().clone();
         let text = String::from_utf8_lossy(&response.bytes().await?).into_owned();
         let body = serde_json::from_str(&text).unwrap_or(Value::String(text));
         Ok(Answer { status, headers, body })

@@ -23,7 +23,8 @@ fn the_list_is_read_strictly() {
 
 fn differences_must_match_the_list_exactly() {
     let known = Differences { reason: "why".into(), at: vec!["step 1: /a".into()], races: vec!["step 3".into()] };
-    let (listed, other) = ("step 1: /a: expected 1, got 2".to_owned(), "step 2: /b: missing".to_owned());
+    let listed = "step 1: /a: expected 1, got 2".to_owned();
+    let other = "step 2: /b: missing".to_owned();
     assert_eq!(verdict(&[], None), Ok(()));
     assert_eq!(verdict(std::slice::from_ref(&listed), Some(&known)), Ok(()));
     assert_eq!(verdict(&[listed.clone(), "step 3: /c: unexpected 1".into()], Some(&known)), Ok(()));

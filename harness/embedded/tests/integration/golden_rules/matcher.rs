@@ -76,7 +76,9 @@ fn order_counts_unless_it_is_no_part_of_the_contract() {
 
 fn a_subsequence_allows_other_events_between() {
     let mut matcher = Matcher::new().expect("patterns");
-    let (a, b, c) = (json!({"type": "A"}), json!({"type": "B"}), json!({"type": "C"}));
+    let a = json!({"type": "A"});
+    let b = json!({"type": "B"});
+    let c = json!({"type": "C"});
     let seen = [a.clone(), b.clone(), c.clone()];
     assert!(matcher.events(&[a.clone(), c.clone()], &seen, true).is_empty());
     assert!(!matcher.events(&[c.clone(), a.clone()], &seen, true).is_empty());

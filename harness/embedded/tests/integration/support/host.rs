@@ -81,12 +81,14 @@ impl Host {
     }
 
     pub fn same_processes_as(&self, before: &Self) -> Result<(), Failed> {
-        let (before, now) = (&before.processes, &self.processes);
+        let before = &before.processes;
+        let now = &self.processes;
         if before == now { Ok(()) } else { Err(format!("processes before: {before:?}, now: {now:?}").into()) }
     }
 
     pub fn same_network_as(&self, before: &Self) -> Result<(), Failed> {
-        let (before, now) = (&before.network, &self.network);
+        let before = &before.network;
+        let now = &self.network;
         if before == now { Ok(()) } else { Err(format!("network before: {before:?}, now: {now:?}").into()) }
     }
 }

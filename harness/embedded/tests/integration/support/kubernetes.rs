@@ -14,7 +14,8 @@ pub fn programs() -> Programs {
 
 #[tokio::main(flavor = "current_thread")]
 async fn fetch() -> Programs {
-    let (finder, version) = (Finder::default(), Kubernetes::default());
+    let finder = Finder::default();
+    let version = Kubernetes::default();
     let mut found = finder.ensure(&releases::kubernetes(version), false).await.unwrap();
     found.extend(finder.ensure(&releases::etcd(), false).await.unwrap());
     let names = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];

@@ -123,7 +123,8 @@ mod tests {
     #[test]
     fn pods_that_were_ready_have_to_stay_so_where_they_are() {
         let workload = WorkloadRef::new("StatefulSet", "shop", "db");
-        let (early, late) = ("2026-01-01T00:00:00Z", "2026-01-01T00:00:20Z");
+        let early = "2026-01-01T00:00:00Z";
+        let late = "2026-01-01T00:00:20Z";
         let first = ReadyPods::of(&workload, &snapshot(&[pod("a", "1", "True", early)], false));
         let mut evicted = pod("a", "1", "False", late);
         evicted["status"]["phase"] = "Failed".into();

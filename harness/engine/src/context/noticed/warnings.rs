@@ -80,7 +80,8 @@ pub struct Repeated {
 impl Warnings {
     /// Records an Event that was just created or updated.
     pub fn notice(&mut self, event: &Event, now: Timestamp) {
-        let (about, reason) = (&event.involved_object, event.reason.as_deref().unwrap_or_default());
+        let about = &event.involved_object;
+        let reason = event.reason.as_deref().unwrap_or_default();
         // Autoscalers warn until metrics are available, so they are tested under load instead.
         let is_judged = about.kind.as_deref() != Some("HorizontalPodAutoscaler") && !IGNORED_REASONS.contains(&reason);
         let is_from_harness =
@@ -185,8 +186,8 @@ mod tests {
         let pod = json!({"metadata": {"name": "web", "namespace": "shop", "uid": "u"},
             "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
         let pods = vec![std::sync::Arc::new(serde_json::from_value(pod).unwrap())];
-        let (snapshot, workloads) =
-            (Snapshot { pods, ..Snapshot::default() }, [WorkloadRef::new("Pod", "shop", "web")]);
+        let snapshot = Snapshot { pods, ..Snapshot::default() };
+        let workloads = [WorkloadRef::new("Pod", "shop", "web")];
         let was_ready = [ReadyPods::of(&workloads[0], &snapshot)];
         for (reason, message, ready, expected) in [
             ("Unhealthy", "Readiness probe failed: refused", &[][..], 0),
@@ -195,7 +196,8 @@ mod tests {
             ("FailedMount", "no such secret", &[], 1),
             ("Unhealthy", "Readiness probe failed: refused", &was_ready, 1),
         ] {
-            let (mut warnings, now) = (Warnings::default(), Timestamp::UNIX_EPOCH);
+            let mut warnings = Warnings::default();
+            let now = Timestamp::UNIX_EPOCH;
             let event = |count| Event { message: Some(message.to_owned()), ..event("Pod", "web", reason, count) };
             (1..=3).for_each(|count| warnings.notice(&event(count), now));
             assert_eq!(warnings.repeated(&workloads, ready, &snapshot, now).len(), expected, "{message}");

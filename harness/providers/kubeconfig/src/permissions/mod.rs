@@ -126,7 +126,8 @@ fn for_objects(kinds: &Discovery, objects: &[&Value]) -> BTreeSet<Need> {
     let owned =
         resources.iter().flat_map(|(group, resource)| table::OWNED.map(|verb| Need::new(verb, group, resource, "")));
     let is_served = |definition: &&Value| {
-        let (group, kind) = (&definition["spec"]["group"], &definition["spec"]["names"]["kind"]);
+        let group = &definition["spec"]["group"];
+        let kind = &definition["spec"]["names"]["kind"];
         let group = kinds.get(group.as_str().unwrap_or_default());
         group.is_some_and(|group| group.recommended_kind(kind.as_str().unwrap_or_default()).is_some())
     };

@@ -9,10 +9,12 @@ use tar::EntryType;
 
 fn a_hostile_layer_is_invalid_input_and_touches_nothing() {
     live_test::require_root();
-    let (place, outside) = (Place::new(), tempfile::tempdir().unwrap());
+    let place = Place::new();
+    let outside = tempfile::tempdir().unwrap();
     std::fs::set_permissions(&outside, std::fs::Permissions::from_mode(0o777)).unwrap();
     std::fs::write(outside.path().join("kept"), "").unwrap();
-    let (folder, empty) = (outside.path().to_str().unwrap(), Layer::default);
+    let folder = outside.path().to_str().unwrap();
+    let empty = Layer::default;
     let link = || empty().link(EntryType::Symlink, "out", folder);
     for (layer, says) in [
         (empty().file(&format!("../../../../../..{folder}/new"), b""), "could lead out of the image"),
@@ -32,7 +34,8 @@ fn a_hostile_layer_is_invalid_input_and_touches_nothing() {
 
 fn a_layer_with_other_content_than_its_digest_is_refused() {
     live_test::require_root();
-    let (place, image) = (Place::new(), Image::of_data("web", 1));
+    let place = Place::new();
+    let image = Image::of_data("web", 1);
     image.save("shop/web:1", &place.path("layout"));
     let blob = place.path("layout/blobs").join(digest(&image.blobs[1]).replace(':', "/"));
     std::fs::write(blob, &Image::of_data("bad", 1).blobs[1]).unwrap();

@@ -16,7 +16,8 @@ const BASIC: &str = "YW5uOmNvcnJlY3QtaG9yc2UtNDE=";
 
 /// A registry with the image `shop/web:1`.
 fn filled(place: &Place) -> (Registry, Image) {
-    let (registry, image) = (Registry::start(place, |_| {}), Image::of_data("web", 256));
+    let registry = Registry::start(place, |_| {});
+    let image = Image::of_data("web", 256);
     registry.push("1", &image);
     (registry, image)
 }
@@ -33,8 +34,10 @@ fn configure_docker(place: &Place, config: serde_json::Value) {
 
 fn an_image_is_pulled_by_tag_by_digest_for_this_platform_and_from_a_mirror() {
     let place = Place::new();
-    let ((registry, image), other) = (filled(&place), Image::of_data("other", 1));
-    let (host, pulled) = (&registry.host, format!("{} from the registry {}", image.digest(), registry.host));
+    let (registry, image) = filled(&place);
+    let other = Image::of_data("other", 1);
+    let host = &registry.host;
+    let pulled = format!("{} from the registry {}", image.digest(), registry.host);
     assert_says(&pull(&place, host, ":1"), 3, &[&pulled]);
     assert_says(&pull(&place, host, &format!("@{}", image.digest())), 3, &[&pulled]);
 
@@ -66,10 +69,12 @@ fn a_password_comes_from_a_pull_secret_or_from_docker_and_reaches_no_report() {
     std::fs::write(place.path("htpasswd"), HTPASSWD).unwrap();
     let auth = json!({"htpasswd": {"realm": "shop", "path": place.path("htpasswd")}});
     let registry = Registry::start(&place, |config| config["auth"] = auth);
-    let (host, pulled) = (registry.host.as_str(), format!("from the registry {}", registry.host));
+    let host = registry.host.as_str();
+    let pulled = format!("from the registry {}", registry.host);
     assert_says(&pull(&place, host, ":1"), 3, &["wants a login", "docker login", "--stand-ins"]);
 
-    let (mut objects, login) = (only_getting(&format!("{host}/shop/web:1")), json!({"auths": {host: {"auth": BASIC}}}));
+    let mut objects = only_getting(&format!("{host}/shop/web:1"));
+    let login = json!({"auths": {host: {"auth": BASIC}}});
     objects[0]["spec"]["template"]["spec"]["imagePullSecrets"] = json!([{"name": "login"}]);
     objects.push(json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "login"},
         "type": "kubernetes.io/dockerconfigjson", "stringData": {".dockerconfigjson": login.to_string()}}));
@@ -134,7 +139,8 @@ fn a_private_authority_and_plain_http_are_used_only_where_they_are_allowed() {
 fn a_download_that_breaks_off_or_lies_leaves_nothing_and_a_slow_one_shows_progress() {
     let place = Place::new();
     let (registry, image) = filled(&place);
-    let (layer, middle) = (digest(&image.blobs[1]), image.blobs[1].len() / 2);
+    let layer = digest(&image.blobs[1]);
+    let middle = image.blobs[1].len() / 2;
     let front = |change: fn(&mut Vec<u8>, usize, &mut std::net::TcpStream)| {
         let layer = layer.clone();
         registry.front(move |head, mut response, client| {

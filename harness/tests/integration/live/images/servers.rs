@@ -54,12 +54,14 @@ impl Registry {
 
     /// The host of a server that passes requests on. `answer` gets the head of each, the registry's response and the client.
     pub fn front(&self, answer: impl Fn(&str, Vec<u8>, &mut TcpStream) + Clone + Send + 'static) -> String {
-        let (listener, registry) = (TcpListener::bind("127.0.0.1:0").unwrap(), self.host.clone());
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let registry = self.host.clone();
         let host = listener.local_addr().unwrap().to_string();
         let serve = move |mut client: TcpStream| {
             let lines = BufReader::new(&client).lines().map_while(Result::ok).take_while(|line| !line.is_empty());
             let head: String = lines.map(|line| line + "\r\n").collect();
-            let (mut registry, mut response) = (TcpStream::connect(&registry)?, Vec::new());
+            let mut registry = TcpStream::connect(&registry)?;
+            let mut response = Vec::new();
             if !head.is_empty() {
                 write!(registry, "{head}connection: close\r\n\r\n")?;
                 registry.read_to_end(&mut response)?;

@@ -39,7 +39,8 @@ fn of_pool(manifests: &Manifests<'_>, deployment: Deployment<'_>, pool: &Pool) -
         PoolSize::Fixed(size) => *size,
         PoolSize::Variable(variable) => {
             let value = variable_of(manifests, workload, variable);
-            let (workload, variable) = (name.to_owned(), variable.clone());
+            let workload = name.to_owned();
+            let variable = variable.clone();
             match value.map(|value| (value.parse::<u32>(), value)) {
                 Some((Ok(size), _)) => size,
                 Some((Err(_), value)) => return Err(VariableNotNumber { workload, variable, value }.into()),

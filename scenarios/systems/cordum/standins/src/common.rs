@@ -145,7 +145,8 @@ impl Common {
     where
         F: Future<Output = Result<()>> + Send,
     {
-        let (health, stop) = (self.health.clone(), self.stop.clone());
+        let health = self.health.clone();
+        let stop = self.stop.clone();
         health.seen(name, Ok(()));
         tokio::spawn(async move {
             loop {

@@ -232,7 +232,8 @@ impl Jobs {
         let [fields, log] = &values[..] else { bail!("redis gave {} answers to two commands", values.len()) };
         let (state, ends) = <(Option<String>, Option<u32>)>::from_redis_value_ref(fields).context("not a job")?;
         let transitions = Vec::<String>::from_redis_value_ref(log).context("not a job's log")?;
-        let (runs, ends) = (runs(&transitions), ends.unwrap_or(0));
+        let runs = runs(&transitions);
+        let ends = ends.unwrap_or(0);
         Ok(state.map(|state| JobView { id: id.into(), state, transitions, ends, runs }))
     }
 
@@ -256,7 +257,9 @@ fn runs(log: &[String]) -> Vec<JobRun> {
     let mut runs: Vec<(&str, JobRun)> = Vec::new();
     for (place, entry) in log.iter().enumerate() {
         let mut words = entry.split(' ');
-        let (Some(state), Some(instance), Some(at)) = (words.next(), words.nth(1), words.nth(1)) else { continue };
+        let Some(state) = words.next() else { continue };
+        let Some(instance) = words.nth(1) else { continue };
+        let Some(at) = words.nth(1) else { continue };
         // A duplicate entry was resent over another connection.
         let Some(at_us) = at.parse::<u64>().ok().map(|ms| ms * 1000).filter(|_| !log[..place].contains(entry)) else {
             continue;

@@ -28,7 +28,8 @@ struct Cordum {
 impl Cordum {
     fn start(mut env: Vec<(String, String)>) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let (gateway, kernel) = (free_port(), free_port());
+        let gateway = free_port();
+        let kernel = free_port();
         env.push(("API_KEY".into(), "a-key".into()));
         env.push(("GATEWAY_URL".into(), format!("http://127.0.0.1:{gateway}")));
         env.push(("SAFETY_KERNEL_ADDR".into(), format!("127.0.0.1:{kernel}")));
@@ -89,7 +90,8 @@ fn every_accepted_job_ends_once_though_redis_nats_and_a_scheduler_die() {
 
 fn frozen_redis_primary_delays_jobs_and_loses_none() {
     require(&["redis-server", "redis-cli", "nats-server"]);
-    let (redis, nats) = (Cluster::start(3, 1, true), Nats::single());
+    let redis = Cluster::start(3, 1, true);
+    let nats = Nats::single();
     let cordum = Cordum::start([redis.env(), nats.env()].concat());
     let workload = AGENT.workload("pipeline", &cordum.env, json!({"pipeline": cordum.pipeline(), "pause_ms": 10}));
     workload.await_ok(50, Duration::from_secs(30));
@@ -113,7 +115,8 @@ fn frozen_redis_primary_delays_jobs_and_loses_none() {
 
 fn base_overlay_works_and_a_job_deleted_from_redis_is_found_lost() {
     require(&["redis-server", "redis-cli", "nats-server"]);
-    let (redis, nats) = (Single::start(), Nats::single());
+    let redis = Single::start();
+    let nats = Nats::single();
     let cordum = Cordum::start([redis.env(), nats.env()].concat());
     let workload =
         AGENT.workload("pipeline", &cordum.env, json!({"pipeline": cordum.pipeline(), "verify_timeout_ms": 8000}));
@@ -133,9 +136,12 @@ fn base_overlay_works_and_a_job_deleted_from_redis_is_found_lost() {
 
 fn every_service_answers_on_its_ports_and_ends_on_term() {
     require(&["redis-server", "nats-server"]);
-    let (redis, nats) = (Single::start(), Nats::single());
+    let redis = Single::start();
+    let nats = Nats::single();
     let mut cordum = Cordum::start([redis.env(), nats.env()].concat());
-    let [dashboard, workflow, context] = [free_port(), free_port(), free_port()];
+    let dashboard = free_port();
+    let workflow = free_port();
+    let context = free_port();
     let more = [
         cordum.service("dashboard", "dashboard", &[("HTTP_ADDR", dashboard)]),
         cordum.service("workflow-engine", "workflow", &[("HTTP_ADDR", workflow)]),
@@ -201,7 +207,8 @@ async fn job_through(port: u16) -> Result<String, reqwest::Error> {
 
 fn job_that_policy_forbids_is_refused_and_a_stranger_is_not_let_in() {
     require(&["redis-server", "nats-server"]);
-    let (redis, nats) = (Single::start(), Nats::single());
+    let redis = Single::start();
+    let nats = Nats::single();
     let folder = tempfile::tempdir().unwrap();
     let policy = folder.path().join("safety.yaml");
     std::fs::write(&policy, "rules: [{topic: job.forbidden, decision: deny}]").unwrap();
@@ -247,7 +254,8 @@ fn scheduler_that_cannot_reach_redis_ends_and_says_why() {
 }
 
 fn dashboard_starts_where_there_are_no_certificate_authorities() {
-    let (folder, port) = (tempfile::tempdir().unwrap(), free_port());
+    let folder = tempfile::tempdir().unwrap();
+    let port = free_port();
     let nowhere = folder.path().join("none").display().to_string();
     let env = [
         ("SSL_CERT_FILE", nowhere.clone()),

@@ -53,7 +53,8 @@ pub fn run_api() -> ExitCode {
 /// Runs a worker until TERM. The exit code is 1 if a setting is missing or invalid.
 pub fn run_worker() -> ExitCode {
     lifecycle::run_program(WORKER, "info", async {
-        let (executions, shutdown) = (executions()?, lifecycle::shutdown_on_signal()?);
+        let executions = executions()?;
+        let shutdown = lifecycle::shutdown_on_signal()?;
         let pace = Pace { concurrency: concurrency(Path::new(SETTINGS))?, job_ms: WORKFLOW_MS };
         tokio::spawn(Worker::from_env(pace)?.run(executions.clone(), shutdown.clone()));
         let router = listener::router().merge(jobs::metrics(QUEUE_DEPTH, executions));

@@ -45,7 +45,8 @@ pub fn run_zeus() -> ExitCode {
 /// Runs an agent until TERM. The exit code is 1 if a setting is missing or invalid.
 pub fn run_agent() -> ExitCode {
     lifecycle::run_program(AGENT, "info", async {
-        let (tasks, shutdown) = (Jobs::of(DATABASE, TABLES)?, lifecycle::shutdown_on_signal()?);
+        let tasks = Jobs::of(DATABASE, TABLES)?;
+        let shutdown = lifecycle::shutdown_on_signal()?;
         tokio::spawn(Worker::from_env(Pace::default())?.run(tasks.clone(), shutdown.clone()));
         let router = listener::router().merge(jobs::metrics(PENDING, tasks));
         listener::serve_until(&shutdown, &PORTS, router).await.map(|()| ExitCode::SUCCESS)

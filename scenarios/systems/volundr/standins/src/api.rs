@@ -34,9 +34,11 @@ const SESSIONS: &str = "/api/v1/volundr/sessions";
 pub fn run_api() -> ExitCode {
     lifecycle::run_program(API, "info", async {
         settings::required("ANTHROPIC_API_KEY")?;
-        let (events, shutdown) = (Events::from_env("EVENTS_URL")?, lifecycle::shutdown_on_signal()?);
+        let events = Events::from_env("EVENTS_URL")?;
+        let shutdown = lifecycle::shutdown_on_signal()?;
         tokio::spawn(Worker::from_env(Pace::default())?.run(Jobs::of(DATABASE, TABLES)?, shutdown.clone()));
-        let (general, watched) = (listener::router_with(events.clone()), events.clone());
+        let general = listener::router_with(events.clone());
+        let watched = events.clone();
         let health = move || std::future::ready(Json(json!({"delivering": watched.is_delivering()})));
         let router = jobs::api(SESSIONS, Jobs::of(DATABASE, TABLES)?, events)
             .route(SESSIONS, get_service(general.clone()))

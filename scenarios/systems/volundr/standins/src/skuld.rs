@@ -73,7 +73,8 @@ mod tests {
 
     #[test]
     fn a_message_is_found_on_the_volume_that_it_was_stored_on() {
-        let (volume, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let volume = tempfile::tempdir().unwrap();
+        let other = tempfile::tempdir().unwrap();
         store(volume.path(), "m-1", b"hello").unwrap();
         for (folder, id, expected) in [(&volume, "m-1", true), (&volume, "..", false), (&other, "m-1", false)] {
             assert_eq!(is_stored(folder.path(), id).unwrap(), expected, "{id}");

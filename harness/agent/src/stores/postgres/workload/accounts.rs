@@ -58,7 +58,8 @@ impl AccountWorker {
 
     pub async fn run(mut self, running: CancellationToken) -> Result<()> {
         let transactions = OperationGroup::transactions("postgres");
-        let (mut count, expected) = (0_u32, i64::from(ACCOUNTS) * BALANCE);
+        let mut count = 0_u32;
+        let expected = i64::from(ACCOUNTS) * BALANCE;
         while !running.is_cancelled() {
             let transfer = Transfer::of(self.process, count);
             count = count.wrapping_add(1);
@@ -115,7 +116,8 @@ async fn statements(client: &Client, table: &str, transfer: Transfer) -> Result<
     );
     client.batch_execute(&begin).await?;
     // Lock in a fixed order, to avoid deadlocks.
-    let (mut from_has, mut to_has) = (0, 0);
+    let mut from_has = 0;
+    let mut to_has = 0;
     for account in [from.min(to), from.max(to)] {
         let lock = format!("SELECT balance FROM {table} WHERE id = {account} FOR UPDATE");
         let balance = number(client, &lock).await?.unwrap_or_default();

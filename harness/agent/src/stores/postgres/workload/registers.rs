@@ -37,7 +37,8 @@ impl RegisterWorker {
     }
 
     async fn write_on(&self, process: u32, running: &CancellationToken) -> Result<()> {
-        let (group, mut session) = (OperationGroup::writes("postgres"), Session::new(self.workload.clone()));
+        let group = OperationGroup::writes("postgres");
+        let mut session = Session::new(self.workload.clone());
         let mut version = 0_u64;
         while !running.is_cancelled() {
             version += 1;
@@ -51,7 +52,8 @@ impl RegisterWorker {
     }
 
     async fn read_on(&self, process: u32, running: &CancellationToken) -> Result<()> {
-        let (group, mut session) = (OperationGroup::reads("postgres"), Session::new(self.workload.clone()));
+        let group = OperationGroup::reads("postgres");
+        let mut session = Session::new(self.workload.clone());
         let mut reads = 0_u64;
         while !running.is_cancelled() {
             reads += 1;
@@ -72,7 +74,8 @@ impl RegisterWorker {
             Ok(client) => client,
             Err(completion) => return completion,
         };
-        let (table, register) = (&self.workload.config.table, &self.register);
+        let table = &self.workload.config.table;
+        let register = &self.register;
         // A delayed write that has already timed out must not overwrite a newer version.
         let write = format!(
             "INSERT INTO {table}_registers AS old (name, version) VALUES ('{register}', {version}) \

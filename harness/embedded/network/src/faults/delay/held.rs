@@ -94,7 +94,8 @@ mod tests {
 
     #[test]
     fn packets_wait_for_their_time_and_no_longer() {
-        let (mut held, now) = (Held::new(wait(100, 0)), Instant::now());
+        let mut held = Held::new(wait(100, 0));
+        let now = Instant::now();
         assert!(held.hold(&packet(1, 7), now, 0.9));
         assert_eq!(held.next_due(), Some(now + MS * 100));
         assert_eq!(held.due(now + MS * 99), None);
@@ -113,7 +114,8 @@ mod tests {
 
     #[test]
     fn packets_of_one_flow_are_not_reordered() {
-        let (mut held, now) = (Held::new(wait(100, 50)), Instant::now());
+        let mut held = Held::new(wait(100, 50));
+        let now = Instant::now();
         for (port, word, chance) in [(1, 1, 1.0), (1, 2, 0.0), (2, 3, 0.0)] {
             assert!(held.hold(&packet(port, word), now, chance));
         }
@@ -123,7 +125,8 @@ mod tests {
 
     #[test]
     fn idle_flows_are_forgotten() {
-        let (mut held, now) = (Held::new(wait(1, 0)), Instant::now());
+        let mut held = Held::new(wait(1, 0));
+        let now = Instant::now();
         for n in 0..=u16::try_from(MAX_FLOWS).unwrap() {
             let mut packet = packet(0, 0);
             packet[20..22].copy_from_slice(&n.to_be_bytes());

@@ -61,7 +61,8 @@ impl Detour {
     pub async fn open(namespace: &NetNs, number: u16, wait: Wait) -> Result<Self> {
         let device = namespace.run(move || Device::make(number)).await?;
         let device = watched(device).map_err(io::Error::from).doing(|| "watch the interface of a delay")?;
-        let (counts, closing) = (Arc::<Counts>::default(), CancellationToken::new());
+        let counts = Arc::<Counts>::default();
+        let closing = CancellationToken::new();
         tokio::spawn(relay(device, Held::new(wait), counts.clone(), closing.clone()));
         Ok(Self { number, namespace: namespace.clone(), counts, closing })
     }

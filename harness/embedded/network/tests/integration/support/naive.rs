@@ -10,7 +10,8 @@ use super::{PodSpec, World};
 /// Whether a new connection may be made.
 pub fn allows(world: &World, from: Ipv4Addr, to: Ipv4Addr, protocol: &str, port: u16) -> bool {
     let node = |pod: &PodSpec| Ipv4Addr::new(10, 200, 0, pod.node);
-    let (source, target) = (pod_at(world, from), pod_at(world, to));
+    let source = pod_at(world, from);
+    let target = pod_at(world, to);
     if from == to || target.is_some_and(|pod| node(pod) == from) || source.is_some_and(|pod| node(pod) == to) {
         return true;
     }

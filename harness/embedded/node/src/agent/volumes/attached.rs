@@ -239,7 +239,8 @@ mod tests {
             ("n2", false, Host::OutOfService, false),
             ("n2", true, Host::Unready, false),
         ] {
-            let (attached, (wake, _woken)) = (AttachedVolumes::default(), mpsc::unbounded_channel());
+            let attached = AttachedVolumes::default();
+            let (wake, _woken) = mpsc::unbounded_channel();
             let wanted = [Exclusive { volume: "v".into(), to_one_pod }];
             let later = Instant::now() + 2 * UNMOUNTED_WITHIN;
             attached.attach(&pod("a", "n1"), &wanted, |_| host, later, &wake).unwrap();
@@ -264,8 +265,10 @@ mod tests {
 
     #[test]
     fn waiting_for_the_volume_of_a_deleted_pod_gives_a_retry_time() {
-        let (attached, (wake, mut woken)) = (AttachedVolumes::default(), mpsc::unbounded_channel());
-        let (now, wanted) = (Instant::now(), [volume("v")]);
+        let attached = AttachedVolumes::default();
+        let (wake, mut woken) = mpsc::unbounded_channel();
+        let now = Instant::now();
+        let wanted = [volume("v")];
         let ask = |at| attached.attach(&pod("b", "n2"), &wanted, |_| Host::Unready, at, &wake);
         attached.attach(&pod("a", "n1"), &wanted, |_| Host::Ready, now, &wake).unwrap();
         assert_eq!(ask(now).unwrap_err().until, None);
@@ -296,8 +299,10 @@ mod tests {
 
     #[test]
     fn a_waiting_pod_holds_no_volume_and_is_woken_on_release() {
-        let (attached, (wake, mut woken)) = (AttachedVolumes::default(), mpsc::unbounded_channel());
-        let (ready, now) = (|_: &str| Host::Ready, Instant::now());
+        let attached = AttachedVolumes::default();
+        let (wake, mut woken) = mpsc::unbounded_channel();
+        let ready = |_: &str| Host::Ready;
+        let now = Instant::now();
         attached.attach(&pod("a", "n1"), &[volume("v")], ready, now, &wake).unwrap();
         let both = [volume("w"), volume("v")];
         let refused = attached.attach(&pod("b", "n2"), &both, ready, now, &wake).unwrap_err();

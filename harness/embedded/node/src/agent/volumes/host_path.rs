@@ -88,7 +88,8 @@ impl HostPaths {
 }
 
 fn open(root: &Path, spec: &Value) -> Result<OwnedFd, String> {
-    let (path, kind) = (object::str_at(spec, "/path"), object::str_at(spec, "/type"));
+    let path = object::str_at(spec, "/path");
+    let kind = object::str_at(spec, "/type");
     let failed = |error: io::Error| format!("hostPath {path}: {error}");
     let root = beneath::directory(root).map_err(failed)?;
     let relative = Path::new(path.trim_start_matches('/'));

@@ -224,7 +224,8 @@ impl SyncedFiles {
     /// it changes.
     fn remember(&self, file: &File, mappings: Option<&Mappings>) {
         let Ok(found) = file.metadata() else { return };
-        let (name, changed) = (name_of(&found), changed(&found));
+        let name = name_of(&found);
+        let changed = changed(&found);
         let mut files = self.files.lock();
         if found.len() > LARGEST {
             files.insert(name, Known::all());
@@ -295,7 +296,8 @@ impl SyncObserver for SyncedFiles {
 
 /// Copies the first `length` bytes of `from` (fewer at EOF) over `to`. Returns the number of bytes.
 fn copy_blocks(from: &File, to: &File, length: u64) -> io::Result<u64> {
-    let (mut new, mut old) = (vec![0; BLOCK], vec![0; BLOCK]);
+    let mut new = vec![0; BLOCK];
+    let mut old = vec![0; BLOCK];
     let mut at = 0;
     while at < length {
         let wanted = usize::try_from(length - at).map_or(BLOCK, |left| left.min(BLOCK));
@@ -317,7 +319,8 @@ fn copy_blocks(from: &File, to: &File, length: u64) -> io::Result<u64> {
 
 /// The regular files below a directory, relative to it. Pods can change everything there, so no link is followed.
 fn files_below(root: &OwnedFd) -> Vec<PathBuf> {
-    let (mut directories, mut files) = (vec![PathBuf::new()], Vec::new());
+    let mut directories = vec![PathBuf::new()];
+    let mut files = Vec::new();
     while let Some(directory) = directories.pop() {
         let Ok(found) = beneath::find(root, &directory, Links::Refused) else { continue };
         for entry in fs::read_dir(place(&found)).into_iter().flatten().flatten() {
@@ -377,7 +380,8 @@ mod tests {
 
     #[test]
     fn a_copy_is_current_while_length_and_time_are_those_of_the_file() {
-        let (now, copy) = (SystemTime::now(), OnDisk::Copy(5));
+        let now = SystemTime::now();
+        let copy = OnDisk::Copy(5);
         let later = now + Duration::from_nanos(1);
         for (on_disk, settled, length, changed, expected) in [
             (copy, Some(now), 5, now, true),
@@ -441,7 +445,8 @@ mod tests {
     #[test]
     fn a_sync_of_everything_copies_what_has_changed() {
         let (_dir, volume, synced) = volume();
-        let (path, new) = (volume.join("inner/before"), volume.join("new"));
+        let path = volume.join("inner/before");
+        let new = volume.join("new");
         let found = fs::metadata(&path).unwrap();
         // The content of the copy shows whether the file was copied again.
         let copy = synced.directory.join(name_of(&found));

@@ -115,7 +115,8 @@ mod tests {
     #[test]
     fn links_in_the_volume_are_not_followed() {
         let dir = tempfile::tempdir().unwrap();
-        let (volume, outside) = (dir.path().join("v"), dir.path().join("outside"));
+        let volume = dir.path().join("v");
+        let outside = dir.path().join("outside");
         fs::create_dir(&outside).unwrap();
         fs::write(outside.join("a"), "precious").unwrap();
         write(dir.path(), &[("a", "1")], 1);

@@ -109,7 +109,8 @@ async fn start(target: ExecTarget, request: Request, stdio: [OwnedFd; 3]) -> io:
     let answer = tokio::task::spawn_blocking(send).await.map_err(io::Error::other)??;
     let mut text = Vec::new();
     pipe::Receiver::from_owned_fd(answer)?.read_to_end(&mut text).await?;
-    let (mut process, mut failed) = (None, None);
+    let mut process = None;
+    let mut failed = None;
     for line in serde_json::Deserializer::from_slice(&text).into_iter::<Reply>() {
         match line? {
             Reply::Started(pid) => process = Some(Process::of(pid)?),

@@ -180,7 +180,8 @@ fn attend(descriptors: Vec<OwnedFd>) {
     match fork_single() {
         Ok(ForkResult::Child) => {
             let mut descriptors = descriptors.into_iter();
-            let (Some(request), Some(answer)) = (descriptors.next(), descriptors.next()) else { return };
+            let Some(request) = descriptors.next() else { return };
+            let Some(answer) = descriptors.next() else { return };
             let mut answer = File::from(answer);
             let error = match enter(File::from(request), descriptors) {
                 Ok((request, stdio)) => match fork_single() {
@@ -210,7 +211,8 @@ fn respond(answer: &mut File, line: &Reply) {
 /// namespace.
 fn enter(mut text: File, mut descriptors: impl Iterator<Item = OwnedFd>) -> io::Result<(Request, [OwnedFd; 3])> {
     let mut next = || descriptors.next().ok_or(io::ErrorKind::InvalidInput);
-    let (container, stdio) = (next()?, [next()?, next()?, next()?]);
+    let container = next()?;
+    let stdio = [next()?, next()?, next()?];
     text.rewind()?;
     let mut json = String::new();
     text.read_to_string(&mut json)?;
@@ -249,7 +251,8 @@ fn give_up_privileges(request: &Request) -> io::Result<()> {
     }
     let groups: Vec<Gid> = request.groups.iter().copied().map(Gid::from_raw).collect();
     setgroups(&groups)?;
-    let (uid, gid) = (Uid::from_raw(request.uid), Gid::from_raw(request.gid));
+    let uid = Uid::from_raw(request.uid);
+    let gid = Gid::from_raw(request.gid);
     setresgid(gid, gid, gid)?;
     if uid.is_root() {
         let none = CapabilitySet::empty();

@@ -83,14 +83,16 @@ struct Pipes {
 impl Pipes {
     fn make(with_stdin: bool) -> io::Result<Self> {
         let pipe = || nix::unistd::pipe2(OFlag::O_CLOEXEC);
-        let ((out, their_out), (err, their_err)) = (pipe()?, pipe()?);
+        let (out, their_out) = pipe()?;
+        let (err, their_err) = pipe()?;
         let (their_in, stdin) = if with_stdin {
             let (read, write) = pipe()?;
             (read, Some(pipe::Sender::from_owned_fd(write)?))
         } else {
             (std::fs::File::open("/dev/null")?.into(), None)
         };
-        let (stdout, stderr) = (pipe::Receiver::from_owned_fd(out)?, pipe::Receiver::from_owned_fd(err)?);
+        let stdout = pipe::Receiver::from_owned_fd(out)?;
+        let stderr = pipe::Receiver::from_owned_fd(err)?;
         Ok(Self { theirs: [their_in, their_out, their_err], stdin, stdout, stderr })
     }
 }

@@ -25,7 +25,9 @@ pub struct Line<'a> {
 /// Reads a line that [`encode`] wrote, given with its newline.
 pub fn decode(line: &[u8]) -> Option<Line<'_>> {
     let mut spaces = line.iter().enumerate().filter(|(_, byte)| **byte == b' ').map(|(at, _)| at);
-    let (time, stream, tag) = (spaces.next()?, spaces.next()?, spaces.next()?);
+    let time = spaces.next()?;
+    let stream = spaces.next()?;
+    let tag = spaces.next()?;
     let whole = line.get(stream + 1..tag)? == b"F";
     let end = line.len() - usize::from(!whole && line.ends_with(b"\n"));
     Some(Line { time: std::str::from_utf8(&line[..time]).ok()?, text: line.get(tag + 1..end)? })

@@ -129,7 +129,8 @@ impl Position {
 
     /// Switches to the newer file if this one was rotated.
     fn move_on(&mut self) -> io::Result<bool> {
-        let (Some(file), Ok(current)) = (&self.file, fs::metadata(&self.path)) else { return Ok(false) };
+        let Some(file) = &self.file else { return Ok(false) };
+        let Ok(current) = fs::metadata(&self.path) else { return Ok(false) };
         if file.get_ref().metadata()?.ino() == current.ino() {
             return Ok(false);
         }
@@ -146,7 +147,8 @@ fn start_of_tail(path: &Path, lines: u64) -> io::Result<(u64, u64)> {
         Err(error) => return Err(error),
     };
     let mut end = file.metadata()?.len();
-    let (mut found, mut block) = (0, vec![0; CHUNK]);
+    let mut found = 0;
+    let mut block = vec![0; CHUNK];
     let size = end;
     while end > 0 {
         let start = end.saturating_sub(CHUNK as u64);
@@ -234,7 +236,8 @@ mod tests {
     #[tokio::test]
     async fn followers_see_what_comes_later_and_end_with_the_writer() {
         let directory = tempfile::tempdir().unwrap();
-        let (path, logs) = (directory.path().join("log"), Logs::default());
+        let path = directory.path().join("log");
+        let logs = Logs::default();
         let (mut out, stdout) = tokio::io::duplex(64);
         let writing = tokio::spawn(logs.create(&path).unwrap().copy(stdout, tokio::io::empty()));
         let mut stream =
@@ -253,7 +256,8 @@ mod tests {
     #[tokio::test]
     async fn rotation_loses_no_lines() {
         let directory = tempfile::tempdir().unwrap();
-        let (path, logs) = (directory.path().join("log"), Logs::default());
+        let path = directory.path().join("log");
+        let logs = Logs::default();
         let line = [vec![b'x'; 8191], b"\n".to_vec()].concat();
         let count = usize::try_from(FILE_LIMIT).unwrap() / line.len() + 1;
         let text = line.repeat(count);

@@ -127,7 +127,8 @@ mod tests {
     /// Every stream that uses the dictionary starts with its checksum.
     #[test]
     fn the_dictionary_is_the_published_one() {
-        let (mut a, mut b) = (1_u32, 0_u32);
+        let mut a = 1_u32;
+        let mut b = 0_u32;
         for byte in dictionary() {
             a = (a + u32::from(byte)) % 65521;
             b = (b + a) % 65521;

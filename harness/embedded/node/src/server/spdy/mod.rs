@@ -64,7 +64,9 @@ async fn read(
     outgoing: &mpsc::Sender<Outgoing>,
     opener: mpsc::UnboundedSender<(HashMap<String, String>, Stream)>,
 ) -> Option<()> {
-    let (mut buffer, mut decoder, mut is_first) = (BytesMut::new(), headers::Decoder::default(), true);
+    let mut buffer = BytesMut::new();
+    let mut decoder = headers::Decoder::default();
+    let mut is_first = true;
     let mut inputs: HashMap<u32, mpsc::Sender<Bytes>> = HashMap::new();
     loop {
         let Some(frame) = frame::take(&mut buffer) else {

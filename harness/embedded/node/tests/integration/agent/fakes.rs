@@ -121,7 +121,8 @@ impl ContainerRuntime for FakeRuntime {
 
     async fn exec(&self, id: &str, options: &ExecOptions) -> Result<ExecSession, RuntimeError> {
         self.note(format!("exec {} {}", name_and_run(id), options.command.join(" ")));
-        let ((output, received), (exited, exit)) = (mpsc::channel(1), oneshot::channel());
+        let (output, received) = mpsc::channel(1);
+        let (exited, exit) = oneshot::channel();
         match options.command.as_slice() {
             [word, code] if word == "exit" => {
                 let _ = exited.send(Ok(code.parse().unwrap()));
@@ -189,7 +190,9 @@ pub struct TestNode {
 impl TestNode {
     pub fn start() -> Self {
         let [directory, provisioned, disks] = [(); 3].map(|()| tempfile::tempdir().unwrap());
-        let (store, runtime, network) = (Arc::<Store>::default(), Arc::<FakeRuntime>::default(), Arc::default());
+        let store = Arc::<Store>::default();
+        let runtime = Arc::<FakeRuntime>::default();
+        let network = Arc::default();
         let machine = Arc::new(Machine {
             api: store.clone(),
             store: store.clone(),
@@ -208,8 +211,10 @@ impl TestNode {
         let allocatable = json!({"cpu": "8", "memory": "16Gi"});
         let nodes = [NODE, OTHER_NODE]
             .map(|name| Node::new(machine.clone(), name, IpAddr::from(NODE_ADDRESS), allocatable.clone()));
-        let (agent, shutdown) = (NodeAgent::new(machine, nodes), CancellationToken::new());
-        let (running, token) = (agent.clone(), shutdown.clone());
+        let agent = NodeAgent::new(machine, nodes);
+        let shutdown = CancellationToken::new();
+        let running = agent.clone();
+        let token = shutdown.clone();
         tokio::spawn(async move { running.run(token).await });
         let shutdown = shutdown.drop_guard();
         Self { store, runtime, network, agent, directory, provisioned, _disks: disks, _shutdown: shutdown }

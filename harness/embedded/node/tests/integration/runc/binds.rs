@@ -8,7 +8,8 @@ use embedded_node::agent::volumes::binds::Binds;
 fn a_bound_directory_outlives_its_path_and_its_binding_leaves_it_alone() {
     live_test::require_root();
     let dir = tempfile::tempdir().unwrap();
-    let (source, moved) = (dir.path().join("source"), dir.path().join("moved"));
+    let source = dir.path().join("source");
+    let moved = dir.path().join("moved");
     fs::create_dir(&source).unwrap();
     fs::write(source.join("file"), "precious").unwrap();
     let found = OwnedFd::from(File::open(&source).unwrap());

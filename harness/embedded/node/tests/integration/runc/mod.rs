@@ -170,7 +170,8 @@ async fn commands_run_inside_with_their_output_and_exit_code() {
         ExecOptions { command: command.to_vec(), stdin: true, stdout: true, stderr: true, ..ExecOptions::default() };
     let mut session = runtime.exec("exec", &options).await.unwrap();
     session.stdin.take().unwrap().send("hello\n".into()).await.unwrap();
-    let (mut out, mut err) = (Vec::new(), Vec::new());
+    let mut out = Vec::new();
+    let mut err = Vec::new();
     while let Some(output) = session.output.recv().await {
         match output {
             ExecOutput::Stdout(bytes) => out.extend_from_slice(&bytes),

@@ -143,7 +143,8 @@ impl Matcher {
 
     /// Compares, and forgets what was bound on the way unless everything fits.
     fn attempt(&mut self, wanted: &Value, found: &Value, path: &str, object: &mut Bindings) -> Vec<String> {
-        let (file, mut scope) = (self.file.clone(), object.clone());
+        let file = self.file.clone();
+        let mut scope = object.clone();
         let differences = self.compare(wanted, found, path, &mut scope);
         if differences.is_empty() {
             *object = scope;

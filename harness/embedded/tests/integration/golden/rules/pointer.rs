@@ -77,7 +77,8 @@ pub fn holds(condition: &str, status: u16, body: &Value) -> Result<bool, String>
     let operators = [" == ", " != ", " >= ", " <= ", " exists", " absent"];
     let found = operators.iter().filter_map(|operator| Some((condition.find(operator)?, *operator))).min();
     let (at, operator) = found.ok_or_else(malformed)?;
-    let (pointer, wanted) = (&condition[..at], condition[at + operator.len()..].trim());
+    let pointer = &condition[..at];
+    let wanted = condition[at + operator.len()..].trim();
     let have = if pointer == "code" { Some(status.into()) } else { resolve(body, pointer) };
     let wanted: Value = serde_json::from_str(wanted).unwrap_or_else(|_| wanted.into());
     Ok(match operator.trim() {

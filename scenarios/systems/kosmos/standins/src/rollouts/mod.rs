@@ -36,7 +36,8 @@ pub fn run_rollouts_controller() -> ExitCode {
         let traefik_group = settings::env("TRAEFIK_API_GROUP").unwrap_or_else(|| "traefik.io".to_owned());
         let namespace = settings::required("WATCH_NAMESPACE")?;
         let mut controller = Controller { client, namespace, traefik_group, paused_since: BTreeMap::new() };
-        let (shutdown, mut resync) = (lifecycle::shutdown_on_signal()?, tokio::time::interval(RESYNC));
+        let shutdown = lifecycle::shutdown_on_signal()?;
+        let mut resync = tokio::time::interval(RESYNC);
         while shutdown.run_until_cancelled(resync.tick()).await.is_some() {
             if let Err(error) = controller.reconcile_all().await {
                 tracing::warn!("{error:#}");
@@ -72,7 +73,8 @@ impl Controller {
 
     /// Carries out the plan for a Rollout, and returns its new status.
     async fn reconcile(&mut self, rollout: &DynamicObject) -> Result<Value> {
-        let (uid, replica_sets) = (rollout.uid().unwrap_or_default(), self.api(["apps", "v1", "ReplicaSet"]));
+        let uid = rollout.uid().unwrap_or_default();
+        let replica_sets = self.api(["apps", "v1", "ReplicaSet"]);
         let all = replica_sets.list(&ListParams::default().labels(HASH_LABEL)).await?;
         let own = all.iter().filter(|set| set.owner_references().iter().any(|owner| owner.uid == uid));
         let available = |set: &DynamicObject| set.data["status"]["availableReplicas"].as_u64().unwrap_or(0);

@@ -25,8 +25,10 @@ pub struct Routing {
 impl Plan {
     /// `available` has the available pods of each version. `has_waited` says that the current pause is over.
     pub fn of(rollout: &Value, available: &BTreeMap<String, u64>, has_waited: bool) -> Self {
-        let (spec, status) = (&rollout["spec"], &rollout["status"]);
-        let (new, wanted) = (hash(&spec["template"]), spec["replicas"].as_u64().unwrap_or(1));
+        let spec = &rollout["spec"];
+        let status = &rollout["status"];
+        let new = hash(&spec["template"]);
+        let wanted = spec["replicas"].as_u64().unwrap_or(1);
         let mut stable = status["stableRS"].as_str().unwrap_or(&new).to_owned();
         let steps = spec["strategy"]["canary"]["steps"].as_array().map_or(&[][..], Vec::as_slice);
         let reached = status["currentStepIndex"].as_u64().filter(|_| status["currentPodHash"] == new.as_str());
@@ -68,7 +70,8 @@ fn weight_at(steps: &[Value], index: usize) -> u64 {
 }
 
 fn hash(template: &Value) -> String {
-    let (mut sorted, mut hasher) = (template.clone(), DefaultHasher::new());
+    let mut sorted = template.clone();
+    let mut hasher = DefaultHasher::new();
     sorted.sort_all_objects();
     sorted.to_string().hash(&mut hasher);
     format!("{:010x}", hasher.finish() >> 24)
@@ -76,7 +79,8 @@ fn hash(template: &Value) -> String {
 
 /// The ReplicaSet for the Rollout's current template.
 pub fn replica_set(rollout: &Value, name: &str, hash: &str, replicas: u64) -> Value {
-    let (mut selector, mut template) = (rollout["spec"]["selector"].clone(), rollout["spec"]["template"].clone());
+    let mut selector = rollout["spec"]["selector"].clone();
+    let mut template = rollout["spec"]["template"].clone();
     selector["matchLabels"][HASH_LABEL] = hash.into();
     template["metadata"]["labels"][HASH_LABEL] = hash.into();
     let owner = json!({"apiVersion": "argoproj.io/v1alpha1", "kind": "Rollout", "name": rollout["metadata"]["name"],
@@ -94,7 +98,8 @@ mod tests {
     fn release(steps: &Value, room: u64) -> Vec<String> {
         let mut rollout = json!({"metadata": {"generation": 2}, "status": {"stableRS": "old", "currentPodHash": "old"},
             "spec": {"replicas": 3, "template": {}, "strategy": {"canary": {"steps": steps}}}});
-        let (mut available, mut has_waited) = (BTreeMap::from([("old".to_owned(), 3)]), false);
+        let mut available = BTreeMap::from([("old".to_owned(), 3)]);
+        let mut has_waited = false;
         let mut passed = Vec::new();
         for _ in 0..30 {
             let plan = Plan::of(&rollout, &available, has_waited);
