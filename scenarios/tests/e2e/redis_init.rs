@@ -5,7 +5,7 @@ use gauntlet_core::yaml;
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
-use test_servers::{Process, await_that, free_port, strings};
+use test_servers::{Process, wait_until, free_port, strings};
 
 const MANIFESTS: &str = include_str!("../../systems/cordum/deploy/k8s/production/redis.yaml");
 
@@ -48,7 +48,7 @@ fn start_server(folder: &Path, port: u16, number: usize) -> Process {
 
 /// Sends a command to the first server until its reply has the `expected` text.
 fn await_reply(port: u16, command: &[&str], expected: &str) {
-    await_that(expected, DEADLINE, || {
+    wait_until(expected, DEADLINE, || {
         let mut client = Command::new("redis-cli");
         client.args(["-h", &format!("{ADDRESS_PREFIX}0"), "-p", &port.to_string()]).args(command);
         let reply = String::from_utf8(client.output().unwrap().stdout).unwrap();
@@ -70,7 +70,7 @@ async fn the_cluster_forms_although_the_first_handshakes_are_lost() {
     await_reply(port, &["CLUSTER", "INFO"], "cluster_stats_messages_meet_received:");
     await_reply(port, &["DEBUG", "DROP-CLUSTER-PACKET-FILTER", NONE], "OK");
 
-    let exit_code = await_that("the job ends", DEADLINE, || job.ended().ok_or_else(|| job.log()));
+    let exit_code = wait_until("the job ends", DEADLINE, || job.ended().ok_or_else(|| job.log()));
     assert_eq!(exit_code, Some(0), "{}", job.log());
     await_reply(port, &["INFO", "replication"], "connected_slaves:1");
 }

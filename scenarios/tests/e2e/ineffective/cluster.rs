@@ -5,7 +5,7 @@ use super::unenforced;
 use async_trait::async_trait;
 use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic, Volumes};
 use gauntlet_cluster::provider::{ClusterSpec, Diagnostics};
-use gauntlet_cluster::traffic::{Counters, Dialled, OutsideHost, TrafficFault};
+use gauntlet_cluster::traffic::{Counters, DialOutcome, OutsideHost, TrafficFault};
 use gauntlet_cluster::{Access, Cluster, Provider};
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::{Capability, Error};
@@ -188,7 +188,7 @@ impl Traffic for IneffectiveCluster {
         Ok(Counters::default())
     }
 
-    async fn dial(&self, namespace: &str, pod: &str, to: SocketAddr, within: Duration) -> Result<Dialled, Error> {
+    async fn dial(&self, namespace: &str, pod: &str, to: SocketAddr, within: Duration) -> Result<DialOutcome, Error> {
         self.real.traffic()?.dial(namespace, pod, to, within).await
     }
 }
