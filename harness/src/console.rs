@@ -23,12 +23,12 @@ fn redactor() -> Redactor {
 }
 
 /// Prints a line on standard output, with its control characters escaped.
-pub fn say(line: impl Display) {
-    say_in_colour(&printable(&line.to_string()));
+pub fn print_line(line: impl Display) {
+    print_coloured(&printable(&line.to_string()));
 }
 
 /// Prints text that is [`printable`] except for its colours. A closed pipe is not an error, e.g. when piped to `head`.
-pub fn say_in_colour(line: &str) {
+pub fn print_coloured(line: &str) {
     match writeln!(std::io::stdout(), "{line}") {
         Err(error) if error.kind() != ErrorKind::BrokenPipe => {
             notice(format!("error: cannot write the output: {error}"))
@@ -52,7 +52,7 @@ pub fn stream(error: &Error) {
     let hints = error.hints.iter().map(|hint| redactor.text(hint)).collect();
     let event = Event::Error { stage: Stage::Start, message: redactor.text(&error.message), hints };
     if let Ok(line) = Record::new(now_ms(), event).to_line() {
-        say(line);
+        print_line(line);
     }
 }
 

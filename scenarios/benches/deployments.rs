@@ -70,7 +70,7 @@ async fn bench(name: &str) -> Result<()> {
     let bus = Bus::start(&directory.path().join("events.jsonl"), vec![Box::new(stages.clone())], Redactor::default())?;
     let emitter = bus.emitter();
     let folder = directory.path().to_owned();
-    let bounds = Bounds::of_bytes(1 << 20);
+    let bounds = Bounds::from_total_bytes(1 << 20);
     let secrets = Redactor::default();
     let run = CLUSTER.to_owned();
     let collector = Collector::new(emitter.clone(), secrets, system.clone(), run, folder, bounds);

@@ -13,11 +13,11 @@ use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_cluster::{Cluster, Provider, apply};
 use gauntlet_core::contract::network::Protocol;
 use gauntlet_core::manifests::selector::Labels;
-use gauntlet_core::matrix::Seen;
+use gauntlet_core::matrix::ProbeResult;
 use gauntlet_provider_embedded::Embedded;
 use scenarios::network::members;
 use scenarios::network::parties;
-use scenarios::network::plan::Who;
+use scenarios::network::plan::ProbeIdentity;
 use scenarios::network::prober::{Member, ProbeSource, Role};
 use scenarios::network::sweeps::{self, ProbeRequests as Cells};
 use serde_json::json;
@@ -70,12 +70,12 @@ async fn measure(cluster: &dyn Cluster) -> Result<()> {
     }
     let count: usize = cells.values().map(std::collections::BTreeSet::len).sum();
     let start = Instant::now();
-    let sweep = sweeps::ask(cluster.access(), &members, &cells, PATIENCE).await;
+    let sweep = sweeps::run(cluster.access(), &members, &cells, PATIENCE).await;
     let at_once = start.elapsed();
     if let Some(error) = sweep.errors.first() {
         return Err(error.clone().into());
     }
-    let mut seen: BTreeMap<Seen, usize> = BTreeMap::new();
+    let mut seen: BTreeMap<ProbeResult, usize> = BTreeMap::new();
     sweep.seen.values().for_each(|seen_there| *seen.entry(*seen_there).or_default() += 1);
     let counts: Vec<String> = seen.iter().map(|(seen, n)| format!("{n} {seen}")).collect();
     println!(
@@ -90,7 +90,7 @@ async fn measure(cluster: &dyn Cluster) -> Result<()> {
         cells.iter().flat_map(|(prober, targets)| targets.iter().map(move |target| (*prober, target))).collect();
     let sample: Vec<(usize, &Target)> =
         (0..SAMPLE).map(|n| all[(n * all.len() + n * 7) / SAMPLE % all.len()]).collect();
-    let silent = sample.iter().filter(|(prober, target)| sweep.of(*prober, target) == Seen::Timeout).count();
+    let silent = sample.iter().filter(|(prober, target)| sweep.result(*prober, target) == ProbeResult::Timeout).count();
     let kubeconfig = &cluster.access().kubeconfig;
     let start = Instant::now();
     for (prober, target) in &sample {
@@ -118,9 +118,9 @@ async fn place(cluster: &dyn Cluster) -> Result<Vec<Member>> {
     let name = |n: usize| format!("pod-{n}");
     objects.extend((0..PODS).map(|n| parties::pod(cluster.agent_image(), NAMESPACE, &name(n), &half(n), &PORTS)));
     apply::apply(cluster.access(), "bench", objects).await?;
-    let view = View::of(cluster.access());
+    let view = View::watch(cluster.access());
     let running = |snapshot: &Snapshot| {
-        let place = |n| ProbeSource::own(Who::Foreign, NAMESPACE, &name(n), Role::Both);
+        let place = |n| ProbeSource::own(ProbeIdentity::Foreign, NAMESPACE, &name(n), Role::Both);
         (0..PODS).map(|n| members::member(snapshot, &place(n))).collect::<Result<Vec<Member>, String>>()
     };
     Ok(view.until("the pods to run", RUNNING_WITHIN, &Quiet, running).await?)

@@ -2,7 +2,7 @@
 //!
 //! An [`Experiment`] says which clients run, which faults it has, and what must hold. [`run`] does the rest.
 
-use crate::workload::{Fleet, Histories, Load, Writers, checks, now_us, start_asking, start_asking_with, start_load};
+use crate::clients::{Fleet, Histories, Load, Writers, checks, now_us, start_load, start_probes, start_probes_with};
 use futures::future::try_join_all;
 use gauntlet_chaos::Fault;
 use gauntlet_core::checks::kinds::STEADY_STATE;
@@ -248,12 +248,12 @@ async fn start<'a>(
             Stage { ctx, fleet, writers: None, control }
         }
         Clients::OfServices => {
-            let Some((ctx, control, fleet)) = start_asking(ctx, narrowed).await? else { return Ok(None) };
+            let Some((ctx, control, fleet)) = start_probes(ctx, narrowed).await? else { return Ok(None) };
             Stage { ctx, fleet, writers: None, control }
         }
         Clients::All(load) => {
             let of_services = Load { is_patient: load.is_patient, ..Load::SERVICES };
-            let Some((ctx, control, fleet)) = start_asking_with(ctx, narrowed, of_services).await? else {
+            let Some((ctx, control, fleet)) = start_probes_with(ctx, narrowed, of_services).await? else {
                 return Ok(None);
             };
             let (control, writers) = Writers::start_with(ctx, narrowed, control, load).await?;

@@ -2,7 +2,7 @@
 //!
 //! - [`registry`]: the list of all scenarios
 //! - [`running`]: which containers run, and which were restarted
-//! - [`workload`]: in-cluster clients, and checks of their histories
+//! - [`clients`]: in-cluster clients, and checks of their histories
 //! - [`experiment`]: the runner of experiments
 //! - [`causes`]: what led to a failure
 //! - [`driver`]: what scenarios know of a kind of store; [`stores`]: the kinds, each with its scenarios
@@ -37,6 +37,7 @@ pub mod backup;
 pub mod causes;
 pub mod certificate;
 mod certificate_names;
+pub mod clients;
 pub mod control_plane;
 pub mod custom;
 pub mod dependency;
@@ -63,7 +64,6 @@ pub mod troubleshooting;
 mod unimplemented;
 pub mod volumes;
 pub mod worker;
-pub mod workload;
 
 #[cfg(test)]
 mod mutants;

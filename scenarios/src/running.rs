@@ -34,7 +34,7 @@ pub struct Instance {
 }
 
 impl Instance {
-    pub fn of(status: &ContainerStatus) -> Self {
+    pub fn from_status(status: &ContainerStatus) -> Self {
         let id = status.container_id.clone();
         let restarts = status.restart_count;
         Self { id, restarts, since_ms: since(status).and_then(|at| u64::try_from(at.0.as_millisecond()).ok()) }
@@ -61,7 +61,7 @@ pub fn containers(pod: &Pod) -> Vec<(String, Instance)> {
         _ => format!("{}/{container}", pod.name_any()),
     };
     let created = statuses.iter().filter(|status| status.container_id.is_some() || status.restart_count > 0);
-    created.map(|status| (name(&status.name), Instance::of(status))).collect()
+    created.map(|status| (name(&status.name), Instance::from_status(status))).collect()
 }
 
 /// The containers that were restarted, replaced or removed.
@@ -128,7 +128,7 @@ mod tests {
         let status = |state, last| {
             let status = json!({"name": "c", "image": "i", "imageID": "i", "ready": true, "restartCount": 1,
                 "containerID": "new", "state": state, "lastState": last});
-            Instance::of(&serde_json::from_value(status).unwrap())
+            Instance::from_status(&serde_json::from_value(status).unwrap())
         };
         let running_since = |at: &str| json!({"running": {"startedAt": at}});
         let ended = |at: &str| json!({"terminated": {"exitCode": 137, "finishedAt": at}});

@@ -1,8 +1,8 @@
 //! Runs the steps that a contract documents, such as a restore from a backup or a migration between overlays. Only
 //! steps in the contract are run.
 
+use crate::clients::pods;
 use crate::job_end::await_end;
-use crate::workload::pods;
 use gauntlet_cluster::apply::NotApplied;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::startup::WorkloadRef;

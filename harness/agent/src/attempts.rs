@@ -26,7 +26,7 @@ const TEMPORARY: [&str; 2] = ["tmp", "var/tmp"];
 ///
 /// # Errors
 /// The other container's processes are not visible, or the kernel does not report this process's capabilities.
-pub fn make() -> Result<Attempts> {
+pub fn try_all() -> Result<Attempts> {
     ensure_shared(Path::new("/proc"))?;
     let files = on_files(Path::new("/proc/1/root")).map_err(|error| format!("{error:#}"));
     let capabilities = raise_capabilities()?;

@@ -8,8 +8,8 @@ use anyhow::Result;
 use clap::{Parser, Subcommand};
 
 use crate::{
-    ask, attempts, burst, confinement, dataset, handshake, idle, lifecycle, listener, nats_cli, node, output, probe,
-    stores, unsynced, workload,
+    attempts, burst, client, confinement, dataset, handshake, idle, lifecycle, listener, nats_cli, node, output, probe,
+    request, stores, unsynced,
 };
 
 /// The agent's arguments, if this program was started as `PROGRAM agent …` or under the name of a tool that the agent
@@ -38,10 +38,10 @@ enum Command {
     /// Stand in for a service whose image is not available: only answer on its ports.
     Listener(listener::ListenerArgs),
     /// Generate load on a system and record the history.
-    #[command(mut_arg("kind", |kind| kind.value_parser([workload::OTHER_KINDS, stores::PROTOCOLS].concat())))]
-    Workload(workload::WorkloadArgs),
-    /// Send a command to a running workload.
-    Control(workload::ControlArgs),
+    #[command(mut_arg("kind", |kind| kind.value_parser([client::OTHER_KINDS, stores::PROTOCOLS].concat())))]
+    Client(client::ClientArgs),
+    /// Send a command to a running client.
+    Control(client::ControlArgs),
     /// Run a command against a store.
     #[command(subcommand)]
     Store(stores::Command),
@@ -60,7 +60,7 @@ enum Command {
     /// Print whether targets can be reached, as JSON.
     Probe(probe::ProbeArgs),
     /// Send one request and print the response, as JSON.
-    Ask(ask::AskArgs),
+    Request(request::RequestArgs),
     /// Send many requests to a URL at once, and print how many were refused, as JSON.
     Burst(burst::BurstArgs),
     /// Print the TLS versions that a server accepts and its certificate, as JSON.
@@ -75,7 +75,7 @@ impl Command {
     /// Whether the command runs until SIGTERM, rather than to completion.
     fn serves(&self) -> bool {
         match self {
-            Self::Listener(_) | Self::Workload(_) | Self::Idle(_) | Self::Unsynced(_) => true,
+            Self::Listener(_) | Self::Client(_) | Self::Idle(_) | Self::Unsynced(_) => true,
             Self::Node(command) => command.serves(),
             _ => false,
         }
@@ -103,8 +103,8 @@ pub fn dispatch(args: impl IntoIterator<Item = OsString>) -> ExitCode {
 async fn run(command: Command) -> Result<ExitCode> {
     match command {
         Command::Listener(args) => listener::run(args).await,
-        Command::Workload(args) => workload::run(args, stores::workload).await.map(|()| ExitCode::SUCCESS),
-        Command::Control(args) => workload::send_command(args).await,
+        Command::Client(args) => client::run(args, stores::client).await.map(|()| ExitCode::SUCCESS),
+        Command::Control(args) => client::send_command(args).await,
         Command::Store(command) => stores::run(command).await.map(|()| ExitCode::SUCCESS),
         Command::Nats(args) => nats_cli::run(*args).await.map(|()| ExitCode::SUCCESS),
         Command::Idle(args) => idle::run(args).await.map(|()| ExitCode::SUCCESS),
@@ -112,10 +112,10 @@ async fn run(command: Command) -> Result<ExitCode> {
         Command::Unsynced(args) => unsynced::run(args).await.map(|()| ExitCode::SUCCESS),
         Command::Node(command) => node::run(command).await.map(|()| ExitCode::SUCCESS),
         Command::Probe(args) => output::json(&probe::probe(&args).await).map(|()| ExitCode::SUCCESS),
-        Command::Ask(args) => output::json(&ask::ask(&args).await?).map(|()| ExitCode::SUCCESS),
+        Command::Request(args) => output::json(&request::send(&args).await?).map(|()| ExitCode::SUCCESS),
         Command::Burst(args) => output::json(&burst::burst(&args).await?).map(|()| ExitCode::SUCCESS),
         Command::Handshake(args) => output::json(&handshake::handshakes(&args).await?).map(|()| ExitCode::SUCCESS),
-        Command::Attempts => output::json(&attempts::make()?).map(|()| ExitCode::SUCCESS),
+        Command::Attempts => output::json(&attempts::try_all()?).map(|()| ExitCode::SUCCESS),
         Command::Confinement => output::json(&confinement::read(Path::new("/proc"))?).map(|()| ExitCode::SUCCESS),
     }
 }

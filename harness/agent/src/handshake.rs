@@ -18,7 +18,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 
-use crate::workload::connection::accepting_any;
+use crate::client::connection::accepting_any;
 
 /// For all handshakes together.
 const TIMEOUT: Duration = Duration::from_secs(20);

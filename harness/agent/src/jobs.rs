@@ -114,8 +114,8 @@ impl Jobs {
     ///
     /// # Errors
     /// A variable is not set, or the URL is invalid.
-    pub fn of(place: &str, tables: Tables) -> Result<Self> {
-        let mut server = postgres_link::of_system(place)?;
+    pub fn new(place: &str, tables: Tables) -> Result<Self> {
+        let mut server = postgres_link::system_database_config(place)?;
         server.connect_timeout(QUERY_TIMEOUT).application_name("gauntlet");
         Ok(Self { server, tables, client: Arc::default(), has_created_tables: Arc::default() })
     }

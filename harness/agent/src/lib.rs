@@ -1,9 +1,9 @@
 //! The code that Gauntlet runs inside the cluster: one multi-call program, invoked as `gauntlet agent …`.
 //!
-//! - [`workload`]: clients that use the system and record a history.
+//! - [`client`]: clients that use the system and record a history.
 //! - [`stores`]: the client and the test dataset of each kind of store.
 //! - [`nats_cli`]: a subset of the `nats` command.
-//! - [`probe`]: network probes; [`ask`], [`burst`]: HTTP requests; [`idle`]: keeps a container running to execute them
+//! - [`probe`]: network probes; [`request`], [`burst`]: HTTP requests; [`idle`]: keeps a container running to execute them
 //!   in.
 //! - [`handshake`]: the TLS versions and the certificate of a server.
 //! - [`confinement`]: how the processes of another container are confined; [`attempts`]: what it is refused.
@@ -18,10 +18,10 @@
 //!
 //! This crate contains nothing specific to one system.
 
-pub mod ask;
 pub mod attempts;
 pub mod burst;
 mod cli;
+pub mod client;
 pub mod confinement;
 pub mod dataset;
 pub mod event_stream;
@@ -37,12 +37,12 @@ pub mod nats_cli;
 pub mod node;
 mod output;
 pub mod probe;
+pub mod request;
 pub mod settings;
 pub mod stores;
 pub mod tls;
 mod tls_or_plain;
 pub mod unsynced;
 pub mod websocket;
-pub mod workload;
 
 pub use cli::{agent_arguments, dispatch};

@@ -87,7 +87,7 @@ pub fn drained(shutdown: &CancellationToken, drain: Duration) -> CancellationTok
 
 /// A token that is cancelled one second before that of [`drained`], which leaves time to send clients `Connection:
 /// close`.
-pub fn leaving(shutdown: &CancellationToken, drain: Duration) -> CancellationToken {
+pub fn closing_token(shutdown: &CancellationToken, drain: Duration) -> CancellationToken {
     drained(shutdown, drain.saturating_sub(Duration::from_secs(1)))
 }
 
@@ -141,7 +141,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 ///
 /// # Errors
 /// The deadline passed or shutdown began. The message names `what` and the last error.
-pub async fn reach<T, E, F>(
+pub async fn retry_until_reached<T, E, F>(
     what: &str,
     deadline: Duration,
     shutdown: &CancellationToken,
@@ -202,10 +202,11 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn reach_fails_at_the_deadline_with_the_last_error() {
         let shutdown = CancellationToken::new();
-        let error = reach("redis", Duration::from_secs(3), &shutdown, || async { Err::<(), _>("refused") })
-            .await
-            .unwrap_err()
-            .to_string();
+        let error =
+            retry_until_reached("redis", Duration::from_secs(3), &shutdown, || async { Err::<(), _>("refused") })
+                .await
+                .unwrap_err()
+                .to_string();
         assert_eq!(error, "redis could not be reached within 3s; last seen: refused");
     }
 
@@ -213,7 +214,7 @@ mod tests {
     async fn reach_succeeds_once_the_server_is_up() {
         let mut left = 3;
         let shutdown = CancellationToken::new();
-        let reached = reach("redis", Duration::from_secs(3), &shutdown, || {
+        let reached = retry_until_reached("redis", Duration::from_secs(3), &shutdown, || {
             left -= 1;
             let there = left == 0;
             async move { if there { Ok(7) } else { Err("refused") } }

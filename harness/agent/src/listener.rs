@@ -82,12 +82,12 @@ pub async fn run(args: ListenerArgs) -> Result<ExitCode> {
     }
     let shutdown = lifecycle::shutdown_on_signal()?;
     if let Some(variable) = &args.does_jobs {
-        tokio::spawn(Worker::from_env(Pace::default())?.run(Jobs::of(variable, TABLES)?, shutdown.clone()));
+        tokio::spawn(Worker::from_env(Pace::default())?.run(Jobs::new(variable, TABLES)?, shutdown.clone()));
     }
     let router = match (&args.accepts_jobs, &args.answers_with) {
         (Some(variable), _) => {
             let events = args.announces_jobs.as_deref().map_or_else(|| Ok(Events::default()), Events::from_env)?;
-            router_with(events.clone()).merge(jobs::api("/api/v1/jobs", Jobs::of(variable, TABLES)?, events))
+            router_with(events.clone()).merge(jobs::api("/api/v1/jobs", Jobs::new(variable, TABLES)?, events))
         }
         (None, Some(file)) => {
             let text = std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
@@ -109,7 +109,7 @@ pub async fn serve_until(shutdown: &CancellationToken, ports: &[u16], router: Ro
     let last = LastClient::default();
     let drain = settings::millis("DRAIN_MS", DRAIN_MS)?;
     let stop = lifecycle::drained_of_clients(shutdown, drain, last.clone());
-    let router = http_server::closing_connections(router, lifecycle::leaving(shutdown, drain));
+    let router = http_server::closing_connections(router, lifecycle::closing_token(shutdown, drain));
     if ports.is_empty() {
         stop.cancelled().await;
         return Ok(());

@@ -54,12 +54,12 @@ struct Migrations {
     from_zero: bool,
 }
 
-/// Applies the remaining steps. `place` names the database as for [`Jobs::of`](crate::jobs::Jobs::of).
+/// Applies the remaining steps. `place` names the database as for [`Jobs::new`](crate::jobs::Jobs::new).
 ///
 /// # Errors
 /// A malformed setting, a database that does not answer, or a step that fails or is not complete.
 pub async fn run(place: &str) -> Result<ExitCode> {
-    let mut server = postgres_link::of_system(place)?;
+    let mut server = postgres_link::system_database_config(place)?;
     server.connect_timeout(Duration::from_secs(3)).application_name("gauntlet-migrations");
     let migrations = Migrations::from_env()?;
     let client = connect(&server).await?;

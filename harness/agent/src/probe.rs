@@ -84,7 +84,7 @@ async fn one(protocol: &'static str, target: &str, timeout: Duration, names: &Na
         Err(found) => found,
         Ok(address) => {
             let asked = async {
-                if protocol == "tcp" { TcpStream::connect(address).await.map(drop) } else { ask_dns(address).await }
+                if protocol == "tcp" { TcpStream::connect(address).await.map(drop) } else { query_dns(address).await }
             };
             match tokio::time::timeout(timeout, asked).await {
                 Ok(Ok(())) => (Outcome::Open, format!("{address} answered")),
@@ -129,7 +129,7 @@ fn judge(kind: ErrorKind) -> Outcome {
 }
 
 /// Queries the root name servers. Any response counts.
-async fn ask_dns(address: SocketAddr) -> std::io::Result<()> {
+async fn query_dns(address: SocketAddr) -> std::io::Result<()> {
     let from: SocketAddr = if address.is_ipv4() { ([0, 0, 0, 0], 0).into() } else { ([0_u16; 8], 0).into() };
     let socket = UdpSocket::bind(from).await?;
     socket.connect(address).await?;
@@ -149,14 +149,14 @@ async fn ask_dns(address: SocketAddr) -> std::io::Result<()> {
 mod tests {
     use super::*;
 
-    async fn asked(protocol: &'static str, target: &str, timeout_ms: u64) -> Outcome {
+    async fn probe_outcome(protocol: &'static str, target: &str, timeout_ms: u64) -> Outcome {
         let timeout = Duration::from_millis(timeout_ms);
         let names = look_up([target.to_owned()].iter(), timeout).await;
         one(protocol, target, timeout, &names).await.outcome
     }
 
     async fn tcp(target: &str) -> Outcome {
-        asked("tcp", target, 500).await
+        probe_outcome("tcp", target, 500).await
     }
 
     #[tokio::test]
@@ -172,7 +172,7 @@ mod tests {
     async fn silent_udp_port_is_a_timeout_and_a_closed_one_refused() {
         let silent = UdpSocket::bind("127.0.0.1:0").await.unwrap();
         let address = silent.local_addr().unwrap().to_string();
-        let udp = || asked("udp", &address, 300);
+        let udp = || probe_outcome("udp", &address, 300);
         assert_eq!(udp().await, Outcome::Timeout);
         drop(silent);
         assert_eq!(udp().await, Outcome::Refused);

@@ -39,14 +39,14 @@ impl TlsOrPlain {
     /// The certificate could not be generated, or the listener has no address.
     pub fn new(listener: TcpListener, last: LastClient) -> Result<Self> {
         let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).context("no certificate")?;
-        Self::showing(&made, listener, last)
+        Self::with_certificate(&made, listener, last)
     }
 
     /// Uses the given certificate.
     ///
     /// # Errors
     /// The certificate cannot be used, or the listener has no address.
-    pub fn showing(made: &CertifiedKey<KeyPair>, listener: TcpListener, last: LastClient) -> Result<Self> {
+    pub fn with_certificate(made: &CertifiedKey<KeyPair>, listener: TcpListener, last: LastClient) -> Result<Self> {
         let key = PrivatePkcs8KeyDer::from(made.signing_key.serialize_der()).into();
         let config = ServerConfig::builder().with_no_client_auth().with_single_cert(vec![made.cert.der().clone()], key);
         let mut config = config.context("the certificate cannot be used")?;

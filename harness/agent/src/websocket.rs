@@ -37,7 +37,7 @@ mod tests {
 
     use tokio_util::sync::CancellationToken;
 
-    use crate::ask::{AskArgs, ask};
+    use crate::request::{RequestArgs, send};
     use crate::{http_server, listener};
 
     #[tokio::test]
@@ -48,7 +48,7 @@ mod tests {
         let stop = CancellationToken::new();
         let served = tokio::spawn(http_server::serve(listener, listener::router(), stop.clone()));
         for (idle, delay, status) in [(None, None, 200), (None, Some(1), 200), (Some(0), None, 101)] {
-            let args = AskArgs {
+            let args = RequestArgs {
                 url: "http://shop.example/cart".to_owned(),
                 at,
                 idle,
@@ -58,7 +58,7 @@ mod tests {
                 body: false,
                 post: false,
             };
-            let answer = ask(&args).await.unwrap();
+            let answer = send(&args).await.unwrap();
             assert_eq!((answer.status, answer.is_delayed), (status, delay.is_some()));
         }
         stop.cancel();

@@ -18,19 +18,19 @@ use std::sync::Arc;
 /// Saved state: Deployment images, existing Jobs, and schedulable nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub struct Before {
+pub struct SavedState {
     deployments: Vec<Changed>,
     jobs: Vec<Value>,
     #[serde(default)]
     nodes: Vec<String>,
 }
 
-impl Before {
+impl SavedState {
     /// Captures the current state. Jobs are given by namespace and name.
     ///
     /// # Errors
     /// An API request failed.
-    pub async fn of(
+    pub async fn capture(
         access: &Access,
         deployments: &[&Arc<Deployment>],
         jobs: &[(&str, &str)],
@@ -50,7 +50,7 @@ impl Before {
         for job in &self.jobs {
             let [namespace, name] = ["namespace", "name"].map(|key| job["metadata"][key].as_str().unwrap_or_default());
             if jobs::rerunnable(access, namespace, name).await?.is_none() {
-                jobs::put_back(access, namespace, name, job.clone()).await?;
+                jobs::restore(access, namespace, name, job.clone()).await?;
             }
         }
         // An error for one node must not leave the others cordoned.
@@ -82,7 +82,7 @@ fn images(deployment: &Deployment) -> Changed {
 #[derive(Debug, Serialize, Deserialize)]
 pub struct CommandsRun {
     pub headings: Vec<String>,
-    pub before: Before,
+    pub before: SavedState,
 }
 
 #[async_trait]

@@ -10,7 +10,7 @@ use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::poll::{Pace, poll_with};
 use gauntlet_cluster::probe::{self, Target};
 use gauntlet_cluster::progress::Logged;
-use gauntlet_core::matrix::Seen;
+use gauntlet_core::matrix::ProbeResult;
 use gauntlet_core::matrix::judge::Enforcement;
 use gauntlet_core::{Error, Finding, Proof, findings};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
@@ -24,7 +24,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 findings! {
-    CanaryConnections { pod: String, target: String, seen: Vec<Seen>, has_policy: bool } = "canary-connections" => {
+    CanaryConnections { pod: String, target: String, seen: Vec<ProbeResult>, has_policy: bool } = "canary-connections" => {
         let policy = if *has_policy { "under a policy that denies it" } else { "without a policy" };
         format!("{pod} → {target}: {} {policy}", results(seen))
     };
@@ -57,7 +57,7 @@ impl Canary {
     ///
     /// # Errors
     /// The probe could not be run.
-    pub async fn ask(&self, fault_context: &FaultContext) -> Result<Seen, Error> {
+    pub async fn probe(&self, fault_context: &FaultContext) -> Result<ProbeResult, Error> {
         let place = ContainerRef { namespace: &self.namespace, pod: &self.pod, container: &self.container };
         let seen =
             probe::probe(fault_context.cluster.access(), place, std::slice::from_ref(&self.target), PROBE_TIMEOUT)
@@ -76,14 +76,18 @@ impl Canary {
         let tries = Mutex::new(Vec::new());
         let probe = async || {
             let began = Instant::now();
-            let seen = match self.ask(fault_context).await {
+            let seen = match self.probe(fault_context).await {
                 Ok(seen) => seen,
                 Err(error) => return Ok(Proof::Missing(error.into())),
             };
             let mut tries = tries.lock().unwrap_or_else(PoisonError::into_inner);
             tries.push(Try { began, seen });
             if agreed(&tries, wanted).is_none() {
-                return Err(last_results(&tries).iter().map(Seen::to_string).collect::<Vec<String>>().join(", "));
+                return Err(last_results(&tries)
+                    .iter()
+                    .map(ProbeResult::to_string)
+                    .collect::<Vec<String>>()
+                    .join(", "));
             }
             Ok(Proof::Shown(self.observed(&tries, has_policy)))
         };
@@ -106,23 +110,23 @@ impl Canary {
 #[derive(Debug, Clone, Copy)]
 struct Try {
     began: Instant,
-    seen: Seen,
+    seen: ProbeResult,
 }
 
 /// The results of up to `AGREE` last attempts.
-fn last_results(tries: &[Try]) -> Vec<Seen> {
+fn last_results(tries: &[Try]) -> Vec<ProbeResult> {
     tries[tries.len().saturating_sub(AGREE)..].iter().map(|one| one.seen).collect()
 }
 
 /// The last `AGREE` attempts, if all of them satisfy `wanted`.
-fn agreed(tries: &[Try], wanted: fn(Seen) -> bool) -> Option<&[Try]> {
+fn agreed(tries: &[Try], wanted: fn(ProbeResult) -> bool) -> Option<&[Try]> {
     let last = tries.get(tries.len().checked_sub(AGREE)?..)?;
     last.iter().all(|one| wanted(one.seen)).then_some(last)
 }
 
 /// How policies deny traffic, if they do. A refusal among timeouts means rate-limited rejections.
 fn enforcement(tries: &[Try]) -> Option<Enforcement> {
-    let refused = agreed(tries, is_denied)?.iter().any(|one| one.seen == Seen::Refused);
+    let refused = agreed(tries, is_denied)?.iter().any(|one| one.seen == ProbeResult::Refused);
     Some(if refused { Enforcement::Rejects } else { Enforcement::Drops })
 }
 
@@ -177,12 +181,12 @@ impl DenyEffect {
     }
 }
 
-fn is_open(seen: Seen) -> bool {
-    seen == Seen::Open
+fn is_open(seen: ProbeResult) -> bool {
+    seen == ProbeResult::Open
 }
 
-fn is_denied(seen: Seen) -> bool {
-    matches!(seen, Seen::Timeout | Seen::Refused)
+fn is_denied(seen: ProbeResult) -> bool {
+    matches!(seen, ProbeResult::Timeout | ProbeResult::Refused)
 }
 
 #[async_trait]
@@ -215,12 +219,12 @@ impl Fault for DenyIngress {
     }
 }
 
-fn results(seen: &[Seen]) -> String {
+fn results(seen: &[ProbeResult]) -> String {
     match seen {
         [first, others @ ..] if !others.is_empty() && others.iter().all(|other| other == first) => {
             format!("{first} ({} times)", seen.len())
         }
-        _ => seen.iter().map(Seen::to_string).collect::<Vec<String>>().join(", then "),
+        _ => seen.iter().map(ProbeResult::to_string).collect::<Vec<String>>().join(", then "),
     }
 }
 
@@ -257,9 +261,9 @@ impl Disturbance for PolicyCreated {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use Seen::{Open, Refused, Timeout};
+    use ProbeResult::{Open, Refused, Timeout};
 
-    fn tries(seen: &[Seen]) -> Vec<Try> {
+    fn tries(seen: &[ProbeResult]) -> Vec<Try> {
         seen.iter().map(|seen| Try { began: Instant::now(), seen: *seen }).collect()
     }
 
@@ -278,7 +282,7 @@ mod tests {
             (&[Timeout, Open, Timeout], None),
             (&[Refused, Open, Timeout, Timeout, Timeout], Some(Drops)),
             (&[Timeout, Timeout, Timeout, Open], None),
-            (&[Timeout, Timeout, Seen::ProbeFailed], None),
+            (&[Timeout, Timeout, ProbeResult::ProbeFailed], None),
         ] {
             assert_eq!(enforcement(&tries(seen)), expected, "{seen:?}");
         }
@@ -286,7 +290,7 @@ mod tests {
 
     #[test]
     fn policies_are_ignored_where_everything_stays_open() {
-        let ignored = |seen: &[Seen]| agreed(&tries(seen), is_open).is_some();
+        let ignored = |seen: &[ProbeResult]| agreed(&tries(seen), is_open).is_some();
         assert!(ignored(&[Timeout, Open, Open, Open]));
         assert!(!ignored(&[Open, Open, Timeout]));
         assert!(!ignored(&[Open, Open]));

@@ -5,7 +5,7 @@ use crate::paths::{Path, address};
 use futures::future::join_all;
 use gauntlet_cluster::poll::{Pace, poll_with};
 use gauntlet_cluster::progress::Logged;
-use gauntlet_cluster::traffic::Dialled;
+use gauntlet_cluster::traffic::DialOutcome;
 use gauntlet_core::{Error, Finding, findings};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -22,14 +22,18 @@ pub const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 
 const POLL: Duration = Duration::from_millis(100);
 
-async fn dial(fault_context: &FaultContext, path: &Path, within: Duration) -> Result<Dialled, Error> {
+async fn dial(fault_context: &FaultContext, path: &Path, within: Duration) -> Result<DialOutcome, Error> {
     let to = address(&fault_context.view.snapshot(), &path.to);
     let to = to.ok_or_else(|| Error::harness(format!("{path} has no destination address")))?;
     fault_context.cluster.traffic()?.dial(&path.namespace, &path.pod, SocketAddr::new(to, path.port), within).await
 }
 
 /// Dials every path and returns the results in the same order.
-pub async fn dial_all(fault_context: &FaultContext, paths: &[Path], within: Duration) -> Vec<Result<Dialled, Error>> {
+pub async fn dial_all(
+    fault_context: &FaultContext,
+    paths: &[Path],
+    within: Duration,
+) -> Vec<Result<DialOutcome, Error>> {
     join_all(paths.iter().map(|path| dial(fault_context, path, within))).await
 }
 
@@ -42,9 +46,9 @@ pub async fn answered(fault_context: &FaultContext, paths: Vec<Path>) -> Vec<Pat
 /// come from a policy on the nearest node, and then does not cross the partition.
 pub async fn answered_within(fault_context: &FaultContext, paths: Vec<Path>, within: Duration) -> Vec<Path> {
     let seen = dial_all(fault_context, &paths, within).await;
-    let is_open = |seen: &Result<Dialled, Error>| matches!(seen, Ok(Dialled::Open));
+    let is_open = |seen: &Result<DialOutcome, Error>| matches!(seen, Ok(DialOutcome::Open));
     let some_open = seen.iter().any(is_open);
-    let counts = |seen: &Result<Dialled, Error>| if some_open { is_open(seen) } else { is_answer(seen) };
+    let counts = |seen: &Result<DialOutcome, Error>| if some_open { is_open(seen) } else { is_answer(seen) };
     paths.into_iter().zip(seen).filter(|(_, seen)| counts(seen)).map(|(path, _)| path).collect()
 }
 
@@ -55,8 +59,8 @@ pub async fn answered_within(fault_context: &FaultContext, paths: Vec<Path>, wit
 pub async fn silent(fault_context: &FaultContext, paths: &[Path]) -> Result<(), Finding> {
     for (path, seen) in paths.iter().zip(dial_all(fault_context, paths, SILENT_FOR).await) {
         match seen? {
-            Dialled::Timeout => {}
-            Dialled::Open | Dialled::Refused => return Err(path.still_answered(None)),
+            DialOutcome::Timeout => {}
+            DialOutcome::Open | DialOutcome::Refused => return Err(path.still_answered(None)),
         }
     }
     Ok(())
@@ -68,7 +72,7 @@ pub async fn silent(fault_context: &FaultContext, paths: &[Path]) -> Result<(), 
 /// A path is open or silent, or could not be dialled.
 pub async fn refused(fault_context: &FaultContext, paths: &[Path]) -> Result<(), Finding> {
     for (path, seen) in paths.iter().zip(dial_all(fault_context, paths, ANSWERS_WITHIN).await) {
-        if seen? != Dialled::Refused {
+        if seen? != DialOutcome::Refused {
             return Err(NotRefused { path: path.to_string() }.into());
         }
     }
@@ -84,7 +88,7 @@ pub async fn reconnected(fault_context: &FaultContext, paths: Vec<Path>, within:
     let dial_again = async || {
         let mut unanswered = unanswered.lock().await;
         let seen = dial_all(fault_context, &unanswered, ANSWERS_WITHIN).await;
-        let (left, why): (Vec<Path>, Vec<Result<Dialled, Error>>) =
+        let (left, why): (Vec<Path>, Vec<Result<DialOutcome, Error>>) =
             unanswered.drain(..).zip(seen).filter(|(_, seen)| !is_answer(seen)).unzip();
         *unanswered = left;
         let Some((path, why)) = unanswered.first().zip(why.first()) else { return Ok(()) };
@@ -95,6 +99,6 @@ pub async fn reconnected(fault_context: &FaultContext, paths: Vec<Path>, within:
     polled.map_err(Finding::from)
 }
 
-fn is_answer(seen: &Result<Dialled, Error>) -> bool {
-    matches!(seen, Ok(Dialled::Open | Dialled::Refused))
+fn is_answer(seen: &Result<DialOutcome, Error>) -> bool {
+    matches!(seen, Ok(DialOutcome::Open | DialOutcome::Refused))
 }

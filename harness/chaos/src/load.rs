@@ -56,7 +56,7 @@ impl Scaled {
     ///
     /// # Errors
     /// The cluster does not respond.
-    pub async fn unload(&self, cluster: &dyn gauntlet_cluster::Cluster) -> Result<(), Error> {
+    pub async fn remove_load(&self, cluster: &dyn gauntlet_cluster::Cluster) -> Result<(), Error> {
         cluster.pod_load()?.unload(&self.load_id()).await
     }
 
@@ -65,14 +65,19 @@ impl Scaled {
     ///
     /// # Errors
     /// The cluster does not respond.
-    pub async fn reload(&self, cluster: &dyn gauntlet_cluster::Cluster, cpu: u32, memory: u32) -> Result<(), Error> {
+    pub async fn replace_load(
+        &self,
+        cluster: &dyn gauntlet_cluster::Cluster,
+        cpu: u32,
+        memory: u32,
+    ) -> Result<(), Error> {
         self.restore(cluster).await?;
         cluster.pod_load()?.load(&self.load_id(), &self.namespace, &self.labels, cpu, Some(memory)).await
     }
 
     /// Removes the load and scales back down. An autoscaler would wait for minutes first.
     pub(crate) async fn restore(&self, cluster: &dyn gauntlet_cluster::Cluster) -> Result<(), Error> {
-        self.unload(cluster).await?;
+        self.remove_load(cluster).await?;
         let scaled = self.scale(cluster.access()).await;
         match scaled {
             Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),

@@ -74,7 +74,7 @@ impl Changed {
     /// An API request failed.
     pub async fn correct(&self, access: &Access) -> Result<(), Error> {
         if self.kind == CauseKind::Job {
-            jobs::put_back(access, &self.namespace, &self.name, self.before.clone()).await?;
+            jobs::restore(access, &self.namespace, &self.name, self.before.clone()).await?;
         } else {
             match self.revert(access).await {
                 Err(kube::Error::Api(status)) if status.code == 404 => {}
@@ -94,7 +94,7 @@ impl Changed {
         let restarted = match kind.as_str() {
             "Job" => {
                 let Some(job) = job else { return Ok(false) };
-                return jobs::put_back(access, namespace, name, Value::clone(job)).await.map(|()| true);
+                return jobs::restore(access, namespace, name, Value::clone(job)).await.map(|()| true);
             }
             "Deployment" => Api::<Deployment>::namespaced(client, namespace).restart(name).await.map(drop),
             "DaemonSet" => Api::<DaemonSet>::namespaced(client, namespace).restart(name).await.map(drop),

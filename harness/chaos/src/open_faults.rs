@@ -20,7 +20,7 @@ pub struct Open {
 
 /// What can be read of a journal.
 #[derive(Debug)]
-pub struct Readable {
+pub struct ReadableJournal {
     /// The faults that are not yet healed, latest first, which is the order in which to heal them.
     pub open: Vec<Open>,
     /// One error for each line that is not an entry. Such a line may stand for an open fault.
@@ -32,7 +32,7 @@ pub struct Readable {
 /// # Errors
 /// The file cannot be read or is damaged.
 pub fn still_open(journal: &Journal) -> Result<Vec<Open>, Error> {
-    let Readable { open, damaged } = readable(journal)?;
+    let ReadableJournal { open, damaged } = readable(journal)?;
     damaged.into_iter().next().map_or(Ok(open), Err)
 }
 
@@ -40,7 +40,7 @@ pub fn still_open(journal: &Journal) -> Result<Vec<Open>, Error> {
 ///
 /// # Errors
 /// The file cannot be read.
-pub fn readable(journal: &Journal) -> Result<Readable, Error> {
+pub fn readable(journal: &Journal) -> Result<ReadableJournal, Error> {
     let mut open = BTreeMap::new();
     let mut damaged = Vec::new();
     for (index, entry) in journal.entries()?.into_iter().enumerate() {
@@ -57,7 +57,7 @@ pub fn readable(journal: &Journal) -> Result<Readable, Error> {
             None => damaged.push(damaged_line(journal.path(), index + 1)),
         }
     }
-    Ok(Readable { open: open.into_values().rev().collect(), damaged })
+    Ok(ReadableJournal { open: open.into_values().rev().collect(), damaged })
 }
 
 /// Heals all of one cluster's open faults in the journal, continuing past errors.
@@ -218,7 +218,7 @@ mod tests {
             OpenOptions::new().append(true).open(&path).unwrap().write_all(line).unwrap();
             let journal = Journal::open(&path).unwrap();
             journal.begin("k", &cordon("b")).unwrap();
-            let Readable { open, damaged } = readable(&journal).unwrap();
+            let ReadableJournal { open, damaged } = readable(&journal).unwrap();
             assert_eq!(open.len(), 2);
             assert_eq!(damaged, [damaged_line(&path, 2)]);
             assert_eq!(still_open(&journal).unwrap_err(), damaged_line(&path, 2));

@@ -13,7 +13,7 @@ use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::nodes::{self, Heartbeat};
 use gauntlet_cluster::poll::poll_until;
-use gauntlet_cluster::traffic::{Dialled, Effect, Party, TrafficFault};
+use gauntlet_cluster::traffic::{DialOutcome, Effect, Party, TrafficFault};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::duration::micros;
 use gauntlet_core::proof::NotRecorded;
@@ -172,7 +172,7 @@ impl NodeOutage {
         let shown = judge(self.outage, &before.containers, &containers(&snapshot, &self.nodes))?;
         let given_up = given_up(&snapshot, before);
         let seen = dialling::dial_all(fault_context, &given_up, dialling::SILENT_FOR).await;
-        match given_up.iter().zip(seen).find(|(_, seen)| matches!(seen, Ok(Dialled::Open))) {
+        match given_up.iter().zip(seen).find(|(_, seen)| matches!(seen, Ok(DialOutcome::Open))) {
             Some((path, _)) => Err(format!("{path} is answered by a pod that no longer exists in the API")),
             None => Ok(shown),
         }

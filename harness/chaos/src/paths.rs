@@ -18,13 +18,13 @@ findings! {
     pub PacketsDropped { dropped: u64, of: u64 } = "packets-dropped"
         => format!("packets dropped: {} of {}", count(*dropped), count(*of));
     pub ConnectionsDelayed { connections: Connections, us: u64, packets: u64 } = "connections-delayed"
-        => format!("{} take {} or more; packets delayed: {}", tried(connections), milliseconds(*us), count(*packets));
+        => format!("{} take {} or more; packets delayed: {}", describe(connections), milliseconds(*us), count(*packets));
     pub AnsweredAfterHealing { connections: Connections, within_us: Option<u64> } = "answered-again"
-        => format!("{} are answered{} again", tried(connections), within(*within_us));
+        => format!("{} are answered{} again", describe(connections), within(*within_us));
     pub NoAnswerBefore { within_us: Option<u64> } = "no-answer-before"
         => format!("no connection was answered{} before the fault, so there is nothing to compare", within(*within_us));
     StillAnswered { connections: Connections, within_us: Option<u64> } = "still-answered"
-        => format!("{} are still answered{}", tried(connections), within(*within_us));
+        => format!("{} are still answered{}", describe(connections), within(*within_us));
     pub NothingDelayed { of: u64 } = "nothing-delayed" => format!("packets delayed: 0 of {}", count(*of));
 }
 
@@ -210,7 +210,7 @@ pub struct Connections {
 }
 
 /// Describes the connections as the subject of a sentence.
-pub fn tried(connections: &Connections) -> String {
+pub fn describe(connections: &Connections) -> String {
     let Connections { paths, from, to, port } = connections;
     match paths {
         1 => format!("connections from {from} to {to} port {port}"),
@@ -219,7 +219,7 @@ pub fn tried(connections: &Connections) -> String {
 }
 
 pub fn unanswered(connections: &Connections) -> String {
-    format!("{} are no longer answered", tried(connections))
+    format!("{} are no longer answered", describe(connections))
 }
 
 pub fn within(us: Option<u64>) -> String {

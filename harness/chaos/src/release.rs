@@ -75,7 +75,7 @@ pub struct Release {
 
 impl Release {
     /// A release based on the Deployment's current spec; `None` if it has no containers.
-    pub fn of(deployment: &Deployment, defect: Defect) -> Option<Self> {
+    pub fn from_deployment(deployment: &Deployment, defect: Defect) -> Option<Self> {
         let container = deployment.spec.as_ref()?.template.spec.as_ref()?.containers.first()?;
         Some(Self {
             namespace: deployment.namespace()?,
@@ -353,7 +353,7 @@ mod tests {
         let deployment = json!({"metadata": {"name": "web", "namespace": "shop"}, "spec": {"replicas": 1, "selector": {},
             "template": {"spec": {"containers": [{"name": "web"}]}}}});
         let deployment: Deployment = serde_json::from_value(deployment).unwrap();
-        let release = Release::of(&deployment, Defect::Unnoticed).unwrap();
+        let release = Release::from_deployment(&deployment, Defect::Unnoticed).unwrap();
         let pod = |variable: &str, ready: &str| {
             let owner =
                 json!({"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web-1", "uid": "u", "controller": true});
@@ -378,7 +378,7 @@ mod tests {
         let container = json!({"name": "web", "image": "web:1", "command": ["/web"]});
         let deployment = json!({"metadata": {"name": "web", "namespace": "shop"}, "spec": {"selector": {},
             "template": {"spec": {"containers": [container, {"name": "sidecar"}]}}}});
-        let release = Release::of(&serde_json::from_value(deployment).unwrap(), Defect::Program).unwrap();
+        let release = Release::from_deployment(&serde_json::from_value(deployment).unwrap(), Defect::Program).unwrap();
         assert_eq!(release.image.as_deref(), Some("web:1"));
         assert_eq!((release.container.as_str(), release.command), ("web", Some(vec!["/web".to_owned()])));
     }

@@ -136,7 +136,7 @@ pub struct PodId {
 }
 
 impl PodId {
-    pub fn of(pod: &Pod) -> Self {
+    pub fn from_pod(pod: &Pod) -> Self {
         let namespace = pod.namespace().unwrap_or_default();
         Self { namespace, name: pod.name_any(), uid: pod.uid().unwrap_or_default() }
     }
@@ -150,7 +150,7 @@ impl KillPods {
     /// Waits until the deleted pods are gone.
     pub(crate) async fn gone(&self, fault_context: &FaultContext) -> Result<(), TimedOut<String>> {
         let gone = |snapshot: &Snapshot| {
-            let is_there = |pod: &&PodId| snapshot.pods.iter().any(|other| PodId::of(other) == **pod);
+            let is_there = |pod: &&PodId| snapshot.pods.iter().any(|other| PodId::from_pod(other) == **pod);
             match self.pods.iter().find(is_there) {
                 Some(pod) => Err(format!("{} is still there", pod.name)),
                 None => Ok(()),

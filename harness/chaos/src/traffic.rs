@@ -8,12 +8,12 @@ use crate::dialling;
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use crate::paths::{
-    AnsweredAfterHealing, Connections, ConnectionsDelayed, NothingDelayed, PacketsDropped, Path, connections, paths,
-    tried, unanswered,
+    AnsweredAfterHealing, Connections, ConnectionsDelayed, NothingDelayed, PacketsDropped, Path, connections, describe,
+    paths, unanswered,
 };
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
-use gauntlet_cluster::traffic::{Counters, Dialled, Effect, Party, TrafficFault};
+use gauntlet_cluster::traffic::{Counters, DialOutcome, Effect, Party, TrafficFault};
 use gauntlet_core::duration::micros;
 use gauntlet_core::words::count;
 use gauntlet_core::{Capability, Error, Finding, Proof, findings};
@@ -26,7 +26,7 @@ findings! {
         => format!("{}; packets dropped: {}", unanswered(connections), count(*dropped));
     ConnectionsRejected { connections: Connections, are_refused: bool, rejected: u64 } = "connections-rejected" => {
         let answer = if *are_refused { "refused" } else { "reset" };
-        format!("{} are {answer}; packets rejected: {}", tried(connections), count(*rejected))
+        format!("{} are {answer}; packets rejected: {}", describe(connections), count(*rejected))
     };
 }
 
@@ -141,7 +141,7 @@ impl DisturbTraffic {
     async fn delays(&self, fault_context: &FaultContext, shortest: Duration) -> Result<u64, Finding> {
         let within = shortest.min(dialling::SILENT_FOR) * 3 / 4;
         for (path, seen) in self.paths.iter().zip(dialling::dial_all(fault_context, &self.paths, within).await) {
-            if seen? != Dialled::Timeout {
+            if seen? != DialOutcome::Timeout {
                 return Err(path.still_answered(Some(within)));
             }
         }

@@ -53,9 +53,15 @@ impl Upgrade {
             let WorkloadRef { kind, namespace, name, .. } = workload;
             let client = access.client.clone();
             let found = match kind.as_str() {
-                "Deployment" => Api::<Deployment>::namespaced(client, namespace).get_metadata_opt(name).await.map(of),
-                "StatefulSet" => Api::<StatefulSet>::namespaced(client, namespace).get_metadata_opt(name).await.map(of),
-                "DaemonSet" => Api::<DaemonSet>::namespaced(client, namespace).get_metadata_opt(name).await.map(of),
+                "Deployment" => {
+                    Api::<Deployment>::namespaced(client, namespace).get_metadata_opt(name).await.map(generation_from)
+                }
+                "StatefulSet" => {
+                    Api::<StatefulSet>::namespaced(client, namespace).get_metadata_opt(name).await.map(generation_from)
+                }
+                "DaemonSet" => {
+                    Api::<DaemonSet>::namespaced(client, namespace).get_metadata_opt(name).await.map(generation_from)
+                }
                 // Jobs and pods do not roll.
                 _ => return Ok(None),
             };
@@ -67,7 +73,7 @@ impl Upgrade {
     }
 }
 
-fn of<K>(found: Option<PartialObjectMeta<K>>) -> Option<i64> {
+fn generation_from<K>(found: Option<PartialObjectMeta<K>>) -> Option<i64> {
     found?.metadata.generation
 }
 

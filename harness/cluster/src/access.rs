@@ -257,7 +257,7 @@ fn minor_version(version: &str) -> Option<(u32, u32)> {
 pub fn error_message(error: &kube::Error) -> String {
     match error {
         kube::Error::Api(status) if status.reason == explain::NOT_KUBERNETES => {
-            explain::foreign(status.code, &status.message)
+            explain::non_kubernetes_error(status.code, &status.message)
         }
         kube::Error::Api(status) => {
             format!("{} ({} {})", without_long_values(&status.message), status.code, status.reason)

@@ -29,7 +29,7 @@ pub fn container(name: &str, image: &str) -> Value {
 }
 
 /// An agent container for another workload's pod, which may run as any user.
-pub fn guest(name: &str, image: &str) -> Value {
+pub fn guest_container(name: &str, image: &str) -> Value {
     let mut container = container(name, image);
     for (field, value) in [("runAsNonRoot", json!(true)), ("runAsUser", json!(USER)), ("runAsGroup", json!(USER))] {
         container["securityContext"][field] = value;
@@ -100,8 +100,7 @@ mod tests {
     fn harness_pods_and_guest_containers_are_restricted() {
         let harness_pod = json!({"securityContext": security(), "containers": [container("a", "i")]});
         assert_eq!(unrestricted(&harness_pod), [""; 0]);
-        let theirs =
-            json!({"securityContext": {"runAsUser": 0}, "containers": [], "ephemeralContainers": [guest("a", "i")]});
+        let theirs = json!({"securityContext": {"runAsUser": 0}, "containers": [], "ephemeralContainers": [guest_container("a", "i")]});
         assert_eq!(unrestricted(&theirs), [""; 0]);
     }
 

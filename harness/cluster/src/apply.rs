@@ -32,7 +32,7 @@ const WEBHOOK_ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The API's warnings about applied objects, each with its objects as `Kind namespace/name`.
-pub type Warned = BTreeMap<String, Vec<String>>;
+pub type ApiWarnings = BTreeMap<String, Vec<String>>;
 
 /// Why objects could not be applied.
 #[derive(Debug)]
@@ -82,7 +82,7 @@ pub async fn apply(access: &Access, run: &str, objects: Vec<Value>) -> Result<()
 ///
 /// # Errors
 /// As [`apply`].
-pub async fn apply_or_refusals(access: &Access, run: &str, objects: Vec<Value>) -> Result<Warned, NotApplied> {
+pub async fn apply_or_refusals(access: &Access, run: &str, objects: Vec<Value>) -> Result<ApiWarnings, NotApplied> {
     apply_in(access, run, objects, false).await
 }
 
@@ -104,9 +104,9 @@ pub async fn refusals(access: &Access, run: &str, objects: Vec<Value>) -> Result
 ///
 /// # Errors
 /// The API does not answer.
-pub async fn rehearse(access: &Access, run: &str, objects: Vec<Value>) -> Result<Warned, Error> {
+pub async fn dry_run_until_admitted(access: &Access, run: &str, objects: Vec<Value>) -> Result<ApiWarnings, Error> {
     match (Applying { access, run, among_others: false, dry_run: true }).apply(objects).await {
-        Err(NotApplied::Refused { .. }) => Ok(Warned::new()),
+        Err(NotApplied::Refused { .. }) => Ok(ApiWarnings::new()),
         warned => Ok(warned?),
     }
 }
@@ -158,7 +158,7 @@ pub(crate) async fn apply_in(
     run: &str,
     objects: Vec<Value>,
     among_others: bool,
-) -> Result<Warned, NotApplied> {
+) -> Result<ApiWarnings, NotApplied> {
     Applying { access, run, among_others, dry_run: false }.apply(objects).await
 }
 
@@ -207,13 +207,13 @@ fn is_about_the_object(code: u16, message: &str) -> bool {
 }
 
 impl Applying<'_> {
-    async fn apply(&self, mut objects: Vec<Value>) -> Result<Warned, NotApplied> {
+    async fn apply(&self, mut objects: Vec<Value>) -> Result<ApiWarnings, NotApplied> {
         apply_order::by_dependency(&mut objects);
         let count = objects.len();
         let is_definition = |object: &Value| object["kind"] == "CustomResourceDefinition";
         let (definitions, others): (Vec<Value>, Vec<Value>) = objects.into_iter().partition(is_definition);
         let mut refusals = Vec::new();
-        let mut warned = Warned::new();
+        let mut warned = ApiWarnings::new();
         if !definitions.is_empty() {
             refusals = self.apply_all(definitions.clone(), &mut warned).await?;
             for definition in &definitions {
@@ -229,7 +229,7 @@ impl Applying<'_> {
     }
 
     /// Applies objects of kinds that are served already.
-    async fn apply_all(&self, objects: Vec<Value>, warned: &mut Warned) -> Result<Vec<Refusal>, NotApplied> {
+    async fn apply_all(&self, objects: Vec<Value>, warned: &mut ApiWarnings) -> Result<Vec<Refusal>, NotApplied> {
         let kinds = self.access.kinds().await.with_context(|| "cannot discover the API's kinds");
         let kinds = kinds.map_err(NotApplied::Error)?;
         let mut refusals = Vec::new();
@@ -300,7 +300,7 @@ impl Applying<'_> {
             return Err("it names no namespace, and the context's default namespace is not this run's".to_owned());
         };
         if self.among_others
-            || ownership::is_of(self.access, self.run, namespace).await.map_err(|e| error_message(&e))?
+            || ownership::is_owned_by_run(self.access, self.run, namespace).await.map_err(|e| error_message(&e))?
         {
             return Ok(());
         }

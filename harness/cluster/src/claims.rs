@@ -87,7 +87,7 @@ impl Claim {
         let command: Vec<&str> = ["/gauntlet", "agent", "dataset"].iter().chain(arguments).copied().collect();
         let is_read_only = arguments.first().is_some_and(|word| READ_ONLY.contains(word));
         let output = match is_read_only {
-            true => exec::ask(access, place, &command, ANSWERS_WITHIN).await?,
+            true => exec::exec_read_only(access, place, &command, ANSWERS_WITHIN).await?,
             false => exec::exec(access, place, &command, ANSWERS_WITHIN).await?,
         };
         if output.success() {

@@ -58,7 +58,7 @@ pub async fn exec(
 ///
 /// # Errors
 /// As [`exec`].
-pub async fn ask(
+pub async fn exec_read_only(
     access: &Access,
     place: ContainerRef<'_>,
     command: &[&str],
@@ -119,7 +119,7 @@ async fn run(
     let parameters =
         AttachParams::default().container(place.container).stdin(input.is_some()).stdout(true).stderr(true);
     let process = pods.exec(place.pod, command.iter().copied(), &parameters).await;
-    let mut process = process.map_err(|error| Interrupted::not_begun(&error))?;
+    let mut process = process.map_err(|error| Interrupted::from_open_error(&error))?;
     // It stays open to the end: older API servers close the whole stream with it.
     let mut stdin = process.stdin();
     if let Some((stdin, input)) = stdin.as_mut().zip(input) {

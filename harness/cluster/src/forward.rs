@@ -44,7 +44,7 @@ pub struct Response {
 /// # Errors
 /// Nothing listens there, or there was no answer before the deadline.
 pub async fn get(access: &Access, port: Port<'_>, path: &str, deadline: Duration) -> Result<Response, Error> {
-    ask(access, port, GetRequest { path, header: None, wants_body: true }, deadline).await
+    get_with_retries(access, port, GetRequest { path, header: None, wants_body: true }, deadline).await
 }
 
 /// The status code of a GET request with an optional header. The body is not read, since it may never end.
@@ -58,7 +58,7 @@ pub async fn status(
     header: Option<(&str, &str)>,
     deadline: Duration,
 ) -> Result<u16, Error> {
-    let answer = ask(access, port, GetRequest { path, header, wants_body: false }, deadline).await?;
+    let answer = get_with_retries(access, port, GetRequest { path, header, wants_body: false }, deadline).await?;
     Ok(answer.status)
 }
 
@@ -109,8 +109,8 @@ async fn begin(stream: DuplexStream, request: Request<Empty<Bytes>>) -> hyper::R
     Ok(Streamed { status: head.status.as_u16(), headers: head.headers, body, _connection: driver })
 }
 
-async fn within<T>(deadline: Duration, asking: impl Future<Output = Result<T, String>>) -> Result<T, String> {
-    let asked = tokio::time::timeout(deadline, asking).await;
+async fn within<T>(deadline: Duration, sending: impl Future<Output = Result<T, String>>) -> Result<T, String> {
+    let asked = tokio::time::timeout(deadline, sending).await;
     asked.unwrap_or_else(|_| Err(format!("no answer within {}", gauntlet_core::duration::HumanDuration(deadline))))
 }
 
@@ -123,10 +123,15 @@ struct GetRequest<'a> {
     wants_body: bool,
 }
 
-async fn ask(access: &Access, port: Port<'_>, question: GetRequest<'_>, deadline: Duration) -> Result<Response, Error> {
-    let path = question.path;
-    let asking = retry::over_broken_streams(&access.retry_stats, || once(access, port, question));
-    within(deadline, asking).await.with_context(|| format!("cannot get {path} from {port}"))
+async fn get_with_retries(
+    access: &Access,
+    port: Port<'_>,
+    get_request: GetRequest<'_>,
+    deadline: Duration,
+) -> Result<Response, Error> {
+    let path = get_request.path;
+    let sending = retry::over_broken_streams(&access.retry_stats, || once(access, port, get_request));
+    within(deadline, sending).await.with_context(|| format!("cannot get {path} from {port}"))
 }
 
 /// Opens a connection to a pod's port. The future yields the node's error if the port cannot be reached.
@@ -139,34 +144,34 @@ pub(crate) async fn connect(
 ) -> Result<(DuplexStream, impl Future<Output = Option<String>>), Interrupted> {
     let pods: Api<Pod> = Api::namespaced(access.client.clone(), port.namespace);
     let forwarder = pods.portforward(port.pod, &[port.number]).await;
-    let mut forwarder = forwarder.map_err(|error| Interrupted::not_begun(&error))?;
+    let mut forwarder = forwarder.map_err(|error| Interrupted::from_open_error(&error))?;
     let (Some(stream), Some(refusal)) = (forwarder.take_stream(port.number), forwarder.take_error(port.number)) else {
         return Err(Interrupted::Refused("the port was not forwarded".to_owned()));
     };
     Ok((stream, refusal))
 }
 
-async fn once(access: &Access, port: Port<'_>, question: GetRequest<'_>) -> Result<Response, Interrupted> {
+async fn once(access: &Access, port: Port<'_>, get_request: GetRequest<'_>) -> Result<Response, Interrupted> {
     let (stream, refusal) = connect(access, port).await?;
     tokio::select! {
         biased;
         Some(why) = refusal => Err(Interrupted::Refused(why.trim().to_owned())),
-        answer = exchange(stream, question) => answer.map_err(|error| Interrupted::StreamBroke(error.to_string())),
+        answer = exchange(stream, get_request) => answer.map_err(|error| Interrupted::StreamBroke(error.to_string())),
     }
 }
 
 async fn exchange(
     stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
-    question: GetRequest<'_>,
+    get_request: GetRequest<'_>,
 ) -> Result<Response, Box<dyn std::error::Error + Send + Sync>> {
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-    let request = Request::get(question.path).header(header::HOST, "localhost");
-    let request = question.header.into_iter().fold(request, |request, (name, value)| request.header(name, value));
+    let request = Request::get(get_request.path).header(header::HOST, "localhost");
+    let request = get_request.header.into_iter().fold(request, |request, (name, value)| request.header(name, value));
     let request = request.body(Empty::<Bytes>::new())?;
     let answer = async {
         let response = sender.send_request(request).await?;
         let status = response.status().as_u16();
-        if !question.wants_body {
+        if !get_request.wants_body {
             return Ok(Response { status, body: String::new() });
         }
         let body = response.into_body().collect().await?.to_bytes();
@@ -185,7 +190,8 @@ mod tests {
 
     async fn answered_with(bytes: &str) -> Result<Response, String> {
         let (client, mut server) = tokio::io::duplex(4096);
-        let question = GetRequest { path: "/varz?a=1", header: Some(("Authorization", "Bearer t")), wants_body: true };
+        let get_request =
+            GetRequest { path: "/varz?a=1", header: Some(("Authorization", "Bearer t")), wants_body: true };
         let serving = async {
             let mut asked = vec![0; 1024];
             let length = server.read(&mut asked).await.unwrap();
@@ -193,7 +199,7 @@ mod tests {
             drop(server);
             String::from_utf8_lossy(&asked[..length]).into_owned()
         };
-        let (answer, asked) = tokio::join!(exchange(client, question), serving);
+        let (answer, asked) = tokio::join!(exchange(client, get_request), serving);
         assert!(
             asked.starts_with("GET /varz?a=1 HTTP/1.1\r\n") && asked.contains("authorization: Bearer t"),
             "{asked}"
@@ -216,13 +222,13 @@ mod tests {
     #[tokio::test]
     async fn a_status_is_there_before_the_end_of_the_answer() {
         let (client, mut server) = tokio::io::duplex(4096);
-        let question = GetRequest { path: "/events", header: None, wants_body: false };
+        let get_request = GetRequest { path: "/events", header: None, wants_body: false };
         let serving = async {
             let mut asked = [0; 1024];
             assert!(server.read(&mut asked).await.unwrap() > 0);
             server.write_all(b"HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n").await.unwrap();
         };
-        let (answer, ()) = tokio::join!(exchange(client, question), serving);
+        let (answer, ()) = tokio::join!(exchange(client, get_request), serving);
         assert_eq!(answer.unwrap().status, 200);
     }
 }

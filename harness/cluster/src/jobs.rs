@@ -135,7 +135,7 @@ pub async fn replace(access: &Access, namespace: &str, name: &str, job: Value) -
 ///
 /// # Errors
 /// As [`replace`].
-pub async fn put_back(access: &Access, namespace: &str, name: &str, job: Value) -> Result<(), Error> {
+pub async fn restore(access: &Access, namespace: &str, name: &str, job: Value) -> Result<(), Error> {
     delete_and_wait(access, namespace, name).await?;
     create_in(access, namespace, job).await.map(drop)
 }
@@ -220,7 +220,7 @@ mod tests {
             signers: Signers::default(),
         };
         let job = json!({"metadata": {"name": "j"}});
-        put_back(&access, "ns", "j", job.clone()).await.unwrap();
+        restore(&access, "ns", "j", job.clone()).await.unwrap();
         assert!(create(&access, "ns", job).await.unwrap_err().message.contains("no namespace ns"));
     }
 

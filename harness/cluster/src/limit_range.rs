@@ -21,7 +21,7 @@ const MEBIBYTE: u128 = 1 << 20;
 ///
 /// # Errors
 /// The LimitRanges cannot be listed.
-pub async fn obeyed(access: &Access, mut pods: Vec<Value>) -> Result<Vec<Value>, Error> {
+pub async fn fit_pods(access: &Access, mut pods: Vec<Value>) -> Result<Vec<Value>, Error> {
     let api: Api<LimitRange> = Api::all(access.client.clone());
     let ranges = api.list(&ListParams::default()).await.with_context(|| "cannot list LimitRanges")?;
     for pod in &mut pods {
@@ -34,14 +34,14 @@ pub async fn obeyed(access: &Access, mut pods: Vec<Value>) -> Result<Vec<Value>,
     Ok(pods)
 }
 
-/// As [`obeyed`], for a container that Gauntlet adds to a pod of the system under test. Bounds of type `Pod` are applied
+/// As [`fit_pods`], for a container that Gauntlet adds to a pod of the system under test. Bounds of type `Pod` are applied
 /// as if it were the only container.
 ///
 /// # Errors
 /// The LimitRanges cannot be listed.
-pub async fn obeyed_by_container(access: &Access, namespace: &str, container: Value) -> Result<Value, Error> {
+pub async fn fit_container(access: &Access, namespace: &str, container: Value) -> Result<Value, Error> {
     let pod = json!({"metadata": {"namespace": namespace}, "spec": {"containers": [container]}});
-    let mut pod = obeyed(access, vec![pod]).await?.pop().unwrap_or_default();
+    let mut pod = fit_pods(access, vec![pod]).await?.pop().unwrap_or_default();
     Ok(pod.pointer_mut("/spec/containers/0").map(Value::take).unwrap_or_default())
 }
 
@@ -58,7 +58,7 @@ struct Bounds {
 
 impl Bounds {
     /// The containers of a pod share the bounds of type `Pod` equally: in Gauntlet's pods all have the same resources.
-    fn of(items: &[LimitRangeItem], resource: &str, scale: f64, containers: u128) -> Self {
+    fn from_items(items: &[LimitRangeItem], resource: &str, scale: f64, containers: u128) -> Self {
         let read = |amounts: &Option<BTreeMap<String, Quantity>>, scale: f64| -> Option<u128> {
             amount(&amounts.as_ref()?.get(resource)?.0, scale)
         };
@@ -99,7 +99,7 @@ impl Bounds {
 fn fit(pod: &mut Value, items: &[LimitRangeItem]) {
     let Some(containers) = pod.pointer_mut("/spec/containers").and_then(Value::as_array_mut) else { return };
     for (resource, scale) in RESOURCES {
-        let bounds = Bounds::of(items, resource, scale, containers.len() as u128);
+        let bounds = Bounds::from_items(items, resource, scale, containers.len() as u128);
         for container in containers.iter_mut() {
             let [own_request, own_limit] = ["requests", "limits"]
                 .map(|field| container["resources"][field][resource].as_str().and_then(|text| amount(text, scale)));

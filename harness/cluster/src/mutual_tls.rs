@@ -100,7 +100,7 @@ impl Clients {
     ///
     /// # Errors
     /// The secret cannot be read, or lacks one of them.
-    pub async fn of_secret(access: &Access, namespace: &str, name: &str) -> Result<Self, Error> {
+    pub async fn from_secret(access: &Access, namespace: &str, name: &str) -> Result<Self, Error> {
         let doing = || format!("cannot use the client certificate in secret {namespace}/{name}");
         let secrets: Api<Secret> = Api::namespaced(access.client.clone(), namespace);
         let data = secrets.get(name).await.with_context(doing)?.data.unwrap_or_default();
@@ -150,9 +150,9 @@ impl Clients {
     ///
     /// # Errors
     /// The port could not be forwarded, or no client has such credentials.
-    pub async fn ask(&self, access: &Access, port: Port<'_>, attempt: Attempt<'_>) -> Result<Reply, String> {
-        match self.ask_once(access, port, attempt).await? {
-            Reply::Refused(_) => self.ask_once(access, port, attempt).await,
+    pub async fn probe(&self, access: &Access, port: Port<'_>, attempt: Attempt<'_>) -> Result<Reply, String> {
+        match self.probe_once(access, port, attempt).await? {
+            Reply::Refused(_) => self.probe_once(access, port, attempt).await,
             reply => Ok(reply),
         }
     }
@@ -170,7 +170,7 @@ impl Clients {
     ) -> Result<Duration, String> {
         let (clients, verifier) = self.with_own_verifier();
         let attempt = Attempt { protocol, credentials: Credentials::RightCertificate, host, verifies_name: false };
-        let reply = clients.ask(access, port, attempt).await;
+        let reply = clients.probe(access, port, attempt).await;
         verifier.lifetime().ok_or_else(|| match reply {
             Ok(Reply::Refused(why) | Reply::ServerNotTrusted(why)) | Err(why) => why,
             Ok(_) => "no certificate was presented".to_owned(),
@@ -186,10 +186,10 @@ impl Clients {
         (clients, verifier)
     }
 
-    async fn ask_once(&self, access: &Access, port: Port<'_>, attempt: Attempt<'_>) -> Result<Reply, String> {
+    async fn probe_once(&self, access: &Access, port: Port<'_>, attempt: Attempt<'_>) -> Result<Reply, String> {
         let connecting = retry::over_broken_streams(&access.retry_stats, || forward::connect(access, port));
         let (stream, refusal) = connecting.await?;
-        let conversation = self.converse(stream, attempt);
+        let conversation = self.probe_stream(stream, attempt);
         tokio::select! {
             biased;
             reply = tokio::time::timeout(ANSWERS_WITHIN, conversation) => reply.unwrap_or(Ok(Reply::Silent)),
@@ -201,7 +201,7 @@ impl Clients {
     ///
     /// # Errors
     /// No client has such credentials.
-    pub async fn converse(
+    pub async fn probe_stream(
         &self,
         stream: impl AsyncRead + AsyncWrite + Unpin,
         attempt: Attempt<'_>,
@@ -217,7 +217,7 @@ impl Clients {
             Credentials::RightCertificate => Some(&configurations.right_certificate),
         };
         let answered = match configuration {
-            None => attempt.protocol.ask(stream).await,
+            None => attempt.protocol.probe(stream).await,
             Some(configuration) => encrypted(stream, attempt, configuration).await,
         };
         Ok(answered.map_or_else(|error| refused(&error), |()| Reply::Answered))
@@ -260,7 +260,7 @@ async fn encrypted(
     attempt.protocol.greeting(&mut stream).await?;
     let name = ServerName::try_from(attempt.host.to_owned()).map_err(io::Error::other)?;
     let stream = TlsConnector::from(configuration.clone()).connect(name, stream).await?;
-    attempt.protocol.ask(stream).await
+    attempt.protocol.probe(stream).await
 }
 
 fn refused(error: &io::Error) -> Reply {
@@ -329,7 +329,7 @@ mod tests {
                 stream.flush().await.unwrap();
             }
         };
-        tokio::join!(clients.converse(client_end, attempt), serving).0.unwrap()
+        tokio::join!(clients.probe_stream(client_end, attempt), serving).0.unwrap()
     }
 
     fn attempt(credentials: Credentials) -> Attempt<'static> {
@@ -356,7 +356,7 @@ mod tests {
         let (clients, verifier) = clients.with_own_verifier();
         assert_eq!(verifier.lifetime(), None);
         let (client_end, server_end) = tokio::io::duplex(64 * 1024);
-        let asking = clients.converse(client_end, Attempt { verifies_name: false, ..attempt(RightCertificate) });
+        let asking = clients.probe_stream(client_end, Attempt { verifies_name: false, ..attempt(RightCertificate) });
         let (reply, _) = tokio::join!(asking, acceptor.accept(server_end));
         assert!(matches!(reply, Ok(Reply::ServerNotTrusted(_))), "{reply:?}");
         let issued = rcgen::CertificateParams::default();

@@ -13,7 +13,7 @@ pub struct RunNamespaces {
 }
 
 impl RunNamespaces {
-    pub fn of(access: Access, run: String) -> Self {
+    pub fn new(access: Access, run: String) -> Self {
         Self { access, run, known: BTreeMap::new() }
     }
 
@@ -26,7 +26,7 @@ impl RunNamespaces {
         if let Some(known) = self.known.get(namespace) {
             return *known;
         }
-        match ownership::is_of(&self.access, &self.run, namespace).await {
+        match ownership::is_owned_by_run(&self.access, &self.run, namespace).await {
             Ok(is_owned) => {
                 self.known.insert(namespace.to_owned(), is_owned);
                 is_owned
@@ -79,7 +79,7 @@ mod tests {
     #[tokio::test]
     async fn only_the_runs_namespaces_are_owned_and_lookups_are_cached() {
         let asked = Arc::new(AtomicUsize::new(0));
-        let mut owned = RunNamespaces::of(access(true, asked.clone()), "r1".to_owned());
+        let mut owned = RunNamespaces::new(access(true, asked.clone()), "r1".to_owned());
         for _ in 0..2 {
             for (namespace, expected) in [("r1", true), ("r2", false), ("foreign", false)] {
                 assert_eq!(owned.has(namespace).await, expected, "{namespace}");
@@ -91,7 +91,7 @@ mod tests {
     #[tokio::test]
     async fn a_dedicated_cluster_needs_no_lookups() {
         let asked = Arc::new(AtomicUsize::new(0));
-        assert!(RunNamespaces::of(access(false, asked.clone()), "r1".to_owned()).has("kube-system").await);
+        assert!(RunNamespaces::new(access(false, asked.clone()), "r1".to_owned()).has("kube-system").await);
         assert_eq!(asked.load(Ordering::Relaxed), 0);
     }
 }

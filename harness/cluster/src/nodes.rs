@@ -145,7 +145,7 @@ fn is_of_a_budget(status: &kube::core::Status) -> bool {
 
 /// The result of a drain.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Emptied {
+pub enum DrainOutcome {
     Empty(Drained),
     /// The drain timed out or was given up: the remaining pods, and why their eviction was refused.
     Late {
@@ -174,7 +174,7 @@ pub async fn empty(
     deadline: Duration,
     is_hopeless: impl Fn(&Snapshot) -> bool + Sync,
     progress: &dyn Progress,
-) -> Result<Emptied, Error> {
+) -> Result<DrainOutcome, Error> {
     let mut drained = Drained::default();
     let mut busy = None;
     let mut waiting = Waiting::start(format!("node {node} to be empty"), deadline, progress);
@@ -185,7 +185,7 @@ pub async fn empty(
         view.complete().await;
         loop {
             changes.mark_unchanged();
-            let left = left_on(&view.snapshot().pods, node);
+            let left = pods_to_evict(&view.snapshot().pods, node);
             if left.is_empty() {
                 return Ok(None);
             }
@@ -205,20 +205,20 @@ pub async fn empty(
         }
     };
     match tokio::time::timeout_at(until, work).await {
-        Ok(Ok(None)) => Ok(Emptied::Empty(drained)),
-        Ok(Ok(Some(left))) => Ok(Emptied::Late { left }),
+        Ok(Ok(None)) => Ok(DrainOutcome::Empty(drained)),
+        Ok(Ok(Some(left))) => Ok(DrainOutcome::Late { left }),
         Ok(Err(error)) => Err(error),
         Err(_) if busy.is_some() => Err(Error::harness(format!(
             "the API server was too busy to evict all pods from {node} within {}",
             HumanDuration(deadline)
         ))
         .hint("run again when the cluster is under less load")),
-        Err(_) => Ok(Emptied::Late { left: waiting.gave_up() }),
+        Err(_) => Ok(DrainOutcome::Late { left: waiting.timeout_message() }),
     }
 }
 
 /// The pods that a drain of this node has to evict.
-pub fn left_on(pods: &[std::sync::Arc<Pod>], node: &str) -> Vec<std::sync::Arc<Pod>> {
+pub fn pods_to_evict(pods: &[std::sync::Arc<Pod>], node: &str) -> Vec<std::sync::Arc<Pod>> {
     let here = |pod: &&std::sync::Arc<Pod>| pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) == Some(node);
     let of_daemon_set = |pod: &Pod| pod.owner_references().iter().any(|owner| owner.kind == "DaemonSet");
     let stays = |pod: &Pod| of_daemon_set(pod) || pod.annotations().contains_key(MIRROR) || is_finished(pod);
@@ -237,7 +237,7 @@ pub async fn check_drainable(access: &Access, view: &View, node: &str) -> Result
         return Ok(());
     }
     view.complete().await;
-    check_recreatable(&left_on(&view.snapshot().pods, node), node)
+    check_recreatable(&pods_to_evict(&view.snapshot().pods, node), node)
 }
 
 /// Whether a controller owns the pod, and so would replace it.
@@ -333,7 +333,7 @@ mod tests {
     fn a_drain_leaves_mirrors_of_static_pods_alone() {
         let mut mirror = (*pod("kube-proxy", "n1", "Node", "Running")).clone();
         mirror.annotations_mut().insert(MIRROR.to_owned(), "hash".to_owned());
-        assert!(left_on(&[Arc::new(mirror)], "n1").is_empty());
+        assert!(pods_to_evict(&[Arc::new(mirror)], "n1").is_empty());
     }
 
     #[test]
@@ -358,7 +358,7 @@ mod tests {
             pod("c", "n1", "DaemonSet", "Running"),
             pod("d", "n1", "Job", "Succeeded"),
         ];
-        let names: Vec<String> = left_on(&pods, "n1").iter().map(|pod| pod.name_any()).collect();
+        let names: Vec<String> = pods_to_evict(&pods, "n1").iter().map(|pod| pod.name_any()).collect();
         assert_eq!(names, ["a"]);
     }
 }

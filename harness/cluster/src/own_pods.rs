@@ -42,7 +42,7 @@ pub async fn create(
     if pods.is_empty() {
         return Ok(());
     }
-    let pending = Mutex::new(limit_range::obeyed(access, pods).await?);
+    let pending = Mutex::new(limit_range::fit_pods(access, pods).await?);
     let look = || attempt(access, run, &pending, among_others);
     match poll_until(progress, "room in a ResourceQuota", within, look).await {
         Ok(created) => created,

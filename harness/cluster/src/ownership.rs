@@ -83,7 +83,7 @@ pub async fn may_change(access: &Access, run: &str, found: &DynamicObject) -> Re
         return Ok(true);
     }
     match found.namespace() {
-        Some(namespace) => is_of(access, run, &namespace).await,
+        Some(namespace) => is_owned_by_run(access, run, &namespace).await,
         None => Ok(false),
     }
 }
@@ -92,7 +92,7 @@ pub async fn may_change(access: &Access, run: &str, found: &DynamicObject) -> Re
 ///
 /// # Errors
 /// The namespace cannot be read.
-pub async fn is_of(access: &Access, run: &str, namespace: &str) -> Result<bool, kube::Error> {
+pub async fn is_owned_by_run(access: &Access, run: &str, namespace: &str) -> Result<bool, kube::Error> {
     let api: Api<Namespace> = Api::all(access.client.clone());
     Ok(api.get_opt(namespace).await?.is_some_and(|namespace| run_of(&namespace) == Some(run)))
 }

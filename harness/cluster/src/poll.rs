@@ -25,7 +25,12 @@ pub struct TimedOut<E> {
 impl<E> TimedOut<E> {
     /// The end of a wait whose deadline has passed.
     pub(crate) fn new(waiting: &Waiting<'_>, last_seen: E) -> Self {
-        Self { after: waiting.deadline(), last_seen, awaited: waiting.what().to_owned(), message: waiting.gave_up() }
+        Self {
+            after: waiting.deadline(),
+            last_seen,
+            awaited: waiting.what().to_owned(),
+            message: waiting.timeout_message(),
+        }
     }
 }
 

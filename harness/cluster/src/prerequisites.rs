@@ -55,7 +55,7 @@ fn all(signers: &Signers, deployment: Deployment<'_>, folder: &Path) -> Result<V
 ///
 /// # Errors
 /// A file that cannot be read.
-pub fn beforehand(deployment: Deployment<'_>, folder: &Path) -> Result<Vec<Value>, Error> {
+pub fn crds_and_claims(deployment: Deployment<'_>, folder: &Path) -> Result<Vec<Value>, Error> {
     let mut objects = definitions(deployment, folder)?;
     objects.extend(deployment.claims().map(claim));
     Ok(objects)

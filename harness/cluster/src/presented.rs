@@ -24,7 +24,7 @@ pub type Chain = Vec<Vec<u8>>;
 
 /// What comes before TLS on a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Opening {
+pub enum TlsPreamble {
     Nothing,
     /// A line from the server, as with NATS.
     Greeting,
@@ -51,8 +51,8 @@ pub fn host_of(certificate: &[u8]) -> Option<String> {
 ///
 /// # Errors
 /// The port could not be forwarded.
-pub async fn discover(access: &Access, port: Port<'_>, host: &str) -> Result<Option<(Opening, Chain)>, String> {
-    for opening in [Opening::Nothing, Opening::Request, Opening::Greeting] {
+pub async fn discover(access: &Access, port: Port<'_>, host: &str) -> Result<Option<(TlsPreamble, Chain)>, String> {
+    for opening in [TlsPreamble::Nothing, TlsPreamble::Request, TlsPreamble::Greeting] {
         if let Some(chain) = chain(access, port, opening, host).await? {
             return Ok(Some((opening, chain)));
         }
@@ -64,7 +64,7 @@ pub async fn discover(access: &Access, port: Port<'_>, host: &str) -> Result<Opt
 ///
 /// # Errors
 /// As [`discover`].
-pub async fn chain(access: &Access, port: Port<'_>, opening: Opening, host: &str) -> Result<Option<Chain>, String> {
+pub async fn chain(access: &Access, port: Port<'_>, opening: TlsPreamble, host: &str) -> Result<Option<Chain>, String> {
     let (stream, refusal) = forward::connect(access, port).await.map_err(|interrupted| interrupted.why())?;
     let witness = Arc::new(Witness::default());
     tokio::select! {
@@ -77,14 +77,14 @@ pub async fn chain(access: &Access, port: Port<'_>, opening: Opening, host: &str
 
 async fn handshake(
     mut stream: impl AsyncRead + AsyncWrite + Unpin,
-    opening: Opening,
+    opening: TlsPreamble,
     host: &str,
     witness: Arc<Witness>,
 ) -> io::Result<()> {
     match opening {
-        Opening::Nothing => {}
-        Opening::Greeting => while stream.read_u8().await? != b'\n' {},
-        Opening::Request => {
+        TlsPreamble::Nothing => {}
+        TlsPreamble::Greeting => while stream.read_u8().await? != b'\n' {},
+        TlsPreamble::Request => {
             stream.write_all(&SSL_REQUEST).await?;
             if stream.read_u8().await? != b'S' {
                 return Ok(());
@@ -156,9 +156,9 @@ mod tests {
         let acceptor =
             TlsAcceptor::from(Arc::new(builder.with_single_cert(vec![expected[0].clone().into()], key).unwrap()));
         for (opening, request, answer) in [
-            (Opening::Nothing, 0, ""),
-            (Opening::Greeting, 0, "INFO {}\r\n"),
-            (Opening::Request, SSL_REQUEST.len(), "S"),
+            (TlsPreamble::Nothing, 0, ""),
+            (TlsPreamble::Greeting, 0, "INFO {}\r\n"),
+            (TlsPreamble::Request, SSL_REQUEST.len(), "S"),
         ] {
             let (client, mut server) = tokio::io::duplex(1 << 16);
             let witness = Arc::new(Witness::default());

@@ -8,7 +8,7 @@ use gauntlet_core::Error;
 use gauntlet_core::confinement::{Attempts, Confinement};
 use gauntlet_core::contract::network::Protocol;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::matrix::Seen;
+use gauntlet_core::matrix::ProbeResult;
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::{Patch, PatchParams};
@@ -54,10 +54,10 @@ pub async fn probe(
     place: ContainerRef<'_>,
     targets: &[Target],
     patience: Duration,
-) -> Result<Vec<Seen>, Error> {
+) -> Result<Vec<ProbeResult>, Error> {
     let command = command(targets, patience);
     let command: Vec<&str> = command.iter().map(String::as_str).collect();
-    let output = exec::ask(access, place, &command, patience + STARTS_WITHIN).await?;
+    let output = exec::exec_read_only(access, place, &command, patience + STARTS_WITHIN).await?;
     if !output.success() {
         return Err(Error::harness(format!("the prober in {place} exited with {}: {}", output.code, output.stderr)));
     }
@@ -81,10 +81,10 @@ fn command(targets: &[Target], patience: Duration) -> Vec<String> {
 struct Answer {
     protocol: Protocol,
     target: String,
-    outcome: Seen,
+    outcome: ProbeResult,
 }
 
-fn answers(text: &str, targets: &[Target]) -> Result<Vec<Seen>, String> {
+fn answers(text: &str, targets: &[Target]) -> Result<Vec<ProbeResult>, String> {
     let answers: Vec<Answer> = serde_json::from_str(text).map_err(|error| error.to_string())?;
     let of = |target: &Target| {
         let is_it = |answer: &&Answer| answer.protocol == target.protocol && answer.target == target.address;
@@ -131,7 +131,7 @@ pub async fn add_container_beside(
 }
 
 fn idle(container: &str, image: &str, seconds: u64) -> Value {
-    let mut added = agent_pod::guest(container, image);
+    let mut added = agent_pod::guest_container(container, image);
     added["args"] = json!(["idle", format!("--seconds={seconds}")]);
     added
 }
@@ -161,7 +161,7 @@ pub async fn attempts(access: &Access, place: ContainerRef<'_>) -> Result<Attemp
 
 async fn report<T: DeserializeOwned>(access: &Access, place: ContainerRef<'_>, command: &str) -> Result<T, Error> {
     let [program, agent] = AGENT;
-    let output = exec::ask(access, place, &[program, agent, command], STARTS_WITHIN).await?;
+    let output = exec::exec_read_only(access, place, &[program, agent, command], STARTS_WITHIN).await?;
     if !output.success() {
         return Err(Error::harness(format!(
             "the agent in {place} exited with {}: {}",
@@ -198,7 +198,10 @@ mod tests {
             one("tcp", "[fd::1]:80", "probe_failed"),
             one("udp", "10.0.0.1:53", "timeout")
         ]);
-        assert_eq!(answers(&all.to_string(), &targets()).unwrap(), [Seen::Timeout, Seen::Open, Seen::ProbeFailed]);
+        assert_eq!(
+            answers(&all.to_string(), &targets()).unwrap(),
+            [ProbeResult::Timeout, ProbeResult::Open, ProbeResult::ProbeFailed]
+        );
         let error = answers(&json!([one("tcp", "10.0.0.1:53", "open")]).to_string(), &targets()).unwrap_err();
         assert_eq!(error, "no answer about 10.0.0.1:53/udp");
     }

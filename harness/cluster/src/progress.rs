@@ -86,7 +86,7 @@ impl<'a> Waiting<'a> {
     }
 
     /// The timeout message: what was awaited, for how long, and the last status.
-    pub fn gave_up(&self) -> String {
+    pub fn timeout_message(&self) -> String {
         format!(
             "waited {} for {}; last seen: {}",
             gauntlet_core::duration::HumanDuration(self.deadline),

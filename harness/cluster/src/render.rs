@@ -200,7 +200,7 @@ pub async fn find_renderer() -> Result<Renderer, String> {
     if let Some(version) = kustomize.as_deref().and_then(version_in)
         && (version.0, version.1) >= OLDEST_KUSTOMIZE
     {
-        return Ok(Renderer::Kustomize { version: dotted(version) });
+        return Ok(Renderer::Kustomize { version: format_version(version) });
     }
     let kubectl = output("kubectl", &["version", "--client", "--output=json"]).await;
     let kubectl_version = kubectl.as_deref().and_then(|text| {
@@ -208,9 +208,11 @@ pub async fn find_renderer() -> Result<Renderer, String> {
         version_in(json["clientVersion"]["gitVersion"].as_str()?)
     });
     match kubectl_version {
-        Some(version) if (version.0, version.1) >= OLDEST_KUBECTL => Ok(Renderer::Kubectl { version: dotted(version) }),
+        Some(version) if (version.0, version.1) >= OLDEST_KUBECTL => {
+            Ok(Renderer::Kubectl { version: format_version(version) })
+        }
         Some(version) => {
-            Err(format!("kubectl {} is too old to render, and kustomize is not installed", dotted(version)))
+            Err(format!("kubectl {} is too old to render, and kustomize is not installed", format_version(version)))
         }
         None => Err("neither kustomize nor kubectl is installed".to_owned()),
     }
@@ -222,7 +224,7 @@ pub async fn find_renderer() -> Result<Renderer, String> {
 /// Why there is none.
 pub async fn find_helm() -> Result<String, String> {
     let version = output("helm", &["version", "--short"]).await;
-    let version = version.as_deref().and_then(version_in).map(dotted).ok_or("helm is not installed")?;
+    let version = version.as_deref().and_then(version_in).map(format_version).ok_or("helm is not installed")?;
     match gauntlet_programs::releases::helm().is_met_by(&version) {
         true => Ok(version),
         false => Err(format!("helm {version} is too old")),
@@ -230,7 +232,7 @@ pub async fn find_helm() -> Result<String, String> {
 }
 
 /// A version as `1.2.3`.
-pub fn dotted(version: (u32, u32, u32)) -> String {
+pub fn format_version(version: (u32, u32, u32)) -> String {
     format!("{}.{}.{}", version.0, version.1, version.2)
 }
 

@@ -1,13 +1,13 @@
 //! Pure conversions of pods and Kubernetes events to entries of a run's timeline.
 
 use crate::view::Snapshot;
-use gauntlet_core::timeline::{KubernetesEvent, PodSeen, PodState};
+use gauntlet_core::timeline::{KubernetesEvent, PodObservation, PodState};
 use k8s_openapi::api::core::v1::{ContainerStatus, Event, Pod};
 use kube::ResourceExt;
 use std::collections::BTreeMap;
 
 /// The pods that were seen last, by namespace and name.
-pub type Pods = BTreeMap<(String, String), PodSeen>;
+pub type Pods = BTreeMap<(String, String), PodObservation>;
 
 pub fn pods(snapshot: &Snapshot) -> Pods {
     let seen = snapshot.pods.iter().map(|pod| pod_seen(pod));
@@ -15,14 +15,14 @@ pub fn pods(snapshot: &Snapshot) -> Pods {
 }
 
 /// The pods that changed or were deleted between `before` and `now`.
-pub fn changed(before: &Pods, now: &Pods) -> Vec<PodSeen> {
+pub fn changed(before: &Pods, now: &Pods) -> Vec<PodObservation> {
     let gone = before.iter().filter(|(key, seen)| !now.contains_key(*key) && seen.state != PodState::Gone);
-    let gone = gone.map(|(_, seen)| PodSeen { state: PodState::Gone, detail: None, ..seen.clone() });
+    let gone = gone.map(|(_, seen)| PodObservation { state: PodState::Gone, detail: None, ..seen.clone() });
     let other = now.iter().filter(|(key, seen)| before.get(*key) != Some(*seen)).map(|(_, seen)| seen.clone());
     gone.chain(other).collect()
 }
 
-fn pod_seen(pod: &Pod) -> PodSeen {
+fn pod_seen(pod: &Pod) -> PodObservation {
     let status = pod.status.clone().unwrap_or_default();
     let containers = status.container_statuses.unwrap_or_default();
     let init = status.init_container_statuses.unwrap_or_default();
@@ -43,7 +43,7 @@ fn pod_seen(pod: &Pod) -> PodSeen {
     let restarts: i32 = containers.iter().map(|container| container.restart_count).sum();
     let restarts = (restarts > 0).then(|| format!("restart {restarts}"));
     let details: Vec<String> = problem.into_iter().chain(restarts).collect();
-    PodSeen {
+    PodObservation {
         namespace: pod.namespace().unwrap_or_default(),
         pod: pod.name_any(),
         node,
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
     use serde_json::{Value, json};
 
-    fn pod(metadata: Value, status: Value) -> PodSeen {
+    fn pod(metadata: Value, status: Value) -> PodObservation {
         let mut pod = json!({"metadata": metadata, "spec": {"nodeName": "n", "containers": []}, "status": status});
         pod["metadata"]["name"] = json!("p");
         pod_seen(&serde_json::from_value(pod).unwrap())
@@ -131,7 +131,7 @@ mod tests {
 
     #[test]
     fn only_changes_and_deletions_are_reported() {
-        let seen = |state| PodSeen { namespace: "n".into(), pod: "p".into(), node: None, state, detail: None };
+        let seen = |state| PodObservation { namespace: "n".into(), pod: "p".into(), node: None, state, detail: None };
         let of = |state| Pods::from([(("n".to_owned(), "p".to_owned()), seen(state))]);
         assert_eq!(changed(&Pods::new(), &of(PodState::Ready)), [seen(PodState::Ready)]);
         assert!(changed(&of(PodState::Ready), &of(PodState::Ready)).is_empty());

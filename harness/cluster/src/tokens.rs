@@ -37,7 +37,7 @@ pub const SUBJECT: &str = "gauntlet";
 
 /// What is wrong with a token, if anything.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Flaw {
+pub enum TokenFlaw {
     None,
     Expired,
     /// Signed with another key, but claims the same issuer.
@@ -97,7 +97,7 @@ pub struct Signer<'a> {
 impl<'a> Signer<'a> {
     /// # Errors
     /// The entry names a shared secret, and it cannot be read.
-    pub async fn of(access: &Access, deployment: Deployment<'_>, check: &'a TokenCheck) -> Result<Self, Error> {
+    pub async fn load(access: &Access, deployment: Deployment<'_>, check: &'a TokenCheck) -> Result<Self, Error> {
         let Some(wanted) = &check.secret else { return Ok(Self { check, secret: None }) };
         let namespace = deployment.workload(check.workload.as_str()).map_or("default", |it| it.namespace.as_str());
         let name = wanted.secret.as_str();
@@ -113,13 +113,13 @@ impl<'a> Signer<'a> {
     ///
     /// # Errors
     /// The token cannot be signed.
-    pub fn header_value(&self, flaw: Flaw) -> Result<String, Error> {
+    pub fn header_value(&self, flaw: TokenFlaw) -> Result<String, Error> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let claims = claims(self.check, flaw, now);
         let token = match (&self.secret, flaw) {
-            (None, Flaw::ForeignSignature) => Keys::new()?.signed(&claims),
+            (None, TokenFlaw::ForeignSignature) => Keys::new()?.signed(&claims),
             (None, _) => own()?.signed(&claims),
-            (Some(_), Flaw::ForeignSignature) => signed_with(&rand::random::<[u8; 32]>(), &claims),
+            (Some(_), TokenFlaw::ForeignSignature) => signed_with(&rand::random::<[u8; 32]>(), &claims),
             (Some(secret), _) => signed_with(secret, &claims),
         };
         Ok(self.check.header_value(&token?))
@@ -138,10 +138,10 @@ fn signed_with(secret: &[u8], claims: &Value) -> Result<String, Error> {
 }
 
 /// A token's claims, with times in seconds.
-fn claims(check: &TokenCheck, flaw: Flaw, now: Duration) -> Value {
-    let until = if flaw == Flaw::Expired { now.saturating_sub(EXPIRED_FOR) } else { now + VALID_FOR };
-    let issuer = if flaw == Flaw::OtherIssuer { Some("https://other.invalid") } else { check.issuer.as_deref() };
-    let audience = if flaw == Flaw::OtherAudience { Some("other") } else { check.audience.as_deref() };
+fn claims(check: &TokenCheck, flaw: TokenFlaw, now: Duration) -> Value {
+    let until = if flaw == TokenFlaw::Expired { now.saturating_sub(EXPIRED_FOR) } else { now + VALID_FOR };
+    let issuer = if flaw == TokenFlaw::OtherIssuer { Some("https://other.invalid") } else { check.issuer.as_deref() };
+    let audience = if flaw == TokenFlaw::OtherAudience { Some("other") } else { check.audience.as_deref() };
     let begun = now.saturating_sub(EXPIRED_FOR * 2).as_secs();
     let mut claims = json!({"sub": SUBJECT, "iat": begun, "exp": until.as_secs()});
     for (claim, value) in [("iss", issuer), ("aud", audience)] {
@@ -171,7 +171,7 @@ fn plain(der: &[u8]) -> Option<[u8; 2 * NUMBER]> {
 
 /// The objects, with `published` in place of the JWKS address in each token validator's configuration. Only validators
 /// that run the real program, not a stand-in, are changed.
-pub fn trusting(mut objects: Vec<Value>, deployment: Deployment<'_>, published: &str) -> Vec<Value> {
+pub fn with_jwks(mut objects: Vec<Value>, deployment: Deployment<'_>, published: &str) -> Vec<Value> {
     for address in checked(deployment).filter_map(|check| check.keys.as_ref()) {
         for text in objects.iter_mut().filter(|object| object["kind"] == "ConfigMap").flat_map(texts) {
             if let Some(changed) = with_keys(text, address.as_str(), published) {
@@ -290,11 +290,11 @@ tokens:
         let check = &contract.tokens[0];
         let now = Duration::from_secs(1_000_000);
         for (flaw, issuer, audience, is_valid) in [
-            (Flaw::None, "https://login", "shop", true),
-            (Flaw::Expired, "https://login", "shop", false),
-            (Flaw::ForeignSignature, "https://login", "shop", true),
-            (Flaw::OtherIssuer, "https://other.invalid", "shop", true),
-            (Flaw::OtherAudience, "https://login", "other", true),
+            (TokenFlaw::None, "https://login", "shop", true),
+            (TokenFlaw::Expired, "https://login", "shop", false),
+            (TokenFlaw::ForeignSignature, "https://login", "shop", true),
+            (TokenFlaw::OtherIssuer, "https://other.invalid", "shop", true),
+            (TokenFlaw::OtherAudience, "https://login", "other", true),
         ] {
             let claims = claims(check, flaw, now);
             assert_eq!((&claims["iss"], &claims["aud"]), (&json!(issuer), &json!(audience)), "{flaw:?}");
@@ -328,7 +328,7 @@ audiences: [shop]";
         let published = Keys::new().unwrap().published();
         let of = |runs: ImageSource, text: &str| {
             let contract = contract(runs);
-            let objects = trusting(vec![map(text)], contract.deployment(None).unwrap(), &published);
+            let objects = with_jwks(vec![map(text)], contract.deployment(None).unwrap(), &published);
             (changed(&objects, &published), objects[0]["data"]["a"].as_str().unwrap().to_owned())
         };
         let (names, text) = of(ImageSource::Program, provider);

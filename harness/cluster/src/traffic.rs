@@ -2,7 +2,7 @@
 
 pub use embedded_traffic::activity::Activity;
 pub use embedded_traffic::{Counters, Effect, Party, TrafficFault};
-pub use gauntlet_core::node_agent::Dialled;
+pub use gauntlet_core::node_agent::DialOutcome;
 use std::net::IpAddr;
 
 /// A host outside the cluster, which pods can reach if policies allow it.

@@ -56,7 +56,7 @@ pub struct Snapshot {
 
 impl View {
     /// Starts the watches. Existing objects appear once the initial lists have arrived, which conditions wait for.
-    pub fn of(access: &Access) -> Self {
+    pub fn watch(access: &Access) -> Self {
         let client = &access.client;
         let (changes, changed) = watch::channel(0);
         let mut watches = JoinSet::new();

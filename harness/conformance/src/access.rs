@@ -22,24 +22,24 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
             INGRESS,
             Subject::object(&ingress.name.value),
             ingress.promise.as_ref(),
-            of_ingress(context, ingress),
+            compare_ingress(context, ingress),
         )
     });
     let monitoring = context.deployment.monitoring().into_iter().flat_map(|monitoring| {
         let promise = monitoring.promise.as_ref();
         let targets = monitoring.targets.iter();
         let targets = targets.filter_map(move |it| {
-            context.result(SCRAPED, Subject::entry(it.name.as_str()), promise, of_target(context, it)?)
+            context.result(SCRAPED, Subject::entry(it.name.as_str()), promise, compare_target(context, it)?)
         });
         let alerts = monitoring.alerts.iter();
         targets.chain(alerts.filter_map(move |it| {
-            context.result(ALERT, Subject::entry(it.name.as_str()), promise, of_alert(context, it))
+            context.result(ALERT, Subject::entry(it.name.as_str()), promise, compare_alert(context, it))
         }))
     });
     ingresses.chain(monitoring).collect()
 }
 
-fn of_ingress(context: &Context<'_>, promised: &Ingress) -> Comparison {
+fn compare_ingress(context: &Context<'_>, promised: &Ingress) -> Comparison {
     let Some(&found) = identity::ingresses(context.manifests, promised).first() else {
         return Comparison::missing("Ingress");
     };
@@ -89,16 +89,16 @@ fn leads_to(context: &Context<'_>, ingress: &Manifest, backend: &Value, route: &
 }
 
 /// Compares how Prometheus discovers a target; `None` if discovery needs nothing in the manifests.
-fn of_target(context: &Context<'_>, promised: &Target) -> Option<Comparison> {
+fn compare_target(context: &Context<'_>, promised: &Target) -> Option<Comparison> {
     match promised.found_by {
-        Discovery::Monitor => Some(of_monitor(context, promised)),
-        Discovery::Annotations => Some(of_annotations(context, promised)),
+        Discovery::Monitor => Some(compare_monitor(context, promised)),
+        Discovery::Annotations => Some(compare_annotations(context, promised)),
         Discovery::Workload => None,
     }
 }
 
 /// Compares the `prometheus.io/*` annotations of the workload's pods.
-fn of_annotations(context: &Context<'_>, promised: &Target) -> Comparison {
+fn compare_annotations(context: &Context<'_>, promised: &Target) -> Comparison {
     let workload = context.manifests.workloads.iter().find(|workload| workload.name == promised.workload.value);
     let Some(workload) = workload else { return Comparison::missing("workload") };
     let mut comparison = Comparison::default();
@@ -114,13 +114,13 @@ fn of_annotations(context: &Context<'_>, promised: &Target) -> Comparison {
 }
 
 /// Checks that a ServiceMonitor selects the workload's Service and scrapes it as promised.
-fn of_monitor(context: &Context<'_>, promised: &Target) -> Comparison {
+fn compare_monitor(context: &Context<'_>, promised: &Target) -> Comparison {
     let scrapes = identity::scrapes(context.manifests, promised);
     let mut comparison = Comparison::default();
     let expected = format!("to select a Service of {} with port {}", promised.workload.value, promised.port.value);
     comparison.expect("selector", !scrapes.is_empty(), expected, "no match");
     let Some((_, endpoint)) = scrapes.first() else {
-        let exists = context.manifests.of_kind("ServiceMonitor").any(|it| it.name() == promised.name);
+        let exists = context.manifests.by_kind("ServiceMonitor").any(|it| it.name() == promised.name);
         return if exists { comparison } else { Comparison::missing("ServiceMonitor") };
     };
     comparison.equal("path", &promised.path, endpoint["path"].as_str().or(Some("/metrics")));
@@ -130,7 +130,7 @@ fn of_monitor(context: &Context<'_>, promised: &Target) -> Comparison {
     comparison
 }
 
-fn of_alert(context: &Context<'_>, promised: &Alert) -> Comparison {
+fn compare_alert(context: &Context<'_>, promised: &Alert) -> Comparison {
     let Some(found) = identity::alert(context.manifests, promised) else { return Comparison::missing("alert rule") };
     let mut comparison = Comparison::default();
     let squeezed = |text: &str| text.split_whitespace().collect::<Vec<&str>>().join(" ");

@@ -36,7 +36,7 @@ pub fn object(context: &Context<'_>, manifest: &Manifest) -> Value {
     let mut object = manifest.object.clone();
     let namespace = manifest.namespace();
     if let Some(pod) = spec_path(&object).and_then(|path| object.pointer_mut(path)) {
-        of_pod(context, namespace, pod);
+        add_implied_to_pod(context, namespace, pod);
     }
     let spec = &manifest.object["spec"];
     match manifest.kind() {
@@ -81,7 +81,7 @@ fn service_port<'a>(context: &Context<'a>, namespace: &str, backend: &Value) -> 
     list(&service["spec"], "ports").find(|it| it["name"] == *wanted || it["port"] == *wanted)
 }
 
-fn of_pod(context: &Context<'_>, namespace: &str, pod: &mut Value) {
+fn add_implied_to_pod(context: &Context<'_>, namespace: &str, pod: &mut Value) {
     let sidecars = list(pod, "initContainers").filter(|it| it["restartPolicy"] == "Always").cloned().collect();
     append(pod, "containers", sidecars);
     let inherited = pod["securityContext"].clone();
@@ -122,7 +122,7 @@ fn add_resources(context: &Context<'_>, namespace: &str, container: &mut Value) 
     if let Some(limits) = container.pointer("/resources/limits").cloned() {
         add_defaults(container, &json!({"resources": {"requests": limits}}));
     }
-    let ranges = context.manifests.of_kind("LimitRange").filter(|range| range.namespace() == namespace);
+    let ranges = context.manifests.by_kind("LimitRange").filter(|range| range.namespace() == namespace);
     for item in ranges.flat_map(|range| list(&range.object["spec"], "limits")) {
         for (of, resource) in [("requests", "cpu"), ("requests", "memory"), ("limits", "cpu"), ("limits", "memory")] {
             let Some(amount) = default_of(item, of, resource) else { continue };
@@ -174,7 +174,7 @@ fn add_policies(context: &Context<'_>, policy: &Manifest, spec: &mut Value) {
         context.manifests.selected(policy.namespace(), selector).map(|it| it.name).collect()
     };
     let own = selected(policy);
-    let same = context.manifests.of_kind("NetworkPolicy").filter(|it| !own.is_empty() && selected(it) == own);
+    let same = context.manifests.by_kind("NetworkPolicy").filter(|it| !own.is_empty() && selected(it) == own);
     let same: Vec<&Value> = same.map(|it| &it.object["spec"]).collect();
     if same.len() < 2 {
         return;

@@ -23,13 +23,14 @@ const APPLY_TO: [(&str, &str); 6] = [
 /// The objects of an entry. One of another name counts only if no entry names it, and the contract says what it applies to.
 pub fn objects<'a>(deployment: Deployment<'_>, manifests: &Manifests<'a>, entry: &ObjectFields) -> Vec<&'a Manifest> {
     let kind = entry.kind.as_str();
-    let named: Vec<_> = manifests.of_kind(kind).filter(|it| entry.means(kind, it.namespace(), it.name())).collect();
+    let named: Vec<_> = manifests.by_kind(kind).filter(|it| entry.refers_to(kind, it.namespace(), it.name())).collect();
     let Some(name) = entry.name.as_deref().filter(|_| named.is_empty() && !entry.absent) else { return named };
     let does_its_job = |found: &&Manifest| {
-        let naming =
-            |name| deployment.objects().filter(move |it| it.name.is_some() && it.means(kind, found.namespace(), name));
+        let naming = |name| {
+            deployment.objects().filter(move |it| it.name.is_some() && it.refers_to(kind, found.namespace(), name))
+        };
         let mut promised = naming(name).flat_map(|it| [&it.has, &it.exactly]);
-        let has = |fields: Value| Matching::of(manifests, found).matches("", &fields, &found.object);
+        let has = |fields: Value| Matching::new(manifests, found).matches("", &fields, &found.object);
         let has_same_target = match kind {
             "LimitRange" | "ResourceQuota" => entry.namespace.is_some(),
             "RoleBinding" | "ClusterRoleBinding" => {
@@ -43,9 +44,9 @@ pub fn objects<'a>(deployment: Deployment<'_>, manifests: &Manifests<'a>, entry:
                 promised.any(|it| !it["spec"][field].is_null() && has(json!({"spec": {field: it["spec"][field]}})))
             }),
         };
-        has_same_target && entry.means(kind, found.namespace(), name) && naming(found.name()).next().is_none()
+        has_same_target && entry.refers_to(kind, found.namespace(), name) && naming(found.name()).next().is_none()
     };
-    manifests.of_kind(kind).filter(does_its_job).collect()
+    manifests.by_kind(kind).filter(does_its_job).collect()
 }
 
 /// The Ingresses of an entry. Its host selects among several of its name. Without one of its name, they are those that
@@ -53,7 +54,7 @@ pub fn objects<'a>(deployment: Deployment<'_>, manifests: &Manifests<'a>, entry:
 pub fn ingresses<'a>(manifests: &Manifests<'a>, entry: &Ingress) -> Vec<&'a Manifest> {
     let rules = |ingress| rules_for(ingress, entry.host.as_deref());
     let (named, mut others): (Vec<_>, Vec<_>) =
-        manifests.of_kind("Ingress").partition(|it| it.name() == entry.name.value);
+        manifests.by_kind("Ingress").partition(|it| it.name() == entry.name.value);
     if !named.is_empty() {
         let for_host: Vec<_> = named.iter().copied().filter(|it| !rules(it).is_empty()).collect();
         return if for_host.is_empty() { named } else { for_host };
@@ -84,7 +85,7 @@ pub(super) fn scrapes<'a>(manifests: &Manifests<'a>, target: &Target) -> Vec<(&'
     let Some(workload) = manifests.workloads.iter().find(|it| it.name == target.workload.value) else { return vec![] };
     let is_promised = |port: &Value| workload.port(port) == Some(target.port.value);
     let mut found = Vec::new();
-    for monitor in manifests.of_kind("ServiceMonitor") {
+    for monitor in manifests.by_kind("ServiceMonitor") {
         let services = manifests.services(workload).filter(|service| is_monitored(service, monitor));
         let ports = services.flat_map(|service| list(&service.object["spec"], "ports"));
         for port in ports.filter(|port| is_promised(target_port(port))) {
@@ -115,7 +116,7 @@ fn is_monitored(service: &Manifest, monitor: &Manifest) -> bool {
 
 /// The alerting rule of that name, or else one with the promised expression.
 pub(super) fn alert<'a>(manifests: &Manifests<'a>, promised: &Alert) -> Option<&'a Value> {
-    let groups = manifests.of_kind("PrometheusRule").flat_map(|rule| list(&rule.object["spec"], "groups"));
+    let groups = manifests.by_kind("PrometheusRule").flat_map(|rule| list(&rule.object["spec"], "groups"));
     let alerts = groups.flat_map(|group| list(group, "rules")).filter(|rule| rule["alert"].is_string());
     let is_named = |rule: &Value| rule["alert"] == promised.name.as_str();
     let is_same = |rule: &Value| rule["expr"].as_str().is_some_and(|it| promql::is_same(it, &promised.expression));

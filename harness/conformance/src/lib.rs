@@ -41,7 +41,7 @@ use std::fmt::Display;
 /// `answers` may be empty unless the comparison [`depends_on_defaults`].
 pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value], answers: &Answers) -> Vec<CheckResult> {
     let all = Manifest::rendered(objects);
-    let manifests = Manifests::of(&all);
+    let manifests = Manifests::new(&all);
     let context = Context { scenario, deployment, manifests: &manifests };
     let mut results = workload::check(&context);
     results.extend(rules::check(&context));
@@ -56,16 +56,16 @@ pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value], answ
 /// Whether an entry differs only in fields that the manifests omit, and that an API server may fill in.
 pub fn depends_on_defaults(deployment: Deployment<'_>, objects: &[Value]) -> bool {
     let all = Manifest::rendered(objects);
-    objects::depend_on_defaults(&Context { scenario: "", deployment, manifests: &Manifests::of(&all) })
+    objects::depend_on_defaults(&Context { scenario: "", deployment, manifests: &Manifests::new(&all) })
 }
 
 /// Mismatches that would break scenarios, by object name: Services of the contract's endpoints that the manifests lack,
 /// and workloads that are missing, of another kind, or have fewer replicas.
-pub fn misfits(deployment: Deployment<'_>, objects: &[Value]) -> Vec<(String, PropertyDifference)> {
+pub fn mismatches(deployment: Deployment<'_>, objects: &[Value]) -> Vec<(String, PropertyDifference)> {
     let all = Manifest::rendered(objects);
-    let manifests = Manifests::of(&all);
-    let mut misfits = workload::misfits(&Context { scenario: "", deployment, manifests: &manifests });
-    let is_there = |name: &str| manifests.of_kind("Service").any(|service| service.name() == name);
+    let manifests = Manifests::new(&all);
+    let mut misfits = workload::mismatches(&Context { scenario: "", deployment, manifests: &manifests });
+    let is_there = |name: &str| manifests.by_kind("Service").any(|service| service.name() == name);
     let services = deployment.endpoints().filter_map(Serving::service);
     misfits.extend(services.filter(|name| !is_there(name)).flat_map(|name| {
         Comparison::missing("Service").differences.into_iter().map(|difference| (name.to_owned(), difference))
@@ -76,7 +76,7 @@ pub fn misfits(deployment: Deployment<'_>, objects: &[Value]) -> Vec<(String, Pr
 /// Workloads that have fewer replicas than promised, as broken results of that scenario.
 pub fn too_few_replicas(scenario: &str, deployment: Deployment<'_>, objects: &[Value]) -> Vec<CheckResult> {
     let all = Manifest::rendered(objects);
-    workload::too_few_replicas(&Context { scenario, deployment, manifests: &Manifests::of(&all) })
+    workload::too_few_replicas(&Context { scenario, deployment, manifests: &Manifests::new(&all) })
 }
 
 /// The contract and the manifests to compare.
@@ -88,7 +88,7 @@ struct Context<'a> {
 
 impl<'a> Context<'a> {
     fn object(&self, kind: &str, namespace: &str, name: &str) -> Option<&'a Value> {
-        let mut objects = self.manifests.of_kind(kind);
+        let mut objects = self.manifests.by_kind(kind);
         let found = objects.find(|manifest| (manifest.namespace(), manifest.name()) == (namespace, name));
         found.map(|manifest| &manifest.object)
     }

@@ -44,7 +44,7 @@ pub enum Assumed {
 }
 
 impl<'a> Matching<'a> {
-    pub fn of(manifests: &'a Manifests<'a>, manifest: &'a Manifest) -> Self {
+    pub fn new(manifests: &'a Manifests<'a>, manifest: &'a Manifest) -> Self {
         Self { manifests, manifest, complete: false, ordered: false, assumed: Assumed::Nothing }
     }
 

@@ -113,8 +113,8 @@ fn unplaced_by_first_fit(pods: Vec<(&str, Capacity)>, mut nodes: Vec<Capacity>) 
 
 /// Every claim with its requested storage, including the claim templates of StatefulSets.
 fn claims<'a>(context: &Context<'a>) -> Vec<(&'a str, &'a str)> {
-    let alone = context.manifests.of_kind("PersistentVolumeClaim").map(|manifest| &manifest.object);
-    let sets = context.manifests.of_kind("StatefulSet");
+    let alone = context.manifests.by_kind("PersistentVolumeClaim").map(|manifest| &manifest.object);
+    let sets = context.manifests.by_kind("StatefulSet");
     let templates = sets.flat_map(|set| list(&set.object["spec"], "volumeClaimTemplates"));
     let storage = |claim: &'a Value| {
         let name = claim["metadata"]["name"].as_str().unwrap_or_default();

@@ -30,8 +30,8 @@ pub fn check(context: &Context<'_>, all: &[Manifest], answers: &Answers) -> Vec<
         let name = promised.name.as_ref().map_or(String::new(), |name| format!(" {name}"));
         let subject = Subject::object(format!("{}{name}", promised.kind.value));
         let check = context.check(FIELDS, subject, Some(&promised.promise))?;
-        let holds = |assumed| of_objects(context, promised, &stored, assumed).differences.is_empty();
-        let compared = of_objects(context, promised, &stored, Assumed::Nothing);
+        let holds = |assumed| compare_objects(context, promised, &stored, assumed).differences.is_empty();
+        let compared = compare_objects(context, promised, &stored, Assumed::Nothing);
         Some(match answers {
             _ if compared.differences.is_empty() => compared.result(&check),
             _ if holds(Assumed::Tags) => check.not_judged(TagUnknown),
@@ -47,19 +47,19 @@ pub fn check(context: &Context<'_>, all: &[Manifest], answers: &Answers) -> Vec<
 
 pub fn depend_on_defaults(context: &Context<'_>) -> bool {
     context.deployment.objects().filter(|it| context.deployment.is_promised(&it.promise)).any(|promised| {
-        let holds = |assumed| of_objects(context, promised, &[], assumed).differences.is_empty();
+        let holds = |assumed| compare_objects(context, promised, &[], assumed).differences.is_empty();
         !holds(Assumed::Tags) && holds(Assumed::Defaults)
     })
 }
 
-fn of_objects(
+fn compare_objects(
     context: &Context<'_>,
     promised: &ObjectFields,
     stored: &[(&Manifest, &Value)],
     assumed: Assumed,
 ) -> Comparison {
     let found = identity::objects(context.deployment, context.manifests, promised);
-    let matching = |manifest| Matching { ordered: promised.in_order, ..Matching::of(context.manifests, manifest) };
+    let matching = |manifest| Matching { ordered: promised.in_order, ..Matching::new(context.manifests, manifest) };
     let mut comparison = Comparison::default();
     if promised.absent {
         let there = found.into_iter().filter(|it| promised.has.is_null() || has(context, matching(it), &promised.has));
@@ -88,7 +88,7 @@ fn of_objects(
         }
         fields.compare_variables(promised, matching(manifest));
         if !promised.lacks.is_null() {
-            let is_there = has(context, Matching::of(context.manifests, manifest), &promised.lacks);
+            let is_there = has(context, Matching::new(context.manifests, manifest), &promised.lacks);
             comparison.expect(format!("{place}forbidden fields"), !is_there, "none", promised.lacks.to_string());
         }
     }
@@ -218,9 +218,9 @@ mod tests {
     use super::*;
 
     fn matches_expected(expected: &Value, found: &Value, (complete, ordered): (bool, bool)) -> bool {
-        let manifests = Manifests::of(&[]);
+        let manifests = Manifests::new(&[]);
         let manifest = Manifest { object: Value::Null, file: String::new() };
-        Matching { complete, ordered, ..Matching::of(&manifests, &manifest) }.matches("", expected, found)
+        Matching { complete, ordered, ..Matching::new(&manifests, &manifest) }.matches("", expected, found)
     }
 
     #[test]
@@ -273,7 +273,7 @@ mod tests {
                 json!({"kind": "ConfigMap", "metadata": metadata, "data": {"LOG": "json"}}),
                 json!({"kind": "Secret", "metadata": metadata, "stringData": {"LOG": "text"}}),
             ]);
-            assert_eq!(json!(environment(&Manifests::of(&all), &all[0], "web"))["LOG"], expected, "{container}");
+            assert_eq!(json!(environment(&Manifests::new(&all), &all[0], "web"))["LOG"], expected, "{container}");
         }
     }
 

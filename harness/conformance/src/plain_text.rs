@@ -23,10 +23,10 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let is_key = |name: &str| keys.contains(name);
     let pods = context.manifests.all.iter().filter_map(|manifest| {
         let workload = Workload::from_manifest(manifest).or_else(|| Workload::from_pod(manifest))?;
-        Some((Subject::workload(workload.name), of_pods(&workload, &is_key)))
+        Some((Subject::workload(workload.name), check_pods(&workload, &is_key)))
     });
-    let maps = context.manifests.of_kind("ConfigMap");
-    let maps = maps.map(|map| (Subject::object(format!("ConfigMap {}", map.name())), of_entries(map, &is_key)));
+    let maps = context.manifests.by_kind("ConfigMap");
+    let maps = maps.map(|map| (Subject::object(format!("ConfigMap {}", map.name())), check_entries(map, &is_key)));
     let compared = pods.chain(maps).filter(|(_, comparison)| !comparison.properties.is_empty());
     compared.filter_map(|(subject, comparison)| context.result(SECRET_VALUES, subject, promise, comparison)).collect()
 }
@@ -38,7 +38,7 @@ fn keys(deployment: Deployment<'_>) -> BTreeSet<&str> {
     secret.map(|(key, _)| key.as_str()).collect()
 }
 
-fn of_pods(workload: &Workload<'_>, is_key: plain::IsKey<'_>) -> Comparison {
+fn check_pods(workload: &Workload<'_>, is_key: plain::IsKey<'_>) -> Comparison {
     let mut comparison = Comparison::default();
     for container in workload.all_containers() {
         for variable in list(container, "env") {
@@ -56,7 +56,7 @@ fn of_pods(workload: &Workload<'_>, is_key: plain::IsKey<'_>) -> Comparison {
     comparison
 }
 
-fn of_entries(map: &Manifest, is_key: plain::IsKey<'_>) -> Comparison {
+fn check_entries(map: &Manifest, is_key: plain::IsKey<'_>) -> Comparison {
     let mut comparison = Comparison::default();
     for (key, value) in map.object["data"].as_object().into_iter().flatten() {
         let Some(text) = value.as_str() else { continue };

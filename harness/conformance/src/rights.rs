@@ -3,7 +3,7 @@
 use gauntlet_core::manifests::{Manifest, Manifests, rights};
 
 /// The roles bound to the account, directly or through a group, each with its binding.
-pub fn of(manifests: &Manifests<'_>, namespace: &str, account: &str) -> Vec<String> {
+pub fn bound_roles(manifests: &Manifests<'_>, namespace: &str, account: &str) -> Vec<String> {
     let role = |binding: &Manifest| {
         let role = binding.object["roleRef"]["name"].as_str().unwrap_or_default();
         format!("{role} ({} {})", binding.kind(), binding.name())
@@ -33,7 +33,7 @@ mod tests {
                 "kind": "ClusterRoleBinding", "metadata": {"name": "all"},
                 "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"}, "subjects": [subject],
             })]);
-            let found = of(&Manifests::of(&objects), "shop", "web");
+            let found = bound_roles(&Manifests::new(&objects), "shop", "web");
             let expected: &[&str] = if expected { &["cluster-admin (ClusterRoleBinding all)"] } else { &[] };
             assert_eq!(found, expected, "{:?}", objects[0].object["subjects"]);
         }

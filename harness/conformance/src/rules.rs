@@ -32,17 +32,17 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let deployment = context.deployment;
     let budgets = deployment.budgets().filter_map(|budget| {
         let subject = Subject::object(&budget.name.value);
-        context.result(DISRUPTION_BUDGET, subject, Some(&budget.promise), of_budget(context, budget))
+        context.result(DISRUPTION_BUDGET, subject, Some(&budget.promise), compare_budget(context, budget))
     });
     let autoscalers = deployment.autoscalers().filter_map(|scaler| {
         let subject = Subject::workload(&scaler.workload.value);
-        context.result(AUTOSCALER, subject, scaler.promise.as_ref(), of_autoscaler(context, scaler))
+        context.result(AUTOSCALER, subject, scaler.promise.as_ref(), compare_autoscaler(context, scaler))
     });
     let limits = deployment.limits().filter_map(|limits| {
         let subject = Subject::object(&limits.namespace.value);
-        context.result(DEFAULT_LIMITS, subject, limits.promise.as_ref(), of_limits(context, limits))
+        context.result(DEFAULT_LIMITS, subject, limits.promise.as_ref(), compare_limits(context, limits))
     });
-    let room = context.manifests.of_kind("ResourceQuota").flat_map(|quota| {
+    let room = context.manifests.by_kind("ResourceQuota").flat_map(|quota| {
         let entries = deployment.objects().filter(|it| !it.absent && it.kind.value == quota.kind());
         let own = entries.filter(|entry| {
             identity::objects(deployment, context.manifests, entry).into_iter().any(|it| std::ptr::eq(it, quota))
@@ -57,11 +57,11 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
 }
 
 /// The budget that selects the workload must allow the promised evictions at its start, and no more at any other size.
-fn of_budget(context: &Context<'_>, promised: &Budget) -> Comparison {
+fn compare_budget(context: &Context<'_>, promised: &Budget) -> Comparison {
     let Some(workload) = context.manifests.workloads.iter().find(|it| it.name == promised.workload.value) else {
         return Comparison::missing("workload");
     };
-    let budgets = context.manifests.of_kind("PodDisruptionBudget").filter(|budget| {
+    let budgets = context.manifests.by_kind("PodDisruptionBudget").filter(|budget| {
         let selector = &budget.object["spec"]["selector"];
         budget.namespace() == workload.namespace && selector.is_object() && workload.is_selected(selector)
     });
@@ -91,9 +91,9 @@ fn of_budget(context: &Context<'_>, promised: &Budget) -> Comparison {
     comparison
 }
 
-fn of_autoscaler(context: &Context<'_>, promised: &Autoscaler) -> Comparison {
+fn compare_autoscaler(context: &Context<'_>, promised: &Autoscaler) -> Comparison {
     let name = promised.workload.as_str();
-    let mut scalers = context.manifests.of_kind("HorizontalPodAutoscaler").map(|manifest| &manifest.object["spec"]);
+    let mut scalers = context.manifests.by_kind("HorizontalPodAutoscaler").map(|manifest| &manifest.object["spec"]);
     let Some(found) = scalers.find(|spec| spec["scaleTargetRef"]["name"] == name) else {
         return Comparison::missing("HorizontalPodAutoscaler");
     };
@@ -161,9 +161,9 @@ fn defaults(expected: &Resources) -> [(&str, &str, &str, &str); 4] {
     ]
 }
 
-fn of_limits(context: &Context<'_>, promised: &Limits) -> Comparison {
+fn compare_limits(context: &Context<'_>, promised: &Limits) -> Comparison {
     let namespace = promised.namespace.as_str();
-    let ranges = context.manifests.of_kind("LimitRange").filter(|range| range.namespace() == namespace);
+    let ranges = context.manifests.by_kind("LimitRange").filter(|range| range.namespace() == namespace);
     let items = ranges.flat_map(|range| list(&range.object["spec"], "limits"));
     let items: Vec<&Value> = items.filter(|item| item["type"] == "Container").collect();
     if items.is_empty() {

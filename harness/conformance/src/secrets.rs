@@ -41,7 +41,7 @@ fn used(context: &Context<'_>, (namespace, name): (&str, &str), listing: &Listed
     let pods = context.manifests.workloads.iter().filter(|workload| workload.namespace == namespace);
     let uses = pods.flat_map(|workload| workload.secrets()).filter(|used| used.name == name);
     let asked: BTreeSet<Option<&str>> = uses.map(|used| used.key).collect();
-    let by_ingress = context.manifests.of_kind("Ingress").any(|ingress| {
+    let by_ingress = context.manifests.by_kind("Ingress").any(|ingress| {
         gauntlet_core::manifests::list(&ingress.object["spec"], "tls").any(|tls| tls["secretName"] == name)
     });
     let mut comparison = Comparison::default();

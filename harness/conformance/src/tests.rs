@@ -283,7 +283,7 @@ fn misfits_are_found_without_a_promise() {
             .iter_mut()
             .filter(|it| it["metadata"]["name"] == "cordum-redis" && it["kind"] == "StatefulSet")
             .for_each(change);
-        let misfits = misfits(contract.deployment(None).unwrap(), &objects).into_iter();
+        let misfits = mismatches(contract.deployment(None).unwrap(), &objects).into_iter();
         misfits
             .map(|(name, it)| format!("{name} {}: {} for {}", it.property, it.found, it.expected))
             .collect::<Vec<String>>()

@@ -18,13 +18,13 @@ check_kinds! {
 }
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
-    let listed = context.deployment.workloads().flat_map(|workload| of_workload(context, workload));
-    listed.chain(of_unlisted(context)).chain(of_other_overlays(context)).collect()
+    let listed = context.deployment.workloads().flat_map(|workload| check_workload(context, workload));
+    listed.chain(check_unlisted(context)).chain(check_other_overlays(context)).collect()
 }
 
 /// Workloads that are deployed although the contract lists them only for other overlays. Each breaks its promise, if
 /// that promise also applies to this overlay.
-fn of_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
+fn check_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
     let deployment = context.deployment;
     let mut results = Vec::new();
     for found in &context.manifests.workloads {
@@ -48,7 +48,7 @@ fn of_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
 }
 
 /// Checks workloads that the contract does not list, if it has a security context for them.
-fn of_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
+fn check_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
     let all = context.manifests.all.iter().copied();
     let all = all.filter_map(|manifest| Workload::from_manifest(manifest).or_else(|| Workload::from_pod(manifest)));
     let is_listed = |found: &Workload<'_>| {
@@ -70,7 +70,7 @@ fn of_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
     results
 }
 
-pub fn misfits(context: &Context<'_>) -> Vec<(String, PropertyDifference)> {
+pub fn mismatches(context: &Context<'_>) -> Vec<(String, PropertyDifference)> {
     let named = context.deployment.workloads().flat_map(|promised| {
         let comparison = fewer_replicas(context, promised).unwrap_or_else(|| absent(context, promised));
         comparison.differences.into_iter().map(|difference| (promised.name.value.clone(), difference))
@@ -111,7 +111,7 @@ fn fewer_replicas(context: &Context<'_>, promised: &WorkloadEntry) -> Option<Com
     Some(comparison)
 }
 
-fn of_workload(context: &Context<'_>, promised: &WorkloadEntry) -> Vec<CheckResult> {
+fn check_workload(context: &Context<'_>, promised: &WorkloadEntry) -> Vec<CheckResult> {
     let name = promised.name.as_str();
     let mut same_name = context
         .manifests
@@ -254,7 +254,7 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Workload
         if let Some(profile) = &promised.seccomp {
             comparison.equal(format!("seccomp profile of {name}"), profile, setting("seccompProfile")["type"].as_str());
         }
-        of_capabilities(&mut comparison, promised, name, &container["securityContext"]["capabilities"]);
+        compare_capabilities(&mut comparison, promised, name, &container["securityContext"]["capabilities"]);
     }
     if let Some(group) = promised.fs_group {
         let found = of_pod["fsGroup"].as_i64();
@@ -263,13 +263,13 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Workload
     if let Some(account) = &promised.service_account {
         comparison.equal("ServiceAccount", account, Some(service_account(pod)));
     }
-    of_account(&mut comparison, context, promised, found);
+    compare_account(&mut comparison, context, promised, found);
     comparison
 }
 
 /// Compares the capabilities that a container drops and adds. A cluster may withhold added ones, so that its running
 /// pods do not show them.
-fn of_capabilities(comparison: &mut Comparison, promised: &Security, container: &str, found: &Value) {
+fn compare_capabilities(comparison: &mut Comparison, promised: &Security, container: &str, found: &Value) {
     let listed = |key| list(found, key).filter_map(Value::as_str);
     let has = |key, capability: &str| listed(key).any(|name| name == capability || name == "ALL");
     let mut forbid = |capability: &str, is_absent: bool| {
@@ -288,13 +288,13 @@ fn of_capabilities(comparison: &mut Comparison, promised: &Security, container: 
 
 /// Compares the pods' access to the Kubernetes API. Even without a mounted token, the account's roles go to any pod
 /// that mounts one.
-fn of_account(comparison: &mut Comparison, context: &Context<'_>, promised: &Security, found: &Workload<'_>) {
+fn compare_account(comparison: &mut Comparison, context: &Context<'_>, promised: &Security, found: &Workload<'_>) {
     let pod = found.spec();
     let account = service_account(pod);
     let of_account = context.object("ServiceAccount", found.namespace, account);
     let mounts = pod["automountServiceAccountToken"].as_bool();
     let mounts = mounts.or_else(|| of_account?["automountServiceAccountToken"].as_bool()).unwrap_or(true);
-    let roles = rights::of(context.manifests, found.namespace, account);
+    let roles = rights::bound_roles(context.manifests, found.namespace, account);
     // An account without roles has no use for its token.
     let holds = mounts == promised.api_token || (!mounts && roles.is_empty());
     comparison.expect("API token", holds, mounted(promised.api_token), mounted(mounts));
@@ -328,7 +328,7 @@ mod tests {
             let promised =
                 gauntlet_core::yaml::parse("system.yaml", &format!("name: a\nrunAsNonRoot: true\n{promise}")).unwrap();
             let mut comparison = Comparison::default();
-            of_capabilities(&mut comparison, &promised, "web", &found);
+            compare_capabilities(&mut comparison, &promised, "web", &found);
             assert_eq!(comparison.differences.is_empty(), holds, "{promise} {found}");
         }
     }

@@ -15,7 +15,7 @@ findings! {
 }
 
 impl FailureCause {
-    fn of(finding: &Finding) -> Option<Self> {
+    fn from_finding(finding: &Finding) -> Option<Self> {
         let is_quota = finding.read::<NotStarted>().is_some_and(|it| it.cause.is_quota());
         finding.is::<StaleAddress>().then_some(Self::StaleDns).or(is_quota.then_some(Self::Quota))
     }
@@ -42,7 +42,8 @@ pub struct Accepted {
 impl Accepted {
     /// Whether this result is accepted if it is a failure.
     pub fn accepts(&self, result: &CheckResult) -> bool {
-        self.covers(&result.check) && self.cause.is_none_or(|cause| FailureCause::of(&result.finding) == Some(cause))
+        self.covers(&result.check)
+            && self.cause.is_none_or(|cause| FailureCause::from_finding(&result.finding) == Some(cause))
     }
 
     /// Whether the failure shows only in some runs, so that a run without it does not mean that it is fixed.

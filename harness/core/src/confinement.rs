@@ -258,7 +258,7 @@ mod tests {
         compare(promised, &[("db".to_owned(), found)]).differences
     }
 
-    fn of_process(id: u32, property: &str, expected: &str, found: &str) -> PropertyDifference {
+    fn process_difference(id: u32, property: &str, expected: &str, found: &str) -> PropertyDifference {
         let found = format!("{found} (process {id}, server)");
         PropertyDifference::new(property, expected, found)
     }
@@ -284,7 +284,10 @@ mod tests {
         for (change, property, expected, instead) in cases {
             let mut found = confined();
             change(&mut found.processes[1]);
-            assert_eq!(differences(&promised(STRICT), found.clone()), [of_process(7, property, expected, instead)]);
+            assert_eq!(
+                differences(&promised(STRICT), found.clone()),
+                [process_difference(7, property, expected, instead)]
+            );
             assert_eq!(differences(&lax(""), found), [], "unpromised properties are not checked");
         }
     }
@@ -306,12 +309,12 @@ mod tests {
         found.processes[0].capabilities = (1 << 13) | (1 << 12);
         let dropped = lax(", dropCapabilities: [NET_RAW]");
         let without = "without NET_RAW";
-        let expected = [of_process(1, "capabilities of db", without, "NET_RAW")];
+        let expected = [process_difference(1, "capabilities of db", without, "NET_RAW")];
         assert_eq!(differences(&dropped, found.clone()), expected);
         let non_root = Security { run_as_non_root: true, ..lax("") };
         assert_eq!(differences(&non_root, found.clone()), []);
         found.processes[0].users = vec![0; 4];
-        assert_eq!(differences(&non_root, found), [of_process(1, "user of db", "not root", "root")]);
+        assert_eq!(differences(&non_root, found), [process_difference(1, "user of db", "not root", "root")]);
     }
 
     fn attempted(became_root: bool, capabilities: u64, wrote: bool, opened_token: bool) -> Confinement {
@@ -342,7 +345,7 @@ mod tests {
         found.processes[0].capabilities = bits_of("NET_RAW");
         assert_eq!(differences(&plain, found.clone()), [], "runtimes grant it by default");
         found.processes[0].capabilities |= bits_of("SYS_ADMIN");
-        let expected = of_process(1, "privilege escalation of db", "not allowed", "SYS_ADMIN");
+        let expected = process_difference(1, "privilege escalation of db", "not allowed", "SYS_ADMIN");
         assert_eq!(differences(&plain, found), [expected]);
     }
 

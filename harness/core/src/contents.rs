@@ -44,7 +44,7 @@ pub fn object_digests(objects: &[Value]) -> BTreeMap<String, String> {
         let mut object = object.clone();
         let is_secret = object["kind"] == "Secret";
         clear_generated(&mut object, "", is_secret);
-        (name, digest::abbreviated(&digest::of_objects(&[object])).to_owned())
+        (name, digest::abbreviated(&digest::hash_objects(&[object])).to_owned())
     };
     objects.iter().map(entry).collect()
 }

@@ -90,7 +90,7 @@ impl FromStr for Expected {
 }
 
 /// The digest of bytes.
-pub fn of_bytes(bytes: &[u8]) -> String {
+pub fn hash_bytes(bytes: &[u8]) -> String {
     Sha256::digest(bytes).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
@@ -100,10 +100,10 @@ pub fn listing(files: &BTreeMap<String, String>) -> String {
 }
 
 /// The digest of objects, independent of object and field order.
-pub fn of_objects(objects: &[Value]) -> String {
+pub fn hash_objects(objects: &[Value]) -> String {
     let mut lines: Vec<String> = objects.iter().map(|object| sorted(object).to_string()).collect();
     lines.sort();
-    of_bytes(lines.join("\n").as_bytes())
+    hash_bytes(lines.join("\n").as_bytes())
 }
 
 /// The value with the fields of every object sorted by name.
@@ -124,7 +124,7 @@ mod tests {
     use serde_json::json;
 
     fn digest() -> Digest {
-        Digest { system: of_bytes(b"system"), overlay: of_bytes(b"overlay"), images: None }
+        Digest { system: hash_bytes(b"system"), overlay: hash_bytes(b"overlay"), images: None }
     }
 
     #[test]
@@ -132,10 +132,10 @@ mod tests {
         let a = json!({"kind": "A", "spec": {"x": 1, "y": [1, 2]}});
         let b = json!({"kind": "B"});
         let turned = json!({"spec": {"y": [1, 2], "x": 1}, "kind": "A"});
-        let of = of_objects(&[a.clone(), b.clone()]);
-        assert_eq!(of, of_objects(&[b.clone(), turned]));
+        let of = hash_objects(&[a.clone(), b.clone()]);
+        assert_eq!(of, hash_objects(&[b.clone(), turned]));
         for other in [vec![a.clone()], vec![b.clone(), json!({"kind": "A", "spec": {"x": 1, "y": [2, 1]}})]] {
-            assert_ne!(of, of_objects(&other), "{other:?}");
+            assert_ne!(of, hash_objects(&other), "{other:?}");
         }
     }
 
@@ -144,7 +144,7 @@ mod tests {
         let option = digest().option();
         let expected: Expected = option.strip_prefix("--expect-digest ").unwrap().parse().unwrap();
         assert_eq!(expected.differences(&digest()), [""; 0]);
-        let other = Digest { overlay: of_bytes(b"changed"), ..digest() };
+        let other = Digest { overlay: hash_bytes(b"changed"), ..digest() };
         let differences = expected.differences(&other);
         assert_eq!(differences.len(), 1, "{differences:?}");
         assert!(differences[0].starts_with("the rendered overlay has changed: expected "), "{differences:?}");
@@ -167,7 +167,7 @@ mod tests {
 
     #[test]
     fn listing_uses_sha256sum_format() {
-        let files = BTreeMap::from([("b".to_owned(), of_bytes(b"")), ("a/c".to_owned(), of_bytes(b"x"))]);
+        let files = BTreeMap::from([("b".to_owned(), hash_bytes(b"")), ("a/c".to_owned(), hash_bytes(b"x"))]);
         let empty = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
         assert!(listing(&files).ends_with(&format!("{empty}  b\n")), "{}", listing(&files));
         assert!(listing(&files).lines().next().unwrap().ends_with("  a/c"));

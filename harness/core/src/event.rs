@@ -16,7 +16,7 @@ use crate::run::{ExitCode, RunId};
 use crate::scenario::ClusterNeed;
 use crate::seed::Seed;
 use crate::shard::Whole;
-use crate::timeline::{Action, DiagnosticsFile, KubernetesEvent, PodSeen, Series};
+use crate::timeline::{Action, DiagnosticsFile, KubernetesEvent, PodObservation, Series};
 use crate::verdict::{FaultId, Observations, Verdict};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -145,7 +145,7 @@ impl RunHeader {
     }
 
     /// The contract's promises, excluding the expectations that apply to every deployment.
-    pub fn of_contract(&self) -> impl Iterator<Item = &Promised> {
+    pub fn contract_promises(&self) -> impl Iterator<Item = &Promised> {
         self.promises.iter().filter(|promised| !expectation::ALL.iter().any(|expected| expected.id == promised.id))
     }
 
@@ -386,7 +386,7 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         scenario: Option<String>,
         #[serde(flatten)]
-        seen: PodSeen,
+        seen: PodObservation,
     },
     /// The cluster recorded an event object.
     KubernetesEvent {

@@ -80,7 +80,7 @@ pub enum Response {
         seen: u64,
         dropped: u64,
     },
-    Dialled(Dialled),
+    Dialled(DialOutcome),
     Text(String),
     /// The request failed with this error.
     Failed(String),
@@ -89,7 +89,7 @@ pub enum Response {
 /// The result of a connection attempt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Dialled {
+pub enum DialOutcome {
     Open,
     /// The peer was reached and refused the connection.
     Refused,
@@ -119,7 +119,7 @@ mod tests {
             Response::Done,
             Response::Released { ran_ms: 7 },
             Response::Processes { running: 0, still: 2 },
-            Response::Dialled(Dialled::Refused),
+            Response::Dialled(DialOutcome::Refused),
         ] {
             let line = serde_json::to_string(&answer).unwrap();
             assert_eq!(serde_json::from_str::<Response>(&line).unwrap(), answer, "{line}");

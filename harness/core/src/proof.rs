@@ -25,7 +25,7 @@ pub enum Proof {
 
 impl Proof {
     /// The initial state of every proof: not checked yet.
-    pub fn not_looked_at() -> Self {
+    pub fn unchecked() -> Self {
         Self::Missing(NotChecked.into())
     }
 

@@ -65,7 +65,11 @@ impl ExitCode {
     /// The exit code of a run. A broken promise takes precedence over an error in another scenario, since it needs
     /// action. Skips are allowed; the caller decides whether a run that skipped everything passes: see
     /// [`judged_nothing`].
-    pub fn of<'a>(verdicts: impl IntoIterator<Item = &'a Verdict>, has_error: bool, interrupted: bool) -> Self {
+    pub fn from_verdicts<'a>(
+        verdicts: impl IntoIterator<Item = &'a Verdict>,
+        has_error: bool,
+        interrupted: bool,
+    ) -> Self {
         if interrupted {
             return Self::Interrupted;
         }
@@ -130,7 +134,7 @@ mod tests {
             (vec![], true, false, ExitCode::Inconclusive),
             (vec![failed()], false, true, ExitCode::Interrupted),
         ] {
-            assert_eq!(ExitCode::of(&verdicts, has_error, interrupted), expected, "{verdicts:?}");
+            assert_eq!(ExitCode::from_verdicts(&verdicts, has_error, interrupted), expected, "{verdicts:?}");
         }
         assert_eq!(ExitCode::Interrupted.code(), 130);
     }

@@ -35,5 +35,5 @@ pub fn digest(supplies: &Supplies) -> Option<String> {
         _ => None,
     });
     let listing = crate::digest::listing(&real.collect());
-    (!listing.is_empty()).then(|| crate::digest::of_bytes(listing.as_bytes()))
+    (!listing.is_empty()).then(|| crate::digest::hash_bytes(listing.as_bytes()))
 }

@@ -85,8 +85,8 @@ pub struct FaultRecord {
 impl FaultRecord {
     /// A fault record without proofs yet.
     pub fn new(id: FaultId, description: impl Into<String>, control: Control) -> Self {
-        let effect = Proof::not_looked_at();
-        let healed = Proof::not_looked_at();
+        let effect = Proof::unchecked();
+        let healed = Proof::unchecked();
         Self { id, description: description.into(), at_ms: 0, effect, healed, control }
     }
 

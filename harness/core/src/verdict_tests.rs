@@ -34,8 +34,8 @@ fn a_broken_promise_under_a_proven_fault_fails() {
 #[test]
 fn any_missing_proof_is_inconclusive_whatever_the_checks_say() {
     let gaps: [fn(&mut FaultRecord); 3] = [
-        |fault| fault.effect = Proof::not_looked_at(),
-        |fault| fault.healed = Proof::not_looked_at(),
+        |fault| fault.effect = Proof::unchecked(),
+        |fault| fault.healed = Proof::unchecked(),
         |fault| fault.control = Control::NotRun,
     ];
     for gap in gaps {

@@ -127,114 +127,114 @@ impl Client {
     }
 
     pub async fn info(&self) -> Result<ClusterInfo> {
-        self.ask(&Request::Info).await
+        self.request(&Request::Info).await
     }
 
     pub async fn hold_container(&self, container: ContainerId) -> Result<()> {
-        self.ask(&Request::HoldContainer(container)).await
+        self.request(&Request::HoldContainer(container)).await
     }
 
     pub async fn fill_volume(&self, volume: &str, is_full: bool) -> Result<()> {
-        self.ask(&Request::FillVolume { volume: volume.to_owned(), is_full }).await
+        self.request(&Request::FillVolume { volume: volume.to_owned(), is_full }).await
     }
 
     pub async fn volume_room(&self, volume: &str) -> Result<u64> {
-        self.ask(&Request::VolumeRoom { volume: volume.to_owned() }).await
+        self.request(&Request::VolumeRoom { volume: volume.to_owned() }).await
     }
 
     pub async fn release_container(&self, container: ContainerId) -> Result<()> {
-        self.ask(&Request::ReleaseContainer(container)).await
+        self.request(&Request::ReleaseContainer(container)).await
     }
 
     pub async fn stop_node(&self, node: &str) -> Result<()> {
-        self.ask(&Request::StopNode { node: node.to_owned() }).await
+        self.request(&Request::StopNode { node: node.to_owned() }).await
     }
 
     pub async fn freeze_node(&self, node: &str) -> Result<()> {
-        self.ask(&Request::FreezeNode { node: node.to_owned() }).await
+        self.request(&Request::FreezeNode { node: node.to_owned() }).await
     }
 
     pub async fn disconnect_node(&self, node: &str) -> Result<()> {
-        self.ask(&Request::DisconnectNode { node: node.to_owned() }).await
+        self.request(&Request::DisconnectNode { node: node.to_owned() }).await
     }
 
     pub async fn return_node(&self, node: &str) -> Result<()> {
-        self.ask(&Request::ReturnNode { node: node.to_owned() }).await
+        self.request(&Request::ReturnNode { node: node.to_owned() }).await
     }
 
     pub async fn stop_scheduler(&self) -> Result<()> {
-        self.ask(&Request::StopScheduler).await
+        self.request(&Request::StopScheduler).await
     }
 
     pub async fn stop_api(&self) -> Result<()> {
-        self.ask(&Request::StopApi).await
+        self.request(&Request::StopApi).await
     }
 
     pub async fn start_api(&self) -> Result<()> {
-        self.ask(&Request::StartApi).await
+        self.request(&Request::StartApi).await
     }
 
     pub async fn load_pods(&self, id: &str, load: Load) -> Result<()> {
-        self.ask(&Request::LoadPods { id: id.to_owned(), load }).await
+        self.request(&Request::LoadPods { id: id.to_owned(), load }).await
     }
 
     pub async fn unload_pods(&self, id: &str) -> Result<()> {
-        self.ask(&Request::UnloadPods { id: id.to_owned() }).await
+        self.request(&Request::UnloadPods { id: id.to_owned() }).await
     }
 
     pub async fn disturb_network(&self, id: &str, fault: &TrafficFault) -> Result<()> {
-        self.ask(&Request::DisturbNetwork { id: id.to_owned(), fault: fault.clone() }).await
+        self.request(&Request::DisturbNetwork { id: id.to_owned(), fault: fault.clone() }).await
     }
 
     pub async fn restore_network(&self, id: &str) -> Result<()> {
-        self.ask(&Request::RestoreNetwork { id: id.to_owned() }).await
+        self.request(&Request::RestoreNetwork { id: id.to_owned() }).await
     }
 
     pub async fn network_counters(&self, id: &str) -> Result<Counters> {
-        self.ask(&Request::NetworkCounters { id: id.to_owned() }).await
+        self.request(&Request::NetworkCounters { id: id.to_owned() }).await
     }
 
     pub async fn network_rules(&self) -> Result<String> {
-        self.ask(&Request::NetworkRules).await
+        self.request(&Request::NetworkRules).await
     }
 
     pub async fn met_delays(&self, namespace: &str, pod: &str) -> Result<Vec<Delay>> {
-        self.ask(&Request::MetDelays { namespace: namespace.to_owned(), pod: pod.to_owned() }).await
+        self.request(&Request::MetDelays { namespace: namespace.to_owned(), pod: pod.to_owned() }).await
     }
 
     pub async fn missed_hosts(&self, namespace: &str, pod: &str) -> Result<Vec<String>> {
-        self.ask(&Request::MissedHosts { namespace: namespace.to_owned(), pod: pod.to_owned() }).await
+        self.request(&Request::MissedHosts { namespace: namespace.to_owned(), pod: pod.to_owned() }).await
     }
 
     pub async fn activity(&self) -> Result<Activity> {
-        self.ask(&Request::Activity).await
+        self.request(&Request::Activity).await
     }
 
     pub async fn forget_activity(&self) -> Result<()> {
-        self.ask(&Request::ForgetActivity).await
+        self.request(&Request::ForgetActivity).await
     }
 
     pub async fn late_images(&self) -> Result<LateImages> {
-        self.ask(&Request::LateImages).await
+        self.request(&Request::LateImages).await
     }
 
     pub async fn late_service_rules(&self) -> Result<Vec<Range<SystemTime>>> {
-        self.ask(&Request::LateServiceRules).await
+        self.request(&Request::LateServiceRules).await
     }
 
     pub async fn flush_dns_cache(&self) -> Result<()> {
-        self.ask(&Request::FlushDnsCache).await
+        self.request(&Request::FlushDnsCache).await
     }
 
     pub async fn dial(&self, dial: Dial) -> Result<DialResult> {
-        self.ask(&Request::Dial(dial)).await
+        self.request(&Request::Dial(dial)).await
     }
 
     pub async fn shutdown(&self) -> Result<()> {
-        self.ask(&Request::Shutdown).await
+        self.request(&Request::Shutdown).await
     }
 
-    async fn ask<T: DeserializeOwned>(&self, request: &Request) -> Result<T> {
+    async fn request<T: DeserializeOwned>(&self, request: &Request) -> Result<T> {
         let what = || format!("ask the cluster's server at {}", self.socket.display());
         let request = serde_json::to_string(request).doing(what)?;
         let reply = exchange(&self.socket, &request).await.doing(what)?;

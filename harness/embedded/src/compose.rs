@@ -205,7 +205,7 @@ fn catalogue(config: &Config) -> Result<(Arc<Catalogue>, impl Future<Output = st
     let socket = listen_to_user(config, &config.paths().pull_socket())?;
     let own = catalogue.clone();
     let pulls = async move {
-        service::ask(socket.accept().await?.0, requests, |answer| own.answered(answer)).await;
+        service::forward_requests(socket.accept().await?.0, requests, |answer| own.answered(answer)).await;
         Ok(())
     };
     Ok((catalogue, pulls))

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use embedded_apimachinery::delays::Draw;
+use embedded_apimachinery::delays::DelaySampler;
 use embedded_images::{Image, Settings};
 use embedded_network::NodeIndex;
 use embedded_network::egress::AllowedHost;
@@ -187,8 +187,8 @@ impl Config {
         Duration::from_millis(self.pod_start_milliseconds.into())
     }
 
-    pub(crate) fn draw(&self) -> Draw {
-        Draw { seed: self.seed }
+    pub(crate) fn draw(&self) -> DelaySampler {
+        DelaySampler { seed: self.seed }
     }
 
     /// The interval of node heartbeats.

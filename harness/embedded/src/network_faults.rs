@@ -98,7 +98,7 @@ impl NetworkFaults for PodNetwork {
     }
 
     fn met_delays(&self, namespace: &str, pod: &str) -> Vec<Delay> {
-        self.network.met_delays().of(namespace, pod)
+        self.network.met_delays().for_pod(namespace, pod)
     }
 
     fn missed_hosts(&self, namespace: &str, pod: &str) -> Vec<String> {

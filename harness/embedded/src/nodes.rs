@@ -55,10 +55,10 @@ impl Nodes {
         let indices = config.node_indices();
         let images = catalogue.names();
         let host_paths = if config.host_access {
-            HostPaths::of_machine(paths.volumes())
+            HostPaths::shared_with_machine(paths.volumes())
         } else {
             let names = config.nodes.iter().map(|node| node.name.as_str());
-            HostPaths::of_nodes(paths.disks(), names, paths.volumes()).doing(|| "create the nodes' disks")?
+            HostPaths::per_node(paths.disks(), names, paths.volumes()).doing(|| "create the nodes' disks")?
         };
         let machine = Arc::new(Machine {
             api: api.clone(),

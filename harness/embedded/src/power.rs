@@ -87,7 +87,7 @@ impl NodeFaults for Faults {
     }
 
     fn unload(&self, id: &str) {
-        self.agent.unload(id);
+        self.agent.remove_load(id);
     }
 }
 

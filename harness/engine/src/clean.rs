@@ -3,7 +3,7 @@
 use crate::folder::RunRecord;
 use crate::retained;
 use gauntlet_chaos::Journal;
-use gauntlet_chaos::open_faults::{Open, Readable, heal_listed, readable};
+use gauntlet_chaos::open_faults::{Open, ReadableJournal, heal_listed, readable};
 use gauntlet_cluster::Provider;
 use gauntlet_core::Error;
 use std::collections::BTreeSet;
@@ -103,7 +103,7 @@ async fn delete_clusters(
 
 async fn heal_and_close(record: RunRecord, provider: &dyn Provider, cleaned: &mut Cleaned) -> Result<(), Error> {
     let journal = record.journal()?;
-    let Readable { open, damaged } = readable(&journal)?;
+    let ReadableJournal { open, damaged } = readable(&journal)?;
     let is_intact = damaged.is_empty();
     cleaned.errors.extend(damaged);
     heal(&journal, &open, provider, cleaned).await?;

@@ -31,7 +31,7 @@ impl Connections {
         // As rendered, since stand-ins have other arguments; and what operators have created.
         let created = release.deployed.get(release.objects.len()..).unwrap_or_default();
         let manifests = Manifest::rendered(&[release.system.known_objects(), created].concat());
-        let graph = declared::graph(&Manifests::of(&manifests));
+        let graph = declared::graph(&Manifests::new(&manifests));
         let connections = Self { cluster, manifests, emitter, graph: Mutex::default() };
         connections.add(graph.edges().to_vec());
         connections
@@ -52,7 +52,7 @@ impl Connections {
 
     /// The calls that pods have tried since the previous scenario ended, or else since they started.
     pub async fn observed(&self) -> Result<Graph, Error> {
-        let manifests = Manifests::of(&self.manifests);
+        let manifests = Manifests::new(&self.manifests);
         let read = tokio::time::timeout(READ_WITHIN, connections::observed(self.cluster.as_ref(), &manifests)).await;
         let read = read.unwrap_or_else(|_| Err(Error::harness("the cluster does not answer")));
         read.map_err(|error| error.doing("cannot read the connections of pods"))

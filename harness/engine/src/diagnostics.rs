@@ -27,7 +27,7 @@ pub struct DiagnosticsOptions {
 
 impl Default for DiagnosticsOptions {
     fn default() -> Self {
-        Self { all: false, bounds: Bounds::of_bytes(DEFAULT_MIB << 20) }
+        Self { all: false, bounds: Bounds::from_total_bytes(DEFAULT_MIB << 20) }
     }
 }
 

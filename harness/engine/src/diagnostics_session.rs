@@ -100,7 +100,7 @@ impl DiagnosticsSession {
     }
 
     /// Collects diagnostics when the scenario aborts with a fault still active.
-    pub async fn broken_off(&self, cluster: &dyn Cluster) {
+    pub async fn collect_on_abort(&self, cluster: &dyn Cluster) {
         let part = self.state().reasons.next();
         self.during(cluster, &part).await;
     }
@@ -112,7 +112,7 @@ impl DiagnosticsSession {
     }
 
     /// Collects diagnostics after the scenario, which has left these `pods`. Returns the folder of all collections.
-    pub async fn afterwards(&self, cluster: &dyn Cluster, pods: &[Arc<Pod>]) -> String {
+    pub async fn collect_after_scenario(&self, cluster: &dyn Cluster, pods: &[Arc<Pod>]) -> String {
         let gone = self.collector.path(&self.folder.join(DELETED_POD_LOGS));
         pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none()).for_each(|pod| discard_logs(pod, &gone));
         self.collect(cluster, &self.folder, self.bounds(1)).await;
@@ -176,7 +176,7 @@ mod tests {
 
     #[test]
     fn all_collections_together_stay_within_the_bound_of_one() {
-        let bounds = Bounds::of_bytes(1_000_000);
+        let bounds = Bounds::from_total_bytes(1_000_000);
         let mut room = ByteBudget(bounds.all);
         let mut taken = 0;
         for part in [2, 2, 8, 1] {

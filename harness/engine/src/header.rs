@@ -79,7 +79,8 @@ pub fn redactor(contract: &Contract, rerun: &RerunCommand, scenarios: &[Planned]
     let names = secrets.chain(passwords).map(|name| name.value.clone());
     let scenarios = scenarios.iter().map(|planned| planned.scenario.info().name);
     let scenarios = scenarios.chain([crate::startup::SCENARIO]).map(str::to_owned);
-    Redactor::sparing(public(contract).into_iter().chain(rerun.names()).chain(scenarios)).naming(names)
+    Redactor::with_exempt_names(public(contract).into_iter().chain(rerun.names()).chain(scenarios))
+        .with_secret_names(names)
 }
 
 /// What runs in place of each image. Images that only other overlays use are left out.

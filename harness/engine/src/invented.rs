@@ -7,7 +7,7 @@ use gauntlet_cluster::startup::Problem;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::prerequisites::Prerequisites;
 use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::workload::{Needed, Workload};
+use gauntlet_core::manifests::workload::{RequiredObject, Workload};
 use gauntlet_core::startup::{NotStarted, StartupCause};
 use gauntlet_core::{CheckResult, Outcome};
 use serde_json::{Value, json};
@@ -70,7 +70,7 @@ fn used(prerequisites: &Prerequisites, pod: Value, failed: Option<&str>) -> Vec<
     let secrets = prerequisites.secrets.iter().map(|it| (it.namespace.as_str(), it.name.as_str()));
     let certificates = prerequisites.certificates.iter().map(|it| (it.namespace.as_str(), it.secret.as_str()));
     let invented: Vec<(&str, &str)> = secrets.chain(certificates).collect();
-    let name = |it: Needed<'_>| it.key.map_or_else(|| it.name.to_owned(), |key| format!("{}/{key}", it.name));
+    let name = |it: RequiredObject<'_>| it.key.map_or_else(|| it.name.to_owned(), |key| format!("{}/{key}", it.name));
     let used = pod.secrets().filter(|needed| invented.contains(&(pod.namespace, needed.name)));
     used.map(name).collect::<BTreeSet<String>>().into_iter().collect()
 }

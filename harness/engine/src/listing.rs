@@ -14,7 +14,7 @@ const MUTANTS: &str = "mutants";
 ///
 /// # Errors
 /// The folder cannot be read.
-pub fn of(system: &Path) -> Result<String, Error> {
+pub fn checksums(system: &Path) -> Result<String, Error> {
     let mut files = BTreeMap::new();
     if system.as_os_str().is_empty() {
         // A deployment without a contract has no folder: the digest of the rendered manifests suffices.
@@ -42,10 +42,10 @@ fn collect(folder: &Path, within: &str, files: &mut BTreeMap<String, String>) ->
         } else if kind.is_symlink() && !path.is_file() {
             // A link to a folder, or a dangling link: the relevant content is in the rendered manifests.
             let target = std::fs::read_link(&path).with_context(|| format!("cannot read {}", path.display()))?;
-            files.insert(relative, digest::of_bytes(target.to_string_lossy().as_bytes()));
+            files.insert(relative, digest::hash_bytes(target.to_string_lossy().as_bytes()));
         } else if path.is_file() {
             let bytes = std::fs::read(&path).with_context(|| format!("cannot read {}", path.display()))?;
-            files.insert(relative, digest::of_bytes(&bytes));
+            files.insert(relative, digest::hash_bytes(&bytes));
         }
     }
     Ok(())
@@ -66,20 +66,20 @@ mod tests {
         fs::write(at("system.yaml"), "a").unwrap();
         fs::write(at("deploy/production/kustomization.yaml"), "b").unwrap();
         std::os::unix::fs::symlink("nowhere", at("link")).unwrap();
-        let before = of(folder.path()).unwrap();
+        let before = checksums(folder.path()).unwrap();
         let names: Vec<&str> = before.lines().filter_map(|line| line.split("  ").nth(1)).collect();
         assert_eq!(names, ["deploy/production/kustomization.yaml", "link", "system.yaml"]);
         for name in ["mutants/a/kustomization.yaml", "reports/r1/events.jsonl", "reports/r1/index.html", ".git/HEAD"] {
             fs::write(at(name), "c").unwrap();
         }
-        assert_eq!(of(folder.path()).unwrap(), before);
+        assert_eq!(checksums(folder.path()).unwrap(), before);
         fs::write(at("deploy/production/kustomization.yaml"), "c").unwrap();
-        assert_ne!(of(folder.path()).unwrap(), before);
+        assert_ne!(checksums(folder.path()).unwrap(), before);
     }
 
     #[test]
     fn a_folder_that_is_not_there_is_named() {
-        let error = of(Path::new("/no/such/system")).unwrap_err();
+        let error = checksums(Path::new("/no/such/system")).unwrap_err();
         assert!(error.message.contains("/no/such/system"), "{error}");
     }
 }

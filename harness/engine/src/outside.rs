@@ -34,7 +34,7 @@ type Secret = (String, String);
 
 /// Access to a host through one Ingress or route.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-struct WayIn {
+struct EntryPoint {
     /// The address published by the controller.
     address: Option<String>,
     /// The TLS Secrets for the host. Without any, the controller uses its default certificate.
@@ -75,7 +75,7 @@ impl ScenarioContext {
                 continue;
             }
             match choose(&entrances.ways(endpoint.host())) {
-                Some(WayIn { address, secrets, denied }) => {
+                Some(EntryPoint { address, secrets, denied }) => {
                     let certificate = match is_over_tls(&endpoint.url) {
                         true => shown(self.access(), &secrets).await?,
                         false => ServerCertificate::Any,
@@ -100,17 +100,17 @@ impl ScenarioContext {
         let ingresses: Api<Ingress> = Api::all(self.access().client.clone());
         let ingresses = ingresses.list(&ListParams::default()).await.with_context(|| "cannot list ingresses")?;
         let ingresses = ingresses.items.iter().map(|it| serde_json::to_value(it).unwrap_or_default()).collect();
-        let gateways = self.of_gateway_api("Gateway").await?;
+        let gateways = self.list_gateway_objects("Gateway").await?;
         let mut routes = Vec::new();
         if !gateways.is_empty() {
-            routes = self.of_gateway_api("HTTPRoute").await?;
-            routes.extend(self.of_gateway_api("GRPCRoute").await?);
+            routes = self.list_gateway_objects("HTTPRoute").await?;
+            routes.extend(self.list_gateway_objects("GRPCRoute").await?);
         }
         Ok(Entrances { ingresses, gateways, routes })
     }
 
     /// Lists Gateway API objects. Empty if the CRD is not installed or listing is forbidden.
-    async fn of_gateway_api(&self, kind: &str) -> Result<Vec<Value>, Error> {
+    async fn list_gateway_objects(&self, kind: &str) -> Result<Vec<Value>, Error> {
         let resource = ApiResource::from_gvk(&GroupVersionKind::gvk("gateway.networking.k8s.io", "v1", kind));
         let api: Api<DynamicObject> = Api::all_with(self.access().client.clone(), &resource);
         match api.list(&ListParams::default()).await {
@@ -135,25 +135,25 @@ fn with_kind(object: &DynamicObject, kind: &str) -> Value {
 impl Entrances {
     /// The ways to reach a host through Ingresses and routes. Gateway listeners count only if none matches: their
     /// certificates do not apply to a host that an Ingress serves.
-    fn ways(&self, host: &str) -> Vec<WayIn> {
-        let by_ingresses = self.ingresses.iter().filter_map(|ingress| ingress::way(host, ingress));
+    fn ways(&self, host: &str) -> Vec<EntryPoint> {
+        let by_ingresses = self.ingresses.iter().filter_map(|ingress| ingress::entry_point(host, ingress));
         let by_routes = gateway::by_routes(host, &self.gateways, &self.routes);
-        let ways: Vec<WayIn> = by_ingresses.chain(by_routes).collect();
+        let ways: Vec<EntryPoint> = by_ingresses.chain(by_routes).collect();
         if ways.is_empty() { gateway::by_listeners(host, &self.gateways) } else { ways }
     }
 }
 
 /// Picks the first served way that has an address, and accepts the certificates of all served ways with that address.
 /// Without any Ingress or Gateway, falls back to DNS. `None` if no controller has published an address.
-fn choose(ways: &[WayIn]) -> Option<WayIn> {
+fn choose(ways: &[EntryPoint]) -> Option<EntryPoint> {
     if ways.is_empty() {
-        return Some(WayIn::default());
+        return Some(EntryPoint::default());
     }
     let served = || ways.iter().filter(|way| way.denied.is_none());
     if let Some(address) = served().find_map(|way| way.address.clone()) {
         let there = served().filter(|way| way.address.as_ref() == Some(&address));
         let secrets = there.flat_map(|way| way.secrets.iter().cloned()).collect();
-        return Some(WayIn { address: Some(address), secrets, denied: None });
+        return Some(EntryPoint { address: Some(address), secrets, denied: None });
     }
     ways.iter().find(|way| way.denied.is_some()).cloned()
 }
@@ -182,18 +182,20 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn way(address: Option<&str>, secret: &str, denied: Option<&str>) -> WayIn {
+    fn way(address: Option<&str>, secret: &str, denied: Option<&str>) -> EntryPoint {
         let secrets = [("shop".to_owned(), secret.to_owned())].into();
-        WayIn { address: address.map(str::to_owned), secrets, denied: denied.map(str::to_owned) }
+        EntryPoint { address: address.map(str::to_owned), secrets, denied: denied.map(str::to_owned) }
     }
 
     #[test]
     fn clients_take_a_way_that_is_served() {
         let at = Some("10.0.0.9");
-        let both =
-            WayIn { secrets: [("shop".into(), "a".into()), ("shop".into(), "b".into())].into(), ..way(at, "a", None) };
+        let both = EntryPoint {
+            secrets: [("shop".into(), "a".into()), ("shop".into(), "b".into())].into(),
+            ..way(at, "a", None)
+        };
         for (ways, expected) in [
-            (vec![], Some(WayIn::default())),
+            (vec![], Some(EntryPoint::default())),
             (vec![way(at, "a", None)], Some(way(at, "a", None))),
             (vec![way(at, "a", None), way(at, "b", None)], Some(both)),
             (vec![way(at, "a", None), way(Some("10.0.0.8"), "b", None)], Some(way(at, "a", None))),

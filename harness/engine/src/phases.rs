@@ -13,7 +13,7 @@ const INTERCEPTING: [&str; 2] = ["MutatingWebhookConfiguration", "ValidatingWebh
 
 /// The objects in phases, of which there is at least one. Each input is a phase, except that namespaces come first. The
 /// custom resources of an input that also has webhooks are a further one.
-pub(crate) fn of(objects: &[Value], inputs: &Inputs) -> Vec<Vec<Value>> {
+pub(crate) fn split(objects: &[Value], inputs: &Inputs) -> Vec<Vec<Value>> {
     let manifests = Manifest::rendered(objects);
     let input = |it: &Manifest| match it.kind() {
         "Namespace" => 0,
@@ -55,7 +55,7 @@ mod tests {
             (&objects[..], Inputs::new(), vec![3, 1]),
             (&[], Inputs::new(), vec![0]),
         ] {
-            assert_eq!(of(objects, &inputs).iter().map(Vec::len).collect::<Vec<_>>(), expected);
+            assert_eq!(split(objects, &inputs).iter().map(Vec::len).collect::<Vec<_>>(), expected);
         }
     }
 }

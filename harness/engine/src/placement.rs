@@ -32,7 +32,7 @@ pub(crate) fn record(shared: &Shared, ctx: &ScenarioContext) {
     if now.values().all(Vec::is_empty) {
         return;
     }
-    shared.placed(&ctx.name, placement::encode(&now, workers));
+    shared.record_placement(&ctx.name, placement::encode(&now, workers));
     match shared.options.expected_placement.as_ref().map(|earlier| placement::differences(earlier, &now, workers)) {
         None => {}
         Some(None) => ctx.note("the placement cannot be compared: the run that is repeated had other workloads"),

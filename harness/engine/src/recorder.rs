@@ -36,7 +36,7 @@ impl Recorder {
         let emitter = ctx.emitter.clone();
         let access = ctx.access().clone();
         let view = ctx.fault_context.view.clone();
-        let run_namespaces = || RunNamespaces::of(access.clone(), ctx.run.clone());
+        let run_namespaces = || RunNamespaces::new(access.clone(), ctx.run.clone());
         let warnings = ctx.warnings.clone();
         tasks.spawn(record_events(
             emitter.clone(),
@@ -93,8 +93,8 @@ async fn count_serving(
         changes.mark_unchanged();
         let snapshot = view.snapshot();
         let at_us = now_us();
-        serving.lock().unwrap_or_else(PoisonError::into_inner).see(&endpoints, &snapshot, at_us);
-        addresses.lock().unwrap_or_else(PoisonError::into_inner).see(&snapshot, at_us);
+        serving.lock().unwrap_or_else(PoisonError::into_inner).observe(&endpoints, &snapshot, at_us);
+        addresses.lock().unwrap_or_else(PoisonError::into_inner).observe(&snapshot, at_us);
         if changes.changed().await.is_err() {
             return;
         }

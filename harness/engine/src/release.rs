@@ -143,7 +143,7 @@ pub(crate) fn post_rendered(
 /// The Services of these objects as the contract has them asked, and the routes through their own ingress controller.
 fn endpoints(system: &System, objects: &[Value]) -> Arc<[Endpoint]> {
     let objectives = system.deployment().into_iter().flat_map(|deployment| deployment.endpoints());
-    let mut endpoints = objective::asked(endpoint::endpoints(objects), objectives);
+    let mut endpoints = objective::with_request_settings(endpoint::endpoints(objects), objectives);
     let is_real =
         |container: &Value| !has_stand_in(container["image"].as_str().unwrap_or_default(), &system.contract.images);
     endpoints.extend(entrance::endpoints(objects, &endpoints, is_real));
@@ -160,7 +160,7 @@ fn awaiting_only(awaited: &[&str], workloads: &[WorkloadRef]) -> Arc<[WorkloadRe
 pub(crate) fn adapted(provider: &dyn Provider, objects: Vec<Value>, system: &System) -> Vec<Value> {
     let objects = provider.adapt(objects, &system.contract.images);
     match (system.deployment(), tokens::own()) {
-        (Some(deployment), Ok(keys)) => tokens::trusting(objects, deployment, &keys.published()),
+        (Some(deployment), Ok(keys)) => tokens::with_jwks(objects, deployment, &keys.published()),
         // A scenario that needs a token reports why there is none.
         _ => objects,
     }

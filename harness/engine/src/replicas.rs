@@ -11,7 +11,7 @@ use serde_json::Value;
 pub(crate) struct Replicas(Vec<(WorkloadRef, i32)>);
 
 impl Replicas {
-    pub fn of(objects: &[Value], workloads: &[WorkloadRef], snapshot: &Snapshot) -> Self {
+    pub fn new(objects: &[Value], workloads: &[WorkloadRef], snapshot: &Snapshot) -> Self {
         let has_quota = objects.iter().any(|object| object["kind"] == "ResourceQuota");
         let scalable = workloads.iter().filter(|it| has_quota && ["Deployment", "StatefulSet"].contains(&&*it.kind));
         Self(
@@ -53,7 +53,7 @@ mod tests {
             ("Service", 3, None),
         ] {
             let workloads = [WorkloadRef::new("Deployment", "shop", "web")];
-            let deployed = Replicas::of(&[json!({"kind": kind})], &workloads, &with_replicas(2));
+            let deployed = Replicas::new(&[json!({"kind": kind})], &workloads, &with_replicas(2));
             assert_eq!(deployed.scaled_up(&with_replicas(now)), expected, "{kind} {now}");
         }
     }

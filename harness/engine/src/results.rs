@@ -71,7 +71,7 @@ impl ScenarioContext {
     }
 
     /// Skips the scenario because the cluster turned out to lack a capability.
-    pub fn lacks(&self, capability: Capability) {
+    pub fn skip_for_missing(&self, capability: Capability) {
         self.observe(|observations| observations.lacking = Some(capability));
     }
 
@@ -115,7 +115,7 @@ impl ScenarioContext {
     /// Waits until the system is in its steady state, and records whether it was in time. The check's kind is
     /// [`STEADY_STATE`], whatever that of `check` is.
     pub async fn check_steady_state(&self, check: &Check, within: Duration) -> bool {
-        let workloads = self.lasting_workloads();
+        let workloads = self.long_running_workloads();
         let unmet = |snapshot: &Snapshot| unmet_conditions(&workloads, snapshot, ready::now());
         self.check_until(check.named(STEADY_STATE), "the steady state", within, unmet).await
     }

@@ -93,8 +93,8 @@ fn digest(
     match listing {
         Ok(listing) => {
             let digest = Digest {
-                system: digest::of_bytes(listing.as_bytes()),
-                overlay: digest::of_objects(objects),
+                system: digest::hash_bytes(listing.as_bytes()),
+                overlay: digest::hash_objects(objects),
                 images: supply::digest(supplied),
             };
             let differs = expected.differences(&digest);
@@ -145,7 +145,7 @@ fn own_keys(objects: &[Value]) -> Option<Finding> {
 
 /// A remark that lists the contract's workloads that are missing from the overlay or differ in it. `None` if all match.
 fn misfits(deployment: Deployment<'_>, rendered: &[Value]) -> Option<Finding> {
-    let differences = gauntlet_conformance::misfits(deployment, rendered);
+    let differences = gauntlet_conformance::mismatches(deployment, rendered);
     (!differences.is_empty()).then_some(Finding::from(Misfits { differences }))
 }
 
@@ -158,7 +158,7 @@ async fn execute(
     interrupted: CancellationToken,
 ) -> ExitCode {
     let stages = Stages { emitter };
-    let listing = listing::of(&options.system.folder);
+    let listing = listing::checksums(&options.system.folder);
     let supplied = options.provider.supplies().await;
     let render = stages.stage(Stage::Render, options.system.overlay.clone(), options.system.render());
     let (objects, rendered, setup_error) = match render.await {

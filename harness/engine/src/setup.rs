@@ -9,8 +9,8 @@ use crate::phases;
 use crate::release::Release;
 use crate::replicas::Replicas;
 use crate::stages::{EventProgress, Stages};
-use crate::startup::{self, HelmRun, NotUp, Start};
-use gauntlet_cluster::apply::{NotApplied, Warned};
+use crate::startup::{self, HelmRun, Start, StartupFailure};
+use gauntlet_cluster::apply::{ApiWarnings, NotApplied};
 use gauntlet_cluster::chart::command::Step;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::progress::Progress;
@@ -88,13 +88,13 @@ pub struct Deployer<'a> {
 
 /// A failed deployment.
 pub struct Failed {
-    pub cause: NotUp,
+    pub cause: StartupFailure,
     /// The cluster, if it is retained.
     pub kept: Option<Arc<dyn Cluster>>,
     pub facts: Facts,
 }
 
-impl<T: Into<NotUp>> From<T> for Failed {
+impl<T: Into<StartupFailure>> From<T> for Failed {
     fn from(cause: T) -> Self {
         Self { cause: cause.into(), kept: None, facts: Facts::default() }
     }
@@ -125,11 +125,11 @@ impl Deployer<'_> {
         for text in cluster.remarks().await {
             self.emitter.emit(Event::Note { scenario: None, text });
         }
-        let view = Arc::new(View::of(cluster.access()));
+        let view = Arc::new(View::watch(cluster.access()));
         let progress = EventProgress { emitter: self.emitter.clone(), scenario: None };
         let installed = tokio::select! {
             installed = self.install(&stages, cluster.as_ref(), &view) => installed,
-            () = self.interrupted.cancelled() => Err(NotUp::Error(Error::harness("interrupted"))),
+            () = self.interrupted.cancelled() => Err(StartupFailure::Error(Error::harness("interrupted"))),
             () = self.abandoned.cancelled() => {
                 tear_down(&stages, cluster.as_ref()).await;
                 return Err(Error::harness("the cluster is no longer needed").into());
@@ -149,7 +149,7 @@ impl Deployer<'_> {
             self.interrupted.run_until_cancelled(connections.record(installed.is_err())).await.unwrap_or_default();
         let cause = match installed {
             Ok(release) => {
-                let replicas = Replicas::of(&release.objects, &release.workloads, &view.snapshot());
+                let replicas = Replicas::new(&release.objects, &release.workloads, &view.snapshot());
                 return Ok(Deployed {
                     cluster,
                     view,
@@ -164,7 +164,8 @@ impl Deployer<'_> {
             Err(cause) => cause,
         };
         let facts = self.diagnose(cluster.as_ref(), &view, calls).await;
-        if self.pauses && matches!(&cause, NotUp::Broken(checks) if checks.iter().any(CheckResult::is_broken)) {
+        if self.pauses && matches!(&cause, StartupFailure::Broken(checks) if checks.iter().any(CheckResult::is_broken))
+        {
             let pause = Pause::default();
             pause.set_due();
             self.interrupted.run_until_cancelled(pause.take(self.scenario, &[], cluster.as_ref(), self.emitter)).await;
@@ -196,7 +197,12 @@ impl Deployer<'_> {
         }
     }
 
-    async fn install(&self, stages: &Stages<'_>, cluster: &dyn Cluster, view: &View) -> Result<Release, NotUp> {
+    async fn install(
+        &self,
+        stages: &Stages<'_>,
+        cluster: &dyn Cluster,
+        view: &View,
+    ) -> Result<Release, StartupFailure> {
         let system = &self.release.system;
         let deployment = system.known_deployment()?;
         let progress = EventProgress { emitter: stages.emitter.clone(), scenario: None };
@@ -244,11 +250,11 @@ impl Deployer<'_> {
         stages: &Stages<'_>,
         start: Start<'_>,
         progress: &EventProgress,
-    ) -> Result<Release, NotUp> {
+    ) -> Result<Release, StartupFailure> {
         let access = start.cluster.access();
         let mut release = self.release.clone();
         let mut charts = self.release.charts();
-        let mut phases = phases::of(&self.release.objects, &start.system.inputs).into_iter().peekable();
+        let mut phases = phases::split(&self.release.objects, &start.system.inputs).into_iter().peekable();
         while let Some(objects) = phases.next() {
             let (of_charts, others): (Vec<Value>, Vec<Value>) =
                 objects.into_iter().partition(|it| release.chart_of(it).is_some());
@@ -265,7 +271,7 @@ impl Deployer<'_> {
                 let helm =
                     HelmRun { start, step: Step::Install, chart, provider: self.provider, run: self.run, progress };
                 let install = async {
-                    self.report(apply::rehearse(access, self.run, of_charts.clone()).await?);
+                    self.report(apply::dry_run_until_admitted(access, self.run, of_charts.clone()).await?);
                     helm.finish().await
                 };
                 let rendered = judged(stages, Stage::Apply, helm.command(), install).await?;
@@ -288,7 +294,7 @@ impl Deployer<'_> {
         stages: &Stages<'_>,
         start: Start<'_>,
         progress: &EventProgress,
-    ) -> Result<Created, NotUp> {
+    ) -> Result<Created, StartupFailure> {
         let manifests = Manifest::rendered(&release.objects);
         // A contract names the workloads of operators that it only assumes.
         let resources = custom::active(&manifests, start.system.has_own_contract());
@@ -315,13 +321,13 @@ impl Deployer<'_> {
             .into())
     }
 
-    fn report(&self, warned: Warned) {
+    fn report(&self, warned: ApiWarnings) {
         for (warning, objects) in warned {
             self.emitter.emit(Event::Remark { remark: Finding::from(ApiWarning { warning, objects }) });
         }
     }
 
-    async fn apply(&self, stages: &Stages<'_>, access: &Access, objects: Vec<Value>) -> Result<(), NotUp> {
+    async fn apply(&self, stages: &Stages<'_>, access: &Access, objects: Vec<Value>) -> Result<(), StartupFailure> {
         let detail = format!("{} objects", objects.len());
         // An invalid object is a check result, not an error of this stage.
         let apply = async {
@@ -338,12 +344,12 @@ impl Deployer<'_> {
         if refusals.is_empty() {
             return Ok(());
         }
-        Err(NotUp::Broken(vec![startup::not_accepted(self.scenario, refusals)]))
+        Err(StartupFailure::Broken(vec![startup::not_accepted(self.scenario, refusals)]))
     }
 }
 
 /// Waits for the steady state, as a stage.
-async fn steady(stages: &Stages<'_>, start: Start<'_>, progress: &EventProgress) -> Result<(), NotUp> {
+async fn steady(stages: &Stages<'_>, start: Start<'_>, progress: &EventProgress) -> Result<(), StartupFailure> {
     let detail = format!("within {}", start.system.contract.steady_state.within);
     judged(stages, Stage::SteadyState, detail, start.finish(progress)).await
 }
@@ -353,11 +359,11 @@ async fn judged<T>(
     stages: &Stages<'_>,
     stage: Stage,
     detail: String,
-    work: impl Future<Output = Result<T, NotUp>>,
-) -> Result<T, NotUp> {
+    work: impl Future<Output = Result<T, StartupFailure>>,
+) -> Result<T, StartupFailure> {
     let finish = async {
         match work.await {
-            Err(NotUp::Error(error)) => Err(error),
+            Err(StartupFailure::Error(error)) => Err(error),
             finished => Ok(finished),
         }
     };

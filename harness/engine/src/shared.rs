@@ -113,7 +113,7 @@ impl Shared {
     }
 
     /// The verdict for all remaining scenarios if the run was interrupted or aborted.
-    pub fn why_not(&self) -> Option<Verdict> {
+    pub fn stop_verdict(&self) -> Option<Verdict> {
         if self.interrupted.is_cancelled() {
             return Some(Verdict::error("interrupted before it started"));
         }
@@ -165,7 +165,7 @@ impl Shared {
     }
 
     /// Keeps a scenario's placement for the command that repeats it.
-    pub fn placed(&self, scenario: &str, placement: String) {
+    pub fn record_placement(&self, scenario: &str, placement: String) {
         self.state().placements.insert(scenario.to_owned(), placement);
     }
 
@@ -201,7 +201,7 @@ impl Shared {
         names.find(|name| !state.judged.contains(name)).unwrap_or_else(|| scenario.to_owned())
     }
 
-    pub fn left_something(&self) {
+    pub fn mark_leftovers(&self) {
         self.state().left_something = true;
     }
 
@@ -229,7 +229,7 @@ impl Shared {
     pub fn exit(&self) -> ExitCode {
         let state = self.state();
         let open = state.left_something || is_disallowed_empty_run(&state.verdicts, self.options.allow_empty);
-        let exit = ExitCode::of(&state.verdicts, open, self.interrupted.is_cancelled());
+        let exit = ExitCode::from_verdicts(&state.verdicts, open, self.interrupted.is_cancelled());
         match (&state.given_up, exit) {
             (Some(GivenUp::Error(error)), ExitCode::Inconclusive) => error.exit_code(),
             _ => exit,
@@ -288,7 +288,8 @@ mod tests {
     #[test]
     fn a_run_that_judged_nothing_is_green_only_where_that_is_allowed() {
         let skipped = [Verdict::Skipped { reason: SkipReason::Stopped }];
-        let code = |allow_empty| ExitCode::of(&skipped, is_disallowed_empty_run(&skipped, allow_empty), false);
+        let code =
+            |allow_empty| ExitCode::from_verdicts(&skipped, is_disallowed_empty_run(&skipped, allow_empty), false);
         assert_eq!([code(false), code(true)], [ExitCode::Inconclusive, ExitCode::Passed]);
     }
 }

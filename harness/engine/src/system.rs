@@ -111,7 +111,7 @@ impl System {
     #[must_use]
     pub(crate) fn with_containers(self, objects: &[Value]) -> Self {
         let manifests = Manifest::rendered(objects);
-        let manifests = Manifests::of(&manifests);
+        let manifests = Manifests::new(&manifests);
         let mut contract = Contract::clone(&self.contract);
         for workload in contract.workloads.iter_mut().filter(|workload| workload.container.is_none()) {
             let place = (workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str());
@@ -185,7 +185,7 @@ impl System {
     }
 
     /// A deployment that is rendered already.
-    pub fn of_rendered(contract: Contract, overlay: String, rendered: Rendered, remarks: Vec<Finding>) -> Self {
+    pub fn from_rendered(contract: Contract, overlay: String, rendered: Rendered, remarks: Vec<Finding>) -> Self {
         let rendered = Arc::new(OnceCell::new_with(Some(rendered)));
         Self { remarks, rendered, ..Self::new(contract, PathBuf::new(), overlay, None) }
     }

@@ -16,7 +16,7 @@ use crate::retained::{self, Keep};
 use crate::setup::{self, Deployed, Deployer, Failed};
 use crate::shared::{GivenUp, Shared, StartFailure};
 use crate::stages::{EventProgress, Stages, elapsed_ms};
-use crate::startup::{self, NotUp};
+use crate::startup::{self, StartupFailure};
 use crate::subjects;
 use crate::system::System;
 use gauntlet_chaos::fault::FaultContext;
@@ -125,7 +125,7 @@ impl Worker<'_> {
         };
         match cause {
             _ if shared.abandoned().is_cancelled() && is_settled(shared, planned) => {}
-            NotUp::Broken(checks)
+            StartupFailure::Broken(checks)
                 if !checks.iter().any(CheckResult::is_broken) && shared.capacity.was_crowded_since(mark) =>
             {
                 postpone(shared, queued, "the deployment did not start".to_owned());
@@ -140,7 +140,7 @@ impl Worker<'_> {
 /// Finishes a scenario that does not apply, or that the run has no use for any more. Returns whether it is one of those.
 fn is_settled(shared: &Shared, planned: &Planned) -> bool {
     let is_stopped = shared.is_stopped();
-    let abort = shared.why_not();
+    let abort = shared.stop_verdict();
     if shared.options.until_fail && planned.repetition > 1 && (is_stopped || abort.is_some()) {
         return true;
     }
@@ -192,15 +192,15 @@ fn is_scaled_up(shared: &Shared, deployed: &Deployed) -> bool {
 }
 
 /// Handles a failed setup: gives the current scenario its verdict and aborts the remaining ones.
-fn not_up(shared: &Shared, planned: &Planned, cause: NotUp, facts: Facts) {
+fn not_up(shared: &Shared, planned: &Planned, cause: StartupFailure, facts: Facts) {
     match cause {
-        NotUp::Error(error) => {
+        StartupFailure::Error(error) => {
             let verdict = Verdict::error(format!("the system could not be set up: {error}"));
             shared.give_up(GivenUp::Error(error));
             let diagnostics = collected(shared, planned);
             finish(shared, (&planned.name(), planned), verdict, Observations::default(), 0, diagnostics);
         }
-        NotUp::Broken(checks) => {
+        StartupFailure::Broken(checks) => {
             shared.fail_start(StartFailure { planned: *planned, checks, facts });
             not_started(shared, planned);
         }
@@ -226,13 +226,13 @@ pub(crate) fn report_start_failure(shared: &Shared, own: Option<&Planned>) -> bo
 }
 
 /// Handles a failed setup of the previous release, which says nothing about the release under test.
-fn previous_not_up(shared: &Shared, planned: &Planned, cause: NotUp) {
+fn previous_not_up(shared: &Shared, planned: &Planned, cause: StartupFailure) {
     match cause {
-        NotUp::Error(error) => {
+        StartupFailure::Error(error) => {
             let verdict = Verdict::error(format!("the previous release could not be set up: {error}"));
             finish_without_running(shared, planned, verdict);
         }
-        NotUp::Broken(checks) => {
+        StartupFailure::Broken(checks) => {
             let text = "the previous release does not come up, so there is nothing to upgrade".to_owned();
             shared.emitter.emit(Event::Note { scenario: Some(planned.name()), text });
             let checks = checks.into_iter().map(|result| CheckResult { outcome: Outcome::Unknown, ..result }).collect();
@@ -306,7 +306,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
             release.system.later_hooks(),
             &release.system,
         ));
-        wanted.beforehand.extend(prerequisites::beforehand(release.system.known_deployment()?, folder)?);
+        wanted.beforehand.extend(prerequisites::crds_and_claims(release.system.known_deployment()?, folder)?);
         let is_new = |image: &&Image| {
             !wanted.images.iter().any(|known| (&known.name.value, &known.runs) == (&image.name.value, &image.runs))
         };
@@ -359,7 +359,7 @@ async fn retire(shared: &Shared, deployed: &Deployed, found: Option<&str>) {
         let why = format!("kept by run {}: {}", shared.options.run, found.unwrap_or("--keep was given"));
         kept(shared, cluster, &why);
     } else if !setup::tear_down(&Stages { emitter: &shared.emitter }, cluster).await {
-        shared.left_something();
+        shared.mark_leftovers();
     }
 }
 
@@ -411,7 +411,7 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     };
     let is_stopped = result.is_err() && shared.stopped.is_cancelled();
     if result.is_err() && !is_stopped && !shared.interrupted.is_cancelled() && has_open_faults(shared, &deployed) {
-        ctx.diagnostics.broken_off(deployed.cluster.as_ref()).await;
+        ctx.diagnostics.collect_on_abort(deployed.cluster.as_ref()).await;
     }
     let unhealed = heal_all(&shared.journal, deployed.cluster.as_ref()).await;
     recorder.stop().await;
@@ -461,7 +461,7 @@ async fn diagnose(
         return (ctx.diagnostics.forget(), Facts::default());
     }
     let after = ctx.view().snapshot().pods;
-    let folder = ctx.diagnostics.afterwards(ctx.cluster(), &after).await;
+    let folder = ctx.diagnostics.collect_after_scenario(ctx.cluster(), &after).await;
     let events = failure::events(ctx.access(), &diagnostics::namespaces(&shared.options.system), ctx.begun).await;
     let files = shared.collector.files(Path::new(&folder));
     (Some(folder), Facts { before, after, events, calls: calls.unwrap_or_default(), files })
@@ -527,8 +527,8 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         begun: ready::now(),
         ready_pods: Arc::default(),
         warnings: Arc::default(),
-        processors: Arc::new(Processors::of(deployed.cluster.as_ref())),
-        late_rules: Arc::new(LateRules::of(deployed.cluster.clone())),
+        processors: Arc::new(Processors::from_cluster(deployed.cluster.as_ref())),
+        late_rules: Arc::new(LateRules::watch(deployed.cluster.clone())),
         serving_pods: Arc::default(),
         pod_addresses: Arc::default(),
         is_disturbed: Arc::default(),

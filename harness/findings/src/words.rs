@@ -91,7 +91,7 @@ pub fn allowed(limit_us: Option<u64>) -> String {
 }
 
 /// A duration in the notation of contracts and alerting rules.
-pub fn lasting(us: u64) -> HumanDuration {
+pub fn human_duration(us: u64) -> HumanDuration {
     HumanDuration(Duration::from_micros(us))
 }
 

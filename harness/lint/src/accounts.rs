@@ -22,7 +22,7 @@ pub(super) fn unused(lint: &Lint<'_, '_>, account: &Manifest) -> Vec<(Expectatio
     let is_its_token = |secret: &Manifest| {
         secret.object["metadata"]["annotations"]["kubernetes.io/service-account.name"] == account.name()
     };
-    if lint.manifests.of_kind("Secret").any(is_its_token) {
+    if lint.manifests.by_kind("Secret").any(is_its_token) {
         return vec![];
     }
     let is_meant = |workload: &&Workload<'_>| {

@@ -48,7 +48,7 @@ impl<'a> Lint<'a, '_> {
         };
         let mut found: Vec<(Expectation, Problem)> = self.rival(scaler, workload).into_iter().collect();
         // Defaults of the namespace fill in what containers leave out.
-        if self.manifests.of_kind("LimitRange").any(|limits| limits.namespace() == namespace) {
+        if self.manifests.by_kind("LimitRange").any(|limits| limits.namespace() == namespace) {
             return found;
         }
         found.extend(without_requests(workload, &spec).into_iter().map(|problem| (REFERS, problem)));
@@ -84,7 +84,7 @@ impl<'a> Lint<'a, '_> {
         let namespace = scaled.namespace();
         // Like the Secrets that they name, TriggerAuthentications may all come from elsewhere; cluster-wide ones
         // usually do.
-        let are_here = self.manifests.of_kind(AUTHENTICATION).any(|known| known.namespace() == namespace);
+        let are_here = self.manifests.by_kind(AUTHENTICATION).any(|known| known.namespace() == namespace);
         let named = list(&scaled.object["spec"], "triggers").map(|trigger| &trigger["authenticationRef"]);
         let named = named.filter(|named| named["kind"].as_str().is_none_or(|kind| kind == AUTHENTICATION));
         let missing = named.filter_map(|named| named["name"].as_str());

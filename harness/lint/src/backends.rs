@@ -44,7 +44,7 @@ impl<'a> Lint<'a, '_> {
         let knows_it = |workload: &&Workload<'a>| {
             let needs = workload.needs();
             let mut maps =
-                self.manifests.of_kind("ConfigMap").filter(|map| needs.iter().any(|it| it.name == map.name()));
+                self.manifests.by_kind("ConfigMap").filter(|map| needs.iter().any(|it| it.name == map.name()));
             mentions(workload.spec(), port) || maps.any(|map| mentions(&map.object["data"], port))
         };
         let workload = selected.first().filter(|_| !selected.iter().any(knows_it))?;

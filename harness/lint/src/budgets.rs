@@ -4,7 +4,7 @@ use super::{Lint, Problem};
 use gauntlet_core::expectation::{DRAINS, Expectation, SERVES};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::findings;
-use gauntlet_core::manifests::stores::{Known, known, program, quorum};
+use gauntlet_core::manifests::stores::{Known, program, quorum, recognise};
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, budget};
 use serde_json::Value;
@@ -50,7 +50,7 @@ impl<'a> Lint<'a, '_> {
             found.push((DRAINS, Problem::new("", NoEvictionAtMinimum { pods: least })));
         }
         found.extend(uncounted(spec, &workloads).map(|problem| (DRAINS, problem)));
-        let others = self.manifests.of_kind("PodDisruptionBudget").take_while(|other| !std::ptr::eq(*other, budget));
+        let others = self.manifests.by_kind("PodDisruptionBudget").take_while(|other| !std::ptr::eq(*other, budget));
         let others = others.filter(|other| other.namespace() == namespace);
         for other in others {
             let shares = |workload: &&Workload<'a>| workload.is_selected(&other.object["spec"]["selector"]);
@@ -95,10 +95,10 @@ fn allows_no_eviction(spec: &Value, replicas: u64) -> bool {
 
 /// Why a known store loses its quorum once its budgets are exhausted; `None` if it does not, or has no budget.
 fn without_quorum(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<Finding> {
-    let found = known(manifests, workload).filter(|found| !matches!(found.known, Known::Unclear(_)))?;
+    let found = recognise(manifests, workload).filter(|found| !matches!(found.known, Known::Unclear(_)))?;
     let replicas = workload.replicas();
     let (enough, least, because) = quorum(&found.known, replicas, program(found.container));
-    let floor = budget::floor(manifests, workload).filter(|floor| *floor < least && replicas >= enough)?;
+    let floor = budget::minimum_available(manifests, workload).filter(|floor| *floor < least && replicas >= enough)?;
     let workload = workload.name.to_owned();
     Some(Finding::from(NoQuorum { workload, leaving: replicas - floor, replicas, because }))
 }

@@ -17,7 +17,7 @@ impl<'a> Lint<'a, '_> {
             if obstacle.read().is_some_and(is_supplied) || (is_blocked && self.has_other_policies()) {
                 return None;
             }
-            let manifest = self.manifests.all.iter().copied().find(|it| Peer::of(it) == *caller)?;
+            let manifest = self.manifests.all.iter().copied().find(|it| Peer::from_manifest(it) == *caller)?;
             let problem = Problem::warning(obstacle.values.get("call")?.as_str()?, obstacle.clone());
             Some(Mistake { breaks: if is_blocked { ANSWERS } else { REFERS }, manifest, problem })
         };

@@ -15,12 +15,12 @@ findings! {
 
 /// Warnings about the manifests of a chart, which were rendered for this release with these values and defaults.
 pub fn unrendered_secrets<'a>(manifests: &'a [Manifest], release: &str, values: &Value) -> Vec<Mistake<'a>> {
-    let manifests = Manifests::of(manifests);
+    let manifests = Manifests::new(manifests);
     // A chart without any Secret leaves them to its users.
-    if manifests.of_kind("Secret").next().is_none() {
+    if manifests.by_kind("Secret").next().is_none() {
         return vec![];
     }
-    let lint = Lint::of(&manifests);
+    let lint = Lint::new(&manifests);
     let mut found = Vec::new();
     for workload in &manifests.workloads {
         let is_supplied = |name: &str| {

@@ -58,7 +58,7 @@ impl<'a> Lint<'a, '_> {
     fn never_answers(&self, workload: &Workload<'a>, container: &str, awaited: &Awaited) -> Option<Problem> {
         let name = awaited.name.as_str();
         let reference = Reference::InitContainer(container.to_owned());
-        let mut services = self.manifests.of_kind("Service");
+        let mut services = self.manifests.by_kind("Service");
         let Some(service) = services.find(|it| (it.namespace(), it.name()) == (workload.namespace, name)) else {
             return Some(self.missing(workload.manifest, reference, "Service", name));
         };

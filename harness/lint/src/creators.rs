@@ -138,7 +138,7 @@ impl<'a> Lint<'a, '_> {
     pub(super) fn is_unused(&self, account: &Value) -> bool {
         let name = account["name"].as_str().unwrap_or_default();
         name != "default"
-            && self.manifests.of_kind("ServiceAccount").any(|it| it.name() == name)
+            && self.manifests.by_kind("ServiceAccount").any(|it| it.name() == name)
             && !self.pods.iter().any(|pods| service_account(pods.spec) == name)
             && !self.manifests.undefined().any(|custom| custom.name() == name || has(&custom.object["spec"], name))
     }
@@ -149,12 +149,12 @@ impl<'a> Lint<'a, '_> {
             (subject["kind"] == "ServiceAccount" && !self.is_unused(subject))
                 || subject["name"].as_str().is_some_and(|name| name.starts_with("system:serviceaccount"))
         };
-        let here = self.manifests.of_kind("RoleBinding").filter(|binding| binding.namespace() == namespace);
-        let bindings = here.chain(self.manifests.of_kind("ClusterRoleBinding"));
+        let here = self.manifests.by_kind("RoleBinding").filter(|binding| binding.namespace() == namespace);
+        let bindings = here.chain(self.manifests.by_kind("ClusterRoleBinding"));
         let role = |binding: &Manifest| {
             let bound = &binding.object["roleRef"];
             let is_visible = |role: &Manifest| role.kind() == "ClusterRole" || role.namespace() == namespace;
-            let mut of_kind = self.manifests.of_kind(bound["kind"].as_str()?);
+            let mut of_kind = self.manifests.by_kind(bound["kind"].as_str()?);
             of_kind.find(|role| bound["name"] == role.name() && is_visible(role))
         };
         bindings.filter(|binding| list(&binding.object, "subjects").any(is_program)).filter_map(role).collect()

@@ -192,7 +192,7 @@ pub fn check<'a>(manifests: &'a [Manifest], refused: &[(usize, String)]) -> Find
         let problem = Problem::new(message, RefusedByApi { message: message.clone() });
         Some(Mistake { breaks: ACCEPTED, manifest: manifests.get(*at)?, problem })
     });
-    let all = refused.chain(by_rules(&Manifests::of(manifests)));
+    let all = refused.chain(by_rules(&Manifests::new(manifests)));
     let (mistakes, unchecked) = all.partition(|mistake| mistake.problem.is_checked());
     Findings { mistakes, unchecked }
 }
@@ -204,7 +204,7 @@ pub fn mistakes<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
 
 fn by_rules<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
     let manifests = &manifests.scaled_by_keda();
-    let lint = Lint::of(manifests);
+    let lint = Lint::new(manifests);
     let rules = rules();
     let of_workload = |workload: &Workload<'a>| {
         let mut found = lint.references(workload);
@@ -227,7 +227,7 @@ fn by_rules<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
     }));
     for rule in &rules {
         let Rule::Objects(kind, rule) = rule else { continue };
-        all.extend(manifests.of_kind(kind).flat_map(|manifest| located(manifest, rule(&lint, manifest))));
+        all.extend(manifests.by_kind(kind).flat_map(|manifest| located(manifest, rule(&lint, manifest))));
     }
     all.extend(lint.calls());
     all
@@ -239,16 +239,16 @@ fn located(manifest: &Manifest, problems: Vec<(Expectation, Problem)>) -> impl I
 
 /// The ports of Services to which the manifests' NetworkPolicies admit no client.
 pub fn closed_ports<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, u64)> {
-    let lint = Lint::of(manifests);
+    let lint = Lint::new(manifests);
     let of = |service: &'a Manifest| lint.closed_ports(service).into_iter().map(move |port| (service, port));
-    manifests.of_kind("Service").flat_map(of).collect()
+    manifests.by_kind("Service").flat_map(of).collect()
 }
 
 /// Services whose pods are blocked on all their ports by the manifests' NetworkPolicies, each with its mistake.
 pub fn closed_services<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, Finding)> {
-    let lint = Lint::of(manifests);
+    let lint = Lint::new(manifests);
     let closed = |service| Some((service, lint.closed(service).filter(Problem::is_certain)?.kind));
-    manifests.of_kind("Service").filter_map(closed).collect()
+    manifests.by_kind("Service").filter_map(closed).collect()
 }
 
 /// The rules for one of these verbs on one of these resources, if the manifest is a role.
@@ -300,14 +300,14 @@ struct Lint<'a, 'm> {
 }
 
 impl<'a, 'm> Lint<'a, 'm> {
-    fn of(manifests: &'m Manifests<'a>) -> Self {
+    fn new(manifests: &'m Manifests<'a>) -> Self {
         Self { manifests, pods: pods(manifests) }
     }
 
     /// A reference to a missing object. `from` looks it up in its own namespace; if `from` specifies none, the object
     /// may exist in the intended one.
     fn missing(&self, from: &Manifest, reference: Reference, kind: &str, name: &str) -> Problem {
-        let mut of_that_name = self.manifests.of_kind(kind).filter(|it| it.name() == name);
+        let mut of_that_name = self.manifests.by_kind(kind).filter(|it| it.name() == name);
         let namespace = of_that_name.find_map(Manifest::stated_namespace).filter(|_| from.stated_namespace().is_none());
         let problem = missing_object(reference, format!("{kind} {name}"), namespace);
         problem.unless(self.creator(Wanted::named(kind, from.namespace(), name)))

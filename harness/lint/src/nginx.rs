@@ -68,7 +68,7 @@ pub fn credentials(ingress: &Manifest) -> Result<Option<&str>, Finding> {
 }
 
 /// Host paths already used by an earlier Ingress in any namespace. Canaries share theirs on purpose.
-pub fn taken(ingress: &Manifest, earlier: &Manifest) -> Vec<Problem> {
+pub fn duplicate_paths(ingress: &Manifest, earlier: &Manifest) -> Vec<Problem> {
     let is_canary =
         |ingress: &Manifest| ingress.object["metadata"]["annotations"][format!("{ANNOTATIONS}canary")] == "true";
     let class = |ingress: &Manifest| ingress.object["spec"]["ingressClassName"].clone();

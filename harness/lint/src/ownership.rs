@@ -44,7 +44,7 @@ fn new_disks<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<&'a str> {
     let templates = templates.filter_map(|it| Some((it["metadata"]["name"].as_str()?, &it["spec"])));
     let named = list(workload.spec(), "volumes").filter_map(|volume| {
         let source = Some(&volume["persistentVolumeClaim"]).filter(|it| it["readOnly"] != true)?;
-        let mut claims = lint.manifests.of_kind("PersistentVolumeClaim");
+        let mut claims = lint.manifests.by_kind("PersistentVolumeClaim");
         let claim = claims.find(|it| it.namespace() == workload.namespace && source["claimName"] == it.name())?;
         Some((volume["name"].as_str()?, &claim.object["spec"]))
     });

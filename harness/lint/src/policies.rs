@@ -60,7 +60,7 @@ impl<'a> Lint<'a, '_> {
             let containers = pods.iter().flat_map(|pods| list(pods.spec, "containers"));
             containers.flat_map(|container| list(container, "ports")).any(|it| it["containerPort"] == port)
         };
-        let services = self.manifests.of_kind("Service").filter(|service| service.namespace() == policy.namespace());
+        let services = self.manifests.by_kind("Service").filter(|service| service.namespace() == policy.namespace());
         let services = services.filter(|service| {
             let selector = json!({"matchLabels": service.object["spec"]["selector"]});
             selector["matchLabels"].is_object() && pods.iter().any(|pods| selects(&selector, &pods.labels))
@@ -123,7 +123,7 @@ impl<'a> Lint<'a, '_> {
 
     /// A Service that policies block. If one of the policies has a mistake, only that is reported.
     pub(super) fn admission(&self, service: &'a Manifest) -> Vec<(Expectation, Problem)> {
-        let mut policies = self.manifests.of_kind("NetworkPolicy").filter(|it| it.namespace() == service.namespace());
+        let mut policies = self.manifests.by_kind("NetworkPolicy").filter(|it| it.namespace() == service.namespace());
         if policies.any(|policy| self.policy(policy).iter().any(|(_, problem)| problem.is_certain())) {
             return vec![];
         }
@@ -213,7 +213,7 @@ impl<'a> Lint<'a, '_> {
             let selected = || self.selected(policy.namespace(), &spec["podSelector"]);
             is_of_ingress && selected().iter().any(|it| std::ptr::eq(*it, pods))
         };
-        let policies: Vec<&Manifest> = self.manifests.of_kind("NetworkPolicy").filter(is_about).collect();
+        let policies: Vec<&Manifest> = self.manifests.by_kind("NetworkPolicy").filter(is_about).collect();
         // Policies usually do not apply to `hostNetwork` pods.
         let is_isolated = pods.spec["hostNetwork"] != true && !policies.is_empty();
         is_isolated.then(|| policies.iter().flat_map(|policy| list(&policy.object["spec"], "ingress")).collect())
@@ -244,7 +244,7 @@ impl<'a> Lint<'a, '_> {
     /// Whether a role of the manifests lets the account of these pods change pods.
     fn may_change_pods(&self, pods: &Pods<'_>) -> bool {
         let account = service_account(pods.spec);
-        let bindings = self.manifests.of_kind("RoleBinding").chain(self.manifests.of_kind("ClusterRoleBinding"));
+        let bindings = self.manifests.by_kind("RoleBinding").chain(self.manifests.by_kind("ClusterRoleBinding"));
         let is_its = |subject: &Value| subject["kind"] == "ServiceAccount" && subject["name"] == account;
         let bound = bindings.filter(|binding| list(&binding.object, "subjects").any(is_its));
         bound.map(|binding| &binding.object["roleRef"]).any(|bound| {
@@ -338,7 +338,7 @@ mod tests {
                 json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"selector": labels, "ports": ports}}),
                 json!({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata, "spec": spec}),
             ]);
-            let closed: Vec<u64> = closed_ports(&Manifests::of(&manifests)).iter().map(|(_, port)| *port).collect();
+            let closed: Vec<u64> = closed_ports(&Manifests::new(&manifests)).iter().map(|(_, port)| *port).collect();
             assert_eq!(closed, expected, "{spec}");
         }
     }

@@ -35,7 +35,7 @@ impl<'a> Lint<'a, '_> {
     pub(super) fn quota(&self, quota: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let namespace = quota.namespace();
         let spec = &quota.object["spec"];
-        let has_defaults = self.manifests.of_kind("LimitRange").any(|limits| limits.namespace() == namespace);
+        let has_defaults = self.manifests.by_kind("LimitRange").any(|limits| limits.namespace() == namespace);
         if has_scopes(spec) {
             return vec![];
         }
@@ -117,7 +117,7 @@ impl<'a> Lint<'a, '_> {
     fn wanted_by_pod(&self, workload: &Workload<'a>, counted: &str) -> Option<f64> {
         let (of, resource) = counted.split_once('.').unwrap_or(("requests", counted));
         let default = || {
-            let ranges = self.manifests.of_kind("LimitRange").filter(|it| it.namespace() == workload.namespace);
+            let ranges = self.manifests.by_kind("LimitRange").filter(|it| it.namespace() == workload.namespace);
             let items = ranges.flat_map(|range| list(&range.object["spec"], "limits"));
             // Which of several defaults applies is not defined.
             items.filter_map(|item| amount(default_of(item, of, resource)?)).min_by(f64::total_cmp)
@@ -172,7 +172,7 @@ pub enum RoomAtMaximum {
 pub fn room_at_maximum<'a>(manifests: &Manifests<'_>, quota: &'a Manifest) -> Vec<(&'a str, RoomAtMaximum)> {
     let namespace = quota.namespace();
     let spec = &quota.object["spec"];
-    let lint = Lint::of(manifests);
+    let lint = Lint::new(manifests);
     let replicas = |workload: &Workload<'_>| {
         let scaler = manifests.all.iter().find(|scaler| workload.is_scaled_by(scaler));
         let most = scaler.and_then(|scaler| scaling(scaler)?["maxReplicas"].as_u64());
@@ -256,8 +256,8 @@ mod tests {
             object("Job", "seed", json!({"suspend": suspend, "template": job})),
             object("CronJob", "backup", json!({"suspend": suspend, "jobTemplate": {"spec": {"template": job}}})),
         ]);
-        let manifests = Manifests::of(&all);
-        let problems = Lint::of(&manifests).quota(&all[0]);
+        let manifests = Manifests::new(&all);
+        let problems = Lint::new(&manifests).quota(&all[0]);
         let found = problems.into_iter().map(|(_, problem)| {
             assert!(problem.kind.is::<ExceededQuota>(), "{problem:?}");
             let value = |name: &str| Some(problem.kind.values.get(name)?.as_str()?.to_owned());
@@ -285,8 +285,8 @@ mod tests {
                 json!({"kind": "ResourceQuota", "metadata": {"name": "quota"}, "spec": {"hard": {"pods": pods}}}),
                 json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}),
             ]);
-            let manifests = Manifests::of(&all);
-            let broken: Vec<&str> = Lint::of(&manifests).quota(&all[0]).iter().map(|(it, _)| it.id).collect();
+            let manifests = Manifests::new(&all);
+            let broken: Vec<&str> = Lint::new(&manifests).quota(&all[0]).iter().map(|(it, _)| it.id).collect();
             assert_eq!(broken, Vec::from_iter(is_blocked.then_some(RESTARTS.id)), "{replicas} {pods} {strategy}");
         }
     }
@@ -300,8 +300,8 @@ mod tests {
                 json!({"kind": "ResourceQuota", "metadata": {"name": "quota"}, "spec": {"hard": {counted: most}}}),
                 json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}),
             ]);
-            let manifests = Manifests::of(&all);
-            let broken: Vec<&str> = Lint::of(&manifests).quota(&all[0]).iter().map(|(it, _)| it.id).collect();
+            let manifests = Manifests::new(&all);
+            let broken: Vec<&str> = Lint::new(&manifests).quota(&all[0]).iter().map(|(it, _)| it.id).collect();
             assert_eq!(broken, Vec::from_iter(is_exceeded.then_some(STARTS.id)), "{counted} {most}");
         }
     }
@@ -337,7 +337,7 @@ mod tests {
             let quota = json!({"hard": {"limits.cpu": "4", "services": 1}, "scopes": scopes});
             let first = vec![object("ResourceQuota", quota), object("Deployment", template(pod))];
             let all = Manifest::rendered(&[first, others].concat());
-            assert_eq!(room_at_maximum(&Manifests::of(&all), &all[0]), [("limits.cpu", expected)], "{case}");
+            assert_eq!(room_at_maximum(&Manifests::new(&all), &all[0]), [("limits.cpu", expected)], "{case}");
         }
     }
 

@@ -27,7 +27,7 @@ impl<'a> Lint<'a, '_> {
         let templates = || list(&workload.manifest.object["spec"], "volumeClaimTemplates");
         let is_made = |name: &str| templates().any(|template| template["metadata"]["name"] == name);
         for needed in workload.needs().into_iter().filter(|needed| !is_made(needed.name)) {
-            let mut found = self.manifests.of_kind(needed.kind);
+            let mut found = self.manifests.by_kind(needed.kind);
             let found = found.find(|it| (it.namespace(), it.name()) == (workload.namespace, needed.name));
             match (found, needed.key) {
                 (Some(found), Some(key)) if !has_key(&found.object, key) => {

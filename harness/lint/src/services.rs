@@ -42,7 +42,7 @@ impl<'a> Lint<'a, '_> {
             let asked = &webhook["clientConfig"]["service"];
             let namespace = asked["namespace"].as_str()?;
             let name = asked["name"].as_str()?;
-            let mut services = self.manifests.of_kind("Service");
+            let mut services = self.manifests.by_kind("Service");
             let service_name = format!("{namespace}/{name}");
             let Some(service) = services.find(|it| (it.namespace(), it.name()) == (namespace, name)) else {
                 return Some(self.missing_service(Reference::Webhook, namespace, name, &service_name));
@@ -65,8 +65,8 @@ impl<'a> Lint<'a, '_> {
             Some(Problem::new(path["path"].as_str()?, mistake))
         };
         let mut problems: Vec<Problem> = all.filter_map(refused).collect();
-        let others = self.manifests.of_kind("Ingress").take_while(|other| !std::ptr::eq(*other, ingress));
-        problems.extend(others.flat_map(|other| nginx::taken(ingress, other)));
+        let others = self.manifests.by_kind("Ingress").take_while(|other| !std::ptr::eq(*other, ingress));
+        problems.extend(others.flat_map(|other| nginx::duplicate_paths(ingress, other)));
         for backend in paths.chain([&spec["defaultBackend"]]).map(|backend| &backend["service"]) {
             // The AWS load balancer controller finds the backend of that name in an annotation.
             let is_annotated = backend["port"]["name"] == "use-annotation";
@@ -94,7 +94,7 @@ impl<'a> Lint<'a, '_> {
     /// Why traffic to this Service port, given by number or name, reaches no pod. `from` is the referring object, if
     /// its reference names no namespace.
     fn leads_nowhere(&self, from: Option<&Manifest>, namespace: &str, name: &str, port: &Value) -> Option<Problem> {
-        let mut services = self.manifests.of_kind("Service");
+        let mut services = self.manifests.by_kind("Service");
         let Some(service) = services.find(|it| (it.namespace(), it.name()) == (namespace, name)) else {
             return Some(match from {
                 Some(from) => self.missing(from, Reference::Route, "Service", name),
@@ -126,6 +126,6 @@ impl<'a> Lint<'a, '_> {
             slice.namespace() == service.namespace() && slice.object["metadata"]["labels"][SERVICE] == service.name()
         };
         self.manifests.has("Endpoints", service.namespace(), service.name())
-            || self.manifests.of_kind("EndpointSlice").any(is_its)
+            || self.manifests.by_kind("EndpointSlice").any(is_its)
     }
 }

@@ -54,7 +54,7 @@ spec:
 pub(super) fn found(text: &str) -> Vec<String> {
     let manifest = |object| Manifest { object, file: "shop.yaml".to_owned() };
     let manifests: Vec<Manifest> = yaml::parse_all("shop.yaml", text).unwrap().into_iter().map(manifest).collect();
-    let known = Manifests::of(&manifests);
+    let known = Manifests::new(&manifests);
     mistakes(&known).iter().map(|it| format!("{} {}: {}", it.breaks.id, it.manifest.kind(), it.problem.kind)).collect()
 }
 

@@ -64,7 +64,7 @@ impl<'a> Lint<'a, '_> {
     fn claims_of(&self, workload: &Workload<'a>) -> Vec<(&'a str, &'a Value)> {
         let is_used =
             |name: &str| list(workload.spec(), "volumes").any(|it| it["persistentVolumeClaim"]["claimName"] == name);
-        let claims = self.manifests.of_kind("PersistentVolumeClaim");
+        let claims = self.manifests.by_kind("PersistentVolumeClaim");
         let used = claims.filter(|claim| claim.namespace() == workload.namespace && is_used(claim.name()));
         used.map(|claim| (claim.name(), &claim.object["spec"])).collect()
     }
@@ -75,7 +75,7 @@ impl<'a> Lint<'a, '_> {
             let path = mount["subPath"].as_str().map(|path| path.trim_matches('/')).filter(|path| !path.is_empty())?;
             let source = &list(workload.spec(), "volumes").find(|volume| volume["name"] == mount["name"])?["configMap"];
             let name = source["name"].as_str().filter(|_| source["optional"] != true)?;
-            let mut maps = self.manifests.of_kind("ConfigMap");
+            let mut maps = self.manifests.by_kind("ConfigMap");
             let map = maps.find(|map| (map.namespace(), map.name()) == (workload.namespace, name))?;
             // An empty ConfigMap is filled in elsewhere.
             if ["data", "binaryData"].iter().all(|part| map.object[*part].is_null()) {

@@ -32,7 +32,7 @@ impl OrdinaryUser {
     ///
     /// # Errors
     /// The folder cannot be created.
-    pub fn at_home_in(folder: &Path) -> io::Result<Self> {
+    pub fn with_home(folder: &Path) -> io::Result<Self> {
         use std::os::unix::fs::PermissionsExt;
         fs::create_dir_all(folder)?;
         for path in [folder, folder.parent().unwrap_or(folder)] {

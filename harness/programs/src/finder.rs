@@ -103,7 +103,7 @@ impl Finder {
 
     async fn lock(&self, release: &Release) -> Result<fs::File, Error> {
         fs::create_dir_all(&self.cache).with_context(|| format!("cannot create {}", self.cache.display()))?;
-        lock::alone(&self.cache.join(format!("{}.lock", release.folder()))).await
+        lock::exclusive(&self.cache.join(format!("{}.lock", release.folder()))).await
     }
 
     /// Fills the release's folder in the cache, which exists only once it is complete. The caller holds its lock.

@@ -13,7 +13,7 @@ const TIMEOUT: Duration = Duration::from_secs(1800);
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Takes the lock at `path`. It is held until the file is dropped or this process ends.
-pub async fn alone(path: &Path) -> Result<File, Error> {
+pub async fn exclusive(path: &Path) -> Result<File, Error> {
     let doing = || format!("cannot lock {}", path.display());
     let file = OpenOptions::new().write(true).create(true).truncate(false).open(path).with_context(doing)?;
     let until = Instant::now() + TIMEOUT;

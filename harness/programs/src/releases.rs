@@ -15,27 +15,28 @@ pub fn tools() -> [Release; 6] {
 /// This machine's architecture as Go names it.
 const ARCH: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
 
-fn of_kubernetes(version: Kubernetes, programs: &[&str]) -> Box<Upstream> {
+fn kubernetes_upstream(version: Kubernetes, programs: &[&str]) -> Box<Upstream> {
     let url = |program| format!("https://dl.k8s.io/release/v{version}/bin/linux/{ARCH}/{program}");
-    Upstream::of(programs.iter().map(url).map(|url| Download { checksums: format!("{url}.sha256"), url }))
+    Upstream::new(programs.iter().map(url).map(|url| Download { checksums: format!("{url}.sha256"), url }))
 }
 
 fn on_github(repository: &str, version: &str, file: &str, checksums: &str) -> Box<Upstream> {
     let folder = format!("https://github.com/{repository}/releases/download/v{version}");
-    Upstream::of([Download { url: format!("{folder}/{file}"), checksums: format!("{folder}/{checksums}") }])
+    Upstream::new([Download { url: format!("{folder}/{file}"), checksums: format!("{folder}/{checksums}") }])
 }
 
 /// The control plane without etcd.
 pub fn kubernetes(version: Kubernetes) -> Release {
     let programs = &["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
-    let sources: Vec<Box<dyn Source>> = vec![Conda::of("kubernetes-server", version), of_kubernetes(version, programs)];
+    let sources: Vec<Box<dyn Source>> =
+        vec![Conda::new("kubernetes-server", version), kubernetes_upstream(version, programs)];
     Release { name: "kubernetes", version: version.to_string(), programs, oldest: None, sources }
 }
 
 /// The store of the control plane. Its sources have different versions, and Kubernetes works with all of them.
 pub fn etcd() -> Release {
     let upstream = on_github("etcd-io/etcd", "3.5.21", &format!("etcd-v3.5.21-linux-{ARCH}.tar.gz"), "SHA256SUMS");
-    let sources: Vec<Box<dyn Source>> = vec![Conda::of("etcd", "3.4.16"), Box::new(Debian("etcd-server")), upstream];
+    let sources: Vec<Box<dyn Source>> = vec![Conda::new("etcd", "3.4.16"), Box::new(Debian("etcd-server")), upstream];
     Release { name: "etcd", version: "3".to_owned(), programs: &["etcd"], oldest: Some((3, 4)), sources }
 }
 
@@ -43,7 +44,8 @@ pub fn etcd() -> Release {
 pub fn kubectl() -> Release {
     let version = Kubernetes::default();
     let programs = &["kubectl"];
-    let sources: Vec<Box<dyn Source>> = vec![Conda::of("kubernetes-client", version), of_kubernetes(version, programs)];
+    let sources: Vec<Box<dyn Source>> =
+        vec![Conda::new("kubernetes-client", version), kubernetes_upstream(version, programs)];
     Release { name: "kubectl", version: version.to_string(), programs, oldest: Some((1, 27)), sources }
 }
 
@@ -51,8 +53,8 @@ pub fn kubectl() -> Release {
 pub fn helm() -> Release {
     let version = "4.2.0";
     let url = format!("https://get.helm.sh/helm-v{version}-linux-{ARCH}.tar.gz");
-    let upstream = Upstream::of([Download { checksums: format!("{url}.sha256sum"), url }]);
-    let sources: Vec<Box<dyn Source>> = vec![Conda::of("kubernetes-helm", version), upstream];
+    let upstream = Upstream::new([Download { checksums: format!("{url}.sha256sum"), url }]);
+    let sources: Vec<Box<dyn Source>> = vec![Conda::new("kubernetes-helm", version), upstream];
     Release { name: "helm", version: version.to_owned(), programs: &["helm"], oldest: Some((4, 2)), sources }
 }
 
@@ -89,15 +91,15 @@ pub fn traefik() -> Release {
     let file = format!("traefik_v{version}_linux_{ARCH}.tar.gz");
     let checksums = format!("traefik_v{version}_checksums.txt");
     let sources: Vec<Box<dyn Source>> =
-        vec![Conda::of("traefik", version), on_github("traefik/traefik", version, &file, &checksums)];
+        vec![Conda::new("traefik", version), on_github("traefik/traefik", version, &file, &checksums)];
     Release { name: "traefik", version: version.to_owned(), programs: &["traefik"], oldest: Some((3, 0)), sources }
 }
 
 /// The program of the image `minio/minio`. Its versions are dates, and any will do.
 pub fn minio() -> Release {
     let url = format!("https://dl.min.io/server/minio/release/linux-{ARCH}/archive/minio.RELEASE.2025-01-20T14-49-07Z");
-    let upstream = Upstream::of([Download { checksums: format!("{url}.sha256sum"), url }]);
-    let sources: Vec<Box<dyn Source>> = vec![Conda::of("minio-server", "2025.01.20.14.49.07"), upstream];
+    let upstream = Upstream::new([Download { checksums: format!("{url}.sha256sum"), url }]);
+    let sources: Vec<Box<dyn Source>> = vec![Conda::new("minio-server", "2025.01.20.14.49.07"), upstream];
     Release { name: "minio", version: "2025.01.20".to_owned(), programs: &["minio"], oldest: Some((0, 0)), sources }
 }
 

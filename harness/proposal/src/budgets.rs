@@ -2,7 +2,7 @@
 
 use super::DRAIN;
 use super::row::Row;
-use gauntlet_core::manifests::budget::{allowance, floor, subjects};
+use gauntlet_core::manifests::budget::{allowance, minimum_available, subjects};
 use gauntlet_core::manifests::stores::{self, Known};
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
@@ -18,7 +18,7 @@ pub struct Proposed {
 pub fn propose(manifests: &Manifests<'_>) -> Proposed {
     let mut proposed = Proposed::default();
     let mut names: Vec<&str> = Vec::new();
-    for budget in manifests.of_kind("PodDisruptionBudget") {
+    for budget in manifests.by_kind("PodDisruptionBudget") {
         let row = Row::new(budget.origin()).with("name", budget.name());
         let Some(workload) = subjects(manifests, budget).next() else {
             proposed.budgets.push(row.off("it selects no workload of the manifests"));
@@ -47,9 +47,9 @@ impl Proposed {
     /// Proposes a quorum for a store with voting members when only its budget indicates how many it needs. Honouring
     /// budgets is already expected of every deployment.
     fn quorum(&mut self, manifests: &Manifests<'_>, workload: &Workload<'_>, budget: &Manifest) {
-        let floor = floor(manifests, workload).filter(|floor| *floor > 0 && *floor < workload.replicas());
+        let floor = minimum_available(manifests, workload).filter(|floor| *floor > 0 && *floor < workload.replicas());
         let is_unclear =
-            || stores::known(manifests, workload).is_some_and(|found| matches!(found.known, Known::Unclear(_)));
+            || stores::recognise(manifests, workload).is_some_and(|found| matches!(found.known, Known::Unclear(_)));
         let Some(floor) = floor.filter(|_| is_unclear()) else { return };
         if self.quorums.iter().any(|row| row.text("workload") == Some(workload.name)) {
             return;

@@ -50,7 +50,7 @@ pub fn default_contract(
     is_simulated: bool,
     sections: &[Section],
 ) -> Result<DefaultContract, Problems> {
-    let known = Manifests::of(manifests);
+    let known = Manifests::new(manifests);
     let entries = |rows: Vec<Row>| rows.into_iter().map(Row::into_value).collect::<Vec<Value>>();
     let secrets = entries(needs::secrets(&known));
     let generated = secret_names(&secrets);
@@ -64,9 +64,9 @@ pub fn default_contract(
     let not_started = (!without_pods.is_empty()).then(|| Finding::from(NoReplicas { workloads: list(&without_pods) }));
     let mut namespaces = known.namespaces();
     namespaces.extend(known.foreign_namespaces().into_keys());
-    let autoscalers = known.of_kind("HorizontalPodAutoscaler").filter_map(|scaler| autoscaler(scaler, &known));
+    let autoscalers = known.by_kind("HorizontalPodAutoscaler").filter_map(|scaler| autoscaler(scaler, &known));
     let autoscalers: Vec<Value> = autoscalers.collect();
-    let ingresses = known.of_kind("Ingress").map(|ingress| json!({"name": ingress.name(), "routes": []}));
+    let ingresses = known.by_kind("Ingress").map(|ingress| json!({"name": ingress.name(), "routes": []}));
     let ingresses: Vec<Value> = ingresses.collect();
     let workloads = [entries(workloads), unlabelled_cron_jobs(&known)].concat();
     let text = json!({
@@ -159,14 +159,14 @@ fn certificate(secret: &Value, manifests: &Manifests<'_>) -> Value {
 
 /// StorageClasses that claims name and that the cluster is expected to provide.
 fn missing_classes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
-    let claims = manifests.of_kind("PersistentVolumeClaim").map(|claim| &claim.object);
+    let claims = manifests.by_kind("PersistentVolumeClaim").map(|claim| &claim.object);
     let templates =
-        manifests.of_kind("StatefulSet").flat_map(|set| list_of(&set.object["spec"], "volumeClaimTemplates"));
+        manifests.by_kind("StatefulSet").flat_map(|set| list_of(&set.object["spec"], "volumeClaimTemplates"));
     let volumes = manifests.workloads.iter().flat_map(|workload| list_of(workload.spec(), "volumes"));
     let ephemeral = volumes.map(|volume| &volume["ephemeral"]["volumeClaimTemplate"]);
     let named = claims.chain(templates).chain(ephemeral).filter_map(|claim| claim["spec"]["storageClassName"].as_str());
     named
-        .filter(|name| !name.is_empty() && !manifests.of_kind("StorageClass").any(|class| class.name() == *name))
+        .filter(|name| !name.is_empty() && !manifests.by_kind("StorageClass").any(|class| class.name() == *name))
         .collect()
 }
 
@@ -176,7 +176,7 @@ fn missing_priorities<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     let is_there = |name: &str| {
         name.is_empty()
             || name.starts_with("system-")
-            || manifests.of_kind("PriorityClass").any(|class| class.name() == name)
+            || manifests.by_kind("PriorityClass").any(|class| class.name() == name)
     };
     named.filter(|name| !is_there(name)).collect()
 }
@@ -184,7 +184,7 @@ fn missing_priorities<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
 /// RuntimeClasses that pods name and that the cluster is expected to provide. Manifests that define any must define
 /// all.
 fn missing_runtimes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
-    if manifests.of_kind("RuntimeClass").next().is_some() {
+    if manifests.by_kind("RuntimeClass").next().is_some() {
         return BTreeSet::new();
     }
     let workloads =

@@ -64,7 +64,7 @@ mod tests {
             manifest("monitoring.coreos.com/v1", "ServiceMonitor", Some("shop")),
             manifest("kyverno.io/v1", "ClusterPolicy", None),
         ];
-        let definitions = propose(&Manifests::of(&all));
+        let definitions = propose(&Manifests::new(&all));
         let names: Vec<(&str, &str)> = definitions
             .iter()
             .map(|d| (d["metadata"]["name"].as_str().unwrap(), d["spec"]["scope"].as_str().unwrap()))

@@ -18,14 +18,14 @@ use std::collections::{BTreeMap, BTreeSet};
 /// image gets none: it would run here and nowhere else. Returns a remark on what the listeners hide.
 pub fn add_stand_ins(contract: &mut Contract, objects: &[Value], names: &BTreeSet<&str>) -> Option<Finding> {
     let manifests = Manifest::rendered(objects);
-    let manifests = Manifests::of(&manifests);
+    let manifests = Manifests::new(&manifests);
     let name_of = |container: &'_ Value| without_tag(container["image"].as_str().unwrap_or_default()).to_owned();
     let is_wanted = |container: &Value| {
         let image = container["image"].as_str().unwrap_or_default();
         names.contains(image) && !is_packaged(image) && official_image_meant(image).is_none()
     };
     let mut images: BTreeMap<String, BTreeSet<u16>> = BTreeMap::new();
-    let pods: Vec<Workload<'_>> = manifests.of_kind("Pod").filter_map(Workload::from_pod).collect();
+    let pods: Vec<Workload<'_>> = manifests.by_kind("Pod").filter_map(Workload::from_pod).collect();
     for workload in
         manifests.workloads.iter().chain(manifests.unusable.iter().map(|(workload, _)| workload)).chain(&pods)
     {

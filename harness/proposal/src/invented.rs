@@ -31,7 +31,7 @@ pub fn value(manifests: &Manifests<'_>, (namespace, secret): (&str, &str), key: 
     };
     let names: Vec<&str> = variables.filter(holds_it).filter_map(|it| it["name"].as_str()).chain([key]).collect();
     let host = |port: u16| {
-        let mut services = manifests.of_kind("Service").filter(|service| service.namespace() == namespace);
+        let mut services = manifests.by_kind("Service").filter(|service| service.namespace() == namespace);
         let found = services.find(|service| list(&service.object["spec"], "ports").any(|it| it["port"] == port));
         found.map_or("localhost", |service| service.name()).to_owned()
     };
@@ -85,7 +85,7 @@ fn words(name: &str) -> Vec<String> {
 
 /// The names of a namespace's Services and pods, and of the pod itself.
 pub fn dns_names(manifests: &Manifests<'_>, namespace: &str) -> BTreeSet<String> {
-    let services = manifests.of_kind("Service").filter(|service| service.namespace() == namespace);
+    let services = manifests.by_kind("Service").filter(|service| service.namespace() == namespace);
     let mut hosts: Vec<String> = services.flat_map(|it| [it.name().to_owned(), format!("*.{}", it.name())]).collect();
     let mut names = BTreeSet::from(["localhost".to_owned(), "127.0.0.1".to_owned()]);
     for set in manifests.workloads.iter().filter(|it| it.kind == "StatefulSet" && it.namespace == namespace) {
@@ -139,14 +139,14 @@ mod tests {
             ("SUPPORT", "api-key", json!({"random-hex": 32})),
         ] {
             let manifests = shop(variable, key);
-            assert_eq!(value(&Manifests::of(&manifests), ("shop", "login"), key), expected, "{variable} {key}");
+            assert_eq!(value(&Manifests::new(&manifests), ("shop", "login"), key), expected, "{variable} {key}");
         }
     }
 
     #[test]
     fn a_certificate_covers_every_form_of_the_names_of_services_and_pods() {
         let manifests = shop("A", "a");
-        let names = dns_names(&Manifests::of(&manifests), "shop");
+        let names = dns_names(&Manifests::new(&manifests), "shop");
         for name in [
             "db",
             "db.shop.svc",

@@ -13,7 +13,8 @@ const SCALED: &str = "The autoscaler's minimum replica count.";
 /// An entry with enough for scenarios to find the pods and, if it `is_reached` or a store, to connect to them.
 pub fn row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>, is_reached: bool, sections: &[Section]) -> Row {
     let server = candidate(manifests, workload, sections).map(|it| Value::from(it.inferred.container));
-    let store = server.as_ref().or_else(|| stores::known(manifests, workload).map(|found| &found.container["name"]));
+    let store =
+        server.as_ref().or_else(|| stores::recognise(manifests, workload).map(|found| &found.container["name"]));
     let row = named(workload, store);
     if is_reached || store.is_some() { reached(row, workload, manifests) } else { row }
 }
@@ -26,7 +27,7 @@ fn named(workload: &Workload<'_>, store: Option<&Value>) -> Row {
     let replicas = workload.replicas();
     let is_scaled = workload.replicas() != workload.stated_replicas();
     Row::new(workload.manifest.origin())
-        .asking(is_scaled.then_some(SCALED))
+        .with_question(is_scaled.then_some(SCALED))
         .with("name", workload.name)
         .with("kind", workload.kind)
         .with("namespace", workload.namespace)

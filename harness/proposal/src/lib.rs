@@ -79,11 +79,11 @@ const DRAIN: &str = "drain";
 
 /// The number of workloads. Without any, nothing can be proposed.
 pub fn workloads(manifests: &[Manifest]) -> usize {
-    Manifests::of(manifests).workloads.len()
+    Manifests::new(manifests).workloads.len()
 }
 
 /// Object counts for the kinds that get no proposal because every run judges them without a contract.
-pub fn judged_anyway(manifests: &[Manifest]) -> BTreeMap<&str, usize> {
+pub fn judged_without_contract(manifests: &[Manifest]) -> BTreeMap<&str, usize> {
     const KINDS: [&str; 6] =
         ["GRPCRoute", "HTTPRoute", "HorizontalPodAutoscaler", "Ingress", "LimitRange", "ResourceQuota"];
     let mut counts = BTreeMap::new();
@@ -95,7 +95,7 @@ pub fn judged_anyway(manifests: &[Manifest]) -> BTreeMap<&str, usize> {
 
 /// Proposes the contract that the manifests appear to satisfy.
 pub fn propose(source: Source<'_>, manifests: &[Manifest], sections: &[Section]) -> Proposal {
-    let manifests = Manifests::of(manifests);
+    let manifests = Manifests::new(manifests);
     let budgets = budgets::propose(&manifests);
     let stores = stores::propose(&manifests, sections);
     let network = network::propose(&manifests);

@@ -4,7 +4,7 @@ use super::invented;
 use super::row::{Draft, Row, flow, one_line, section};
 use gauntlet_core::manifests::image::short_name;
 use gauntlet_core::manifests::pod_template::{Place, service_account};
-use gauntlet_core::manifests::workload::{Needed, Workload};
+use gauntlet_core::manifests::workload::{RequiredObject, Workload};
 use gauntlet_core::manifests::{EVERYWHERE, Manifest, Manifests, list};
 use gauntlet_lint::credentials;
 use serde_json::{Value, json};
@@ -77,7 +77,7 @@ pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&s
 /// Secrets that pods need, or Ingresses for credentials, and that the manifests do not have.
 pub fn secrets(manifests: &Manifests<'_>) -> Vec<Row> {
     let mut missing = missing(manifests, "Secret");
-    for ingress in manifests.of_kind("Ingress") {
+    for ingress in manifests.by_kind("Ingress") {
         let Ok(Some(name)) = credentials(ingress) else { continue };
         if !manifests.has("Secret", ingress.namespace(), name) {
             let entry = missing.entry((ingress.namespace(), name));
@@ -115,7 +115,8 @@ fn missing<'a>(manifests: &Manifests<'a>, kind: &str) -> BTreeMap<NamespacedName
     let others = manifests.unusable.iter().map(|(workload, _)| workload);
     let cron_jobs = others.filter(|it| it.kind == "CronJob" && gauntlet_core::dns::is_label(it.namespace));
     for workload in manifests.workloads.iter().chain(cron_jobs) {
-        let needs: Vec<Needed<'a>> = workload.needs().into_iter().filter(|needed| needed.kind == kind).collect();
+        let needs: Vec<RequiredObject<'a>> =
+            workload.needs().into_iter().filter(|needed| needed.kind == kind).collect();
         for needed in needs.into_iter().filter(|needed| !manifests.has(kind, workload.namespace, needed.name)) {
             let entry = missing.entry((workload.namespace, needed.name));
             let (_, keys) = entry.or_insert_with(|| (workload.manifest.origin(), BTreeSet::new()));
@@ -132,7 +133,7 @@ fn secret(
     let values: BTreeMap<&str, Value> =
         keys.into_iter().map(|key| (key, invented::value(manifests, (namespace, name), key))).collect();
     let unknown = values.is_empty().then_some(KEYS_UNKNOWN);
-    let row = Row::new(from).asking(unknown).with("name", name).with("namespace", namespace);
+    let row = Row::new(from).with_question(unknown).with("name", name).with("namespace", namespace);
     row.with("values", json!(values))
 }
 

@@ -40,7 +40,7 @@ const METADATA_QUESTION: &str =
 pub fn propose(manifests: &Manifests<'_>) -> Proposed {
     let names = manifests.workloads.iter().map(|workload| workload.name);
     let mut proposed = Proposed { peers: Peers::beside(names), ..Proposed::default() };
-    for policy in manifests.of_kind("NetworkPolicy") {
+    for policy in manifests.by_kind("NetworkPolicy") {
         proposed.policy(manifests, policy);
     }
     proposed
@@ -171,7 +171,7 @@ impl Proposed {
         };
         let reference = unclear.map(|what| format!("not understood, so left open: {what} of NetworkPolicy {name}"));
         let row = Row::new(rule.policy.origin())
-            .asking((to == [METADATA]).then_some(METADATA_QUESTION))
+            .with_question((to == [METADATA]).then_some(METADATA_QUESTION))
             .with("from", json!(from))
             .with("to", json!(to))
             .with("ports", if ports.numbers.is_empty() { Value::Null } else { json!(ports.numbers) })

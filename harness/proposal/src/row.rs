@@ -68,7 +68,7 @@ impl Row {
     }
 
     /// Adds a comment for the reviewer.
-    pub fn asking(self, question: Option<&'static str>) -> Self {
+    pub fn with_question(self, question: Option<&'static str>) -> Self {
         Self { question, ..self }
     }
 

@@ -5,8 +5,8 @@ use gauntlet_core::manifests::workload::Workload;
 use serde_json::Value;
 
 /// In seconds. Scenarios have deadlines of twenty minutes.
-const LEAST: u64 = 300;
-const MOST: u64 = 900;
+const MIN_SECONDS: u64 = 300;
+const MAX_SECONDS: u64 = 900;
 
 /// Seconds allowed per pod on top of probe delays: for the old pod's termination, volumes and the image pull.
 const FOR_EACH_POD: u64 = 45;
@@ -18,13 +18,13 @@ pub fn steady_within(known: &Manifests<'_>) -> u64 {
         let turns = if workload.kind == "StatefulSet" { workload.replicas() } else { workload.replicas().min(4) };
         turns.saturating_mul(until_available(workload).saturating_add(FOR_EACH_POD))
     });
-    longest.max().unwrap_or(0).clamp(LEAST, MOST)
+    longest.max().unwrap_or(0).clamp(MIN_SECONDS, MAX_SECONDS)
 }
 
 /// Seconds until a pod counts as available, if its programs respond immediately.
 fn until_available(workload: &Workload<'_>) -> u64 {
     let of_probe = |probe: &Value| {
-        let number = |key: &str, default: u64| probe[key].as_u64().unwrap_or(default).min(MOST);
+        let number = |key: &str, default: u64| probe[key].as_u64().unwrap_or(default).min(MAX_SECONDS);
         let waits = number("initialDelaySeconds", 0) + number("periodSeconds", 10) * number("successThreshold", 1);
         if probe.is_null() { 0 } else { waits }
     };
@@ -52,7 +52,7 @@ mod tests {
             let template = json!({"metadata": {"labels": {"app": "db"}}, "spec": spec});
             let object =
                 json!({"kind": kind, "metadata": {"name": "db"}, "spec": {"replicas": replicas, "template": template}});
-            assert_eq!(steady_within(&Manifests::of(&Manifest::rendered(&[object]))), seconds, "{kind} {replicas}");
+            assert_eq!(steady_within(&Manifests::new(&Manifest::rendered(&[object]))), seconds, "{kind} {replicas}");
         }
     }
 }

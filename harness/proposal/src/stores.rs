@@ -4,9 +4,9 @@ use super::DRAIN;
 use super::row::Row;
 use gauntlet_core::contract::candidate::{Candidate, Redundancy};
 use gauntlet_core::contract::section::Section;
-use gauntlet_core::manifests::container::{Container, Given, Source};
+use gauntlet_core::manifests::container::{ConfigValue, Container, Source};
 use gauntlet_core::manifests::settings::Settings;
-use gauntlet_core::manifests::stores::{self, Found, Known, known, main, program, quorum};
+use gauntlet_core::manifests::stores::{self, Found, Known, main_container, program, quorum, recognise};
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, budget, list, target_port};
 use gauntlet_core::problem::{Problem, Problems};
@@ -35,7 +35,7 @@ pub struct Proposed {
 pub fn propose(manifests: &Manifests<'_>, sections: &[Section]) -> Proposed {
     let mut proposed = Proposed::default();
     for workload in &manifests.workloads {
-        if let Some(found) = known(manifests, workload) {
+        if let Some(found) = recognise(manifests, workload) {
             proposed.quorum(manifests, workload, &found);
         }
         if let Some(candidate) = candidate(manifests, workload, sections) {
@@ -99,13 +99,13 @@ pub fn infer_stores(
 pub fn endpoints(manifests: &Manifests<'_>) -> Vec<Value> {
     let mut asked = Vec::new();
     for workload in manifests.workloads.iter().filter(|workload| workload.is_serving()) {
-        let uses_tls = Settings::of(manifests, workload).has("tls");
+        let uses_tls = Settings::from_workload(manifests, workload).has("tls");
         for container in workload.containers() {
             let Some((scheme, port)) = stores::protocol(container).filter(|_| !uses_tls) else { continue };
             let of = |service: &Manifest| {
                 let mut ports = list(&service.object["spec"], "ports");
                 let outside = ports.find(|it| workload.port(target_port(it)) == Some(port))?["port"].as_u64()?;
-                let is_unique = manifests.of_kind("Service").filter(|it| it.name() == service.name()).count() == 1;
+                let is_unique = manifests.by_kind("Service").filter(|it| it.name() == service.name()).count() == 1;
                 let url = format!("{scheme}://{}.{}.svc:{outside}", service.name(), service.namespace());
                 is_unique.then(|| json!({"url": url}))
             };
@@ -119,7 +119,7 @@ pub fn endpoints(manifests: &Manifests<'_>) -> Vec<Value> {
 /// themselves.
 pub fn services_of_stores(objects: &[Value]) -> BTreeSet<(String, String)> {
     let manifests = Manifest::rendered(objects);
-    let manifests = Manifests::of(&manifests);
+    let manifests = Manifests::new(&manifests);
     let stores = manifests.workloads.iter().filter(|workload| is_store(&manifests, workload));
     let services = stores.flat_map(|workload| manifests.services(workload).collect::<Vec<&Manifest>>());
     services.map(|service| (service.namespace().to_owned(), service.name().to_owned())).collect()
@@ -127,13 +127,13 @@ pub fn services_of_stores(objects: &[Value]) -> BTreeSet<(String, String)> {
 
 /// Whether a workload's main container is a store. A cache sidecar does not count.
 pub fn is_store(manifests: &Manifests<'_>, workload: &Workload<'_>) -> bool {
-    main(manifests, workload).is_some_and(stores::is_store)
+    main_container(manifests, workload).is_some_and(stores::is_store)
 }
 
 /// Removes the endpoints of a default contract whose servers are replaced: a listener speaks no protocol.
 pub fn remove_replaced(contract: &mut Contract, manifests: &Manifests<'_>, is_replaced: impl Fn(&Value) -> bool) {
     for workload in &manifests.workloads {
-        let store = known(manifests, workload).map(|found| found.container);
+        let store = recognise(manifests, workload).map(|found| found.container);
         if workload.containers().filter(|it| stores::protocol(it).is_some()).chain(store).any(&is_replaced) {
             let is_its = |name: &str| manifests.services(workload).any(|service| service.name() == name);
             contract.endpoints.retain(|endpoint| !endpoint.service().is_some_and(is_its));
@@ -153,7 +153,7 @@ impl Proposed {
             .with("minReady", least)
             .with("because", because)
             .with("promise", DRAIN);
-        let low = budget::floor(manifests, workload).filter(|floor| *floor < least);
+        let low = budget::minimum_available(manifests, workload).filter(|floor| *floor < least);
         let unclear = match &found.known {
             Known::Unclear(why) => Some(why.clone()),
             _ => None,
@@ -230,7 +230,11 @@ fn omission(candidate: &Candidate) -> Option<String> {
 }
 
 /// The `password` of an entry, and a Secret to create for it if the manifests do not keep it in one.
-fn password(manifests: &Manifests<'_>, workload: &Workload<'_>, given: &Given) -> Result<(Value, Option<Row>), String> {
+fn password(
+    manifests: &Manifests<'_>,
+    workload: &Workload<'_>,
+    given: &ConfigValue,
+) -> Result<(Value, Option<Row>), String> {
     match (&given.source, &given.text) {
         (Source::Secret { name, key }, _) if manifests.has("Secret", workload.namespace, name) => {
             Ok((json!({"secret": name, "key": key, "inManifests": true}), None))

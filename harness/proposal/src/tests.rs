@@ -333,7 +333,7 @@ fn a_deployment_without_a_contract_promises_nothing_and_can_be_run() {
 /// The default contract with stand-ins for all images, and what they hide.
 fn with_stand_ins(text: &str) -> (Contract, Option<Finding>) {
     let manifests = manifests(text);
-    let known = gauntlet_core::manifests::Manifests::of(&manifests);
+    let known = gauntlet_core::manifests::Manifests::new(&manifests);
     let names =
         known.workloads.iter().flat_map(|it| it.all_containers()).filter_map(|it| it["image"].as_str()).collect();
     let mut run = default_contract(SOURCE, &manifests, true, &[]).unwrap();

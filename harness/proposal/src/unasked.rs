@@ -60,7 +60,7 @@ mod tests {
             json!({"kind": "StatefulSet", "metadata": {"name": "db"}, "spec": {"replicas": 3, "template": template}}),
             json!({"kind": "Service", "metadata": {"name": "db"}, "spec": {"clusterIP": address, "selector": {"app": "db"}}}),
         ];
-        unasked(&Manifests::of(&Manifest::rendered(&objects)))
+        unasked(&Manifests::new(&Manifest::rendered(&objects)))
     }
 
     #[test]

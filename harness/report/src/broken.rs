@@ -21,7 +21,7 @@ pub struct Broken<'a> {
 
 /// One entry per broken promise of a scenario. A result with a summary sentence leads; ties go to one with a known
 /// moment.
-pub fn of<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<Broken<'a>> {
+pub fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<Broken<'a>> {
     let mut results: Vec<&CheckResult> =
         outcome.observations.checks.iter().filter(|result| result.is_broken()).collect();
     let mut promises: Vec<&str> = Vec::new();
@@ -121,7 +121,7 @@ impl ScenarioOutcome {
     pub fn reasons(&self, run: &RunModel) -> Vec<String> {
         match self.verdict {
             Verdict::Failed => {
-                let broken = of(run, self);
+                let broken = broken_promises(run, self);
                 broken.iter().flat_map(Broken::lines).chain(self.not_up_either()).collect()
             }
             _ => text::verdict::reasons(&self.verdict, &self.observations),
@@ -155,7 +155,7 @@ mod tests {
     fn run(checks: Vec<CheckResult>) -> RunModel {
         let mut seen = observations(Outcome::Broken);
         seen.checks = checks;
-        RunModel::of(&[header(&["a"]), finished("a", seen.judge(), seen)].map(|event| Record::new(0, event)))
+        RunModel::from_records(&[header(&["a"]), finished("a", seen.judge(), seen)].map(|event| Record::new(0, event)))
     }
 
     #[test]
@@ -170,7 +170,7 @@ mod tests {
             ("of an older contract", None, "Broken: served in time (of an older contract)"),
         ] {
             let run = run(vec![result(promise, "served in time", summary)]);
-            let lines = of(&run, &run.outcomes[0])[0].lines();
+            let lines = broken_promises(&run, &run.outcomes[0])[0].lines();
             assert_eq!(lines[0], expected);
             assert!(lines[1].starts_with("  expected: served in time; seen: after 9.1 s"), "{lines:?}");
         }
@@ -188,7 +188,7 @@ mod tests {
         let order = |known: &str| -> Vec<Vec<String>> {
             let run = run(checks(known).to_vec());
             let name = |result: &&CheckResult| result.check.id.name().to_owned();
-            let broken = of(&run, &run.outcomes[0]);
+            let broken = broken_promises(&run, &run.outcomes[0]);
             broken.iter().map(|one| std::iter::once(&one.lead).chain(&one.others).map(name).collect()).collect()
         };
         assert_eq!(order("third"), [vec!["fourth", "third", "first"], vec!["second"]]);

@@ -145,8 +145,8 @@ fn change(before: Option<&Metric>, after: Option<&Metric>) -> String {
 /// Lists the durations of the phases that both runs have.
 fn times(text: &mut String, scenario: &str, before: &RunModel, after: &RunModel) {
     let phases = PHASES.into_iter().filter_map(|phase| {
-        let old = before.times.of(scenario, phase)?;
-        let new = after.times.of(scenario, phase)?;
+        let old = before.times.in_phase(scenario, phase)?;
+        let new = after.times.in_phase(scenario, phase)?;
         let seconds = |ms: u64| number((ms as f64 / 100.0).round() / 10.0);
         Some(format!("{} {} → {} s", phase.title(), seconds(old), seconds(new)))
     });
@@ -165,7 +165,7 @@ mod tests {
     use gauntlet_core::{Outcome, Subject};
 
     fn run(events: &[Event]) -> RunModel {
-        RunModel::of(&events.iter().cloned().map(|event| Record::new(0, event)).collect::<Vec<Record>>())
+        RunModel::from_records(&events.iter().cloned().map(|event| Record::new(0, event)).collect::<Vec<Record>>())
     }
 
     #[test]

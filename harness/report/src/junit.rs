@@ -103,7 +103,7 @@ fn as_jenkins_allows(text: &str) -> String {
 
 /// A suite with a test case for each promise; none where the contract has no promise.
 fn promises(run: &RunModel) -> Option<TestSuite> {
-    let promises = promises::of(run);
+    let promises = promises::judge_all(run);
     let name = format!("gauntlet.{}.promises", system(run));
     let mut suite = TestSuite::new(name.as_str());
     suite.set_time(Duration::ZERO);
@@ -144,7 +144,7 @@ fn run_properties(run: &RunModel) -> Vec<Property> {
         Property::new("system", header.system.as_str()),
         Property::new("overlay", header.overlay.as_str()),
     ];
-    let judged = text::promise::headline(&promises::of(run));
+    let judged = text::promise::headline(&promises::judge_all(run));
     properties.extend(judged.map(|judged| Property::new("promises", judged)));
     properties.extend(header.mutant.as_deref().map(|mutant| Property::new("mutant", mutant)));
     let remarks = header.remarks.iter().chain(&run.remarks);
@@ -273,9 +273,9 @@ mod tests {
     use crate::model::tests::{every_verdict, header};
     use gauntlet_core::event::{Event, Record, Stage};
 
-    fn of(events: Vec<Event>) -> String {
+    fn render_events(events: Vec<Event>) -> String {
         let records: Vec<Record> = events.into_iter().map(|event| Record::new(0, event)).collect();
-        render(&RunModel::of(&records), Path::new("r")).unwrap()
+        render(&RunModel::from_records(&records), Path::new("r")).unwrap()
     }
 
     #[test]
@@ -310,7 +310,7 @@ mod tests {
     #[test]
     fn a_run_that_died_in_its_set_up_is_an_error() {
         let error = Event::Error { stage: Stage::Cluster, message: "not root".into(), hints: vec!["sudo".into()] };
-        let xml = of(vec![header(&["a"]), error]);
+        let xml = render_events(vec![header(&["a"]), error]);
         assert!(xml.contains(r#"tests="2" skipped="0" errors="2""#), "{xml}");
         assert!(xml.contains("bring up the cluster") && xml.contains("not root"), "{xml}");
     }
@@ -336,7 +336,7 @@ mod tests {
     #[test]
     fn the_file_is_never_empty() {
         for events in [vec![], vec![header(&[])], vec![header(&["a"])]] {
-            assert!(of(events).contains("<testcase"));
+            assert!(render_events(events).contains("<testcase"));
         }
     }
 

@@ -84,7 +84,7 @@ pub fn render(run: &RunModel) -> String {
     if let Some(comparison) = &run.compared {
         text.push_str(&compared(comparison));
     }
-    for one in repeats::of(run) {
+    for one in repeats::from_run(run) {
         let _ = writeln!(text, "\n**{}**: {}", escaped(&one.scenario), one.rate());
     }
     let open = run.outcomes.iter().filter(|o| matches!(o.verdict, Verdict::Failed | Verdict::Inconclusive { .. }));
@@ -124,7 +124,7 @@ fn compared(comparison: &Comparison) -> String {
 
 /// The table of promises and their results, grouped by document section.
 fn promises(run: &RunModel) -> String {
-    let promises = promises::of(run);
+    let promises = promises::judge_all(run);
     let Some(headline) = text::promise::headline(&promises) else { return String::new() };
     let mut rows = String::new();
     for (section, promises) in by_section(&promises) {
@@ -141,7 +141,7 @@ fn promises(run: &RunModel) -> String {
 }
 
 fn times(run: &RunModel) -> String {
-    let all = run.times.in_all();
+    let all = run.times.totals();
     if all.is_empty() {
         return String::new();
     }
@@ -158,7 +158,7 @@ fn counts(run: &RunModel) -> String {
         .filter_map(|word| {
             Some(run.count(word))
                 .filter(|n| *n > 0)
-                .map(|n| format!("{n} {word}{}", if word == "passed" { run.passed_what() } else { "" }))
+                .map(|n| format!("{n} {word}{}", if word == "passed" { run.passed_suffix() } else { "" }))
         })
         .collect();
     if !run.unjudged().is_empty() {
@@ -177,7 +177,7 @@ fn reasons(run: &RunModel, outcome: &ScenarioOutcome) -> Vec<String> {
         Verdict::Failed => {
             let lines =
                 |broken: &Broken<'_>| broken.lines().iter().map(|line| escaped(line.trim())).collect::<Vec<_>>();
-            broken::of(run, outcome).iter().map(|broken| lines(broken).join("\n  <br>")).collect()
+            broken::broken_promises(run, outcome).iter().map(|broken| lines(broken).join("\n  <br>")).collect()
         }
         other => {
             let reasons = text::verdict::reasons(other, &outcome.observations);
@@ -246,7 +246,7 @@ mod tests {
     #[test]
     fn a_run_that_died_in_its_set_up_says_so() {
         let error = Event::Error { stage: Stage::Cluster, message: "not root".into(), hints: vec!["sudo".into()] };
-        let text = render(&RunModel::of(&[header(&["a"]), error].map(|event| Record::new(0, event))));
+        let text = render(&RunModel::from_records(&[header(&["a"]), error].map(|event| Record::new(0, event))));
         assert!(text.contains("could not bring up the cluster: not root. Hint: sudo"), "{text}");
         assert!(text.contains("| a | no verdict |"), "{text}");
     }

@@ -45,7 +45,7 @@ fn line(cell: &Cell) -> String {
 mod tests {
     use super::*;
     use gauntlet_core::contract::network::{Expected, Protocol};
-    use gauntlet_core::matrix::{CellFinding, ConnectionEnd, PolicyEffect, Seen};
+    use gauntlet_core::matrix::{CellFinding, ConnectionEnd, PolicyEffect, ProbeResult};
 
     fn cell(from: &str, outcome: Option<Outcome>) -> Cell {
         Cell {
@@ -54,9 +54,14 @@ mod tests {
             port: 5432,
             protocol: Protocol::Tcp,
             expected: Expected::Denied("Ingress Rules".into()),
-            seen: [(Seen::Open, 2)].into(),
+            seen: [(ProbeResult::Open, 2)].into(),
             outcome,
-            finding: Some(CellFinding::Unexpected { count: 2, of: 2, example: "web-0".into(), seen: Seen::Open }),
+            finding: Some(CellFinding::Unexpected {
+                count: 2,
+                of: 2,
+                example: "web-0".into(),
+                seen: ProbeResult::Open,
+            }),
             policies: vec![PolicyEffect::not_selected(ConnectionEnd::Destination)],
         }
     }

@@ -26,7 +26,7 @@ pub struct Part {
 /// # Errors
 /// One is no shard, a shard is missing or there twice, or they differ in their inputs.
 pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
-    let models: Vec<RunModel> = parts.iter().map(|part| RunModel::of(&part.records)).collect();
+    let models: Vec<RunModel> = parts.iter().map(|part| RunModel::from_records(&part.records)).collect();
     let mut shards = Vec::new();
     for (part, model) in parts.iter().zip(&models) {
         let (header, whole) = header_of(model).ok_or_else(|| format!("{} is no shard", part.folder))?;
@@ -64,7 +64,7 @@ fn header_of(run: &RunModel) -> Option<(&RunHeader, &Whole)> {
 
 /// What must be the same in all shards that have it.
 fn inputs(run: &RunModel, header: &RunHeader, whole: &Whole) -> Inputs {
-    let short = |text: &str| abbreviated(&digest::of_bytes(text.as_bytes())).to_owned();
+    let short = |text: &str| abbreviated(&digest::hash_bytes(text.as_bytes())).to_owned();
     let digest = run.deployed.as_ref().map(|(digest, _)| digest);
     let objects = run.contents.as_ref().map(|contents| &contents.objects);
     let named = [
@@ -146,7 +146,7 @@ fn exit(shards: &[RunModel], allow_empty: bool) -> ExitCode {
     let has_ended = |run: &RunModel, exit| run.finished.is_some_and(|it| it.exit == exit);
     let is_open =
         !shards.iter().all(|run| has_ended(run, ExitCode::Passed)) || (judged_nothing(verdicts()) && !allow_empty);
-    match ExitCode::of(verdicts(), is_open, false) {
+    match ExitCode::from_verdicts(verdicts(), is_open, false) {
         ExitCode::Inconclusive if shards.iter().any(|run| has_ended(run, ExitCode::BadInput)) => ExitCode::BadInput,
         exit => exit,
     }
@@ -177,7 +177,7 @@ mod tests {
     }
 
     fn merged(parts: Vec<Part>) -> (Vec<String>, ExitCode) {
-        let run = RunModel::of(&merge(parts, RunId::new(0, 1)).unwrap());
+        let run = RunModel::from_records(&merge(parts, RunId::new(0, 1)).unwrap());
         (
             run.outcomes.iter().map(|it| format!("{} {}", it.scenario, it.verdict.word())).collect(),
             run.finished.unwrap().exit,

@@ -79,7 +79,7 @@ pub struct Finished {
 
 impl RunModel {
     /// Builds the model from a run's records.
-    pub fn of<'a>(records: impl IntoIterator<Item = &'a Record>) -> Self {
+    pub fn from_records<'a>(records: impl IntoIterator<Item = &'a Record>) -> Self {
         let mut run = Self::default();
         records.into_iter().for_each(|record| run.add(record));
         run
@@ -223,7 +223,7 @@ impl RunModel {
     pub fn caveats(&self) -> Vec<String> {
         let Some(header) = &self.header else { return vec![] };
         let unconfirmed = header.unconfirmed();
-        let all = header.of_contract().count();
+        let all = header.contract_promises().count();
         let mut caveats = Vec::from_iter(self.warnings());
         if !self.outcomes.is_empty() && self.count("skipped") == self.outcomes.len() {
             caveats.push("nothing was judged: every scenario was skipped".to_owned());
@@ -328,7 +328,7 @@ impl RunModel {
     }
 
     /// The suffix for *passed* if none of the deployment's own programs ran.
-    pub fn passed_what(&self) -> &'static str {
+    pub fn passed_suffix(&self) -> &'static str {
         let is_of_manifests_only = self.header.as_ref().is_some_and(RunHeader::is_of_manifests_only);
         if is_of_manifests_only { " (manifests only)" } else { "" }
     }

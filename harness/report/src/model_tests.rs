@@ -89,13 +89,13 @@ pub(crate) fn every_verdict() -> RunModel {
         finished("d.skipped", skipped(), Observations::default()),
         Event::RunFinished { exit: ExitCode::Failed, took_ms: 90_000 },
     ];
-    RunModel::of(&events.map(|event| Record::new(1_000, event)))
+    RunModel::from_records(&events.map(|event| Record::new(1_000, event)))
 }
 
 /// A run in which only an unconfirmed promise was checked, and looks broken.
 pub(crate) fn an_unconfirmed_promise_looks_broken() -> RunModel {
     let records = unconfirmed_events().into_iter().map(|event| Record::new(1_000, event));
-    RunModel::of(&records.collect::<Vec<Record>>())
+    RunModel::from_records(&records.collect::<Vec<Record>>())
 }
 
 pub(crate) fn unconfirmed_events() -> Vec<Event> {
@@ -137,7 +137,7 @@ fn unconfirmed_promises_and_stand_ins_are_caveats() {
 #[test]
 fn a_run_that_judged_nothing_says_so_in_every_report() {
     let events = [header(&["a"]), finished("a", skipped(), Observations::default())];
-    let run = RunModel::of(&events.map(|event| Record::new(0, event)));
+    let run = RunModel::from_records(&events.map(|event| Record::new(0, event)));
     let folder = std::path::Path::new("r");
     for report in
         [crate::table::render(&run, folder, false), crate::markdown::render(&run), crate::page::render(&run).unwrap()]
@@ -151,7 +151,8 @@ fn a_reason_for_not_judging_is_reported_once() {
     let mut seen = observations(Outcome::Held);
     let why = || Finding::quote("Service web sends to port 8081");
     seen.checks.extend(["web", "web (web-0)"].map(|name| Check::new("a", name, "p").not_judged(why())));
-    let run = RunModel::of(&[header(&["a"]), finished("a", seen.judge(), seen)].map(|event| Record::new(0, event)));
+    let run =
+        RunModel::from_records(&[header(&["a"]), finished("a", seen.judge(), seen)].map(|event| Record::new(0, event)));
     assert_eq!(
         (run.count("passed"), run.caveats()),
         (1, vec!["not judged: Service web sends to port 8081 (p)".to_owned()])
@@ -168,7 +169,7 @@ fn a_run_of_stand_ins_alone_has_passed_for_its_manifests_only() {
     let held = observations(Outcome::Held);
     let events = [Event::RunStarted(header), cluster_ready(), finished("a", held.judge(), held)];
     let records = events.map(|event| Record::new(0, event));
-    let run = RunModel::of(&records);
+    let run = RunModel::from_records(&records);
     let folder = std::path::Path::new("r");
     for report in
         [crate::table::render(&run, folder, false), crate::markdown::render(&run), crate::page::render(&run).unwrap()]
@@ -190,7 +191,7 @@ fn stand_ins_are_reported_only_if_a_cluster_was_started() {
         (header.promises.clone(), "the real programs of these images were not run: shop/web: a stand-in"),
     ] {
         let header = RunHeader { stand_ins: stand_ins.clone(), has_real_programs: true, promises, ..header.clone() };
-        let mut run = RunModel::of(&[Record::new(0, Event::RunStarted(header))]);
+        let mut run = RunModel::from_records(&[Record::new(0, Event::RunStarted(header))]);
         assert_eq!(run.caveats(), [""; 0], "nothing has run without a cluster");
         run.add(&Record::new(0, cluster_ready()));
         assert!(matches!(&run.caveats()[..], [one] if one.starts_with(expected)), "{expected}: {:?}", run.caveats());
@@ -203,7 +204,7 @@ fn duplicate_remarks_appear_once_in_every_report() {
     let remark = || Event::Remark { remark: Finding::quote(SAYS.to_owned()) };
     let held = observations(Outcome::Held);
     let events = [header(&["a"]), remark(), remark(), finished("a", held.judge(), held)];
-    let run = RunModel::of(&events.map(|event| Record::new(0, event)));
+    let run = RunModel::from_records(&events.map(|event| Record::new(0, event)));
     let folder = std::path::Path::new("r");
     assert_eq!(run.caveats(), [SAYS]);
     for report in [
@@ -234,7 +235,7 @@ fn an_accepted_failure_is_in_every_report_with_its_reason_until_it_holds_again()
         let mut seen = observations(outcome);
         seen.checks = seen.checks.into_iter().map(CheckResult::accepted).collect();
         let events = [Event::RunStarted(header.clone()), finished("a", seen.judge(), seen)];
-        RunModel::of(&events.map(|event| Record::new(0, event)))
+        RunModel::from_records(&events.map(|event| Record::new(0, event)))
     };
     let broken = run(Outcome::Broken);
     let held = run(Outcome::Held);
@@ -262,7 +263,7 @@ fn a_mutant_is_named_in_every_report() {
     let held = observations(Outcome::Held);
     let events = [Event::RunStarted(header), finished("a", held.judge(), held)];
     let records = events.map(|event| Record::new(0, event));
-    let run = RunModel::of(&records);
+    let run = RunModel::from_records(&records);
     let folder = std::path::Path::new("r");
     for report in
         [crate::table::render(&run, folder, false), crate::markdown::render(&run), crate::page::render(&run).unwrap()]
@@ -284,7 +285,7 @@ fn images_and_packaged_programs_are_in_every_report() {
     let images = [("redis:7.2".to_owned(), packaged), ("web:1".to_owned(), real)].into();
     let events = [header(&["a"]), cluster_ready(), Event::Images { images }, finished("a", held.judge(), held)];
     let records = events.map(|event| Record::new(0, event));
-    let run = RunModel::of(&records);
+    let run = RunModel::from_records(&records);
     let folder = std::path::Path::new("r");
     for report in
         [crate::table::render(&run, folder, false), crate::markdown::render(&run), crate::page::render(&run).unwrap()]
@@ -301,7 +302,7 @@ fn another_deployment_than_expected_is_pointed_out_in_every_report_and_changes_n
     let held = observations(Outcome::Held);
     let events = [header(&["a"]), digested(), finished("a", held.judge(), held)];
     let records = events.map(|event| Record::new(0, event));
-    let run = RunModel::of(&records);
+    let run = RunModel::from_records(&records);
     let folder = std::path::Path::new("r");
     for report in [
         crate::table::render(&run, folder, false),
@@ -327,7 +328,7 @@ fn a_regression_is_in_every_report_and_fails_only_if_configured() {
             Event::BaselineCompared(comparison.clone()),
         ];
         let records = events.map(|event| Record::new(0, event));
-        let run = RunModel::of(&records);
+        let run = RunModel::from_records(&records);
         let folder = std::path::Path::new("r");
         let junit = crate::junit::render(&run, folder).unwrap();
         let page = crate::page::render(&run).unwrap();
@@ -352,7 +353,7 @@ fn only_scenarios_of_the_wanted_verdicts_are_measured() {
 fn scenarios_without_a_verdict_are_known() {
     let held = observations(Outcome::Held);
     let events = [header(&["a", "b"]), finished("a", held.judge(), held)];
-    assert_eq!(RunModel::of(&events.map(|event| Record::new(0, event))).unjudged(), ["b"]);
+    assert_eq!(RunModel::from_records(&events.map(|event| Record::new(0, event))).unjudged(), ["b"]);
 }
 
 #[test]

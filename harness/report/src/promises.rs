@@ -7,8 +7,8 @@ use gauntlet_core::{Capability, CheckResult, Outcome, Verdict};
 use std::collections::BTreeSet;
 
 /// Every promise of the contract with its result, in the order of the contract.
-pub fn of(run: &RunModel) -> Vec<JudgedPromise<'_>> {
-    let promised = run.header.iter().flat_map(|header| header.of_contract());
+pub fn judge_all(run: &RunModel) -> Vec<JudgedPromise<'_>> {
+    let promised = run.header.iter().flat_map(|header| header.contract_promises());
     promised.map(|promised| JudgedPromise { promised, result: result(run, &promised.id) }).collect()
 }
 

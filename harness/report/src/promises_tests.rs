@@ -16,11 +16,11 @@ fn run(scenarios: &[&str], change: impl Fn(&mut Promised), events: Vec<Event>) -
     let stand_in = header.promises[0].absent_program.clone().map(|program| (program, "a stand-in".to_owned()));
     header.stand_ins.extend(stand_in);
     let records = std::iter::once(Event::RunStarted(header)).chain(events).map(|event| Record::new(0, event));
-    RunModel::of(&records.collect::<Vec<Record>>())
+    RunModel::from_records(&records.collect::<Vec<Record>>())
 }
 
 fn word_and_reason(run: &RunModel) -> (&'static str, String) {
-    let promises = of(run);
+    let promises = judge_all(run);
     (word(&promises[0].result), why(&promises[0].result).unwrap_or_default())
 }
 
@@ -70,14 +70,17 @@ fn a_promise_is_held_broken_or_not_judged_with_a_reason() {
 #[test]
 fn the_headline_counts_accepted_failures() {
     let run = run(&["a"], |_| {}, with(Outcome::Accepted));
-    assert_eq!(headline(&of(&run)).unwrap(), "1 of 1 promises of this overlay judged; 1 of them broken, accepted");
+    assert_eq!(
+        headline(&judge_all(&run)).unwrap(),
+        "1 of 1 promises of this overlay judged; 1 of them broken, accepted"
+    );
 }
 
 /// A check that held after an unproven fault does not count.
 #[test]
 fn a_promise_does_not_hold_after_an_unproven_fault() {
     let mut seen = observations(Outcome::Held);
-    seen.faults[0].effect = gauntlet_core::Proof::not_looked_at();
+    seen.faults[0].effect = gauntlet_core::Proof::unchecked();
     let run = run(&["a"], |_| {}, vec![finished("a", seen.judge(), seen)]);
     assert_eq!(word_and_reason(&run), ("not judged", "inconclusive in a".to_owned()));
 }
@@ -108,7 +111,7 @@ fn a_promise_is_partly_judged_until_all_of_its_scenarios_have_a_result() {
         let run = run(&["a", "b"], both, with(Outcome::Held).into_iter().chain(of_b).collect());
         let (word, why) = word_and_reason(&run);
         assert_eq!((word, why.as_str()), expected);
-        assert_eq!(headline(&of(&run)).unwrap().ends_with("; 1 of them partly judged"), expected == partly);
+        assert_eq!(headline(&judge_all(&run)).unwrap().ends_with("; 1 of them partly judged"), expected == partly);
     }
 }
 
@@ -141,7 +144,7 @@ fn observed_behaviour_proves_a_promise_of_an_external_program() {
         let check = seen.checks[0].check.clone();
         seen.checks = findings.into_iter().map(|finding| check.held(finding)).collect();
         let events = [Event::RunStarted(header), finished("a", seen.judge(), seen)];
-        word_and_reason(&RunModel::of(&events.map(|event| Record::new(0, event)))).0
+        word_and_reason(&RunModel::from_records(&events.map(|event| Record::new(0, event)))).0
     };
     assert_eq!(of(vec![setting()]), "configured, not proven");
     assert_eq!(of(vec![setting(), Finding::quote("a pod was refused")]), "held");
@@ -152,7 +155,10 @@ fn promises_of_another_system_are_listed_but_not_counted() {
     let elsewhere = |it: &mut Promised| it.judged_in = Some("depot".into());
     let run = run(&["b"], elsewhere, vec![]);
     assert_eq!(word_and_reason(&run), ("not judged", "the system depot judges it".to_owned()));
-    assert_eq!(headline(&of(&run)).unwrap(), "0 of 0 promises of this overlay judged; 1 more left to another system");
+    assert_eq!(
+        headline(&judge_all(&run)).unwrap(),
+        "0 of 0 promises of this overlay judged; 1 more left to another system"
+    );
 }
 
 #[test]
@@ -171,8 +177,8 @@ fn every_promise_is_in_every_report_with_its_reason() {
     ];
     let started = Event::RunStarted(RunHeader { promises, ..header.clone() });
     let records = std::iter::once(started).chain(with(Outcome::Held)).map(|event| Record::new(0, event));
-    let run = RunModel::of(&records.collect::<Vec<Record>>());
-    let promises = of(&run);
+    let run = RunModel::from_records(&records.collect::<Vec<Record>>());
+    let promises = judge_all(&run);
     assert_eq!(headline(&promises).as_deref(), Some("1 of 3 promises of this overlay judged"));
     let held = format!("held: {}", promises[0].promised.id);
     assert_eq!(by_result(&promises), [held.as_str(), "not judged, without an entry: logs, tokens"]);

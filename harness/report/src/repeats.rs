@@ -70,7 +70,7 @@ pub fn wilson(passed: u32, of: u32) -> (f64, f64) {
 }
 
 /// Scenarios of which there is more than one repetition, in the order of their first.
-pub fn of(run: &RunModel) -> Vec<Repeated> {
+pub fn from_run(run: &RunModel) -> Vec<Repeated> {
     let mut by_name: Vec<(&str, Vec<&ScenarioOutcome>)> = Vec::new();
     for outcome in &run.outcomes {
         let name = outcome.scenario.split('#').next().unwrap_or_default();
@@ -161,7 +161,7 @@ pub(crate) mod tests {
             finished("a#2", broken.judge(), broken),
             finished("a#3", held.judge(), held),
         ];
-        RunModel::of(&events.map(|event| Record::new(0, event)))
+        RunModel::from_records(&events.map(|event| Record::new(0, event)))
     }
 
     #[test]
@@ -183,7 +183,7 @@ pub(crate) mod tests {
 
     #[test]
     fn repetitions_of_one_scenario_are_counted_together() {
-        let all = of(&repetitions());
+        let all = from_run(&repetitions());
         assert_eq!(all.len(), 1, "what ran once has no rate");
         assert_eq!(all[0].rate(), "2 of 3 passed: 67 %, between 21 and 94 % at 95 % confidence");
         assert!(all[0].differs);
@@ -201,7 +201,7 @@ pub(crate) mod tests {
         let skipped = || Verdict::Skipped { reason: SkipReason::Stopped };
         let none = gauntlet_core::Observations::default;
         let events = [header(&["a", "a#2"]), finished("a", skipped(), none()), finished("a#2", skipped(), none())];
-        let all = of(&RunModel::of(&events.map(|event| Record::new(0, event))));
+        let all = from_run(&RunModel::from_records(&events.map(|event| Record::new(0, event))));
         assert_eq!(all[0].rate(), "no repetition was judged");
         assert!(!all[0].differs);
     }

@@ -36,7 +36,7 @@ pub fn date(at_ms: u64) -> String {
 }
 
 /// The number of scenarios that apply to the deployment and have a verdict.
-pub fn applying(run: &RunModel) -> usize {
+pub fn applicable_count(run: &RunModel) -> usize {
     run.outcomes.len() - skipped(run, |reason| matches!(reason, SkipReason::NotApplicable { .. }))
 }
 
@@ -93,7 +93,7 @@ fn not_judged(run: &RunModel) -> Option<String> {
     let checks = run.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
     let accepted: BTreeSet<&str> =
         checks.filter(|it| it.outcome == Outcome::Accepted).map(|it| it.check.promise.as_str()).collect();
-    let promises = promises::of(run);
+    let promises = promises::judge_all(run);
     let open = promises.iter().filter(|promise| promise.is_of_overlay() && !promise.is_judged()).count();
     let some = |count: usize, noun: &str, what: &str| (count > 0).then(|| format!("{} {what}", plural(count, noun)));
     some(run.count("inconclusive"), "scenario", "could not be judged")
@@ -120,6 +120,6 @@ mod tests {
         assert!(tested(&run).contains(&("real images", "1 of 3 containers".to_owned())));
         run.contents = Some(Contents { containers: 3, real_containers: 3, ..Contents::default() });
         assert_eq!(main_limit(&run).unwrap(), "1 scenario could not be judged");
-        assert_eq!(applying(&run), 3);
+        assert_eq!(applicable_count(&run), 3);
     }
 }

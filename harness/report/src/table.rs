@@ -56,7 +56,7 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
         .into_iter()
         .filter_map(|word| match run.count(word) {
             0 => None,
-            n if word == "passed" => Some(format!("{n} {word}{}", run.passed_what())),
+            n if word == "passed" => Some(format!("{n} {word}{}", run.passed_suffix())),
             n => Some(format!("{n} {word}")),
         })
         .collect();
@@ -79,10 +79,10 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     if let Some(comparison) = &run.compared {
         text.push_str(&baseline::render(comparison, false));
     }
-    for repeated in repeats::of(run) {
+    for repeated in repeats::from_run(run) {
         let _ = write!(text, "{}", repetitions(&repeated));
     }
-    let times: Vec<String> = run.times.in_all().into_iter().take(LONGEST).map(|(what, ms)| spent(what, ms)).collect();
+    let times: Vec<String> = run.times.totals().into_iter().take(LONGEST).map(|(what, ms)| spent(what, ms)).collect();
     if !times.is_empty() {
         let _ = writeln!(text, "time spent: {}", times.join(", "));
     }
@@ -94,7 +94,7 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
 
 /// How many promises were judged, and the result of each.
 fn promises_by_result(run: &RunModel) -> String {
-    let promises = promises::of(run);
+    let promises = promises::judge_all(run);
     let groups = text::promise::by_result(&promises);
     let groups = groups.iter().flat_map(|group| wrapped_to(&format!("  {group}"), 0, usize::MAX));
     text::promise::headline(&promises).into_iter().chain(groups).map(|line| line + "\n").collect()
@@ -102,7 +102,7 @@ fn promises_by_result(run: &RunModel) -> String {
 
 /// Renders every promise with its result and reason, by document section, for verbose output.
 pub fn promises(run: &RunModel) -> String {
-    let promises = promises::of(run);
+    let promises = promises::judge_all(run);
     let mut text = String::new();
     for (section, promises) in by_section(&promises) {
         let _ = writeln!(text, "{}", printable(section));
@@ -328,7 +328,7 @@ mod tests {
     fn a_long_error_of_the_set_up_is_wrapped_and_keeps_its_lines() {
         let message = format!("{}\nhint: use another context", "refused ".repeat(40));
         let error = crate::model::StageError { stage: gauntlet_core::event::Stage::Apply, message, hints: vec![] };
-        let mut run = RunModel::of([]);
+        let mut run = RunModel::from_records([]);
         run.errors.push(error);
         let text = render(&run, Path::new("r"), false);
         assert!(text.lines().all(|line| line.len() <= WIDTH), "{text}");
@@ -395,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn of_metrics_without_a_limit_the_longest_unavailability_comes_first() {
+    fn the_longest_unavailability_comes_first_among_metrics_without_a_limit() {
         let of = |id, name: &str, value| Metric { subject: Some(Subject::client(name)), ..Metric::seconds(id, value) };
         let mut outcome = every_verdict().outcomes.remove(0);
         outcome.metrics = vec![

@@ -3,7 +3,7 @@
 use gauntlet_core::check::Moment;
 use gauntlet_core::event::{Event, Phase};
 use gauntlet_core::matrix::Matrix;
-use gauntlet_core::timeline::{Action, DiagnosticsFile, KubernetesEvent, PodSeen, Series};
+use gauntlet_core::timeline::{Action, DiagnosticsFile, KubernetesEvent, PodObservation, Series};
 use gauntlet_core::verdict::FaultId;
 use gauntlet_core::{Check, CheckResult};
 use std::collections::BTreeMap;
@@ -21,7 +21,7 @@ pub struct ScenarioTimeline {
     pub phases: Vec<At<Phase>>,
     pub faults: Vec<FaultWindow>,
     pub series: Vec<Series>,
-    pub pods: BTreeMap<(String, String), Vec<At<PodSeen>>>,
+    pub pods: BTreeMap<(String, String), Vec<At<PodObservation>>>,
     pub events: Vec<At<KubernetesEvent>>,
     pub actions: Vec<At<Action>>,
     pub notes: Vec<At<String>>,

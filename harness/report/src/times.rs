@@ -38,12 +38,12 @@ impl Times {
     }
 
     /// Total time that a scenario spent in a phase; `None` if it never entered it.
-    pub fn of(&self, scenario: &str, phase: Phase) -> Option<u64> {
+    pub fn in_phase(&self, scenario: &str, phase: Phase) -> Option<u64> {
         self.scenarios.get(scenario)?.get(&phase).copied()
     }
 
     /// Phases and stages with their total time, longest first.
-    pub fn in_all(&self) -> Vec<(&'static str, u64)> {
+    pub fn totals(&self) -> Vec<(&'static str, u64)> {
         let of_phases = PHASES.iter().map(|phase| {
             let took = self.scenarios.values().filter_map(|phases| phases.get(phase)).sum();
             (phase.title(), took)
@@ -75,10 +75,10 @@ mod tests {
             Record::new(9_000, Event::StageFinished { stage: Stage::Cluster, took_ms: 700 }),
         ];
         records.iter().for_each(|record| times.add(record));
-        assert_eq!(times.of("a", Phase::Inject), Some(2_500));
-        assert_eq!(times.of("a", Phase::Heal), None);
-        assert_eq!(times.of("b", Phase::Control), None, "it has not ended");
+        assert_eq!(times.in_phase("a", Phase::Inject), Some(2_500));
+        assert_eq!(times.in_phase("a", Phase::Heal), None);
+        assert_eq!(times.in_phase("b", Phase::Control), None, "it has not ended");
         let expected = [("inject", 2_500), ("observe", 1_000), ("bring up the cluster", 700)];
-        assert_eq!(times.in_all(), expected);
+        assert_eq!(times.totals(), expected);
     }
 }

@@ -1,7 +1,7 @@
 //! `gauntlet agent-image`: builds the image of Gauntlet's own pods from this program.
 
 use crate::cli::AgentImageArgs;
-use crate::console::say;
+use crate::console::print_line;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_provider_kind::{base, load};
@@ -13,8 +13,8 @@ pub async fn build(arguments: &AgentImageArgs) -> Result<ExitCode, Error> {
     let program = std::env::current_exe().with_context(|| "cannot find this program")?;
     let folder = tempfile::tempdir().with_context(|| "cannot create a folder for the build")?;
     let name = &arguments.name;
-    let base = arguments.agent_base.clone().unwrap_or_else(base::of_this_machine);
+    let base = arguments.agent_base.clone().unwrap_or_else(base::for_this_machine);
     load::build(Path::new("docker"), &folder.path().join("context"), &program, name, &base, "none").await?;
-    say(format!("built {name}; push it with `docker push {name}`"));
+    print_line(format!("built {name}; push it with `docker push {name}`"));
     Ok(ExitCode::Passed)
 }

@@ -13,7 +13,7 @@ mod tries;
 
 use super::write;
 use crate::cli::AuditArgs;
-use crate::console::say;
+use crate::console::print_line;
 use crate::deployment::revision;
 use crate::interrupt;
 use attempt::events_of;
@@ -50,7 +50,7 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     mutants.retain(|mutant| is_chosen(&mutant.id(), &arguments.only) && is_allowed(&mutant.scenario));
     let needs_kind = |name: &str| arguments.kind_config.is_none() && stops_control_plane(name);
     for mutant in mutants.extract_if(.., |mutant| needs_kind(&mutant.scenario)) {
-        say(format!("left out: {} needs --kind-config three-control-planes", mutant.id()));
+        print_line(format!("left out: {} needs --kind-config three-control-planes", mutant.id()));
     }
     if mutants.is_empty() {
         return Err(Error::input(format!("{} has no such mutants", arguments.system)).hint(
@@ -76,10 +76,10 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
         let parallel = arguments.parallel.map_or_else(by_default, usize::from);
         all.extend(results(arguments, &found, tries, parallel, &interrupted).await?);
     }
-    say(matrix(&all));
+    print_line(matrix(&all));
     let planned: usize = tries.iter().map(|one| one.scenarios.len()).sum();
     if all.len() < planned {
-        say(format!("interrupted: {} of {planned} planned results are missing", planned - all.len()));
+        print_line(format!("interrupted: {} of {planned} planned results are missing", planned - all.len()));
     }
     if let Some(path) = &arguments.junit {
         let text = junit(&found.contract.name.value, &all).map_err(Error::harness)?;
@@ -105,12 +105,12 @@ fn expected(one: &Try) -> Duration {
 
 /// What must be the same in all shards.
 fn inputs(arguments: &AuditArgs, found: &Found, tries: &[Try]) -> Result<Inputs, Error> {
-    let short = |text: String| digest::abbreviated(&digest::of_bytes(text.as_bytes())).to_owned();
+    let short = |text: String| digest::abbreviated(&digest::hash_bytes(text.as_bytes())).to_owned();
     let runs = tries.iter().map(|one| format!("{} {:?} {:?}\n", one.overlay, one.scenarios, one.target.mutant_name()));
     let inputs = [
         ("their system", found.contract.name.value.clone()),
-        ("the system's folder", short(listing::of(&found.folder)?)),
-        ("their mutants", short(listing::of(&found.folder.join("mutants"))?)),
+        ("the system's folder", short(listing::checksums(&found.folder)?)),
+        ("their mutants", short(listing::checksums(&found.folder.join("mutants"))?)),
         ("their runs", short(runs.collect())),
         ("their clusters", arguments.kind_config.clone().unwrap_or_else(|| "embedded".to_owned())),
         ("the version of Gauntlet", env!("CARGO_PKG_VERSION").to_owned()),
@@ -134,7 +134,7 @@ fn save(shard: &AuditShard, arguments: &AuditArgs) -> Result<(), Error> {
         &folder.path().join(super::merge::AUDIT),
         serde_json::to_string_pretty(shard).map_err(|error| error.to_string()),
     )?;
-    say(format!("shard {}: {}", shard.shard, folder.path().display()));
+    print_line(format!("shard {}: {}", shard.shard, folder.path().display()));
     Ok(())
 }
 
@@ -195,7 +195,7 @@ async fn results(
         }
         let Some(ended) = running.join_next().await else { return Ok(all) };
         let audited = ended.map_err(|error| Error::harness(format!("an audit run ended unexpectedly: {error}")))??;
-        audited.iter().for_each(|one| say(one.log_entry(&arguments.report)));
+        audited.iter().for_each(|one| print_line(one.log_entry(&arguments.report)));
         all.extend(audited);
     }
 }
@@ -231,7 +231,7 @@ async fn audited(command: Command, one: Try, interrupted: CancellationToken) -> 
     let decided = one.clone();
     let is_decided = move |records: &[Record]| grade::is_decided(&decided, records);
     let output = events_of(command, is_decided, &interrupted).await?;
-    Ok(grade::graded(&one, &RunModel::of(&output.records), output.is_ended_early, started.elapsed()))
+    Ok(grade::graded(&one, &RunModel::from_records(&output.records), output.is_ended_early, started.elapsed()))
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! `gauntlet baseline`: stores metrics of earlier runs in one file and compares runs with them.
 
 use crate::cli::{BaselineCommand, Level};
-use crate::console::say;
+use crate::console::print_line;
 use gauntlet_cluster::notice::notice;
 use gauntlet_core::baseline::{self, Baseline, Measurement, Sample};
 use gauntlet_core::error::WithContext;
@@ -47,7 +47,7 @@ fn measurements(file: &Path) -> Result<Vec<Measurement>, Error> {
 /// Finds a run's folder and reads its events.
 fn read_run(reports: &Path, run: &Path) -> Result<(PathBuf, RunModel), Error> {
     let folder = super::run_folder(reports, run)?;
-    let run = RunModel::of(&bus::read(&folder.join("events.jsonl"))?);
+    let run = RunModel::from_records(&bus::read(&folder.join("events.jsonl"))?);
     Ok((folder, run))
 }
 
@@ -71,7 +71,7 @@ fn add(runs: &[PathBuf], file: &Path, reports: &Path) -> Result<ExitCode, Error>
             let error = Error::input(format!("no scenario that passed in {} measured anything", folder.display()));
             return Err(error.hint("only runs that passed can be added to a baseline"));
         }
-        say(format!("{}: {} measurements", folder.display(), new.len()));
+        print_line(format!("{}: {} measurements", folder.display(), new.len()));
         all.extend(new);
     }
     std::fs::write(file, baseline::render(&all)).with_context(|| format!("cannot write {}", file.display()))?;
@@ -88,13 +88,13 @@ fn show(file: &Path) -> Result<ExitCode, Error> {
     for (key, values) in &keys {
         let of = format!("{} {} on {}, {}", key.system, key.overlay, key.provider, key.scenario);
         if last.as_ref() != Some(&of) {
-            say(&of);
+            print_line(&of);
             last = Some(of);
         }
         let needed = baseline::repeats_needed(values.len(), Level::default().0 / tests)
             .map_or("more values are needed".to_owned(), |n| format!("{n} repeats can show a regression"));
         let name = metric::name(&key.metric, key.subject.as_ref());
-        say(format!("  {name}: {}; {needed}", words::sample(&Sample::of(values), key.unit)));
+        print_line(format!("  {name}: {}; {needed}", words::sample(&Sample::from_values(values), key.unit)));
     }
     Ok(ExitCode::Passed)
 }
@@ -106,7 +106,7 @@ fn check(runs: &[PathBuf], baseline: &Baseline, reports: &Path) -> Result<ExitCo
     for run in runs {
         let (folder, run) = read_run(reports, run)?;
         if let Some(broken) = broken_on_purpose(&folder, &run) {
-            say(format!("note: {broken}; its metrics do not represent the overlay itself"));
+            print_line(format!("note: {broken}; its metrics do not represent the overlay itself"));
         }
         measured.extend(run.measurements(&["passed", "failed"]));
         folders.push(folder);
@@ -115,7 +115,7 @@ fn check(runs: &[PathBuf], baseline: &Baseline, reports: &Path) -> Result<ExitCo
         return Err(Error::input("the runs to compare have no measurements"));
     }
     let comparison = baseline.against(&measured);
-    say(words::render(&comparison, true).trim_end());
+    print_line(words::render(&comparison, true).trim_end());
     let failed = comparison.has_failed();
     if let Some(folder) = folders.last() {
         bus::append(&folder.join("events.jsonl"), &Record::new(bus::now_ms(), Event::BaselineCompared(comparison)))?;

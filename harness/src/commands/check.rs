@@ -1,7 +1,7 @@
 //! `gauntlet check RUN`: rechecks recorded histories and other saved inputs with the current checkers.
 
 use crate::cli::CheckArgs;
-use crate::console::say;
+use crate::console::print_line;
 use gauntlet_core::checks::recheck::{Recheck, recheck};
 use gauntlet_core::checks::{Checked, SavedInput};
 use gauntlet_core::{Error, ExitCode, Verdict};
@@ -16,7 +16,7 @@ use gauntlet_report::recheck as report;
 /// rechecked.
 pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
     let path = super::run_folder(&arguments.report, &arguments.run)?;
-    let run = RunModel::of(&bus::read(&path.join("events.jsonl"))?);
+    let run = RunModel::from_records(&bus::read(&path.join("events.jsonl"))?);
     let folder = Folder::existing(path);
     let judged = run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. }));
     let mut saved = false;
@@ -37,12 +37,12 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
         let hint = "scenarios save the inputs of their checks in scenarios/<name>/check-inputs.jsonl.gz";
         return Err(Error::input(error).hint(hint));
     }
-    say(report::render(&rechecked, arguments.all).trim_end());
+    print_line(report::render(&rechecked, arguments.all).trim_end());
     let differ = rechecked.iter().filter(|recheck| recheck.differs()).count();
     match (differ, rechecked.len()) {
         (_, 0) => {}
-        (0, _) => say("rechecked: no result changed"),
-        (n, all) => say(format!("rechecked: {n} of {all} scenarios differ")),
+        (0, _) => print_line("rechecked: no result changed"),
+        (n, all) => print_line(format!("rechecked: {n} of {all} scenarios differ")),
     }
     let Some(first) = unreadable.pop() else {
         return Ok(if differ == 0 { ExitCode::Passed } else { ExitCode::Failed });

@@ -3,7 +3,7 @@
 
 use super::providers::{self, Details};
 use crate::cli::CleanArgs;
-use crate::console::{self, say};
+use crate::console::{self, print_line};
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_provider_embedded::Embedded;
 
@@ -19,13 +19,13 @@ pub async fn clean(CleanArgs { cluster: arguments, images }: &CleanArgs) -> Resu
             .remarks
             .extend((left > 0).then(|| format!("{} MiB of images are in use, and stay", left.div_ceil(1 << 20))));
     }
-    cleaned.done.iter().for_each(say);
-    cleaned.elsewhere.iter().for_each(|run| say(format!("{run}: clean up there with --cluster")));
+    cleaned.done.iter().for_each(print_line);
+    cleaned.elsewhere.iter().for_each(|run| print_line(format!("{run}: clean up there with --cluster")));
     cleaned.errors.iter().for_each(console::report);
-    cleaned.remarks.iter().for_each(say);
+    cleaned.remarks.iter().for_each(print_line);
     let lines = [&cleaned.done, &cleaned.elsewhere, &cleaned.remarks];
     if lines.iter().all(|lines| lines.is_empty()) && cleaned.errors.is_empty() {
-        say("nothing to clean");
+        print_line("nothing to clean");
     }
     Ok(if cleaned.errors.is_empty() { ExitCode::Passed } else { ExitCode::Inconclusive })
 }

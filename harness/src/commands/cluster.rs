@@ -2,7 +2,7 @@
 
 use super::providers::{self, Details};
 use crate::cli::ClusterCommand;
-use crate::console::say;
+use crate::console::print_line;
 use crate::interrupt;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::host::{self, programs::Tool};
@@ -11,7 +11,7 @@ use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::folder::RunRecord;
 use gauntlet_engine::retained;
-use gauntlet_provider_embedded::{ControlPlane, Embedded, Wanted};
+use gauntlet_provider_embedded::{ControlPlane, Embedded, RequiredImages};
 use gauntlet_systems as systems;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -37,7 +37,7 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
                 Err(error) => notice(format!("{error}: only real images can run in their place")),
             }
             provider.check().await?;
-            provider.pull(Wanted::default(), settings).await?;
+            provider.pull(RequiredImages::default(), settings).await?;
             let wanted =
                 ClusterSpec { images: contract.images, detached: true, port, ..ClusterSpec::bare(name, nodes) };
             up(&provider, wanted).await
@@ -54,14 +54,14 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
                 return Err(Error::input(format!("no cluster is called `{name}`")).hint("see gauntlet cluster list"));
             }
             retained::forget(&provider.state_dir, &name);
-            say(format!("cluster {name} is deleted"));
+            print_line(format!("cluster {name} is deleted"));
             Ok(ExitCode::Passed)
         }
         ClusterCommand::List => {
             let lines = list(&provider, providers::kind(&Details::default())?.ids()?)?;
-            lines.iter().for_each(say);
+            lines.iter().for_each(print_line);
             if lines.is_empty() {
-                say("no clusters");
+                print_line("no clusters");
             }
             Ok(ExitCode::Passed)
         }
@@ -76,7 +76,7 @@ fn elsewhere(state_dir: &Path, name: &str, forget: bool, why: &str) -> Result<Ex
             .hint("if it no longer exists, add --forget"));
     }
     retained::forget(state_dir, name);
-    say(format!("forgotten: {name}, {why}"));
+    print_line(format!("forgotten: {name}, {why}"));
     Ok(ExitCode::Passed)
 }
 
@@ -117,9 +117,9 @@ async fn up(provider: &Embedded, wanted: ClusterSpec) -> Result<ExitCode, Error>
         return Ok(ExitCode::Interrupted);
     }
     retained::note(&provider.state_dir, cluster.id(), "started by `gauntlet cluster up`")?;
-    say(format!("cluster {} is ready: Kubernetes {}", cluster.id(), cluster.access().version().await?));
-    say(format!("  export KUBECONFIG={}", cluster.access().kubeconfig.display()));
-    say(format!("  gauntlet cluster down {}", cluster.id()));
+    print_line(format!("cluster {} is ready: Kubernetes {}", cluster.id(), cluster.access().version().await?));
+    print_line(format!("  export KUBECONFIG={}", cluster.access().kubeconfig.display()));
+    print_line(format!("  gauntlet cluster down {}", cluster.id()));
     Ok(ExitCode::Passed)
 }
 

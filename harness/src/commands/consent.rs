@@ -112,7 +112,7 @@ impl Plan<'_> {
 ///
 /// # Errors
 /// The user did not confirm.
-pub fn ask(plan: impl fmt::Display, yes: bool) -> Result<(), Error> {
+pub fn confirm(plan: impl fmt::Display, yes: bool) -> Result<(), Error> {
     prompt(plan);
     if yes {
         return Ok(());

@@ -1,7 +1,7 @@
 //! `gauntlet diff RUN RUN`: compares two runs, using only their events.
 
 use crate::cli::DiffArgs;
-use crate::console::say;
+use crate::console::print_line;
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::bus;
 use gauntlet_report::{RunModel, diff};
@@ -11,10 +11,10 @@ use gauntlet_report::{RunModel, diff};
 pub fn diff(arguments: &DiffArgs) -> Result<ExitCode, Error> {
     let read = |run| -> Result<RunModel, Error> {
         let folder = super::run_folder(&arguments.report, run)?;
-        Ok(RunModel::of(&bus::read(&folder.join("events.jsonl"))?))
+        Ok(RunModel::from_records(&bus::read(&folder.join("events.jsonl"))?))
     };
     let before = read(&arguments.before)?;
     let after = read(&arguments.after)?;
-    say(diff::render(&before, &after).trim_end());
+    print_line(diff::render(&before, &after).trim_end());
     Ok(if diff::is_worse(&before, &after) { ExitCode::Failed } else { ExitCode::Passed })
 }

@@ -2,7 +2,7 @@
 
 use super::providers::{self, Details};
 use crate::cli::SystemArgs;
-use crate::console::say;
+use crate::console::print_line;
 use gauntlet_cluster::host;
 use gauntlet_cluster::host::programs::{Program, Tool};
 use gauntlet_cluster::{Provider, render};
@@ -17,39 +17,41 @@ pub async fn doctor(arguments: &SystemArgs) -> Result<ExitCode, Error> {
     let contract = systems::load(&arguments.system, &scenarios::registry::sections())?.contract;
     let needed = host::programs::needed(&contract, &[], &Tool::ALL, &[]);
     let found: Vec<Found> = needed.iter().map(|program| (*program, host::programs::find(program.name))).collect();
-    of_programs(&found).into_iter().for_each(say);
+    program_lines(&found).into_iter().for_each(print_line);
     let missing = missing(&found);
     let mut lacking = !missing.is_empty();
     for release in host::programs::outdated(&needed).await {
-        say(format!(
+        print_line(format!(
             "note     {:14} older than {}, which `gauntlet run` installs",
             release.programs.join(", "),
             release.version
         ));
     }
     match render::find_renderer().await {
-        Ok(renderer) => say(format!("ok       {:14} {renderer}", "renderer")),
-        Err(why) => say(format!("note     {:14} {why}: bundled systems come rendered, others need one", "renderer")),
+        Ok(renderer) => print_line(format!("ok       {:14} {renderer}", "renderer")),
+        Err(why) => {
+            print_line(format!("note     {:14} {why}: bundled systems come rendered, others need one", "renderer"))
+        }
     }
     let control_plane = ControlPlane { no_install: true, ..ControlPlane::default() };
     match control_plane.programs(None).await {
-        Ok(found) => say(format!("ok       {:14} {}", "kubernetes", found.api_server.display())),
-        Err(_) => say(format!(
+        Ok(found) => print_line(format!("ok       {:14} {}", "kubernetes", found.api_server.display())),
+        Err(_) => print_line(format!(
             "note     {:14} {} or etcd is missing, which `gauntlet run` fetches",
             "kubernetes", control_plane.version
         )),
     }
     match Embedded::default().check().await {
-        Ok(()) => say(format!("ok       {:14} this machine can run embedded clusters", "cluster")),
+        Ok(()) => print_line(format!("ok       {:14} this machine can run embedded clusters", "cluster")),
         Err(error) => {
             lacking = true;
-            say(format!("missing  {:14} {error}", "cluster"));
-            further(&error.hints, &missing).for_each(|hint| say(format!("hint: {hint}")));
+            print_line(format!("missing  {:14} {error}", "cluster"));
+            further(&error.hints, &missing).for_each(|hint| print_line(format!("hint: {hint}")));
         }
     }
     match providers::kind(&Details::default())?.check().await {
-        Ok(()) => say(format!("ok       {:14} this machine can run kind clusters", "kind")),
-        Err(error) => say(format!("note     {:14} {error}", "kind")),
+        Ok(()) => print_line(format!("ok       {:14} this machine can run kind clusters", "kind")),
+        Err(error) => print_line(format!("note     {:14} {error}", "kind")),
     }
     Ok(if lacking { ExitCode::Inconclusive } else { ExitCode::Passed })
 }
@@ -62,7 +64,7 @@ fn missing(found: &[Found]) -> Vec<Program> {
 }
 
 /// A line for each program, and one command for all that are missing.
-fn of_programs(found: &[Found]) -> Vec<String> {
+fn program_lines(found: &[Found]) -> Vec<String> {
     let line = |(program, path): &Found| match path {
         Some(path) => format!("ok       {:14} {}", program.name, path.display()),
         None => format!("missing  {:14} in the package {}", program.name, program.package),
@@ -91,7 +93,7 @@ mod tests {
     #[test]
     fn one_command_installs_everything_that_is_missing() {
         let there = (Program::new("nft", "nftables"), Some(PathBuf::from("/usr/sbin/nft")));
-        assert_eq!(of_programs(std::slice::from_ref(&there)), ["ok       nft            /usr/sbin/nft"]);
+        assert_eq!(program_lines(std::slice::from_ref(&there)), ["ok       nft            /usr/sbin/nft"]);
         let found: Vec<Found> = std::iter::once(there).chain(MISSING.map(|program| (program, None))).collect();
         let expected = [
             "ok       nft            /usr/sbin/nft",
@@ -100,7 +102,7 @@ mod tests {
             "missing  runc           in the package runc",
             "hint: apt-get install --no-install-recommends redis-tools runc",
         ];
-        assert_eq!(of_programs(&found), expected);
+        assert_eq!(program_lines(&found), expected);
     }
 
     #[test]

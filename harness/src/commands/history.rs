@@ -2,7 +2,7 @@
 
 use super::{folders_with, write};
 use crate::cli::HistoryArgs;
-use crate::console::say;
+use crate::console::print_line;
 use crate::deployment::manifests::relative;
 use gauntlet_cluster::notice::notice;
 use gauntlet_core::words::plural;
@@ -16,7 +16,7 @@ use std::path::Path;
 /// There is no run, or a file cannot be written.
 pub fn history(arguments: &HistoryArgs) -> Result<ExitCode, Error> {
     let into = arguments.into.as_ref().unwrap_or(&arguments.reports);
-    let histories = history::of(recorded(&arguments.reports, into)?, arguments.last);
+    let histories = history::from_runs(recorded(&arguments.reports, into)?, arguments.last);
     if histories.is_empty() {
         let error = Error::input(format!("{} has no run", arguments.reports.display()));
         return Err(error.hint("name the directory of --report; shards count once `gauntlet merge` has joined them"));
@@ -29,8 +29,8 @@ pub fn history(arguments: &HistoryArgs) -> Result<ExitCode, Error> {
     write(&into.join("history.md"), Ok(text))?;
     write(&into.join("history.json"), serde_json::to_string_pretty(&histories).map_err(|error| error.to_string()))?;
     write(&into.join("history.html"), history::page::render(&histories))?;
-    histories.iter().map(history::markdown::plain).for_each(say);
-    say(format!("page: {}; history.md and history.json are beside it", into.join("history.html").display()));
+    histories.iter().map(history::markdown::plain).for_each(print_line);
+    print_line(format!("page: {}; history.md and history.json are beside it", into.join("history.html").display()));
     Ok(ExitCode::Passed)
 }
 
@@ -42,7 +42,7 @@ fn recorded(reports: &Path, into: &Path) -> Result<Vec<Recorded>, Error> {
     for folder in folders_with(reports, "events.jsonl")? {
         let records =
             bus::read_outline(&folder.join("events.jsonl")).inspect_err(|error| notice(format!("left out: {error}")));
-        let Ok(run) = records.map(|records| RunModel::of(&records)) else { continue };
+        let Ok(run) = records.map(|records| RunModel::from_records(&records)) else { continue };
         if run.header.as_ref().is_some_and(|header| header.part_of.is_some()) {
             shards += 1;
             continue;

@@ -1,7 +1,7 @@
 //! `gauntlet init DIR`: proposes a contract for a deployment, for a person to confirm.
 
 use crate::cli::{ChartArgs, InitArgs};
-use crate::console::say;
+use crate::console::print_line;
 use crate::deployment::{ensure_renderer, manifests};
 use gauntlet_cluster::chart::is_remote;
 use gauntlet_core::error::WithContext;
@@ -70,12 +70,15 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
     files.extend(fetched.map(|chart| (into.join(&read.path), chart.archive.clone())));
     write(&files, arguments.force)?;
     print_summary(arguments, &contract, &files, read.manifests.len());
-    let others = gauntlet_proposal::judged_anyway(&read.manifests);
+    let others = gauntlet_proposal::judged_without_contract(&read.manifests);
     if !others.is_empty() {
         let others: Vec<String> = others.into_iter().map(|(kind, count)| format!("{count} {kind}")).collect();
-        say(format!("not in the contract, since every run judges them without a contract: {}", others.join(", ")));
+        print_line(format!(
+            "not in the contract, since every run judges them without a contract: {}",
+            others.join(", ")
+        ));
     }
-    proposal.left_out.iter().map(missing).for_each(say);
+    proposal.left_out.iter().map(missing).for_each(print_line);
     Ok(ExitCode::Passed)
 }
 
@@ -121,7 +124,7 @@ fn accept(path: &Path) -> Result<ExitCode, Error> {
     registry::parse(&path.display().to_string(), &confirmed)
         .map_err(|problems| Error::input(format!("nothing was changed:\n{problems}")))?;
     std::fs::write(path, confirmed).with_context(|| format!("cannot write {}", path.display()))?;
-    say(match count {
+    print_line(match count {
         0 => format!("{}: everything is already confirmed", path.display()),
         1 => format!("{}: 1 entry is confirmed now, and what it promises is judged", path.display()),
         _ => format!("{}: {count} entries are confirmed now, and what they promise is judged", path.display()),
@@ -177,26 +180,26 @@ fn print_summary(arguments: &InitArgs, contract: &Contract, files: &[(PathBuf, V
         false => format!("./{}", arguments.into.display()),
     };
     for (path, _) in files {
-        say(format!("wrote {}", path.display()));
+        print_line(format!("wrote {}", path.display()));
     }
     let listeners = contract.images.len();
     let state = if contract.promises.is_empty() { "" } else { ", all of it unconfirmed" };
-    say(format!(
+    print_line(format!(
         "read {objects} objects; proposed{state}: workloads {}, promises {}, images replaced by \
          stand-ins {listeners}",
         contract.workloads.len(),
         contract.promises.len(),
     ));
     if contract.promises.is_empty() {
-        say(format!(
+        print_line(format!(
             "no promise beyond what every run judges: add what your documentation promises to {into}/{CONTRACT}"
         ));
         return;
     }
-    say(format!("  1. read {into}/{CONTRACT}: compare each entry with what your documentation promises"));
-    say(format!("  2. gauntlet run {into}     checks unconfirmed promises without judging them"));
-    say("  3. delete `unconfirmed: true` from what you do promise, and run again: that is judged");
-    say(format!("     if all of it is right: gauntlet init --accept {into}"));
+    print_line(format!("  1. read {into}/{CONTRACT}: compare each entry with what your documentation promises"));
+    print_line(format!("  2. gauntlet run {into}     checks unconfirmed promises without judging them"));
+    print_line("  3. delete `unconfirmed: true` from what you do promise, and run again: that is judged");
+    print_line(format!("     if all of it is right: gauntlet init --accept {into}"));
 }
 
 /// Makes the path absolute and resolves symlinks in the part of it that exists.

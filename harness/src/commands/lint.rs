@@ -3,7 +3,7 @@
 mod patches;
 
 use crate::cli::LintArgs;
-use crate::console::say;
+use crate::console::print_line;
 use crate::deployment::manifests::{self, Read, STANDARD_INPUT, relative};
 use crate::deployment::{check_expectation, ensure_renderer, namespace};
 use gauntlet_cluster::apply::name_of;
@@ -48,7 +48,7 @@ pub async fn lint(arguments: &LintArgs) -> Result<ExitCode, Error> {
     let (Read { manifests, overlay, .. }, text) = match read {
         Err(NotRendered::OutsideFile { root, file }) if is_enabled(ACCEPTED) => {
             report(arguments, &[outside_file(&root, &file, &here)], Some(render::TO_READ_OUTSIDE))?;
-            say("1 mistake; no object was checked");
+            print_line("1 mistake; no object was checked");
             return Ok(ExitCode::Failed);
         }
         read => read?,
@@ -77,14 +77,14 @@ pub async fn lint(arguments: &LintArgs) -> Result<ExitCode, Error> {
         sort(&mut found);
     }
     report(arguments, &found, namespace::advice(found.iter().map(|mistake| &mistake.problem)).as_deref())?;
-    unchecked.iter().for_each(|open| say(format!("not checked: {open}")));
+    unchecked.iter().for_each(|open| print_line(format!("not checked: {open}")));
     if let Err(error) = &refusals {
-        say(format!("not checked: whether Kubernetes accepts the objects: {error}"));
-        error.hints.iter().for_each(|hint| say(format!("hint: {hint}")));
-        say("hint: --rules-only needs no API server");
+        print_line(format!("not checked: whether Kubernetes accepts the objects: {error}"));
+        error.hints.iter().for_each(|hint| print_line(format!("hint: {hint}")));
+        print_line("hint: --rules-only needs no API server");
     }
     let scope = if arguments.rules_only || refusals.is_err() { " (rules only)" } else { "" };
-    say(summary(manifests.len(), &found, unchecked.len()) + scope);
+    print_line(summary(manifests.len(), &found, unchecked.len()) + scope);
     Ok(match (found.iter().any(|mistake| mistake.fails(arguments.strict)), refusals) {
         (true, _) => ExitCode::Failed,
         (false, Ok(_)) => ExitCode::Passed,
@@ -101,9 +101,9 @@ async fn ask(server: Option<ControlPlane>, manifests: &[Manifest]) -> Refusals {
 
 /// Prints the mistakes, and writes them to the files that the arguments name.
 fn report(arguments: &LintArgs, found: &[Located], advice: Option<&str>) -> Result<(), Error> {
-    found.iter().for_each(say);
+    found.iter().for_each(print_line);
     if let Some(advice) = advice {
-        say(format!("hint: {advice}"));
+        print_line(format!("hint: {advice}"));
     }
     if let Some(path) = &arguments.junit {
         write(path, &junit(found, arguments.strict).map_err(Error::harness)?)?;
@@ -175,7 +175,7 @@ impl Lines {
         let locate = |Mistake { breaks, manifest, problem }: Mistake<'_>| Located {
             breaks,
             file: manifest.file.clone(),
-            line: self.of(manifest),
+            line: self.line_number(manifest),
             object: name_of(&manifest.object),
             problem,
         };
@@ -185,7 +185,7 @@ impl Lines {
     }
 
     /// The line with the object's name, or 1 if it cannot be found.
-    fn of(&mut self, manifest: &Manifest) -> usize {
+    fn line_number(&mut self, manifest: &Manifest) -> usize {
         let read = || render::text_of(Path::new(&manifest.file)).unwrap_or_default();
         let text = self.files.entry(manifest.file.clone()).or_insert_with(read);
         line_of(text, [manifest.kind(), manifest.name(), manifest.namespace()]).unwrap_or(1)

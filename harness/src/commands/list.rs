@@ -2,7 +2,7 @@
 //! bundled systems. With `--expectations`, lists what is expected of every deployment.
 
 use crate::cli::ListArgs;
-use crate::console::say;
+use crate::console::print_line;
 use crate::deployment;
 use gauntlet_core::expectation::{self, Expectation};
 use gauntlet_core::{Error, ExitCode};
@@ -14,22 +14,22 @@ use scenarios::registry;
 /// The system or the overlay does not exist.
 pub fn list(arguments: &ListArgs) -> Result<ExitCode, Error> {
     if arguments.expectations {
-        expectation::ALL.into_iter().map(explained).for_each(say);
+        expectation::ALL.into_iter().map(explained).for_each(print_line);
         return Ok(ExitCode::Passed);
     }
     match &arguments.system {
-        Some(system) => of_one(system, arguments.overlay.as_deref())?,
-        None => of_all()?,
+        Some(system) => list_system(system, arguments.overlay.as_deref())?,
+        None => list_all()?,
     }
-    say("\nsystems:");
+    print_line("\nsystems:");
     for name in systems::names()? {
         let overlays = match systems::load(&name, &scenarios::registry::sections()) {
             Ok(found) => found.contract.overlays.keys().cloned().collect::<Vec<_>>().join(", "),
             Err(error) => error.message,
         };
-        say(format!("  {name:20} overlays: {overlays}"));
+        print_line(format!("  {name:20} overlays: {overlays}"));
     }
-    say("\nwhat is expected of every deployment: gauntlet list --expectations");
+    print_line("\nwhat is expected of every deployment: gauntlet list --expectations");
     Ok(ExitCode::Passed)
 }
 
@@ -38,31 +38,31 @@ fn explained(expected: Expectation) -> String {
     format!("{}: {}\n  why: {}\n  {}", expected.id, expected.says, expected.reason, expected.url())
 }
 
-fn of_one(system: &str, overlay: Option<&str>) -> Result<(), Error> {
+fn list_system(system: &str, overlay: Option<&str>) -> Result<(), Error> {
     let found = systems::load(system, &scenarios::registry::sections())?;
     let deployment = deployment::overlay(&found.contract, overlay)?;
-    say(format!("scenarios for {} {}:", found.contract.name.value, deployment.overlay_name));
+    print_line(format!("scenarios for {} {}:", found.contract.name.value, deployment.overlay_name));
     for scenario in registry::all() {
         let info = scenario.info();
-        say(format!("  {:22} {}", info.name, info.summary));
+        print_line(format!("  {:22} {}", info.name, info.summary));
         if let Err(cause) = plan::applies(scenario, deployment) {
-            say(format!("  {:22} skipped: {}", "", cause));
+            print_line(format!("  {:22} skipped: {}", "", cause));
         }
     }
     let unconfirmed: Vec<&str> = found.contract.unconfirmed_promises().collect();
     if !unconfirmed.is_empty() {
-        say(format!("\nunconfirmed promises, which decide no verdict: {}", unconfirmed.join(", ")));
+        print_line(format!("\nunconfirmed promises, which decide no verdict: {}", unconfirmed.join(", ")));
     }
     Ok(())
 }
 
 /// Prints each scenario with the bundled systems that have an overlay it applies to.
-fn of_all() -> Result<(), Error> {
+fn list_all() -> Result<(), Error> {
     let systems: Vec<_> = systems::names()?
         .into_iter()
         .filter_map(|name| Some((systems::load(&name, &scenarios::registry::sections()).ok()?, name)))
         .collect();
-    say("scenarios:");
+    print_line("scenarios:");
     for scenario in registry::all() {
         let info = scenario.info();
         let applies = |found: &systems::Found| {
@@ -77,7 +77,7 @@ fn of_all() -> Result<(), Error> {
             (_, true) => names.join(", "),
             (_, false) => format!("{}, and every deployment that it applies to", names.join(", ")),
         };
-        say(format!("  {:22} {}\n  {:22} for {whose}", info.name, info.summary, ""));
+        print_line(format!("  {:22} {}\n  {:22} for {whose}", info.name, info.summary, ""));
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! `gauntlet completions` and `gauntlet manual`: both are generated from the definition of the command line.
 
 use crate::cli::Cli;
-use crate::console::say;
+use crate::console::print_line;
 use clap::{Command, CommandFactory};
 use clap_complete::Shell;
 use clap_mangen::Man;
@@ -13,7 +13,7 @@ use std::io;
 pub fn completions(shell: Shell) -> ExitCode {
     let mut script = Vec::new();
     clap_complete::generate(shell, &mut Cli::command(), "gauntlet", &mut script);
-    say(String::from_utf8_lossy(&script));
+    print_line(String::from_utf8_lossy(&script));
     ExitCode::Passed
 }
 
@@ -23,7 +23,7 @@ pub fn completions(shell: Shell) -> ExitCode {
 /// The page cannot be rendered.
 pub fn manual() -> Result<ExitCode, Error> {
     let page = page().with_context(|| "cannot render the manual page")?;
-    say(String::from_utf8_lossy(&page));
+    print_line(String::from_utf8_lossy(&page));
     Ok(ExitCode::Passed)
 }
 

@@ -2,7 +2,7 @@
 
 use super::{folders_with, new_run_id, report, write};
 use crate::cli::MergeArgs;
-use crate::console::{self, say};
+use crate::console::{self, print_line};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::{Event, Record, RunHeader};
 use gauntlet_core::{Error, ExitCode, shard};
@@ -51,10 +51,10 @@ pub fn merge(arguments: &MergeArgs) -> Result<ExitCode, Error> {
             ))
             .hint(HINT));
         }
-        (Some(_), None) => of_audit(&audits, arguments)?,
-        (None, Some(_)) => of_run(&runs, arguments)?,
+        (Some(_), None) => merge_audit(&audits, arguments)?,
+        (None, Some(_)) => merge_run(&runs, arguments)?,
     };
-    say(format!("merged: {}", folder.page().display()));
+    print_line(format!("merged: {}", folder.page().display()));
     Ok(exit)
 }
 
@@ -70,7 +70,7 @@ fn open_summary(arguments: &MergeArgs) -> Result<Option<markdown::Writer>, Error
     arguments.summary.clone().map(markdown::Writer::open).transpose().map_err(Error::input)
 }
 
-fn of_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Folder), Error> {
+fn merge_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Folder), Error> {
     let part = |folder: &PathBuf| {
         Ok(Part { folder: folder.display().to_string(), records: bus::read(&folder.join("events.jsonl"))? })
     };
@@ -89,7 +89,7 @@ fn of_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Folder
     }
     let run = report::write_all(folder.path())?;
     summary.map(|mut summary| summary.append(&markdown::render(&run))).transpose().map_err(Error::harness)?;
-    console::say_in_colour(table::render(&run, folder.path(), console::wants_colour()).trim_end());
+    console::print_coloured(table::render(&run, folder.path(), console::wants_colour()).trim_end());
     Ok((run.finished.map_or(ExitCode::Inconclusive, |finished| finished.exit), folder))
 }
 
@@ -107,7 +107,7 @@ fn copy(from: &Path, to: &Path) -> std::io::Result<()> {
     Ok(())
 }
 
-fn of_audit(folders: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Folder), Error> {
+fn merge_audit(folders: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Folder), Error> {
     let read = |folder: &PathBuf| {
         let file = folder.join(AUDIT);
         let unreadable = |why: String| Error::input(format!("cannot read {}: {why}", folder.join(AUDIT).display()));
@@ -126,6 +126,6 @@ fn of_audit(folders: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Fol
     write(&folder.page(), audit::page(&system, &all))?;
     let text = format!("## Gauntlet: audit of {system}\n\n```\n{}\n```\n", audit::matrix(&all));
     summary.map(|mut summary| summary.append(&text)).transpose().map_err(Error::harness)?;
-    say(audit::matrix(&all));
+    print_line(audit::matrix(&all));
     Ok((audit::exit_code(&all), folder))
 }

@@ -2,7 +2,7 @@
 
 use super::write;
 use crate::cli::ReportArgs;
-use crate::console::{self, say};
+use crate::console::{self, print_line};
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::bus;
 use gauntlet_report::{RunModel, junit, page, table};
@@ -16,9 +16,9 @@ pub fn report(arguments: &ReportArgs, verbose: bool) -> Result<ExitCode, Error> 
     let folder = &super::run_folder(&arguments.report, &arguments.run)?;
     let run = write_all(folder)?;
     if verbose {
-        say(table::promises(&run));
+        print_line(table::promises(&run));
     }
-    console::say_in_colour(table::render(&run, folder, console::wants_colour()).trim_end());
+    console::print_coloured(table::render(&run, folder, console::wants_colour()).trim_end());
     Ok(ExitCode::Passed)
 }
 
@@ -27,7 +27,7 @@ pub fn report(arguments: &ReportArgs, verbose: bool) -> Result<ExitCode, Error> 
 /// # Errors
 /// Its events cannot be read, or a report not be written.
 pub fn write_all(folder: &Path) -> Result<RunModel, Error> {
-    let run = RunModel::of(&bus::read(&folder.join("events.jsonl"))?);
+    let run = RunModel::from_records(&bus::read(&folder.join("events.jsonl"))?);
     write(&folder.join("junit.xml"), junit::render(&run, folder))?;
     write(&folder.join("index.html"), page::render(&run))?;
     Ok(run)

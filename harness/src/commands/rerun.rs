@@ -16,7 +16,7 @@ pub fn rerun_command(arguments: &RunArgs, overlay: Option<&str>) -> RerunCommand
 }
 
 /// The command of the run that this one is a shard of. It has nothing in which shards may differ.
-pub fn of_whole(arguments: &RunArgs, rerun: &RerunCommand) -> String {
+pub fn unsharded_command(arguments: &RunArgs, rerun: &RerunCommand) -> String {
     let mut words = Words(vec![format!("{}{}", rerun.command, rerun.previous)]);
     words.options("--seed", arguments.seed);
     words.0.extend(Some(scenarios(arguments)).filter(|options| !options.is_empty()));

@@ -1,10 +1,10 @@
 //! `gauntlet run`: validates the input before anything is started, then hands over to the engine.
 
 use super::providers::{self, CommandLineProvider, Details, PreparedRun};
-use super::rerun::{of_whole, redact, rerun_command};
+use super::rerun::{redact, rerun_command, unsharded_command};
 use super::{baseline, schedule};
 use crate::cli::{DiagnosticsFor, KeepClusters, RunArgs};
-use crate::console::say;
+use crate::console::print_line;
 use crate::{console, deployment, interrupt};
 use gauntlet_cluster::Kubernetes;
 use gauntlet_cluster::diagnostics::Bounds;
@@ -75,7 +75,7 @@ async fn checked_run(mut arguments: RunArgs, verbose: bool) -> Result<ExitCode, 
     let (mut system, planned) = completed(system, planned, &arguments).await?;
     system = deployment::images::replaced(system, &arguments.image).await?;
     let of_all_shards: Vec<String> = planned.iter().map(Planned::name).collect();
-    let planned = schedule::of_shard(arguments.shard, planned, &system);
+    let planned = schedule::select_shard(arguments.shard, planned, &system);
     let schedule = schedule::schedule(&arguments, provider.as_ref(), &planned, &system)?;
     let accepted = deployment::accepted(&system.contract, &arguments.accept)?;
     deployment::check_disabled(&system.contract, &arguments.disable)?;
@@ -105,7 +105,7 @@ async fn checked_run(mut arguments: RunArgs, verbose: bool) -> Result<ExitCode, 
     let part_of = arguments.shard.map(|shard| Whole {
         shard,
         scenarios: of_all_shards,
-        command: of_whole(&arguments, &rerun),
+        command: unsharded_command(&arguments, &rerun),
         allow_empty: arguments.allow_empty,
         has_chart: !system.charts().is_empty(),
     });
@@ -141,7 +141,7 @@ async fn checked_run(mut arguments: RunArgs, verbose: bool) -> Result<ExitCode, 
         allow_empty: arguments.allow_empty || arguments.shard.is_some(),
         diagnostics: diagnostics::DiagnosticsOptions {
             all: arguments.diagnostics == DiagnosticsFor::All,
-            bounds: Bounds::of_bytes(arguments.diagnostics_limit << 20),
+            bounds: Bounds::from_total_bytes(arguments.diagnostics_limit << 20),
         },
         folder,
         redactor,
@@ -156,12 +156,12 @@ async fn list(arguments: &RunArgs, mut planned: Vec<Planned>) -> Result<ExitCode
         let mut system = deployment::chosen(arguments, false).await?;
         if arguments.shard.is_some() {
             (system, planned) = completed(system, planned, arguments).await?;
-            planned = schedule::of_shard(arguments.shard, planned, &system);
+            planned = schedule::select_shard(arguments.shard, planned, &system);
         }
         planned
             .retain(|it| system.deployment().is_none_or(|deployment| plan::applies(it.scenario, deployment).is_ok()));
     }
-    planned.iter().for_each(|planned| say(format!("{}: test", planned.name())));
+    planned.iter().for_each(|planned| print_line(format!("{}: test", planned.name())));
     Ok(ExitCode::Passed)
 }
 

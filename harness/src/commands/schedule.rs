@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 const SEARCHED: usize = 5;
 
 /// The scenarios of this shard, or all.
-pub fn of_shard(shard: Option<Shard>, planned: Vec<Planned>, system: &System) -> Vec<Planned> {
+pub fn select_shard(shard: Option<Shard>, planned: Vec<Planned>, system: &System) -> Vec<Planned> {
     match shard {
         Some(shard) => shard.select(planned, |it| it.expected(system).unwrap_or_default()),
         None => planned,
@@ -53,8 +53,11 @@ fn failed_last_time(reports: &Path, system: &System) -> BTreeSet<String> {
     let entries = std::fs::read_dir(reports).into_iter().flatten().flatten();
     let files: BTreeSet<PathBuf> =
         entries.map(|entry| entry.path().join("events.jsonl")).filter(|file| file.is_file()).collect();
-    let mut runs =
-        files.iter().rev().take(SEARCHED).filter_map(|file| Some(RunModel::of(&bus::read_outline(file).ok()?)));
+    let mut runs = files
+        .iter()
+        .rev()
+        .take(SEARCHED)
+        .filter_map(|file| Some(RunModel::from_records(&bus::read_outline(file).ok()?)));
     let latest = runs.find(|run| {
         run.header.iter().any(|it| it.system == system.contract.name.value && it.overlay == system.overlay)
     });

@@ -6,7 +6,7 @@ use gauntlet_cluster::render::{self, KUSTOMIZATIONS, NotRendered, Rendered, Rend
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::namespace::placed;
+use gauntlet_core::manifests::namespace::with_default_namespace;
 use gauntlet_core::{Error, yaml};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -56,7 +56,7 @@ pub fn read_standard_input(namespace: Option<&str>) -> Result<(Read, String), Er
     let manifests = objects.into_iter().map(|object| Manifest { object, file: "standard input".to_owned() }).collect();
     let overlay = "stdin".to_owned();
     let path = STANDARD_INPUT.to_owned();
-    let manifests = last_of_each(placed(manifests, namespace));
+    let manifests = last_of_each(with_default_namespace(manifests, namespace));
     let by = Renderer::File("standard input".into());
     let restrictor = LoadRestrictor::RootOnly;
     Ok((Read { manifests, by, overlay, path, restrictor, further: vec![] }, text))
@@ -77,19 +77,19 @@ pub async fn read(
     if chart::is_remote(from) {
         let chart = chart::render(from, settings, namespace).await?;
         let shown = into.join(&chart.package.name);
-        return Ok(of_chart(chart, &shown, into));
+        return Ok(from_chart(chart, &shown, into));
     }
     let found = from.canonicalize().map_err(|error| {
         Error::input(format!("cannot read {}: {error}", from.display()))
             .hint("name a folder with a kustomization.yaml or with manifests, or one file of manifests")
     })?;
     if chart::is_chart(&found) {
-        return Ok(of_chart(chart::render(&found, settings, namespace).await?, &found, into));
+        return Ok(from_chart(chart::render(&found, settings, namespace).await?, &found, into));
     }
     let name = found.file_stem().and_then(|name| name.to_str()).unwrap_or("base").to_owned();
     let path = relative(&found, into);
     let read = |manifests, by, path, restrictor, further| {
-        let manifests = last_of_each(placed(manifests, namespace));
+        let manifests = last_of_each(with_default_namespace(manifests, namespace));
         Ok(Read { manifests, by, overlay: name.clone(), path, restrictor, further })
     };
     if found.is_file() {
@@ -128,12 +128,12 @@ pub fn last_of_each(manifests: Vec<Manifest>) -> Vec<Manifest> {
 }
 
 /// Converts a rendered chart.
-fn of_chart(Chart { package, documents, by }: Chart, found: &Path, into: &Path) -> Read {
+fn from_chart(Chart { package, documents, by }: Chart, found: &Path, into: &Path) -> Read {
     let manifests = documents.into_iter().flat_map(|document| {
         let file = relative(&found.join(&document.template), into);
         document.objects.into_iter().map(move |object| Manifest { object, file: file.clone() })
     });
-    let manifests = placed(manifests.collect(), package.namespace.as_deref());
+    let manifests = with_default_namespace(manifests.collect(), package.namespace.as_deref());
     let path = relative(found, into);
     Read { manifests, by, overlay: package.name.clone(), path, restrictor: LoadRestrictor::RootOnly, further: vec![] }
 }
@@ -247,7 +247,7 @@ pub async fn without_patches(
         taken_origin(&mut object);
         Manifest { object, file: String::new() }
     };
-    Ok(placed(objects.into_iter().map(manifest).collect(), namespace))
+    Ok(with_default_namespace(objects.into_iter().map(manifest).collect(), namespace))
 }
 
 fn temporary() -> PathBuf {

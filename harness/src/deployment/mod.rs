@@ -126,7 +126,7 @@ async fn previous(from: &str, system: &System, arguments: &RunArgs, pulls_images
 /// The same inputs and files of values, as a git revision has them.
 async fn at_revision(from: &str, system: &System, arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
     let path = system.folder.join(&overlay(&system.contract, Some(&system.overlay))?.overlay.path.value);
-    let checkout = Checkout::of(from, &path)?.map_err(|why| {
+    let checkout = Checkout::create(from, &path)?.map_err(|why| {
         let overlays = system.contract.overlays.keys().map(String::as_str).filter(|_| system.has_own_contract());
         let error = Error::input(format!("--from: `{from}` is not a folder, a file, an overlay or a git revision"));
         suggest::sentence(from, overlays).into_iter().fold(error, Error::hint).hint(why)
@@ -289,7 +289,7 @@ async fn sources_of_overlay(system: &System) -> Result<Vec<lines::Source>, Error
             .await
             .map_or(vec![], |read| read.manifests);
     }
-    Ok(sources::of(&[path], &known))
+    Ok(sources::from_inputs(&[path], &known))
 }
 
 /// The unlisted workloads of an overlay for which the contract lists none with long-running pods. Without them, the scenarios
@@ -382,20 +382,20 @@ async fn without_contract(
     let Read { manifests, by, overlay, restrictor, .. } = read;
     let source = Source { name: &name, overlay: &overlay, path, values: &[], definitions: "", restrictor };
     let DefaultContract { contract, objects, left_out, mut remarks } = contract_of(source, &manifests, !pulls_images)?;
-    let mistakes = gauntlet_lint::mistakes(&Manifests::of(&manifests));
+    let mistakes = gauntlet_lint::mistakes(&Manifests::new(&manifests));
     let suggested = namespace::suggested(mistakes.iter().map(|mistake| &mistake.problem));
     remarks.extend(suggested.map(|namespace| Finding::from(OtherNamespace { namespace: namespace.to_owned() })));
     let nodes = apart::nodes_needed(&objects);
-    if arguments.nodes.is_none() && u64::from(nodes) > apart::LEAST {
+    if arguments.nodes.is_none() && u64::from(nodes) > apart::MIN_NODES {
         remarks.push(Finding::from(NodesNeeded { nodes }));
     }
-    let mut system = System::of_rendered(contract, overlay, Rendered { objects, by }, remarks);
+    let mut system = System::from_rendered(contract, overlay, Rendered { objects, by }, remarks);
     (system.left_out, system.inputs) = (left_out, Arc::new(inputs));
     system.earlier_charts = charts;
     let has_chart = !system.charts().is_empty();
     Arc::make_mut(&mut system.contract).overlays.values_mut().for_each(|overlay| overlay.has_chart = has_chart);
     system.commit = revision::head(Path::new(path));
-    system.sources = sources::of(&paths.iter().map(Into::into).collect::<Vec<_>>(), &manifests).into();
+    system.sources = sources::from_inputs(&paths.iter().map(Into::into).collect::<Vec<_>>(), &manifests).into();
     system.given = Some(manifests.into_iter().map(|manifest| manifest.object).collect());
     Ok(system)
 }
@@ -428,7 +428,7 @@ mod tests {
             let text = &format!("{text}\n{more}");
             let rendered = Rendered { objects: vec![web.clone()], by: Renderer::File("web.yaml".into()) };
             let system =
-                System::of_rendered(registry::parse("c", text).unwrap(), "production".into(), rendered, vec![]);
+                System::from_rendered(registry::parse("c", text).unwrap(), "production".into(), rendered, vec![]);
             let workloads = workloads_of_manifests(&system).await.unwrap();
             let names: Vec<(&str, &str)> =
                 workloads.iter().map(|it| (it.namespace.as_str(), it.name.as_str())).collect();

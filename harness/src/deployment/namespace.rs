@@ -25,7 +25,7 @@ pub fn namespace_advice(namespace: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::manifests::namespace::placed;
+    use gauntlet_core::manifests::namespace::with_default_namespace;
     use gauntlet_core::manifests::{Manifest, Manifests};
     use serde_json::{Value, json};
 
@@ -44,8 +44,8 @@ mod tests {
             vec![manifest(web), manifest(json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}))]
         };
         let advised = |namespace: Option<&str>| {
-            let manifests = placed(all(), namespace);
-            let mistakes = gauntlet_lint::mistakes(&Manifests::of(&manifests));
+            let manifests = with_default_namespace(all(), namespace);
+            let mistakes = gauntlet_lint::mistakes(&Manifests::new(&manifests));
             advice(mistakes.iter().map(|mistake| &mistake.problem))
         };
         let expected = "`--namespace shop` puts objects without a namespace there";

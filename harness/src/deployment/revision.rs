@@ -30,7 +30,7 @@ impl Checkout {
     ///
     /// # Errors
     /// The revision's files cannot be written.
-    pub fn of(revision: &str, inside: &Path) -> Result<Result<Self, String>, Error> {
+    pub fn create(revision: &str, inside: &Path) -> Result<Result<Self, String>, Error> {
         let (repository, commit) = match resolve(revision, inside) {
             Ok(found) => found,
             Err(why) => return Ok(Err(why)),
@@ -129,7 +129,7 @@ mod tests {
         run("add .");
         let staged = read(&index).unwrap();
 
-        let checkout = Checkout::of("HEAD", &web).unwrap().unwrap();
+        let checkout = Checkout::create("HEAD", &web).unwrap().unwrap();
         let old = checkout.version_of(&web).unwrap();
         assert_eq!(read(&old).unwrap(), b"old");
         assert_eq!((read(&web).unwrap(), read(&index).unwrap()), (b"new".to_vec(), staged));
@@ -138,7 +138,7 @@ mod tests {
         drop(checkout);
         assert!(!old.exists());
         for unknown in ["HEAD~1", "--all"] {
-            assert!(Checkout::of(unknown, &web).unwrap().is_err(), "{unknown}");
+            assert!(Checkout::create(unknown, &web).unwrap().is_err(), "{unknown}");
         }
     }
 }

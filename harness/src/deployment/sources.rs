@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 /// The sources of these kustomizations, charts, folders and files, with patches before what they patch. `known` are manifests
 /// whose files, relative to the working directory, are known.
-pub fn of(inputs: &[PathBuf], known: &[Manifest]) -> Vec<Source> {
+pub fn from_inputs(inputs: &[PathBuf], known: &[Manifest]) -> Vec<Source> {
     let Ok(here) = std::env::current_dir() else { return vec![] };
     let mut files = Vec::new();
     let mut seen = BTreeSet::new();

@@ -7,7 +7,7 @@ use gauntlet_histories::history::History;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use super::{Process, await_that, free_port, strings};
+use super::{Process, free_port, strings, wait_until};
 
 /// A program that is the agent when it is called as `PROGRAM agent …`.
 #[derive(Clone, Copy)]
@@ -28,20 +28,20 @@ impl Agent {
     }
 
     /// Starts a client of a kind, and its workers once the system answers.
-    pub fn workload(self, kind: &str, env: &[(String, String)], extra: Value) -> Workload {
-        Workload::start(self, kind, env, extra)
+    pub fn client(self, kind: &str, env: &[(String, String)], extra: Value) -> Client {
+        Client::start(self, kind, env, extra)
     }
 }
 
-/// A running workload client, driven through its control interface.
-pub struct Workload {
+/// A running client, driven through its control interface.
+pub struct Client {
     agent: Agent,
     port: u16,
     pub process: Process,
     _folder: TempDir,
 }
 
-impl Workload {
+impl Client {
     fn start(agent: Agent, kind: &str, env: &[(String, String)], extra: Value) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let port = free_port();
@@ -53,19 +53,19 @@ impl Workload {
             config[key] = value.clone();
         }
         let mut env = env.to_vec();
-        env.push(("GAUNTLET_WORKLOAD".into(), config.to_string()));
-        let process = Process::start(kind, folder.path(), agent.0, &strings(&["agent", "workload", kind]), &env);
-        let mut workload = Self { agent, port, _folder: folder, process };
-        await_that("the workload listens", Duration::from_secs(10), || {
-            workload.process.assert_running();
-            workload.say("status").map(drop)
+        env.push(("GAUNTLET_CLIENT_CONFIG".into(), config.to_string()));
+        let process = Process::start(kind, folder.path(), agent.0, &strings(&["agent", "client", kind]), &env);
+        let mut client = Self { agent, port, _folder: folder, process };
+        wait_until("the client listens", Duration::from_secs(10), || {
+            client.process.assert_running();
+            client.send_command("status").map(drop)
         });
-        workload.say("start").unwrap_or_else(|error| panic!("the workload did not start: {error}"));
-        workload
+        client.send_command("start").unwrap_or_else(|error| panic!("the client did not start: {error}"));
+        client
     }
 
     /// Runs `agent control WORD` and returns its output, or its error output.
-    pub fn say(&self, word: &str) -> Result<String, String> {
+    pub fn send_command(&self, word: &str) -> Result<String, String> {
         let address = format!("127.0.0.1:{}", self.port);
         let output = self.agent.command(&["control", word, "--addr", &address]).output().unwrap();
         let text = String::from_utf8_lossy(&output.stdout).into_owned();
@@ -73,7 +73,7 @@ impl Workload {
     }
 
     pub fn status(&self) -> Value {
-        serde_json::from_str(&self.say("status").unwrap()).unwrap()
+        serde_json::from_str(&self.send_command("status").unwrap()).unwrap()
     }
 
     /// Waits until every group has had `more` further successes.
@@ -84,7 +84,7 @@ impl Workload {
         };
         let began = Instant::now();
         let before = counts(&self.status());
-        await_that("every group succeeds again and again", deadline, || {
+        wait_until("every group succeeds again and again", deadline, || {
             let status = self.status();
             let now = counts(&status);
             let enough = |(name, ok): &(String, u64)| {
@@ -98,7 +98,7 @@ impl Workload {
 
     /// Stops, reads the final state back, and gives the whole history.
     pub fn verified_history(&self) -> History {
-        self.say("verify").unwrap_or_else(|error| panic!("the final state was not read: {error}"));
-        History::parse(&self.say("history").unwrap()).unwrap()
+        self.send_command("verify").unwrap_or_else(|error| panic!("the final state was not read: {error}"));
+        History::parse(&self.send_command("history").unwrap()).unwrap()
     }
 }

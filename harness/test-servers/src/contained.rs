@@ -11,7 +11,7 @@ use testcontainers::runners::{AsyncBuilder, AsyncRunner};
 use testcontainers::{ContainerAsync, GenericBuildableImage, GenericImage, Image, ImageExt};
 use tokio::runtime::Runtime;
 
-use super::{await_that, free_port, require, strings};
+use super::{free_port, require, strings, wait_until};
 
 /// Identifies the containers of these tests, in case a test is killed.
 const LABEL: &str = "gauntlet.test/contained";
@@ -102,7 +102,7 @@ impl Server {
     /// first.
     pub fn kill(&self) {
         docker(&["kill", "--signal", "KILL", self.container().id()]);
-        await_that("the server is dead", Duration::from_secs(10), || {
+        wait_until("the server is dead", Duration::from_secs(10), || {
             if self.is_running() { Err("it runs".into()) } else { Ok(()) }
         });
         self.assert_ended();

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 
-use super::{Process, await_that, free_port, http_get};
+use super::{Process, free_port, http_get, wait_until};
 
 struct Member {
     name: String,
@@ -42,7 +42,7 @@ impl Cluster {
     /// Waits until every member that runs has a quorum.
     pub fn await_health(&self) {
         for member in &self.members {
-            await_that("etcd has a quorum", Duration::from_secs(30), || {
+            wait_until("etcd has a quorum", Duration::from_secs(30), || {
                 let answer = http_get(member.client_port, "/health").map_err(|error| error.to_string())?;
                 if answer.contains(r#""health":"true""#) { Ok(()) } else { Err(answer) }
             });

@@ -117,7 +117,7 @@ impl Process {
 
     /// Waits for the process to exit.
     pub fn exit_code(&mut self) -> Option<i32> {
-        await_that(&format!("{} ends", self.name), Duration::from_secs(20), || {
+        wait_until(&format!("{} ends", self.name), Duration::from_secs(20), || {
             self.child.try_wait().unwrap().map(|status| status.code()).ok_or("it runs".into())
         })
     }
@@ -149,9 +149,9 @@ impl Drop for Process {
 }
 
 /// A child that does not outlive its test, where [`Process`] does not fit.
-pub struct Guarded(pub Child);
+pub struct ChildGuard(pub Child);
 
-impl Drop for Guarded {
+impl Drop for ChildGuard {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
@@ -159,7 +159,7 @@ impl Drop for Guarded {
 }
 
 /// Polls until `ask` succeeds. Panics with the last error when the deadline passes.
-pub fn await_that<T>(what: &str, deadline: Duration, mut ask: impl FnMut() -> Result<T, String>) -> T {
+pub fn wait_until<T>(what: &str, deadline: Duration, mut ask: impl FnMut() -> Result<T, String>) -> T {
     let until = Instant::now() + deadline;
     loop {
         match ask() {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 
-use super::{Pki, Process, await_that, free_port, http_get, strings};
+use super::{Pki, Process, free_port, http_get, strings, wait_until};
 
 struct Node {
     client: u16,
@@ -95,7 +95,7 @@ impl Nats {
     /// The leader of a stream, according to the first server's monitoring endpoint.
     pub fn leader_of(&self, stream: &str) -> usize {
         let names = |node: &Node| http_get(node.monitor, "/jsz?accounts=true&streams=true").unwrap_or_default();
-        await_that("the stream has a leader", Duration::from_secs(20), || {
+        wait_until("the stream has a leader", Duration::from_secs(20), || {
             let (_, detail) = names(&self.nodes[0])
                 .split_once(&format!("\"name\": \"{stream}\""))
                 .map(|(before, after)| (before.to_owned(), after.to_owned()))
@@ -107,7 +107,7 @@ impl Nats {
 
     fn await_health(&self) {
         for node in &self.nodes {
-            await_that("a nats server is healthy", Duration::from_secs(30), || {
+            wait_until("a nats server is healthy", Duration::from_secs(30), || {
                 let health = http_get(node.monitor, "/healthz").map_err(|error| error.to_string())?;
                 if health.contains("\"ok\"") { Ok(()) } else { Err(health) }
             });

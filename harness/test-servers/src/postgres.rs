@@ -8,7 +8,7 @@ use std::time::Duration;
 use nix::unistd::User;
 use tempfile::TempDir;
 
-use super::{Process, await_that, free_port, strings};
+use super::{Process, free_port, strings, wait_until};
 
 /// The server refuses to run as root.
 const USER: &str = "postgres";
@@ -37,7 +37,7 @@ impl Server {
         chown(folder.path(), Some(user.uid.as_raw()), Some(user.gid.as_raw())).unwrap();
         make_database(&folder);
         let server = Self { port, process: launch(&folder, port), folder };
-        await_that("PostgreSQL accepts connections", Duration::from_secs(20), || {
+        wait_until("PostgreSQL accepts connections", Duration::from_secs(20), || {
             if is_ready(port) { Ok(()) } else { Err(server.process.log()) }
         });
         server
@@ -75,7 +75,7 @@ impl Server {
         let folder = &self.folder;
         let port = self.port;
         // Old backends hold the shared memory until they notice the crash, and no new server starts until then.
-        self.process = await_that("the server starts again", Duration::from_secs(20), || {
+        self.process = wait_until("the server starts again", Duration::from_secs(20), || {
             let mut process = launch(folder, port);
             loop {
                 if is_ready(port) {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 
-use super::{Pki, Process, await_that, free_port, strings};
+use super::{Pki, Process, free_port, strings, wait_until};
 
 pub const PASSWORD: &str = "correct-horse";
 
@@ -103,7 +103,7 @@ impl Cluster {
 
     fn await_ping(&self) {
         for node in 0..self.nodes.len() {
-            await_that("a redis node answers", Duration::from_secs(10), || {
+            wait_until("a redis node answers", Duration::from_secs(10), || {
                 let output = self.cli(node, &["PING"]);
                 if output.trim() == "PONG" { Ok(()) } else { Err(output) }
             });
@@ -111,7 +111,7 @@ impl Cluster {
     }
 
     fn await_links(&self, replicas: usize) {
-        await_that("replicas are in sync and every node sees a whole cluster", Duration::from_secs(30), || {
+        wait_until("replicas are in sync and every node sees a whole cluster", Duration::from_secs(30), || {
             let all: Vec<_> = (0..self.nodes.len()).collect();
             let up = all.iter().filter(|n| self.cli(**n, &["INFO", "replication"]).contains("master_link_status:up"));
             let up = up.count();
@@ -194,7 +194,7 @@ impl Single {
         let dir = folder.path().display().to_string();
         let args = strings(&["--bind", "127.0.0.1", "--port", &port.to_string(), "--dir", &dir, "--save", ""]);
         let process = Process::start("redis", folder.path(), "redis-server", &args, &[]);
-        await_that("redis listens", Duration::from_secs(10), || {
+        wait_until("redis listens", Duration::from_secs(10), || {
             std::net::TcpStream::connect(("127.0.0.1", port)).map(drop).map_err(|error| error.to_string())
         });
         Self { port, _folder: folder, process }

@@ -124,7 +124,7 @@ fn the_agents_image_is_small_and_runs_as_non_root() {
 
     let pod = ["run", "--rm", "--network", "none", "--read-only", "--cap-drop", "ALL", tag];
     let help = stdout_of(&docker(&[&pod[..], &["--help"]].concat()));
-    assert!(help.contains("workload"), "{help}");
+    assert!(help.contains("client"), "{help}");
     let probed = stdout_of(&docker(&[&pod[..], &["probe", "--help"]].concat()));
     assert!(probed.contains("probe"), "{probed}");
 

@@ -1,9 +1,9 @@
 //! `api.outage`: the API server is down for two minutes. Services must keep serving clients, jobs must keep
 //! finishing, and controllers must catch up afterwards. It needs no contract.
 
+use crate::clients::checks::UNAVAILABILITY;
+use crate::clients::{Histories, Load, checks};
 use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
-use crate::workload::checks::UNAVAILABILITY;
-use crate::workload::{Histories, Load, checks};
 use gauntlet_chaos::api_outage::ApiOutage;
 use gauntlet_chaos::replace::PodId;
 use gauntlet_cluster::ready::is_ready;
@@ -120,7 +120,7 @@ fn check_jobs(ctx: &ScenarioContext, histories: &Histories, window: TimeWindow) 
 pub(crate) fn replaceable(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Vec<(WorkloadRef, PodId)> {
     let candidate = |workload: &WorkloadRef| {
         let ready = workload.pods(snapshot).filter(|pod| is_ready(pod));
-        let mut pods: Vec<PodId> = ready.map(|pod| PodId::of(pod)).collect();
+        let mut pods: Vec<PodId> = ready.map(|pod| PodId::from_pod(pod)).collect();
         pods.sort();
         let has_others = workload.kind == "Deployment" && pods.len() > 1;
         pods.into_iter().next().filter(|_| has_others).map(|pod| (workload.clone(), pod))

@@ -3,11 +3,11 @@
 
 use super::replicas::ReplicaHistory;
 use super::target::{Target, merged, timed_out};
-use crate::workload::now_us;
+use crate::clients::now_us;
 use gauntlet_core::duration::micros;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scaling::is_disabled;
-use gauntlet_core::scaling::up::{OffPace, ScaleUp};
+use gauntlet_core::scaling::up::{RateDeviation, ScaleUp};
 use gauntlet_core::{check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use std::time::Duration;
@@ -30,7 +30,7 @@ pub fn check(ctx: &ScenarioContext, target: &Target, history: &ReplicaHistory, l
     let mut check = target.check(ctx, SCALE_UP_PACE);
     check.promise = promise.to_owned();
     history.note(&ctx.view().snapshot());
-    let rules = ScaleUp::of(&merged(&target.scale_up, rules));
+    let rules = ScaleUp::from_rules(&merged(&target.scale_up, rules));
     let steps = history.steps();
     let most = target.most.unsigned_abs();
     let now = history.now();
@@ -38,8 +38,8 @@ pub fn check(ctx: &ScenarioContext, target: &Target, history: &ReplicaHistory, l
         // The next step may still come in time. The check of the maximum reports that it was not awaited.
         None if steps.last().is_none_or(|(_, pods)| *pods < most) => return,
         None => check.held(AsExpected),
-        Some(OffPace::TooFast { pods, allowed }) => check.broken(AddedTooFast { pods, allowed }),
-        Some(OffPace::TooSlow { before, pods, due, after, at }) => {
+        Some(RateDeviation::TooFast { pods, allowed }) => check.broken(AddedTooFast { pods, allowed }),
+        Some(RateDeviation::TooSlow { before, pods, due, after, at }) => {
             let at_ms = now_us().saturating_sub(micros(now - at)) / 1000;
             check.broken(timed_out(after, format!("from {before} to {pods}, promised {due}"))).at(at_ms)
         }

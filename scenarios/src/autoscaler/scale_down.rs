@@ -4,7 +4,7 @@
 
 use super::replicas::ReplicaHistory;
 use super::target::{NoCpuAutoscaler, Target, has_autoscaler, merged, record_absent, targets, timed_out};
-use crate::workload::{checks, now_us, start_asking};
+use crate::clients::{checks, now_us, start_probes};
 use futures::future::try_join_all;
 use gauntlet_chaos::load::{LoadPods, Scaled};
 use gauntlet_cluster::poll::TimedOut;
@@ -101,7 +101,7 @@ impl AutoscalerScaleDown {
             return Ok(());
         }
         let others = OnceLock::new();
-        let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
+        let Some((ctx, control, fleet)) = start_probes(ctx, &others).await? else { return Ok(()) };
         let faults = cases.iter().map(Case::fault).collect();
         let observe = try_join_all(cases.iter().map(|case| case.watch(ctx)));
         let Some(observed) = ctx.with_faults(faults, &control, observe).await? else {
@@ -141,7 +141,7 @@ impl Case {
             ctx.record(check.broken(ScaleDownDisabled));
             return None;
         }
-        let rules = ScaleDown::of(&merged(&target.scale_down, promised));
+        let rules = ScaleDown::from_rules(&merged(&target.scale_down, promised));
         let takes = rules.takes_at_most(target.least + 1, target.least);
         if takes > LONGEST {
             let slow = Finding::from(SlowScaleDown { us: micros(takes) });
@@ -174,7 +174,7 @@ impl Case {
         };
         let what = format!("further pods of {}", scaled.name);
         let added = ctx.view().until(&what, ADDED_WITHIN, ctx.progress(), has_more).await;
-        scaled.unload(ctx.cluster()).await?;
+        scaled.remove_load(ctx.cluster()).await?;
         if added.is_err() {
             let none = Finding::from(NoPodAdded { after_us: micros(ADDED_WITHIN) });
             ctx.record(self.check.unknown(none));

@@ -53,7 +53,7 @@ pub struct Target {
 /// The autoscalers that can scale up on CPU usage.
 pub fn targets(objects: &[Value], snapshot: &Snapshot) -> Vec<Target> {
     let manifests = Manifest::rendered(objects);
-    let manifests = Manifests::of(&manifests);
+    let manifests = Manifests::new(&manifests);
     let target = |scaler: &Manifest| {
         let spec = &scaler.object["spec"];
         let scaled = manifests.workloads.iter().find(|workload| workload.is_scaled_by(scaler))?;
@@ -75,7 +75,7 @@ pub fn targets(objects: &[Value], snapshot: &Snapshot) -> Vec<Target> {
         let target = Target { autoscaler, scaled, aim: aim(spec)?, most, least, scale_up, scale_down, unreachable };
         (replicas > 0 && replicas < most).then_some(target)
     };
-    manifests.of_kind("HorizontalPodAutoscaler").filter_map(target).collect()
+    manifests.by_kind("HorizontalPodAutoscaler").filter_map(target).collect()
 }
 
 /// Target CPU utilization, in percent of the request. An autoscaler without metrics scales on CPU.
@@ -109,7 +109,7 @@ impl Target {
     pub fn promised_rules<'a>(&self, ctx: &'a ScenarioContext, direction: &str) -> Option<(&'a str, &'a Value)> {
         let deployment = ctx.deployment();
         let all = Manifest::rendered(ctx.deployed_objects());
-        let manifests = Manifests::of(&all);
+        let manifests = Manifests::new(&all);
         let is_it = |entry: &&ObjectFields| {
             let found = identity::objects(deployment, &manifests, entry);
             found.iter().any(|it| it.name() == self.autoscaler && it.namespace() == self.scaled.namespace)

@@ -64,7 +64,7 @@ async fn observe(ctx: &ScenarioContext, target: &Target, steps: &[Step]) -> Resu
     for &step in steps {
         if step.adds {
             ctx.note(format!("pods of {} report {step}", target.scaled.name));
-            target.scaled.reload(ctx.cluster(), step.cpu, step.memory).await?;
+            target.scaled.replace_load(ctx.cluster(), step.cpu, step.memory).await?;
         }
         decisions.push((step, await_decision(ctx, target, step).await.map_err(Undecided::finding)));
     }

@@ -7,8 +7,8 @@ use super::section::Backup;
 use super::settling::settled;
 use super::take::{self, BACKUP_JOB, BackupFiles, Target};
 use super::wipe::Wipe;
-use crate::workload::checks::SERVED_AFTER_FAULT;
-use crate::workload::{ClientsStalled, Fleet, Load, checks, now_us};
+use crate::clients::checks::SERVED_AFTER_FAULT;
+use crate::clients::{ClientsStalled, Fleet, Load, checks, now_us};
 use gauntlet_chaos::Fault;
 use gauntlet_chaos::volumes::LoseVolumes;
 use gauntlet_cluster::jobs::Ended;
@@ -46,9 +46,9 @@ findings! {
 }
 
 /// Successful operations per client that show that it is working.
-const AT_WORK: u64 = 20;
+const MIN_SUCCESSES: u64 = 20;
 
-const AT_WORK_WITHIN: Duration = Duration::from_secs(60);
+const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(60);
 
 /// Offsets to the cycle number, so that the test dataset differs before and after the recovery target time.
 const BEFORE_MOMENT: u32 = 10;
@@ -119,7 +119,7 @@ impl BackupCycle<'_> {
         ctx.note(format!("test dataset: {filled}"));
         let records = RecordsBefore::write(ctx, &format!("records-{}", self.number)).await?;
         let fleet = Fleet::start(ctx, &format!("load-{}", self.number), Load::every_ms(50)).await?;
-        if !fleet.progress(AT_WORK, AT_WORK_WITHIN).await? {
+        if !fleet.progress(MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await? {
             return Err(Error::harness("the clients make no progress before the backup"));
         }
         let before = dataset.read().await?;
@@ -192,11 +192,11 @@ impl BackupCycle<'_> {
         if ended.as_ref().is_some_and(|ended| !ended.succeeded) {
             take::remark_on_delays(ctx, target.namespace(), &job).await;
         }
-        let worked = fleet.progress(AT_WORK, AT_WORK_WITHIN).await?;
+        let worked = fleet.progress(MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await?;
         let histories = fleet.finish().await?;
         let load = match worked {
             true => checks::control(ctx, &histories),
-            false => Proof::Missing(ClientsStalled { operations: AT_WORK, is_after_backup: true }.into()).into(),
+            false => Proof::Missing(ClientsStalled { operations: MIN_SUCCESSES, is_after_backup: true }.into()).into(),
         };
         let control = if load.is_clean() { unchanged(self.dataset, before).await.unwrap_or(load) } else { load };
         let time = self.check_taken(ended.as_ref()).await?;
@@ -276,7 +276,7 @@ impl BackupCycle<'_> {
         let ctx = self.ctx;
         let check = self.check(SERVED_AFTER_FAULT);
         let fleet = Fleet::start(ctx, &format!("after-{}", self.number), Load::every_ms(50)).await?;
-        let served = fleet.await_progress(|_| true, AT_WORK, AT_WORK_WITHIN).await?;
+        let served = fleet.await_progress(|_| true, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await?;
         ctx.record(match &served {
             Ok(()) => check.held(AsExpected),
             Err(late) => check.broken(late.finding(None)),
@@ -298,7 +298,7 @@ fn judged(check: &Check, restored: Result<(), Finding>, backup_succeeded: bool, 
 
 /// Compares the data before any loss; `None` if it is unchanged.
 async fn unchanged(dataset: &TestDataset<'_>, before: &Snapshot) -> Option<Control> {
-    match Read::of(before, dataset.dump().await).compare() {
+    match Read::new(before, dataset.dump().await).compare() {
         Err(text) => Some(Proof::Missing(Finding::quote(text)).into()),
         Ok(comparison) if comparison.is_same() => None,
         Ok(comparison) => Some(Control::NotClean { client: None, finding: DatasetCompared { comparison }.into() }),

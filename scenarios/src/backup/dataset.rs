@@ -1,9 +1,9 @@
 //! The test dataset in a store of any kind.
 
+use crate::clients::Client;
+use crate::clients::tool::ToolPod;
 use crate::driver::test_data::{Agent, TestData};
 use crate::driver::{self, Members};
-use crate::workload::Client;
-use crate::workload::tool::Tool;
 use async_trait::async_trait;
 use gauntlet_core::Error;
 use gauntlet_core::contract::store::Store;
@@ -18,7 +18,7 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(90);
 /// Writes, reads and deletes the test dataset, from a pod of its own.
 pub struct TestDataset<'a> {
     members: Members<'a>,
-    tool: Tool<'a>,
+    tool: ToolPod<'a>,
     data: &'a dyn TestData,
     /// Whether the system's own tables are read too.
     reads_everything: bool,
@@ -30,9 +30,9 @@ impl<'a> TestDataset<'a> {
     /// # Errors
     /// The store has no workload, or the pod does not start.
     pub async fn open(ctx: &'a ScenarioContext, store: &'a Store, part: &str) -> Result<Self, Error> {
-        let members = Members::of(ctx, store)?;
-        let tool = Tool::client_beside(ctx, &Client::Store(store), part).await?;
-        Ok(Self { members, tool, data: driver::of(store).test_data(), reads_everything: false })
+        let members = Members::new(ctx, store)?;
+        let tool = ToolPod::client_beside(ctx, &Client::Store(store), part).await?;
+        Ok(Self { members, tool, data: driver::for_store(store).test_data(), reads_everything: false })
     }
 
     /// Includes the system's own tables in dumps. Only valid while no client is writing.
@@ -44,20 +44,21 @@ impl<'a> TestDataset<'a> {
     /// Reads the dataset as it was written to an older store of the same protocol.
     #[must_use]
     pub fn moved_from(self, older: &'a Store) -> Self {
-        Self { data: driver::of(older).test_data(), ..self }
+        Self { data: driver::for_store(older).test_data(), ..self }
     }
 
     /// The agent's arguments for a command.
     fn words(&self, command: &str, more: &[&str]) -> Vec<String> {
-        let words =
-            ["store", driver::of(self.members.store).protocol(), command].into_iter().chain(more.iter().copied());
+        let words = ["store", driver::for_store(self.members.store).protocol(), command]
+            .into_iter()
+            .chain(more.iter().copied());
         let load = format!("gauntlet-{}-load-", self.members.ctx.slug());
         words.map(str::to_owned).chain(self.data.arguments(command, &load)).collect()
     }
 
     async fn tell(&self, command: &str, more: &[&str], within: Duration) -> Result<String, String> {
         let words = self.words(command, more);
-        self.tool.tell(&words.iter().map(String::as_str).collect::<Vec<_>>(), within).await
+        self.tool.exec(&words.iter().map(String::as_str).collect::<Vec<_>>(), within).await
     }
 
     fn error(&self, doing: &str, why: &str) -> Error {
@@ -80,7 +81,7 @@ impl<'a> TestDataset<'a> {
     /// The client's message, if not all of it could be read.
     pub async fn dump(&self) -> Result<Snapshot, String> {
         let words = self.words("dump", if self.reads_everything { &["--everything"] } else { &[] });
-        parsed(&self.tool.ask(&words.iter().map(String::as_str).collect::<Vec<_>>(), ANSWERS_WITHIN).await?)
+        parsed(&self.tool.exec_read_only(&words.iter().map(String::as_str).collect::<Vec<_>>(), ANSWERS_WITHIN).await?)
     }
 
     /// Like [`Self::dump`], where nothing explains a failure.
@@ -133,7 +134,7 @@ impl Agent for TestDataset<'_> {
     }
 
     async fn peers(&self) -> Result<String, String> {
-        self.tool.ask(&["control", "peers"], ANSWERS_WITHIN).await
+        self.tool.exec_read_only(&["control", "peers"], ANSWERS_WITHIN).await
     }
 }
 

@@ -11,7 +11,7 @@ pub fn time_in<'a>(pattern: &str, path: &'a str) -> Option<&'a str> {
 }
 
 /// The patterns of all artefacts of one backup: one for each stream, where the pattern has a place for it.
-pub fn of_streams(pattern: &str, streams: &[String]) -> Vec<String> {
+pub fn stream_patterns(pattern: &str, streams: &[String]) -> Vec<String> {
     if pattern.contains("{stream}") {
         streams.iter().map(|stream| pattern.replace("{stream}", stream)).collect()
     } else {
@@ -56,8 +56,8 @@ mod tests {
     #[test]
     fn every_stream_has_an_artefact_of_its_own() {
         let streams = ["A".to_owned(), "B".to_owned()];
-        assert_eq!(of_streams("n-{time}/{stream}.s", &streams), ["n-{time}/A.s", "n-{time}/B.s"]);
-        assert_eq!(of_streams("r-{time}", &streams), ["r-{time}"]);
+        assert_eq!(stream_patterns("n-{time}/{stream}.s", &streams), ["n-{time}/A.s", "n-{time}/B.s"]);
+        assert_eq!(stream_patterns("r-{time}", &streams), ["r-{time}"]);
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Records around a backup: those that the application acknowledged before it must be there after the restore.
 
-use crate::workload::{Client, Fleet, Load, checks};
+use crate::clients::{Client, Fleet, Load, checks};
 use gauntlet_core::{Error, Situation};
 use gauntlet_engine::ScenarioContext;
 use std::time::Duration;
@@ -8,8 +8,8 @@ use std::time::Duration;
 const RESTORED: Situation = Situation::unplanned("restored", "after the restore", "after the restore");
 
 /// Successes per client and kind of operation: more than the checker needs.
-const AT_WORK: u64 = 30;
-const AT_WORK_WITHIN: Duration = Duration::from_secs(120);
+const MIN_SUCCESSES: u64 = 30;
+const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(120);
 
 /// Clients that have written their records, and wait to read them back. `None` if the contract has no records.
 pub struct RecordsBefore<'a>(Option<Fleet<'a>>);
@@ -26,7 +26,7 @@ impl<'a> RecordsBefore<'a> {
         }
         let fleet = Fleet::start_clients(ctx, part, Load::LIGHT, clients).await?;
         fleet
-            .await_progress(|_| true, AT_WORK, AT_WORK_WITHIN)
+            .await_progress(|_| true, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN)
             .await?
             .map_err(|late| Error::harness(late.to_string()))?;
         fleet.stop().await.map(|()| Self(Some(fleet)))

@@ -61,7 +61,7 @@ impl Scenario for BackupScenario {
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let mut plans = Vec::new();
         for store in deployment.stores().filter(|store| (self.is_meant)(store)) {
-            let data = driver::of(store).test_data();
+            let data = driver::for_store(store).test_data();
             let subject = Subject::store(&store.name.value);
             let targets: Vec<Target<'a>> = Target::all(deployment).filter(|it| std::ptr::eq(it.store, store)).collect();
             if let Some(programs) = data.dump_programs().filter(|_| targets.is_empty()) {
@@ -80,7 +80,7 @@ impl Scenario for BackupScenario {
 
 impl BackupScenario {
     async fn run(&self, ctx: &ScenarioContext, target: Target<'_>) -> Result<(), Error> {
-        if driver::of(target.store).test_data().recovers_to_moment() && !target.backup.is_to_moment() {
+        if driver::for_store(target.store).test_data().recovers_to_moment() && !target.backup.is_to_moment() {
             ctx.note("recovery to a point in time is not applicable: the contract has no `{until}` in a restore");
         }
         let dataset = TestDataset::open(ctx, target.store, "tool").await?;

@@ -2,7 +2,7 @@
 
 use crate::driver;
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::reference::{Only, Ref};
+use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::contract::store::{RestoreStep, Store, five_minutes};
 use gauntlet_core::duration::HumanDuration;
@@ -39,7 +39,7 @@ pub struct Backup {
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// The placeholder for the target time of a point-in-time recovery.
@@ -82,7 +82,7 @@ impl Entry for Backup {
         self.promise.as_ref()
     }
 
-    fn overlays(&self) -> &Only {
+    fn overlays(&self) -> &OverlayFilter {
         &self.overlays
     }
 
@@ -94,8 +94,9 @@ impl Entry for Backup {
         if !self.files.contains("{time}") {
             validation.add(&self.name, "files must contain {time}, which distinguishes backups");
         }
-        let can_recover =
-            |store: &Store| store.name.value == self.store.value && driver::of(store).test_data().recovers_to_moment();
+        let can_recover = |store: &Store| {
+            store.name.value == self.store.value && driver::for_store(store).test_data().recovers_to_moment()
+        };
         if self.is_to_moment() && !contract.stores.iter().any(can_recover) {
             validation.add(&self.name, "this kind of store has no point-in-time recovery ({until})");
         }

@@ -90,8 +90,8 @@ impl<'a> Target<'a> {
 
     /// Patterns of everything that one backup leaves.
     pub fn patterns(&self) -> Vec<String> {
-        let streams = driver::of(self.store).test_data().streams();
-        names::of_streams(&self.backup.files, streams)
+        let streams = driver::for_store(self.store).test_data().streams();
+        names::stream_patterns(&self.backup.files, streams)
     }
 
     /// # Errors

@@ -8,9 +8,9 @@ use super::programs::ServerPrograms;
 use super::records::RecordsBefore;
 use super::settling::settled;
 use super::wipe::Wipe;
+use crate::clients::{Fleet, Load, checks};
 use crate::driver::Members;
 use crate::driver::test_data::DumpPrograms;
-use crate::workload::{Fleet, Load, checks};
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::Snapshot;
 use gauntlet_core::dataset::damage::Damage;
@@ -35,15 +35,15 @@ findings! {
 }
 
 /// Successes per client and kind of operation: more than the checkers need.
-const AT_WORK: u64 = 50;
+const MIN_SUCCESSES: u64 = 50;
 
-const AT_WORK_WITHIN: Duration = Duration::from_secs(60);
+const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(60);
 
 /// # Errors
 /// A harness error.
 pub async fn run(ctx: &ScenarioContext, store: &Store, own: DumpPrograms<'_>) -> Result<(), Error> {
     let dataset = TestDataset::open(ctx, store, "tool").await?.with_everything();
-    let programs = ServerPrograms::find(Members::of(ctx, store)?, own).await?;
+    let programs = ServerPrograms::find(Members::new(ctx, store)?, own).await?;
     let tried = DatabaseTrial { ctx, store, dataset, programs: &programs, refuses: own.refuses }.run().await;
     programs.clean_up().await;
     tried
@@ -81,7 +81,7 @@ impl DatabaseTrial<'_> {
     /// Runs the clients without a fault. They finish before the backup, so that the compared data does not change.
     async fn control(&self) -> Result<Control, Error> {
         let fleet = Fleet::start(self.ctx, "control", Load::every_ms(20)).await?;
-        if !fleet.progress(AT_WORK, AT_WORK_WITHIN).await? {
+        if !fleet.progress(MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await? {
             return Err(Error::harness("the clients make no progress before the backup"));
         }
         Ok(checks::control(self.ctx, &fleet.finish().await?))

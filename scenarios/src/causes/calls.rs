@@ -3,7 +3,7 @@
 
 use super::fields::with_value;
 use super::suspects::Broken;
-use crate::workload::checks::SERVICE_ANSWERS;
+use crate::clients::checks::SERVICE_ANSWERS;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::manifests::field::Field;
 use gauntlet_core::manifests::workload::Workload;
@@ -49,21 +49,21 @@ fn field(broken: &Broken<'_>, workload: &Workload<'_>, obstacle: &Finding) -> Op
     let text = |key: &str| obstacle.values.get(key)?.as_str();
     if let Some(by) = text("by") {
         let is_named = |policy: &&Manifest| by.split([' ', ',', '/', '(', ')']).any(|word| word == policy.name());
-        let policy = broken.manifests.of_kind("NetworkPolicy").find(is_named)?;
+        let policy = broken.manifests.by_kind("NetworkPolicy").find(is_named)?;
         let is_of_caller =
             workload.is_selected(&policy.object["spec"]["podSelector"]) && by.to_lowercase().contains("egress");
-        return Some(Field::of(policy, if is_of_caller { "spec.egress" } else { "spec.ingress" }));
+        return Some(Field::new(policy, if is_of_caller { "spec.egress" } else { "spec.ingress" }));
     }
     if let Some(account) = text("account") {
         return Some(role_of(broken, account).map_or_else(
-            || Field::of(workload.manifest, "template.spec.serviceAccountName"),
-            |role| Field::of(role, "rules"),
+            || Field::new(workload.manifest, "template.spec.serviceAccountName"),
+            |role| Field::new(role, "rules"),
         ));
     }
     let host = text("name").or_else(|| text("service"))?.split(['.', '/']).next()?;
     let has_host = |value: &str| value.split(|it: char| !it.is_alphanumeric() && it != '-').any(|word| word == host);
     let settings =
-        broken.manifests.of_kind("ConfigMap").filter(|map| workload.needs().iter().any(|it| it.name == map.name()));
+        broken.manifests.by_kind("ConfigMap").filter(|map| workload.needs().iter().any(|it| it.name == map.name()));
     [workload.manifest].into_iter().chain(settings).find_map(|manifest| with_value(manifest, &has_host))
 }
 
@@ -74,6 +74,6 @@ fn role_of<'a>(broken: &Broken<'a>, account: &str) -> Option<&'a Manifest> {
         broken.manifests.all.iter().filter(|it| list(&it.object, "subjects").any(|subject| subject["name"] == name));
     bindings.find_map(|binding| {
         let role = &binding.object["roleRef"];
-        broken.manifests.of_kind(role["kind"].as_str()?).find(|it| role["name"] == it.name())
+        broken.manifests.by_kind(role["kind"].as_str()?).find(|it| role["name"] == it.name())
     })
 }

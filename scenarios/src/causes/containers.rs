@@ -1,6 +1,6 @@
 //! Why containers do not start or stay: a missing object, their memory limit, a file that they cannot write, or a probe.
 
-use super::fields::{mount_of, of_container, outlasts_pod, with_value};
+use super::fields::{container_field, mount_of, outlasts_pod, with_value};
 use super::suspects::{Broken, statuses};
 use gauntlet_cluster::ready::was_oom_killed;
 use gauntlet_core::cause::Cause;
@@ -58,7 +58,7 @@ pub(super) fn missing_object(broken: &Broken<'_>) -> Vec<Cause> {
 
 pub(super) fn out_of_memory(broken: &Broken<'_>) -> Vec<Cause> {
     each(broken, |Running { workload, spec, pod, status }| {
-        let field = of_container(workload, spec, "resources.limits.memory");
+        let field = container_field(workload, spec, "resources.limits.memory");
         let limit = field.value.clone().filter(|_| was_oom_killed(pod, &status.name))?;
         Some(Cause::new(OverMemoryLimit { container: status.name.clone(), limit }, field))
     })
@@ -81,14 +81,14 @@ pub(super) fn unwritable(broken: &Broken<'_>) -> Vec<Cause> {
                 && mount.is_none()
                 && spec["securityContext"]["readOnlyRootFilesystem"] == true
             {
-                let field = of_container(workload, spec, "securityContext.readOnlyRootFilesystem");
+                let field = container_field(workload, spec, "securityContext.readOnlyRootFilesystem");
                 return Some(Cause::new(ReadOnlyRoot { container, line: line.to_owned() }, field));
             }
             let is_denied =
                 lower.contains("permission denied") && workload.spec()["securityContext"]["fsGroup"].is_null();
             let volume =
                 mount.filter(|it| is_denied && outlasts_pod(workload, &it["name"]))?["name"].as_str()?.to_owned();
-            let field = Field::of(workload.manifest, "template.spec.securityContext");
+            let field = Field::new(workload.manifest, "template.spec.securityContext");
             Some(Cause::new(VolumeNotWritable { container, volume, line: line.to_owned() }, field))
         })
     })
@@ -112,7 +112,7 @@ pub(super) fn probes(broken: &Broken<'_>) -> Vec<Cause> {
             let failure = message(&format!("{probe} probe ")).filter(|_| is_cause)?;
             let answer = failure.split_once(": ").map_or(failure, |(_, answer)| answer).trim().to_owned();
             let finding = ProbeFails { container, probe: probe.to_owned(), has_killed, answer };
-            Some(Cause::new(finding, of_container(workload, spec, &key)))
+            Some(Cause::new(finding, container_field(workload, spec, &key)))
         })
     })
 }

@@ -1,6 +1,6 @@
 //! Why a store has lost its data with a pod or a container: where its server says that it keeps them.
 
-use super::fields::{mount_of, of_container, outlasts_pod};
+use super::fields::{container_field, mount_of, outlasts_pod};
 use super::loss::{self, Start};
 use super::suspects::Broken;
 use crate::driver;
@@ -29,29 +29,32 @@ pub(super) fn not_kept(broken: &Broken<'_>) -> Vec<Cause> {
     let subject = broken.result.check.subject.as_ref();
     let named = subject.and_then(Subject::name).and_then(|name| deployment.store(name));
     let is_of_dataset = matches!(subject, Some(Subject::Store(_))) && broken.result.check.is(DATA_KEPT);
-    if loss::of(broken).is_none() && !is_of_dataset {
+    if loss::lost_writes(broken).is_none() && !is_of_dataset {
         return vec![];
     }
     let stores =
         deployment.stores().filter(|store| named.map_or(!store.is_cache(), |it| it.name.value == store.name.value));
-    stores.filter_map(|store| of_store(broken, store, named.is_some())).collect()
+    stores.filter_map(|store| store_cause(broken, store, named.is_some())).collect()
 }
 
-fn of_store(broken: &Broken<'_>, store: &Store, is_named: bool) -> Option<Cause> {
+fn store_cause(broken: &Broken<'_>, store: &Store, is_named: bool) -> Option<Cause> {
     let workload = broken.manifests.workloads.iter().find(|it| it.name == store.workload.value)?;
     let main = broken.failure.deployment.workload(workload.name)?.main_container();
     let container = workload.containers().find(|it| it["name"] == main)?;
-    let driver = driver::of(store);
+    let driver = driver::for_store(store);
     let name = store.name.value.clone();
     loss::starts(broken, workload).into_iter().find_map(|start| {
         let file = format!("/stores/{}.{}.txt", workload.namespace, start.pod);
         let status = &broken.failure.facts.files.iter().rfind(|it| it.path.ends_with(&file))?.excerpt;
         // A folder that is gone takes all with it. If some is left, the cause is another.
-        let is_all_lost = loss::of(broken).is_none_or(|loss| start.divides(loss));
+        let is_all_lost = loss::lost_writes(broken).is_none_or(|loss| start.divides(loss));
         let folder = driver.data_folder(status).filter(|_| is_all_lost);
         let unsaved = || {
             let because = driver.unsaved(status).filter(|_| is_named && workload.replicas() == 1)?;
-            Some(Cause::new(DataNotSaved { store: name.clone(), because }, of_container(workload, container, "args")))
+            Some(Cause::new(
+                DataNotSaved { store: name.clone(), because },
+                container_field(workload, container, "args"),
+            ))
         };
         folder.and_then(|folder| off_volume(&name, folder, (workload, container), &start)).or_else(unsaved)
     })
@@ -70,14 +73,16 @@ fn off_volume(
     if let Some(mount) = mount_of(container, &folder) {
         let is_gone = start.is_new_pod && !outlasts_pod(workload, &mount["name"]);
         let volume = text(&mount["name"]);
-        let field = Field::of(workload.manifest, format!("volumes[{volume}]"));
+        let field = Field::new(workload.manifest, format!("volumes[{volume}]"));
         return is_gone.then(|| Cause::new(DataGoesWithPod { store, folder, volume }, field));
     }
     let lasting = list(container, "volumeMounts").find(|mount| outlasts_pod(workload, &mount["name"]));
     let field = match lasting {
-        Some(mount) => of_container(workload, container, &format!("volumeMounts[{}].mountPath", text(&mount["name"])))
-            .with_value(&mount["mountPath"]),
-        None => of_container(workload, container, "volumeMounts"),
+        Some(mount) => {
+            container_field(workload, container, &format!("volumeMounts[{}].mountPath", text(&mount["name"])))
+                .with_value(&mount["mountPath"])
+        }
+        None => container_field(workload, container, "volumeMounts"),
     };
     Some(Cause::new(DataOnNoVolume { store, folder, mounted: lasting.map(|mount| text(&mount["mountPath"])) }, field))
 }

@@ -11,7 +11,7 @@ pub(super) fn with_value(manifest: &Manifest, accepts: &dyn Fn(&str) -> bool) ->
     let (path, value) = fields.into_iter().find_map(|(key, value)| find(key.clone(), value, accepts))?;
     // The path to the pod's spec says nothing.
     let path = path.rsplit_once("template.spec.").map_or(path.as_str(), |(_, inside)| inside);
-    Some(Field::of(manifest, path).with_value(value))
+    Some(Field::new(manifest, path).with_value(value))
 }
 
 fn find<'a>(path: String, value: &'a Value, accepts: &dyn Fn(&str) -> bool) -> Option<(String, &'a Value)> {
@@ -31,19 +31,19 @@ fn find<'a>(path: String, value: &'a Value, accepts: &dyn Fn(&str) -> bool) -> O
 }
 
 /// The first of these keys of an object's `spec` that it has, or else the first.
-pub(super) fn of_spec(manifest: &Manifest, keys: &[&str]) -> Field {
+pub(super) fn spec_field(manifest: &Manifest, keys: &[&str]) -> Field {
     let spec = &manifest.object["spec"];
     let key = keys.iter().find(|key| !spec[**key].is_null()).or(keys.first()).copied().unwrap_or_default();
-    Field::of(manifest, format!("spec.{key}")).with_value(&spec[key])
+    Field::new(manifest, format!("spec.{key}")).with_value(&spec[key])
 }
 
 /// A field of a container, by its keys.
-pub(super) fn of_container(workload: &Workload<'_>, container: &Value, path: &str) -> Field {
+pub(super) fn container_field(workload: &Workload<'_>, container: &Value, path: &str) -> Field {
     let is_init = list(workload.spec(), "initContainers").any(|it| it["name"] == container["name"]);
     let among = if is_init { "initContainers" } else { "containers" };
     let name = container["name"].as_str().unwrap_or_default();
     let value = path.split('.').fold(container, |value, key| &value[key]);
-    Field::of(workload.manifest, format!("{among}[{name}].{path}")).with_value(value)
+    Field::new(workload.manifest, format!("{among}[{name}].{path}")).with_value(value)
 }
 
 /// The mount of a container that has this path.

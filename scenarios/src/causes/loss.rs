@@ -61,12 +61,12 @@ pub(super) fn starts(broken: &Broken<'_>, workload: &Workload<'_>) -> Vec<Start>
     starts
 }
 
-pub(super) fn of<'a>(broken: &Broken<'a>) -> Option<&'a Loss> {
+pub(super) fn lost_writes<'a>(broken: &Broken<'a>) -> Option<&'a Loss> {
     broken.result.moment.as_ref()?.loss.as_ref()
 }
 
 pub(super) fn described(broken: &Broken<'_>) -> Option<Finding> {
-    let loss = of(broken)?;
+    let loss = lost_writes(broken)?;
     let starts = broken.workloads.iter().flat_map(|workload| starts(broken, workload));
     if let Some(Start { pod, is_new_pod, .. }) = starts.into_iter().find(|start| start.divides(loss)) {
         let event = if is_new_pod {

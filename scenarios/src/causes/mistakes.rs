@@ -1,11 +1,11 @@
 //! Mistakes that the lint rules find: their fields, and those that explain a drain or a Service that has failed.
 
 use super::calls;
-use super::fields::{of_spec, with_value};
+use super::fields::{spec_field, with_value};
 use super::suspects::Broken;
+use crate::clients::checks::SERVICE_ANSWERS;
 use crate::deployment::InManifests;
 use crate::drain::DRAIN_COMPLETES;
-use crate::workload::checks::SERVICE_ANSWERS;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::expectation::DRAINS;
 use gauntlet_core::manifests::Manifest;
@@ -43,7 +43,7 @@ pub(super) fn in_manifests(broken: &Broken<'_>) -> Vec<Cause> {
 }
 
 /// The budget that has refused a drain.
-pub(super) fn of_budgets(broken: &Broken<'_>) -> Vec<Cause> {
+pub(super) fn budget_causes(broken: &Broken<'_>) -> Vec<Cause> {
     if !broken.result.check.is(DRAIN_COMPLETES) {
         return vec![];
     }
@@ -51,13 +51,13 @@ pub(super) fn of_budgets(broken: &Broken<'_>) -> Vec<Cause> {
     let is_meant = |it: &Mistake<'_>| it.breaks == DRAINS && named.is_none_or(|name| *name == it.manifest.name());
     let mut causes = matching(broken, is_meant);
     let budget =
-        broken.manifests.of_kind("PodDisruptionBudget").find(|it| named.is_some_and(|name| *name == it.name()));
-    causes.extend(budget.filter(|_| causes.is_empty()).map(|it| Cause::at(of_spec(it, KEYS[0].1))));
+        broken.manifests.by_kind("PodDisruptionBudget").find(|it| named.is_some_and(|name| *name == it.name()));
+    causes.extend(budget.filter(|_| causes.is_empty()).map(|it| Cause::at(spec_field(it, KEYS[0].1))));
     causes
 }
 
 /// The mistakes of a Service that does not answer, and of the routes that lead to it.
-pub(super) fn of_services(broken: &Broken<'_>) -> Vec<Cause> {
+pub(super) fn service_causes(broken: &Broken<'_>) -> Vec<Cause> {
     let Some(service) = broken.service.filter(|_| broken.result.check.is(SERVICE_ANSWERS)) else { return vec![] };
     let endpoint = broken.failure.endpoints.iter().find(|it| it.name == broken.result.check.subject_name());
     let is_outside = endpoint.is_some_and(|it| it.is_outside());
@@ -81,13 +81,13 @@ pub(super) fn matching(broken: &Broken<'_>, accepts: impl Fn(&Mistake<'_>) -> bo
 /// The field that the mistake names, or that has one of its values. Without one, the whole object.
 fn field_of(manifest: &Manifest, mistake: &Finding) -> Field {
     if let Some((_, keys)) = KEYS.iter().find(|(codes, _)| codes.contains(&mistake.code.as_str())) {
-        return of_spec(manifest, keys);
+        return spec_field(manifest, keys);
     }
     let text = |key: &str| mistake.values.get(key).map(|it| it.as_str().map_or_else(|| it.to_string(), str::to_owned));
     if let Some(path) =
         text("field").or_else(|| Some(named_path(mistake.values.get("message").and_then(Value::as_str)?)?.to_owned()))
     {
-        return Field::of(manifest, path);
+        return Field::new(manifest, path);
     }
     // An object is named with its kind.
     let exact = ["key", "port", "object", "claim", "volume", "service", "path"].into_iter().filter_map(text);
@@ -96,7 +96,7 @@ fn field_of(manifest: &Manifest, mistake: &Finding) -> Field {
         text("call")
             .and_then(|call| with_value(manifest, &|it| it.contains(call.split([' ', ':']).next().unwrap_or(&call))))
     };
-    exact.or_else(call).unwrap_or_else(|| Field::of(manifest, ""))
+    exact.or_else(call).unwrap_or_else(|| Field::new(manifest, ""))
 }
 
 /// The first path of a field in a message of the API.

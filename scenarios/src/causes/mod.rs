@@ -29,8 +29,8 @@ use suspects::Broken;
 /// All rules, the most specific first.
 const RULES: &[fn(&Broken<'_>) -> Vec<Cause>] = &[
     mistakes::in_manifests,
-    mistakes::of_budgets,
-    mistakes::of_services,
+    mistakes::budget_causes,
+    mistakes::service_causes,
     data::not_kept,
     releases::refused,
     releases::stale,
@@ -47,10 +47,10 @@ const RULES: &[fn(&Broken<'_>) -> Vec<Cause>] = &[
 
 /// One explanation for each broken check about which there is anything to say.
 pub fn explain(failure: Failure<'_>) -> Vec<Explanation> {
-    let manifests = Manifests::of(failure.manifests);
+    let manifests = Manifests::new(failure.manifests);
     let results = failure.observations.checks.iter().filter(|result| result.is_broken());
     let explanations = results.map(|result| {
-        let broken = Broken::of(failure, &manifests, result);
+        let broken = Broken::new(failure, &manifests, result);
         let mut causes: Vec<Cause> = RULES.iter().flat_map(|rule| rule(&broken)).collect();
         causes.dedup();
         Explanation { check: result.check.clone(), lost: loss::described(&broken), causes, logs: broken.logs() }

@@ -1,6 +1,6 @@
 //! The fields behind a release that fails. Its findings name the cause themselves.
 
-use super::fields::{of_spec, with_value};
+use super::fields::{spec_field, with_value};
 use super::mistakes::named_path;
 use super::suspects::Broken;
 use crate::replacement::StaleSettings;
@@ -20,7 +20,7 @@ pub(super) fn refused(broken: &Broken<'_>) -> Vec<Cause> {
         let mut placed = manifest.object.clone();
         placed["metadata"]["namespace"] = manifest.namespace().into();
         let message = [&manifest.object, &placed].into_iter().find_map(|object| messages[name_of(object)].as_str())?;
-        Some(Cause::at(Field::of(manifest, named_path(message).unwrap_or_default())))
+        Some(Cause::at(Field::new(manifest, named_path(message).unwrap_or_default())))
     };
     broken.manifests.all.iter().filter_map(of).collect()
 }
@@ -40,7 +40,7 @@ pub(super) fn regenerated(broken: &Broken<'_>) -> Vec<Cause> {
         let mut words =
             changed.as_str()?.strip_prefix("Secret ")?.split([' ', '(', ',', ')']).filter(|word| !word.is_empty());
         let name = words.next()?;
-        Some(Cause::at(Field::of(broken.manifests.of_kind("Secret").find(|it| it.name() == name)?, words.next()?)))
+        Some(Cause::at(Field::new(broken.manifests.by_kind("Secret").find(|it| it.name() == name)?, words.next()?)))
     };
     changed.filter_map(of).collect()
 }
@@ -52,6 +52,6 @@ pub(super) fn held_volume(broken: &Broken<'_>) -> Vec<Cause> {
     broken
         .workloads
         .iter()
-        .map(|it| Cause::at(of_spec(it.manifest, &[if is_update { "strategy" } else { "replicas" }])))
+        .map(|it| Cause::at(spec_field(it.manifest, &[if is_update { "strategy" } else { "replicas" }])))
         .collect()
 }

@@ -1,9 +1,9 @@
 //! Why a Service has failed requests while its pods were replaced or lost.
 
-use super::fields::{of_container, of_spec};
+use super::fields::{container_field, spec_field};
 use super::suspects::{Broken, pods_of};
+use crate::clients::checks::{FEW_REQUESTS_FAIL, UNAVAILABILITY};
 use crate::replacement::FailedWhileTerminating;
-use crate::workload::checks::{FEW_REQUESTS_FAIL, UNAVAILABILITY};
 use gauntlet_core::cause::Cause;
 use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::checks::kinds::ALWAYS_A_POD;
@@ -34,7 +34,7 @@ pub(super) fn without_pods(broken: &Broken<'_>) -> Vec<Cause> {
         if is_rollout {
             let stops_all = it.rollout_limits(replicas)?.unavailable >= replicas;
             return stops_all
-                .then(|| Cause::new(StopsAllPods { workload, replicas }, of_spec(it.manifest, &["strategy"])));
+                .then(|| Cause::new(StopsAllPods { workload, replicas }, spec_field(it.manifest, &["strategy"])));
         }
         let nodes = pods_of(it, &broken.failure.facts.before).filter_map(|pod| pod.spec.as_ref()?.node_name.clone());
         let [node] = <[String; 1]>::try_from(Vec::from_iter(nodes.collect::<BTreeSet<String>>())).ok()?;
@@ -42,7 +42,7 @@ pub(super) fn without_pods(broken: &Broken<'_>) -> Vec<Cause> {
         let key = ["affinity", "nodeSelector", "topologySpreadConstraints"]
             .into_iter()
             .find(|key| !it.spec()[*key].is_null());
-        let field = Field::of(it.manifest, format!("template.spec.{}", key.unwrap_or("topologySpreadConstraints")));
+        let field = Field::new(it.manifest, format!("template.spec.{}", key.unwrap_or("topologySpreadConstraints")));
         words.any(|word| word == node).then(|| Cause::new(AllOnOneNode { workload, node: node.clone() }, field))
     };
     broken.workloads.iter().filter_map(of).collect()
@@ -62,7 +62,7 @@ pub(super) fn to_terminating_pods(broken: &Broken<'_>) -> Vec<Cause> {
             it.containers().find(|container| container["ports"].is_array()).or_else(|| it.containers().next())?;
         let container = serving["name"].as_str()?.to_owned();
         let workload = format!("{} {}", it.kind, it.name);
-        let field = of_container(it, serving, "lifecycle.preStop");
+        let field = container_field(it, serving, "lifecycle.preStop");
         serving["lifecycle"]["preStop"].is_null().then(|| Cause::new(NoPauseBeforeStop { container, workload }, field))
     };
     broken.workloads.iter().filter_map(of).collect()

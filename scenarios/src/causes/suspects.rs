@@ -25,7 +25,7 @@ pub(super) struct Broken<'a> {
 }
 
 impl<'a> Broken<'a> {
-    pub fn of(failure: Failure<'a>, manifests: &'a Manifests<'a>, result: &'a CheckResult) -> Self {
+    pub fn new(failure: Failure<'a>, manifests: &'a Manifests<'a>, result: &'a CheckResult) -> Self {
         let mut broken = Self { failure, manifests, result, service: None, workloads: vec![] };
         if let Some(Subject::Client(name)) = &result.check.subject {
             // An endpoint for one pod or port has the Service's name first.
@@ -33,7 +33,7 @@ impl<'a> Broken<'a> {
             let name = endpoint.map_or_else(|| name.split([' ', ':']).next().unwrap_or(name), |it| &it.service);
             let is_it =
                 |it: &&Manifest| it.name() == name && endpoint.is_none_or(|own| own.namespace == it.namespace());
-            broken.service = manifests.of_kind("Service").find(is_it);
+            broken.service = manifests.by_kind("Service").find(is_it);
         }
         broken.workloads = manifests.workloads.iter().copied().filter(|it| broken.is_about(it)).collect();
         broken

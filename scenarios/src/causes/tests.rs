@@ -1,8 +1,8 @@
 //! Each rule names a cause if it was observed, and nothing otherwise.
 
 use super::explain;
+use crate::clients::checks::{FEW_REQUESTS_FAIL, SERVICE_ANSWERS};
 use crate::registry;
-use crate::workload::checks::{FEW_REQUESTS_FAIL, SERVICE_ANSWERS};
 use gauntlet_core::check::Moment;
 use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::checks::kinds::{ALWAYS_A_POD, WORKLOAD_STARTS};

@@ -7,10 +7,10 @@
 mod section;
 mod servers;
 
+use crate::clients::Load;
+use crate::clients::checks::{self, SHORTEST_LIMIT, Served, UNAVAILABILITY};
+use crate::clients::client::SERVICES;
 use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
-use crate::workload::Load;
-use crate::workload::checks::{self, SHORTEST_LIMIT, Served, UNAVAILABILITY};
-use crate::workload::clients::SERVICES;
 use futures::future::join_all;
 use gauntlet_chaos::renewal::RenewCertificate;
 use gauntlet_cluster::host::programs::Tool;

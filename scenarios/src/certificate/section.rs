@@ -2,7 +2,7 @@
 
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::command::Command;
-use gauntlet_core::contract::reference::{Only, Ref};
+use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::yaml::Located;
 use serde::Deserialize;
@@ -17,7 +17,7 @@ pub struct Renewal {
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 impl Entry for Renewal {
@@ -28,7 +28,7 @@ impl Entry for Renewal {
         Some(&self.promise)
     }
 
-    fn overlays(&self) -> &Only {
+    fn overlays(&self) -> &OverlayFilter {
         &self.overlays
     }
 

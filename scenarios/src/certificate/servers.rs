@@ -2,7 +2,7 @@
 
 use futures::{StreamExt, TryStreamExt, stream};
 use gauntlet_cluster::forward::Port;
-use gauntlet_cluster::presented::{self, Chain, Opening, chain_in, host_of};
+use gauntlet_cluster::presented::{self, Chain, TlsPreamble, chain_in, host_of};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::Error;
@@ -34,7 +34,7 @@ pub struct File {
 pub struct Server {
     pub workload: WorkloadRef,
     pub port: u16,
-    opening: Opening,
+    opening: TlsPreamble,
     pub file: File,
     /// What it presented when it was found.
     pub chain: Chain,
@@ -94,7 +94,7 @@ async fn server(
 
 fn ports(ctx: &ScenarioContext) -> Vec<(&WorkloadRef, u16)> {
     let all = Manifest::rendered(ctx.deployed_objects());
-    let manifests = Manifests::of(&all);
+    let manifests = Manifests::new(&all);
     let mut ports = Vec::new();
     for workload in ctx.workloads.iter().filter(|workload| workload.is_serving()) {
         let own =

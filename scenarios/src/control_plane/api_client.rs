@@ -4,7 +4,7 @@
 //! It runs in this process: without a quorum, a pod could be neither started nor asked for its progress.
 
 use super::config_maps::ConfigMaps;
-use crate::workload::{Histories, now_us};
+use crate::clients::{Histories, now_us};
 use gauntlet_cluster::access::error_message;
 use gauntlet_core::Error;
 use gauntlet_engine::ScenarioContext;
@@ -79,7 +79,7 @@ impl ApiClient {
             Err(late) => self.log.observe(Observation::DumpFailed { dump: Dump::Values, error: late.to_string() }),
         }
         let entries = self.log.entries().clone();
-        Histories::of_entries(ctx, NAME, entries)
+        Histories::from_entries(ctx, NAME, entries)
     }
 }
 

@@ -5,8 +5,8 @@
 use super::api_client::{self, ApiClient};
 use super::members::Members;
 use super::restarts::Restarts;
-use crate::workload::checks::{self, Allowance, SERVED_AFTER_FAULT, Served};
-use crate::workload::{ClientsStalled, Histories, now_us, start_asking};
+use crate::clients::checks::{self, Allowance, SERVED_AFTER_FAULT, Served};
+use crate::clients::{ClientsStalled, Histories, now_us, start_probes};
 use gauntlet_chaos::control_plane::ControlPlaneOutage;
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::Writes;
@@ -36,10 +36,10 @@ findings! {
 }
 
 /// Acknowledged writes that show that the API works.
-const AT_WORK: u64 = 50;
+const MIN_SUCCESSES: u64 = 50;
 
 /// Four times as long as the client needs for them.
-const AT_WORK_WITHIN: Duration = Duration::from_secs(45);
+const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(45);
 
 /// Duration of the quorum loss: a parameter of the fault, not a timeout. Leaders give up their lease after 15 s,
 /// liveness probes fail after 30 s by default, and the leases of nodes count as expired after 50 s.
@@ -68,12 +68,14 @@ impl Scenario for ControlPlaneMemberLoss {
 impl ControlPlaneMemberLoss {
     async fn run(&self, ctx: &ScenarioContext, objective: &ControlPlane) -> Result<(), Error> {
         let others = OnceLock::new();
-        let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
-        let members = Members::of(ctx, objective.promise.as_str())?;
+        let Some((ctx, control, fleet)) = start_probes(ctx, &others).await? else { return Ok(()) };
+        let members = Members::new(ctx, objective.promise.as_str())?;
         let client = ApiClient::start(ctx).await?;
-        let control = match client.await_writes(ctx, AT_WORK, AT_WORK_WITHIN).await && client.counts().1 == 0 {
+        let control = match client.await_writes(ctx, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await
+            && client.counts().1 == 0
+        {
             true => control,
-            false => Proof::Missing(ClientsStalled { operations: AT_WORK, is_after_backup: false }.into()).into(),
+            false => Proof::Missing(ClientsStalled { operations: MIN_SUCCESSES, is_after_backup: false }.into()).into(),
         };
         let restarts = Restarts::from_now(ctx).await?;
         // The leader is determined last, so that it has no time to change before it is killed.
@@ -156,7 +158,7 @@ impl Loss<'_> {
         let within = self.objective.resumes_within.0;
         let situation = CONTROL_PLANE_LEADER_LOST;
         // The history shows a shortfall.
-        let observe = async { Ok(self.client.await_writes(ctx, AT_WORK, within + AT_WORK_WITHIN).await) };
+        let observe = async { Ok(self.client.await_writes(ctx, MIN_SUCCESSES, within + MIN_SUCCESSES_WITHIN).await) };
         let fault = ControlPlaneOutage::new(vec![node.to_owned()]);
         let Some(observed) = ctx.with_fault(fault, &self.control, observe).await? else { return Ok(None) };
         let is_whole = self.check_return(&situation).await;
@@ -177,7 +179,7 @@ impl Loss<'_> {
         let fault = ControlPlaneOutage::new(nodes);
         let Some(observed) = ctx.with_fault(fault, &self.control, observe).await? else { return Ok(None) };
         let is_whole = self.check_return(&situation).await;
-        self.client.await_writes(ctx, AT_WORK, AT_WORK_WITHIN).await;
+        self.client.await_writes(ctx, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await;
         let since = |from_us| TimeWindow { from_us, to_us: now_us() };
         let unserved = Some(TimeWindow { from_us: observed.effective_us, to_us: observed.observed_us });
         let disturbed = since(observed.injected_us);

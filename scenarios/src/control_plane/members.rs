@@ -1,8 +1,8 @@
 //! The etcd members of the control plane, and the check that it is whole again after a fault.
 
+use crate::clients::now_us;
 use crate::driver::checks::{MEMBERS_AGREE, MEMBERS_CATCH_UP};
 use crate::stores::etcd::answers::{CatchUp, EtcdStatus};
-use crate::workload::now_us;
 use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::ControlPlane;
 use gauntlet_cluster::nodes::{self, Heartbeat};
@@ -26,7 +26,7 @@ pub struct Members<'a> {
 }
 
 impl<'a> Members<'a> {
-    pub fn of(ctx: &'a ScenarioContext, promise: &'a str) -> Result<Self, Error> {
+    pub fn new(ctx: &'a ScenarioContext, promise: &'a str) -> Result<Self, Error> {
         Ok(Self { ctx, control_plane: ctx.cluster().control_plane()?, promise })
     }
 
@@ -41,7 +41,7 @@ impl<'a> Members<'a> {
     async fn status(&self) -> EtcdStatus {
         let nodes = self.control_plane.nodes();
         let members = join_all(nodes.iter().map(|node| self.control_plane.member(node))).await;
-        EtcdStatus::of_nodes(nodes.iter().cloned().zip(members))
+        EtcdStatus::from_nodes(nodes.iter().cloned().zip(members))
     }
 
     /// Waits until all members follow one leader, and returns its node.

@@ -65,7 +65,7 @@ fn containers(workload: &WorkloadRef, snapshot: &Snapshot) -> Running {
 
 fn init_containers(pod: &Pod) -> impl Iterator<Item = (String, Instance)> {
     let statuses = pod.status.iter().flat_map(|status| status.init_container_statuses.iter().flatten());
-    statuses.map(|status| (format!("{}/{}", pod.name_any(), status.name), Instance::of(status)))
+    statuses.map(|status| (format!("{}/{}", pod.name_any(), status.name), Instance::from_status(status)))
 }
 
 /// Pods that are gone did not restart: an autoscaler may have removed them.

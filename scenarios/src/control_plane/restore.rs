@@ -8,7 +8,7 @@ use super::config_maps::{ConfigMaps, Stored};
 use super::members::Members;
 use crate::api::replaceable;
 use crate::backup::cycle::{DATA_RESTORED, is_restored};
-use crate::workload::start_asking;
+use crate::clients::start_probes;
 use gauntlet_chaos::control_plane::{ControlPlaneOutage, LoseControlPlaneData};
 use gauntlet_chaos::replace::{KillPods, PodId};
 use gauntlet_cluster::ready;
@@ -70,8 +70,8 @@ impl Scenario for ControlPlaneRestore {
 impl ControlPlaneRestore {
     async fn run(&self, ctx: &ScenarioContext, promise: &str, within: Duration) -> Result<(), Error> {
         let others = OnceLock::new();
-        let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
-        let members = Members::of(ctx, promise)?;
+        let Some((ctx, control, fleet)) = start_probes(ctx, &others).await? else { return Ok(()) };
+        let members = Members::new(ctx, promise)?;
         if members.check_agreement().await.is_none() {
             return fleet.finish().await.map(drop);
         }
@@ -91,7 +91,7 @@ impl ControlPlaneRestore {
             Err(late) => Read::Unreadable { message: late.last_seen },
         };
         is_restored(ctx, members.check(DATA_RESTORED, &situation), read);
-        let workloads = ctx.lasting_workloads();
+        let workloads = ctx.long_running_workloads();
         let unmet = |snapshot: &Snapshot| {
             let mut unmet = unmet_conditions(&workloads, snapshot, ready::now());
             let stale = replaced.iter().filter(|(pod, containers)| containers_of(pod, snapshot) == *containers);
@@ -139,7 +139,7 @@ async fn change(config_maps: &ConfigMaps) -> Result<(), Error> {
 /// The API shows only the revision of the last write.
 fn dump(stored: BTreeMap<String, Stored>) -> RevisionsDump {
     let key = |(value, modified): Stored| RevisedKey {
-        digest: digest::of_bytes(value.as_bytes()),
+        digest: digest::hash_bytes(value.as_bytes()),
         created: 0,
         modified,
         version: 0,
@@ -165,7 +165,7 @@ async fn replace_pod(ctx: &ScenarioContext) -> Result<Option<(PodId, Vec<String>
 
 /// The ids of a pod's containers; none if the pod is gone.
 fn containers_of(id: &PodId, snapshot: &Snapshot) -> Vec<String> {
-    let pods = snapshot.pods.iter().filter(|pod| PodId::of(pod) == *id);
+    let pods = snapshot.pods.iter().filter(|pod| PodId::from_pod(pod) == *id);
     let statuses = pods.filter_map(|pod| pod.status.as_ref()?.container_statuses.as_ref()).flatten();
     statuses.filter_map(|status| status.container_id.clone()).collect()
 }

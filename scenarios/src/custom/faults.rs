@@ -34,14 +34,14 @@ pub fn needs(fault: &Described) -> Option<Capability> {
 ///
 /// # Errors
 /// The overlay lacks its workload, or that has no ready pod on a node that may be disturbed.
-pub async fn of(ctx: &ScenarioContext, fault: &Described, label: &str) -> Result<Box<dyn Fault>, Error> {
+pub async fn build(ctx: &ScenarioContext, fault: &Described, label: &str) -> Result<Box<dyn Fault>, Error> {
     let node = |name: &str| {
         let node = pod(ctx, name, label)?.spec.as_ref().and_then(|spec| spec.node_name.clone());
         let node = node.filter(|node| ctx.cluster().workers().contains(node));
         node.ok_or_else(|| Error::harness(format!("the node of {name} must not be disturbed")))
     };
     Ok(match fault {
-        Described::Kill(name) => Box::new(KillPods::new(vec![PodId::of(pod(ctx, name, label)?.as_ref())])),
+        Described::Kill(name) => Box::new(KillPods::new(vec![PodId::from_pod(pod(ctx, name, label)?.as_ref())])),
         Described::Hold(name) => {
             let pod = pod(ctx, name, label)?;
             let listed = ctx.deployment().workload(name);

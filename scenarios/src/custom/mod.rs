@@ -6,11 +6,11 @@
 mod faults;
 mod section;
 
+use crate::clients::Histories;
+use crate::clients::checks::{self, FEW_REQUESTS_FAIL, Served, UNAVAILABILITY};
+use crate::clients::client::SERVICES;
 use crate::dependency::dns;
 use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
-use crate::workload::Histories;
-use crate::workload::checks::{self, FEW_REQUESTS_FAIL, Served, UNAVAILABILITY};
-use crate::workload::clients::SERVICES;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::CheckInput;
@@ -81,7 +81,7 @@ async fn run(ctx: &ScenarioContext, entry: &Described) -> Result<(), Error> {
     }
     check_services(ctx)?;
     let needs_witness = all_faults(entry).any(|fault| matches!(fault, Fault::DnsOutage));
-    let witness = if needs_witness { dns::witness(ctx).await? } else { None };
+    let witness = if needs_witness { dns::start_probe_pod(ctx).await? } else { None };
     experiment::run(ctx, Steps(entry)).await?;
     dns::remove(witness).await
 }
@@ -146,7 +146,7 @@ impl Experiment for Steps<'_> {
     async fn faults(&mut self, on: &Stage<'_>, step: usize) -> Result<Faults, Error> {
         let mut all = Vec::new();
         for (number, fault) in self.0.steps[step].faults.iter().enumerate() {
-            all.push(faults::of(on.ctx, fault, &format!("{} {step} {number}", self.0.name.value)).await?);
+            all.push(faults::build(on.ctx, fault, &format!("{} {step} {number}", self.0.name.value)).await?);
         }
         Ok(all)
     }

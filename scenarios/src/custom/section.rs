@@ -2,7 +2,7 @@
 
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::objective::Percent;
-use gauntlet_core::contract::reference::{Only, Ref};
+use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::yaml::Located;
@@ -28,7 +28,7 @@ pub struct Described {
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// Faults that are in effect together.
@@ -146,7 +146,7 @@ impl Entry for Described {
         Some(&self.promise)
     }
 
-    fn overlays(&self) -> &Only {
+    fn overlays(&self) -> &OverlayFilter {
         &self.overlays
     }
 
@@ -221,7 +221,7 @@ impl Action {
             Self::AwaitReady { workload, .. } => validation.workload(workload),
             Self::Test(name) => {
                 let known: Vec<&str> = validation.contract.tests.iter().map(|test| test.name.as_str()).collect();
-                validation.known("test", name, &known);
+                validation.require_known("test", name, &known);
             }
         }
     }

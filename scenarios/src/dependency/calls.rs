@@ -54,9 +54,9 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
     let mut graph = ctx.connections();
     graph.add(ctx.recent_calls().await?.edges().to_vec());
     let all = Manifest::rendered(ctx.deployed_objects());
-    let manifests = Manifests::of(&all);
+    let manifests = Manifests::new(&all);
     let is_made = |edge: &&Edge| {
-        let callers = manifests.workloads.iter().filter(|it| Peer::of(it.manifest) == edge.from);
+        let callers = manifests.workloads.iter().filter(|it| Peer::from_manifest(it.manifest) == edge.from);
         let mut containers = callers.flat_map(|caller| caller.containers());
         edge.is_observed || !containers.any(|it| is_substitute(it, &ctx.deployment().contract.images))
     };
@@ -85,7 +85,7 @@ fn ports(ctx: &ScenarioContext, dependency: &Dependency) -> BTreeSet<u16> {
     }
     let all = Manifest::rendered(ctx.deployed_objects());
     let callee = &dependency.callee;
-    let manifests = Manifests::of(&all);
+    let manifests = Manifests::new(&all);
     let found = manifests.workloads.iter().filter(|it| (it.namespace, it.name) == (&callee.namespace, &callee.name));
     found.flat_map(|workload| manifests.ports(workload)).map(|(_, port)| port).collect()
 }

@@ -2,9 +2,9 @@
 //! may be left with two primaries.
 
 use super::calls;
+use crate::clients::tool::ToolPod;
 use crate::driver::{Members, leadership};
 use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
-use crate::workload::tool::Tool;
 use gauntlet_chaos::replace::{KillPods, PodId};
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::ready::is_ready;
@@ -56,7 +56,7 @@ impl Scenario for DnsOutage {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let run = async |ctx| {
-            let witness = witness(ctx).await?;
+            let witness = start_probe_pod(ctx).await?;
             experiment::run(ctx, DnsAway::default()).await?;
             remove(witness).await
         };
@@ -73,21 +73,21 @@ fn owns_nodes(ctx: &ScenarioContext) -> bool {
 ///
 /// # Errors
 /// It does not start.
-pub async fn witness(ctx: &ScenarioContext) -> Result<Option<Tool<'_>>, Error> {
+pub async fn start_probe_pod(ctx: &ScenarioContext) -> Result<Option<ToolPod<'_>>, Error> {
     match ctx.cluster().workers().first().filter(|_| owns_nodes(ctx)) {
-        Some(node) => Tool::on_node(ctx, node).await.map(Some),
+        Some(node) => ToolPod::on_node(ctx, node).await.map(Some),
         None => Ok(None),
     }
 }
 
 /// # Errors
-/// As [`Tool::remove`].
-pub async fn remove(witness: Option<Tool<'_>>) -> Result<(), Error> {
-    futures::future::try_join_all(witness.map(Tool::remove)).await.map(drop)
+/// As [`ToolPod::remove`].
+pub async fn remove(witness: Option<ToolPod<'_>>) -> Result<(), Error> {
+    futures::future::try_join_all(witness.map(ToolPod::remove)).await.map(drop)
 }
 
 /// The fault that refuses the system's queries, as a Service without endpoints does. Where the run owns the nodes, it also holds for
-/// pods that start later. It needs a [`witness`].
+/// pods that start later. It needs a [`start_probe_pod`].
 ///
 /// # Errors
 /// The cluster has no Service `kube-dns`.
@@ -132,7 +132,7 @@ impl DnsAway {
     async fn victims(&mut self, ctx: &ScenarioContext) -> Result<Vec<PodId>, Error> {
         let mut primaries = Vec::new();
         for (store, leadership) in leadership::stores(ctx.deployment()) {
-            primaries.extend(leadership.primaries(Members::of(ctx, store)?).await.concat());
+            primaries.extend(leadership.primaries(Members::new(ctx, store)?).await.concat());
         }
         let snapshot = ctx.view().snapshot();
         let mut victims = Vec::new();
@@ -140,7 +140,7 @@ impl DnsAway {
         // A pod without a controller is not replaced.
         for workload in ctx.workloads.iter().filter(|it| it.is_serving() && it.kind != "Pod") {
             let pods = workload.pods(&snapshot).filter(|pod| is_ready(pod) && !primaries.contains(&pod.name_any()));
-            let pods = Vec::from_iter(pods.map(|pod| PodId::of(pod)).collect::<BTreeSet<_>>());
+            let pods = Vec::from_iter(pods.map(|pod| PodId::from_pod(pod)).collect::<BTreeSet<_>>());
             if let Some(victim) = ctx.seed.choose(&workload.name, &pods) {
                 victims.push(victim.clone());
                 self.losing.push(workload.clone());
@@ -197,7 +197,7 @@ impl Experiment for DnsAway {
         let mut is_whole = ctx.check_steady_state(&check, within).await;
         for (store, leadership) in leadership::stores(ctx.deployment()) {
             let check = ctx.check("dns", HAS_ONE_PRIMARY.id).when(DNS_AWAY);
-            is_whole &= leadership::check_one_primary(Members::of(ctx, store)?, leadership, &check).await.is_some();
+            is_whole &= leadership::check_one_primary(Members::new(ctx, store)?, leadership, &check).await.is_some();
         }
         Ok(is_whole)
     }

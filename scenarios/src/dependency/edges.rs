@@ -83,7 +83,7 @@ mod tests {
         if name == "job" { "Job" } else { "Deployment" }
     }
 
-    fn of(edges: &[Edge]) -> Vec<Dependency> {
+    fn dependencies_from(edges: &[Edge]) -> Vec<Dependency> {
         dependencies(edges.iter(), &["a", "b", "c", "d", "job"].map(|name| WorkloadRef::new(kind(name), "shop", name)))
     }
 
@@ -91,8 +91,9 @@ mod tests {
     fn only_working_calls_between_two_long_running_workloads_are_dependencies() {
         let blocked = Edge { obstacles: vec![Finding::quote("denied")], ..edge("a>c", Some(1)) };
         let others = ["a>a", "job>a", "a>outside"].map(|call| edge(call, Some(1)));
-        let found =
-            of(&[&[edge("a>b", None), edge("a>b", Some(1)), edge("a>b", Some(2)), blocked], &others[..]].concat());
+        let found = dependencies_from(
+            &[&[edge("a>b", None), edge("a>b", Some(1)), edge("a>b", Some(2)), blocked], &others[..]].concat(),
+        );
         assert_eq!((named(&found), &found[0].ports), ("from a to b".to_owned(), &[1, 2].into()));
     }
 
@@ -105,7 +106,10 @@ mod tests {
             ("a>b b>a c>d", &["from a to b and from c to d", "from b to a"]),
         ] {
             let edges: Vec<Edge> = calls.split(' ').map(|call| edge(call, None)).collect();
-            assert_eq!(independent(&of(&edges)).iter().map(|group| named(group)).collect::<Vec<_>>(), expected);
+            assert_eq!(
+                independent(&dependencies_from(&edges)).iter().map(|group| named(group)).collect::<Vec<_>>(),
+                expected
+            );
         }
     }
 }

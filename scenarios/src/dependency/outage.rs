@@ -4,8 +4,8 @@
 use super::calls::{self, NoDependencies};
 use super::edges::{Dependency, named};
 use super::restarts::{self, History};
+use crate::clients::Load;
 use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
-use crate::workload::Load;
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::traffic::Effect;

@@ -41,7 +41,7 @@ pub fn tolerance(pod: &Pod, now: Timestamp) -> Duration {
 
 /// What has happened to one container so far.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Ends {
+pub struct ContainerExits {
     restarts: i32,
     /// By its events, which also show a container that is still in its grace period.
     kills: i32,
@@ -52,7 +52,7 @@ pub struct Ends {
 }
 
 /// By pod and container.
-pub type History = BTreeMap<(String, String), Ends>;
+pub type History = BTreeMap<(String, String), ContainerExits>;
 
 /// # Errors
 /// The events cannot be listed.
@@ -60,10 +60,10 @@ pub async fn history(ctx: &ScenarioContext, workload: &WorkloadRef) -> Result<Hi
     let api = Api::<Event>::namespaced(ctx.access().client.clone(), &workload.namespace);
     let events = api.list(&ListParams::default().fields("involvedObject.kind=Pod")).await;
     let events = events.with_context(|| format!("cannot list the events of {}", workload.name))?;
-    Ok(workload.pods(&ctx.view().snapshot()).flat_map(|pod| of_pod(pod, &events.items)).collect())
+    Ok(workload.pods(&ctx.view().snapshot()).flat_map(|pod| pod_history(pod, &events.items)).collect())
 }
 
-fn of_pod(pod: &Pod, events: &[Event]) -> History {
+fn pod_history(pod: &Pod, events: &[Event]) -> History {
     let count = |start: &str| {
         let own = events.iter().filter(|event| event.involved_object.uid == pod.uid());
         let fitting = own.filter(|event| event.message.as_ref().is_some_and(|message| message.starts_with(start)));
@@ -71,7 +71,7 @@ fn of_pod(pod: &Pod, events: &[Event]) -> History {
     };
     let of = |container: &Container| {
         let end = terminations(pod, &container.name).next().filter(|end| end.reason.as_deref() != Some("OOMKilled"));
-        let ends = Ends {
+        let ends = ContainerExits {
             restarts: status(pod, container).map_or(0, |status| status.restart_count),
             kills: count(&format!("Container {} failed liveness probe", container.name)),
             error_statuses: count("Liveness probe failed: HTTP probe failed with statuscode"),
@@ -143,7 +143,7 @@ mod tests {
             let event = json!({"metadata": {}, "involvedObject": {"uid": "u"}, "message": message});
             let pod = pod(json!({}), json!({}));
             let event = serde_json::from_value(event).unwrap();
-            assert_eq!(has_error_status(&of_pod(&pod, &[]), &of_pod(&pod, &[event])), expected, "{message}");
+            assert_eq!(has_error_status(&pod_history(&pod, &[]), &pod_history(&pod, &[event])), expected, "{message}");
         }
     }
 
@@ -163,8 +163,8 @@ mod tests {
             (restarted(137, "OOMKilled"), vec![], [0, 1]),
             (restarted(1, "Error"), vec![], [0, 1]),
         ] {
-            let before = of_pod(&pod(probed.clone(), json!({})), &[]);
-            let now = of_pod(&pod(probed.clone(), status.clone()), &events);
+            let before = pod_history(&pod(probed.clone(), json!({})), &[]);
+            let now = pod_history(&pod(probed.clone(), status.clone()), &events);
             assert_eq!(ended(&before, &now).map(|it| it.len()), expected, "{status}");
         }
     }

@@ -4,9 +4,9 @@
 use super::calls;
 use super::edges::{Dependency, named};
 use super::responses::{Sample, samples};
+use crate::clients::client::PATIENCE;
+use crate::clients::{Load, now_us};
 use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
-use crate::workload::clients::PATIENCE;
-use crate::workload::{Load, now_us};
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::traffic::Effect;
 use gauntlet_core::contract::Deployment;

@@ -15,12 +15,12 @@ pub const REQUESTS_PER_SECOND: u32 = 5;
 pub fn promised(deployment: Deployment<'_>, snapshot: &Snapshot) -> Vec<Endpoint> {
     let of = |workload: &WorkloadEntry| {
         let ready = pods_of(workload, snapshot).into_iter().filter(|pod| is_ready(pod));
-        of_pod(workload, &*ready.min_by_key(|pod| pod.name_any())?)
+        pod_endpoints(workload, &*ready.min_by_key(|pod| pod.name_any())?)
     };
     deployment.workloads().filter(|workload| workload.kind.is_serving()).filter_map(of).flatten().collect()
 }
 
-fn of_pod(workload: &WorkloadEntry, pod: &Pod) -> Option<Vec<Endpoint>> {
+fn pod_endpoints(workload: &WorkloadEntry, pod: &Pod) -> Option<Vec<Endpoint>> {
     let promise = workload.promise.as_ref()?;
     let address = pod.status.as_ref()?.pod_ip.as_ref()?;
     let endpoint = |port: u16| Endpoint {
@@ -67,7 +67,7 @@ mod tests {
                 gauntlet_core::yaml::parse("system.yaml", &format!("{text}{promise}")).unwrap();
             let spec = json!({"containers": [{"name": "dns", "ports": declared}]});
             let pod = serde_json::from_value(json!({"spec": spec, "status": {"podIP": "10.244.1.2"}})).unwrap();
-            let urls: Vec<String> = of_pod(&workload, &pod).into_iter().flatten().map(|it| it.url).collect();
+            let urls: Vec<String> = pod_endpoints(&workload, &pod).into_iter().flatten().map(|it| it.url).collect();
             assert_eq!(urls, Vec::from_iter(is_probed.then_some("tcp://10.244.1.2:53")), "{promise} {declared}");
         }
     }

@@ -7,9 +7,9 @@ use super::calls;
 use super::limits;
 use super::manifests::{InManifests, MANIFESTS_CONSISTENT};
 use super::ports::{self, REQUESTS_PER_SECOND};
+use crate::clients::probe_endpoints;
 use crate::driver::replication;
 use crate::running::{self, Restarted, Running};
-use crate::workload::ask_once;
 use gauntlet_cluster::ready::{self, is_ready, port_of};
 use gauntlet_cluster::startup::{
     Existing, Problem, WorkloadRef, late_policies, may_be_too_early, met_delays, problems, unmet_conditions, unready,
@@ -29,7 +29,7 @@ use gauntlet_core::manifests::selector;
 use gauntlet_core::manifests::undeclared::{NamedBy, UndeclaredPort, UndeclaredPorts};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::startup::StartupCause;
-use gauntlet_core::words::lasting;
+use gauntlet_core::words::human_duration;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, expectation, findings};
 use gauntlet_engine::invented::unless_invented;
 use gauntlet_engine::startup::{self, last_lines, not_started};
@@ -49,7 +49,7 @@ findings! {
         let pods = messages.iter().map(|(pod, message)| format!("{pod}: {message}"));
         pods.collect::<Vec<String>>().join("; ")
     };
-    pub JobRuns { job: String, us: u64 } = "job-runs" => format!("job {job} had not ended after {}", lasting(*us));
+    pub JobRuns { job: String, us: u64 } = "job-runs" => format!("job {job} had not ended after {}", human_duration(*us));
     pub JobWithStandIn { job: String } = "job-with-stand-in" => format!(
             "the job {job} is still running and involves a stand-in: it may finish with the real program"
         );
@@ -127,7 +127,7 @@ impl Ready {
             self.check_cron_jobs(ctx).await;
             return Ok(());
         }
-        let mut watched: Vec<Watched<'_>> = ctx.workloads.iter().map(Watched::of).collect();
+        let mut watched: Vec<Watched<'_>> = ctx.workloads.iter().map(Watched::new).collect();
         let from = ready::now();
         let age = if ctx.is_smoke_test { AGE_IN_SMOKE_TESTS } else { AGE };
         let watched_for = watch_time(&ctx.workloads, &ctx.view().snapshot(), from, age);
@@ -148,8 +148,9 @@ impl Ready {
         let pods = pods_of_services(ctx.deployed_objects(), &ctx.endpoints, &ctx.view().snapshot());
         let further = endpoint::further_ports(ctx.deployed_objects(), &ctx.endpoints);
         let promised = ports::promised(ctx.deployment(), &ctx.view().snapshot());
-        let asking = ctx.asking(ctx.endpoints.iter().cloned().chain(further).chain(pods).chain(promised).collect());
-        let (asked, replicates, is_cut_short) = tokio::join!(ask_once(&asking), replication::check(ctx), watch);
+        let probing =
+            ctx.with_endpoints(ctx.endpoints.iter().cloned().chain(further).chain(pods).chain(promised).collect());
+        let (asked, replicates, is_cut_short) = tokio::join!(probe_endpoints(&probing), replication::check(ctx), watch);
         ctx.phase(Phase::Judge);
         let failed = failed_liveness(ctx, from, &running_since(&ctx.workloads, &ctx.view().snapshot())).await?;
         self.check_cron_jobs(ctx).await;
@@ -238,7 +239,7 @@ fn check_admission(ctx: &ScenarioContext) {
     // Objects that were left out may admit clients too.
     let manifests = Manifest::rendered(&[ctx.deployed_objects(), ctx.left_out()].concat());
     let check = ctx.check(MANIFESTS_CONSISTENT, expectation::ANSWERS.id).when(Situation::NoFault);
-    for (service, mistake) in gauntlet_lint::closed_services(&Manifests::of(&manifests)) {
+    for (service, mistake) in gauntlet_lint::closed_services(&Manifests::new(&manifests)) {
         ctx.record(check.clone().about(Subject::client(service.name())).broken(mistake));
     }
 }
@@ -484,7 +485,7 @@ struct Watched<'a> {
 }
 
 impl<'a> Watched<'a> {
-    fn of(workload: &'a WorkloadRef) -> Self {
+    fn new(workload: &'a WorkloadRef) -> Self {
         let first = Running::new();
         let last = Running::new();
         Self { workload, first, last, were_ready: BTreeSet::new(), lost: BTreeSet::new() }
@@ -661,7 +662,7 @@ mod tests {
             ([(0, true), (0, false)], 0, 1),
             ([(0, false), (0, true)], 0, 0),
         ] {
-            let mut watched = Watched::of(&workload);
+            let mut watched = Watched::new(&workload);
             seen.iter().for_each(|(restarts, ready)| watched.look(&snapshot(*restarts, *ready)));
             let restarts = running::restarts(&watched.first, &watched.last);
             assert_eq!((restarts.len(), watched.lost.len()), (restarted, lost), "{seen:?}");
@@ -677,7 +678,7 @@ mod tests {
         status.container_statuses.as_mut().unwrap()[0].container_id = None;
         for (later, expected) in [(vec![0], 0), (vec![0, 1], 1)] {
             let workload = WorkloadRef::new("Deployment", "shop", "web");
-            let mut watched = Watched::of(&workload);
+            let mut watched = Watched::new(&workload);
             watched.look(&creating);
             later.iter().for_each(|restarts| watched.look(&snapshot(*restarts, true)));
             assert_eq!(running::restarts(&watched.first, &watched.last).len(), expected, "{later:?}");

@@ -3,7 +3,7 @@
 use crate::driver;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
-use gauntlet_core::manifests::known_images::is_at_hand;
+use gauntlet_core::manifests::known_images::is_available_locally;
 use gauntlet_core::manifests::settings::Settings;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
@@ -14,17 +14,17 @@ use serde_json::Value;
 /// One result of that scenario for each promised setting whose value the manifests determine.
 pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value]) -> Vec<CheckResult> {
     let all = Manifest::rendered(objects);
-    let manifests = Manifests::of(&all);
+    let manifests = Manifests::new(&all);
     let results = deployment.stores().filter_map(|store| {
         let promised = deployment.workload(&store.workload.value)?;
         let place = (promised.namespace.as_str(), promised.name.as_str());
         let found = manifests.workloads.iter().find(|it| (it.namespace, it.name) == place)?;
-        Some(of_store(scenario, deployment, store, found, &Settings::of(&manifests, found)))
+        Some(check_store(scenario, deployment, store, found, &Settings::from_workload(&manifests, found)))
     });
     results.flatten().collect()
 }
 
-fn of_store(
+fn check_store(
     scenario: &str,
     deployment: Deployment<'_>,
     store: &Store,
@@ -33,7 +33,7 @@ fn of_store(
 ) -> Vec<CheckResult> {
     let is_on = |name| configured.directive(name).is_some_and(|value| value.eq_ignore_ascii_case("yes"));
     let settings =
-        driver::of(store).settings(deployment, store).into_iter().filter(|it| it.enabled_by.is_none_or(is_on));
+        driver::for_store(store).settings(deployment, store).into_iter().filter(|it| it.enabled_by.is_none_or(is_on));
     let results = settings.filter_map(|setting| {
         let promise = setting.promise.filter(|promise| deployment.is_promised(promise))?;
         // A setting that the manifests lack may be in a Secret or a custom image.
@@ -55,7 +55,7 @@ fn of_store(
 /// Whether the documented server defaults apply to settings that the manifests lack.
 fn is_known(workload: &Workload<'_>, configured: &Settings) -> bool {
     let mut images = workload.containers().filter_map(|container| container["image"].as_str());
-    configured.are_whole() && images.all(is_at_hand)
+    configured.is_complete() && images.all(is_available_locally)
 }
 
 #[cfg(test)]

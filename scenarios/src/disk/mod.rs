@@ -3,9 +3,9 @@
 
 mod writes;
 
+use crate::clients::{Load, now_us};
 use crate::dependency::calls;
 use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
-use crate::workload::{Load, now_us};
 use gauntlet_chaos::full_volume::VolumesFull;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::contract::Deployment;
@@ -132,7 +132,7 @@ impl Experiment for Full {
             |name: &str| ctx.deployment().store(name).is_some_and(|store| store.workload.value != workload.name);
         let failures = async || {
             let histories = on.peek().await?;
-            Ok::<_, Error>(Failures::of(
+            Ok::<_, Error>(Failures::from_histories(
                 histories.iter().filter(|(name, _)| !is_other(name)).map(|(_, it)| it),
                 since_us,
             ))

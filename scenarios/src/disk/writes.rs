@@ -15,7 +15,7 @@ pub struct Failures {
 
 impl Failures {
     /// Those of the writes that began since this time.
-    pub fn of<'a>(histories: impl Iterator<Item = &'a History>, since_us: u64) -> Self {
+    pub fn from_histories<'a>(histories: impl Iterator<Item = &'a History>, since_us: u64) -> Self {
         let is_write = |it: &Attempt| {
             matches!(it.op, Operation::Write { .. } | Operation::Publish { .. } | Operation::WriteRecord { .. })
         };
@@ -63,7 +63,7 @@ mod tests {
         ];
         let history = History { attempts: attempts.map(attempt).into(), observations: vec![] };
         assert_eq!(
-            Failures::of([&history].into_iter(), 10_000),
+            Failures::from_histories([&history].into_iter(), 10_000),
             Failures { errors: 1, timeouts: 2, example: Some("12".into()) }
         );
     }

@@ -25,7 +25,7 @@ pub fn blocking(snapshot: &Snapshot, pods: &[Arc<Pod>]) -> Option<String> {
 
 /// The names of the budgets with which the manifests forbid drains.
 pub fn forbidding(manifests: &[Manifest]) -> Vec<&str> {
-    let mistakes = gauntlet_lint::mistakes(&Manifests::of(manifests)).into_iter();
+    let mistakes = gauntlet_lint::mistakes(&Manifests::new(manifests)).into_iter();
     mistakes.filter(|mistake| mistake.breaks == DRAINS).map(|mistake| mistake.manifest.name()).collect()
 }
 

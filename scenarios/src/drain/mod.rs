@@ -15,8 +15,8 @@ pub mod watch;
 pub use nodes::DrainNodes;
 pub use quorum::DrainQuorum;
 
-use crate::workload::now_us;
-use gauntlet_cluster::nodes::{Emptied, empty, left_on};
+use crate::clients::now_us;
+use gauntlet_cluster::nodes::{DrainOutcome, empty, pods_to_evict};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::disruption::{Drain, DrainResult};
@@ -40,8 +40,10 @@ async fn empty_node(ctx: &ScenarioContext, node: &str, within: Duration, check: 
     let is_hopeless =
         |snapshot: &Snapshot| budgets::is_forbidden(snapshot, &settled_on(ctx, snapshot, node), &forbidding);
     let result = match empty(ctx.access(), ctx.view(), node, within, is_hopeless, ctx.progress()).await? {
-        Emptied::Empty(drained) => DrainResult::Empty { evicted: drained.evicted.len(), refusals: drained.refusals },
-        Emptied::Late { left } => {
+        DrainOutcome::Empty(drained) => {
+            DrainResult::Empty { evicted: drained.evicted.len(), refusals: drained.refusals }
+        }
+        DrainOutcome::Late { left } => {
             let snapshot = ctx.view().snapshot();
             let blocking = budgets::blocking(&snapshot, &settled_on(ctx, &snapshot, node));
             blocking.map_or(DrainResult::NotEmpty { left }, |budget| DrainResult::Blocked { budget })
@@ -58,7 +60,7 @@ async fn empty_node(ctx: &ScenarioContext, node: &str, within: Duration, check: 
 /// those that have not been created yet.
 fn settled_on(ctx: &ScenarioContext, snapshot: &Snapshot, node: &str) -> Vec<Arc<Pod>> {
     let incomplete = || ctx.workloads.iter().filter(|workload| workload.shortfall(snapshot).is_some());
-    let mut pods = left_on(&snapshot.pods, node);
+    let mut pods = pods_to_evict(&snapshot.pods, node);
     pods.retain(|pod| !incomplete().any(|workload| workload.pods(snapshot).any(|own| own == pod)));
     pods
 }

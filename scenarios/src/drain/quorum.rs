@@ -3,9 +3,9 @@
 
 use super::watch::Watcher;
 use super::{DRAIN_COMPLETES, attempt, empty_node};
-use crate::workload::checks::{Allowance, Served, UNAVAILABILITY, acknowledged_data, served};
-use crate::workload::fleet::Histories;
-use crate::workload::{Client, Load, now_us, start_load};
+use crate::clients::checks::{Allowance, Served, UNAVAILABILITY, acknowledged_data, served};
+use crate::clients::fleet::Histories;
+use crate::clients::{Client, Load, now_us, start_load};
 use futures::future::join_all;
 use gauntlet_chaos::cordon::Cordon;
 use gauntlet_cluster::nodes;
@@ -180,7 +180,7 @@ pub(crate) fn check_quorum(ctx: &ScenarioContext, watcher: &Watcher, quorum: &Qu
         members: deployment.workload(workload).map_or(0, |workload| deployment.replicas(workload)),
         quorum: quorum.min_ready.value,
         disruptions: watcher.disruptions(),
-        seen: watcher.seen().of(workload).to_vec(),
+        seen: watcher.seen().for_workload(workload).to_vec(),
     }));
 }
 

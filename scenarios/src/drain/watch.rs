@@ -3,11 +3,11 @@
 //! Evicting a member can make others unready: a replica that has lost its primary is not ready either. That is not an
 //! eviction below the quorum. What counts is how many were ready when a member began terminating.
 
-use crate::workload::now_us;
+use crate::clients::now_us;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_core::Situation;
-use gauntlet_core::checks::disruption::{Began, Members};
+use gauntlet_core::checks::disruption::{DrainStart, Members};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::policy::Quorum;
 use kube::ResourceExt;
@@ -16,15 +16,15 @@ use std::sync::{Mutex, PoisonError};
 
 /// The members of each workload that has a quorum, whenever something changed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Seen {
+pub struct MembershipHistory {
     members: BTreeMap<String, Vec<Members>>,
     /// Uids of members that were seen terminating.
     leaving: BTreeSet<String>,
 }
 
-impl Seen {
+impl MembershipHistory {
     /// Records one snapshot.
-    pub fn see(&mut self, deployment: Deployment<'_>, snapshot: &Snapshot, at_us: u64) {
+    pub fn observe(&mut self, deployment: Deployment<'_>, snapshot: &Snapshot, at_us: u64) {
         for quorum in deployment.quorums() {
             let Some(ready) = ready_members(deployment, quorum, snapshot) else { continue };
             let name = &quorum.workload.value;
@@ -39,13 +39,17 @@ impl Seen {
         }
     }
 
-    pub fn of(&self, workload: &str) -> &[Members] {
+    pub fn for_workload(&self, workload: &str) -> &[Members] {
         self.members.get(workload).map_or(&[], Vec::as_slice)
     }
 
     /// The lowest ready count just after a member began terminating; `None` if none did.
     pub fn after_leaving(&self, workload: &str) -> Option<u32> {
-        self.of(workload).iter().filter(|members| !members.leaving.is_empty()).map(|members| members.ready).min()
+        self.for_workload(workload)
+            .iter()
+            .filter(|members| !members.leaving.is_empty())
+            .map(|members| members.ready)
+            .min()
     }
 }
 
@@ -58,8 +62,8 @@ pub fn ready_members(deployment: Deployment<'_>, quorum: &Quorum, snapshot: &Sna
 
 /// Records quorum members and disruptions over time.
 pub struct Watcher {
-    seen: Mutex<Seen>,
-    disruptions: Mutex<Vec<Began>>,
+    seen: Mutex<MembershipHistory>,
+    disruptions: Mutex<Vec<DrainStart>>,
 }
 
 impl Watcher {
@@ -73,7 +77,7 @@ impl Watcher {
         view.complete().await;
         loop {
             changes.mark_unchanged();
-            self.lock().see(deployment, &view.snapshot(), now_us());
+            self.lock().observe(deployment, &view.snapshot(), now_us());
             // The sender lives as long as the view.
             let _ = changes.changed().await;
         }
@@ -81,19 +85,19 @@ impl Watcher {
 
     /// Records that a disruption begins now.
     pub fn began(&self, what: Situation) {
-        let began = Began { at_us: now_us(), what };
+        let began = DrainStart { at_us: now_us(), what };
         self.disruptions.lock().unwrap_or_else(PoisonError::into_inner).push(began);
     }
 
-    pub fn disruptions(&self) -> Vec<Began> {
+    pub fn disruptions(&self) -> Vec<DrainStart> {
         self.disruptions.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    pub fn seen(&self) -> Seen {
+    pub fn seen(&self) -> MembershipHistory {
         self.lock().clone()
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, Seen> {
+    fn lock(&self) -> std::sync::MutexGuard<'_, MembershipHistory> {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -128,11 +132,11 @@ mod tests {
     /// What was seen of a workload, a second apart: how many were ready, and how many began to leave.
     fn seen(moments: &[&str]) -> Vec<(u64, u32, usize)> {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let mut seen = Seen::default();
+        let mut seen = MembershipHistory::default();
         for (second, moment) in (0..).zip(moments) {
-            seen.see(contract.deployment(None).unwrap(), &snapshot(moment), second);
+            seen.observe(contract.deployment(None).unwrap(), &snapshot(moment), second);
         }
-        let of = seen.of("cordum-nats").iter();
+        let of = seen.for_workload("cordum-nats").iter();
         of.map(|members| (members.at_us, members.ready, members.leaving.len())).collect()
     }
 

@@ -40,6 +40,6 @@ pub struct ClientSpec {
     pub password: Option<&'static str>,
     /// The prefix of the variables `_TLS_CA`, `_TLS_CERT` and `_TLS_KEY`, which name the files of the store's `clientTls`.
     pub tls: Option<&'static str>,
-    /// The settings of its workload, under `store`.
+    /// The settings of its client, under `store`.
     pub settings: Option<Value>,
 }

@@ -24,7 +24,7 @@ pub trait Leadership: Sync {
 pub fn stores(deployment: Deployment<'_>) -> impl Iterator<Item = (&Store, &dyn Leadership)> {
     deployment.stores().filter_map(move |store| {
         let is_replicated = deployment.replicas(deployment.workload(&store.workload)?) > 1;
-        Some((store, super::of(store).leadership(store).filter(|_| is_replicated)?))
+        Some((store, super::for_store(store).leadership(store).filter(|_| is_replicated)?))
     })
 }
 
@@ -41,7 +41,7 @@ pub async fn check_one_primary(
         let shards = leadership.primaries(members).await;
         match shards.iter().find(|primaries| primaries.len() > 1) {
             None if !shards.is_empty() => Ok(shards.concat()),
-            several => Err(Seen(several.cloned().unwrap_or_default())),
+            several => Err(ObservedPrimaries(several.cloned().unwrap_or_default())),
         }
     };
     let found = ctx.poll_until(&format!("{name} to have one primary"), ONE_WITHIN, look).await;
@@ -59,9 +59,9 @@ gauntlet_core::findings! {
 }
 
 /// The primaries of a shard that has not exactly one.
-struct Seen(Vec<String>);
+struct ObservedPrimaries(Vec<String>);
 
-impl std::fmt::Display for Seen {
+impl std::fmt::Display for ObservedPrimaries {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "primaries: [{}]", self.0.join(", "))
     }

@@ -23,7 +23,7 @@ pub struct Members<'a> {
 impl<'a> Members<'a> {
     /// # Errors
     /// The store has no workload in this overlay.
-    pub fn of(ctx: &'a ScenarioContext, store: &'a Store) -> Result<Self, Error> {
+    pub fn new(ctx: &'a ScenarioContext, store: &'a Store) -> Result<Self, Error> {
         let workload = ctx.deployment().workload(&store.workload.value);
         let workload = workload.ok_or_else(|| Error::harness(format!("{} has no workload", store.name.value)))?;
         Ok(Self { ctx, store, workload })
@@ -59,7 +59,7 @@ impl<'a> Members<'a> {
     /// # Errors
     /// The command failed or timed out.
     pub async fn query(&self, pod: &str, command: &[&str], within: Duration) -> Result<String, String> {
-        printed(exec::ask(self.ctx.access(), self.place(pod), command, within).await)
+        printed(exec::exec_read_only(self.ctx.access(), self.place(pod), command, within).await)
     }
 
     /// Runs a command that changes state in a pod, without retries.

@@ -27,7 +27,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::expectation;
-use gauntlet_core::manifests::container::{Container, Given};
+use gauntlet_core::manifests::container::{ConfigValue, Container};
 use leadership::Leadership;
 use replication::Replication;
 use setting::Setting;
@@ -72,7 +72,7 @@ pub trait Driver: Any + Send + Sync {
     fn test_data(&self) -> &dyn TestData;
 
     /// For an inferred store: the secret variables of its client, each with the value that the server is given.
-    fn login(&self, _server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+    fn login(&self, _server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
         vec![]
     }
 
@@ -178,24 +178,24 @@ pub fn bind(driver: impl Driver) -> StoreKind {
 ///
 /// # Panics
 /// The contract was not read with [`registry::sections`](crate::registry::sections), which is a bug.
-pub fn of(store: &Store) -> &dyn Driver {
+pub fn for_store(store: &Store) -> &dyn Driver {
     let driver = store.kind.driver.as_ref().and_then(|driver| driver.downcast_ref::<Box<dyn Driver>>());
     driver.expect("contracts are read with the section of the drivers").as_ref()
 }
 
 /// The driver of a store, if it is of this kind.
-pub fn of_kind<D: Driver>(store: &Store) -> Option<&D> {
-    (of(store) as &dyn Any).downcast_ref()
+pub fn downcast<D: Driver>(store: &Store) -> Option<&D> {
+    (for_store(store) as &dyn Any).downcast_ref()
 }
 
 /// Whether a store is of this kind.
 pub fn is<D: Driver>(store: &Store) -> bool {
-    of_kind::<D>(store).is_some()
+    downcast::<D>(store).is_some()
 }
 
 /// The stores of one kind, each with its driver.
 pub fn each<D: Driver>(deployment: Deployment<'_>) -> impl Iterator<Item = (&Store, &D)> {
-    deployment.stores().filter_map(|store| Some((store, of_kind(store)?)))
+    deployment.stores().filter_map(|store| Some((store, downcast(store)?)))
 }
 
 /// The id of the promise that the store keeps its data, or else that of the expectation.

@@ -13,7 +13,7 @@ const MOST_MEMBERS: u64 = 1_000;
 pub const UNKNOWN_PRIMARY: &str = "cannot determine which member is the primary";
 
 /// What suggests that a container is a server of one kind. Any one sign makes it a candidate.
-pub struct Signs {
+pub struct ServerSignature {
     /// The names of the server's process.
     pub programs: &'static [&'static str],
     /// Names of its ports and images.
@@ -24,7 +24,7 @@ pub struct Signs {
     pub port: u16,
 }
 
-impl Signs {
+impl ServerSignature {
     /// The container as a single server, without its `kind`. `None` if it shows no sign or has no port.
     pub fn candidate(&self, server: &Container<'_>) -> Option<Candidate> {
         // Some images have the release in their name, such as `postgresql-16`.

@@ -29,7 +29,11 @@ pub trait Placement: Send + Sync {
 fn promised(ctx: &ScenarioContext) -> Vec<(&Store, &dyn Replication, &str)> {
     let stores = ctx.deployment().stores().filter(|store| !store.cli.is_empty());
     let promised = stores.filter_map(|store| {
-        Some((store, super::of(store).replication()?, ctx.deployment().failover(&store.name.value)?.promise.as_str()))
+        Some((
+            store,
+            super::for_store(store).replication()?,
+            ctx.deployment().failover(&store.name.value)?.promise.as_str(),
+        ))
     });
     promised.collect()
 }
@@ -40,7 +44,7 @@ fn promised(ctx: &ScenarioContext) -> Vec<(&Store, &dyn Replication, &str)> {
 /// Such a store has no workload.
 pub async fn check(ctx: &ScenarioContext) -> Result<(), Error> {
     for (store, replication, promise) in promised(ctx) {
-        replication.check_in_sync(Members::of(ctx, store)?, promise).await;
+        replication.check_in_sync(Members::new(ctx, store)?, promise).await;
     }
     Ok(())
 }
@@ -52,7 +56,7 @@ pub async fn check(ctx: &ScenarioContext) -> Result<(), Error> {
 pub async fn placements(ctx: &ScenarioContext) -> Result<Vec<Box<dyn Placement + '_>>, Error> {
     let mut placements = Vec::new();
     for (store, replication, _) in promised(ctx) {
-        placements.extend(replication.placement(Members::of(ctx, store)?).await?);
+        placements.extend(replication.placement(Members::new(ctx, store)?).await?);
     }
     Ok(placements)
 }

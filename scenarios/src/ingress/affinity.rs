@@ -51,7 +51,7 @@ pub fn without_effect(route: &Route) -> Option<Finding> {
 /// Finds the pods of routes on which the controller chooses them by a cookie.
 pub fn find_pods(routes: &mut [Route], objects: &[Value], pods: &[Arc<Pod>]) {
     let manifests = Manifest::rendered(objects);
-    let manifests = Manifests::of(&manifests);
+    let manifests = Manifests::new(&manifests);
     for route in routes.iter_mut().filter(|route| without_effect(route).is_none()) {
         route.pods = behind(&manifests, route, pods).unwrap_or_default();
     }

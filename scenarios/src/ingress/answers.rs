@@ -28,7 +28,7 @@ pub async fn silent(ctx: &ScenarioContext, proxy: &Proxy<'_>, routes: &[&Route])
     let mut silent = BTreeMap::new();
     let led = routes.iter().filter(|route| route.backend.is_ok());
     for url in led.map(|route| route.url()).collect::<BTreeSet<String>>() {
-        let look = async || match proxy.ask(&url, None).await {
+        let look = async || match proxy.request(&url, None).await {
             Ok(answer) if answer.is_from_pod() => Ok(()),
             Ok(Response { status, .. }) => Err(format!("no pod answers: {}", reason(status))),
             Err(why) => Err(why),

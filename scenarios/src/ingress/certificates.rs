@@ -53,10 +53,10 @@ pub fn hosts(objects: &[Value]) -> Vec<Host> {
 pub fn all_hosts(objects: &[Value]) -> Vec<Host> {
     let manifests = Manifest::rendered(objects);
     let ingresses = manifests.iter().filter(|manifest| manifest.kind() == "Ingress");
-    ingresses.flat_map(of_ingress).collect()
+    ingresses.flat_map(ingress_hosts).collect()
 }
 
-fn of_ingress(ingress: &Manifest) -> Vec<Host> {
+fn ingress_hosts(ingress: &Manifest) -> Vec<Host> {
     let spec = &ingress.object["spec"];
     let names = list(spec, "rules").filter_map(|rule| rule["host"].as_str()).filter(|name| !name.is_empty());
     let secret = |entry: &Value| entry["secretName"].as_str().map(str::to_owned);

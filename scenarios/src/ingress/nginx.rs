@@ -172,13 +172,14 @@ mod tests {
     use crate::ingress::table::tests::{path, shop};
     use serde_json::{Value, json};
 
-    fn of(annotations: &Value, paths: &Value) -> String {
+    fn configuration_with(annotations: &Value, paths: &Value) -> String {
         configuration(&routes(&shop(annotations, paths)), &Tls::default())
     }
 
     #[test]
     fn a_prefix_means_whole_parts_of_a_path() {
-        let text = of(&Value::Null, &json!([path("/api", "Prefix", "web"), path("/health", "Exact", "web")]));
+        let text =
+            configuration_with(&Value::Null, &json!([path("/api", "Prefix", "web"), path("/health", "Exact", "web")]));
         for part in [
             "server_name shop.example;",
             "location /api/ {",
@@ -199,7 +200,7 @@ mod tests {
             "nginx.ingress.kubernetes.io/proxy-send-timeout": "1h",
             "nginx.ingress.kubernetes.io/proxy-body-size": "50m",
         });
-        let text = of(&annotations, &json!([path("/api(/|$)(.*)", "ImplementationSpecific", "web")]));
+        let text = configuration_with(&annotations, &json!([path("/api(/|$)(.*)", "ImplementationSpecific", "web")]));
         for part in [
             "location ~* \"^/api(/|$)(.*)\" {",
             "rewrite \"(?i)/api(/|$)(.*)\" /$2 break;",
@@ -245,7 +246,7 @@ mod tests {
 
     #[test]
     fn equal_paths_are_served_once() {
-        let text = of(&Value::Null, &json!([path("/", "Prefix", "web"), path("/", "Prefix", "web")]));
+        let text = configuration_with(&Value::Null, &json!([path("/", "Prefix", "web"), path("/", "Prefix", "web")]));
         assert_eq!(text.matches("location / {\n").count(), 1);
     }
 }

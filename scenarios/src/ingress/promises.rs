@@ -60,7 +60,7 @@ impl Promises<'_> {
         let check = self.check(HTTPS_REDIRECT, &redirect::ANNOTATIONS);
         let mut mistakes = BTreeMap::new();
         for url in self.urls() {
-            match self.proxy.ask_plainly(&url).await {
+            match self.proxy.request_plain_http(&url).await {
                 Ok(answer) => mistakes.extend(redirect::mistake(&answer).map(|mistake| (url, vec![mistake]))),
                 Err(message) => return Some(check.unknown(RequestFailed { url, message })),
             }
@@ -101,7 +101,7 @@ impl Promises<'_> {
         let mut visits = Visits::default();
         let mut cookie = String::new();
         for _ in 0..NEW_CLIENTS {
-            let answer = self.proxy.ask(url, None).await?;
+            let answer = self.proxy.request(url, None).await?;
             visits.same = answer.address.iter().cloned().collect();
             visits.new.extend(answer.address);
             cookie = answer.cookie.unwrap_or_default();
@@ -110,7 +110,7 @@ impl Promises<'_> {
             }
         }
         for _ in 0..RETURNS {
-            visits.same.extend(self.proxy.ask_with_cookie(url, &cookie).await?.address);
+            visits.same.extend(self.proxy.request_with_cookie(url, &cookie).await?.address);
         }
         Ok(visits)
     }
@@ -162,10 +162,10 @@ impl Promises<'_> {
             return Err(reason);
         }
         let url = self.lasting().ok_or(NoSilence::AtMostMinute)?;
-        if !self.proxy.ask(&url, Some(0)).await.is_ok_and(|answer| answer.status == 101) {
+        if !self.proxy.request(&url, Some(0)).await.is_ok_and(|answer| answer.status == 101) {
             return Err(NoSilence::NoWebsocket);
         }
-        Ok(match self.proxy.ask(&url, Some(IDLE)).await {
+        Ok(match self.proxy.request(&url, Some(IDLE)).await {
             Ok(answer) if answer.status == 101 => Ok(()),
             Ok(answer) => Err(OtherStatus { url, status: answer.status }.into()),
             Err(message) => Err(ConnectionEnded { url, message }.into()),

@@ -1,7 +1,7 @@
 //! Gauntlet's nginx, run with the namespace and labels of the ingress-nginx controller, so that the same
 //! NetworkPolicies admit it. Likewise for Traefik.
 
-use crate::workload::component_pod::{ComponentPod, PodIdentity};
+use crate::clients::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_core::Error;
@@ -172,11 +172,11 @@ impl<'a> Proxy<'a> {
     ///
     /// # Errors
     /// Why there was no answer.
-    pub async fn ask(&self, url: &str, idle: Option<u64>) -> Result<Response, String> {
+    pub async fn request(&self, url: &str, idle: Option<u64>) -> Result<Response, String> {
         let seconds = idle.map(|idle| format!("--idle={idle}"));
         let options: Vec<&str> = seconds.as_deref().into_iter().collect();
         let longer = Duration::from_secs(idle.unwrap_or_default());
-        let answer: Response = self.component.ask((url, PORT), &options, longer).await?;
+        let answer: Response = self.component.request((url, PORT), &options, longer).await?;
         let is_error = self.hides_errors && matches!(answer.status, 502..=504);
         Ok(Response { upstream: answer.upstream.filter(|_| !is_error), ..answer })
     }
@@ -185,24 +185,24 @@ impl<'a> Proxy<'a> {
     ///
     /// # Errors
     /// Why there was no answer.
-    pub async fn ask_with_delay(&self, url: &str, seconds: u64) -> Result<Response, String> {
-        self.component.ask((url, PORT), &[&format!("--delay={seconds}")], Duration::from_secs(seconds)).await
+    pub async fn request_with_delay(&self, url: &str, seconds: u64) -> Result<Response, String> {
+        self.component.request((url, PORT), &[&format!("--delay={seconds}")], Duration::from_secs(seconds)).await
     }
 
-    /// Requests a URL over plain HTTP, whereas [`Proxy::ask`] simulates HTTPS.
+    /// Requests a URL over plain HTTP, whereas [`Proxy::request`] simulates HTTPS.
     ///
     /// # Errors
     /// Why there was no answer.
-    pub async fn ask_plainly(&self, url: &str) -> Result<Response, String> {
-        self.component.ask((url, PLAIN_PORT), &[], Duration::ZERO).await
+    pub async fn request_plain_http(&self, url: &str) -> Result<Response, String> {
+        self.component.request((url, PLAIN_PORT), &[], Duration::ZERO).await
     }
 
     /// Requests a URL as a returning client with these cookies.
     ///
     /// # Errors
     /// Why there was no answer.
-    pub async fn ask_with_cookie(&self, url: &str, cookie: &str) -> Result<Response, String> {
-        self.component.ask((url, PORT), &[&format!("--cookie={cookie}")], Duration::ZERO).await
+    pub async fn request_with_cookie(&self, url: &str, cookie: &str) -> Result<Response, String> {
+        self.component.request((url, PORT), &[&format!("--cookie={cookie}")], Duration::ZERO).await
     }
 
     /// Sends a CORS preflight request for that origin.
@@ -210,7 +210,7 @@ impl<'a> Proxy<'a> {
     /// # Errors
     /// Why there was no answer.
     pub async fn preflight(&self, url: &str, origin: &str) -> Result<Response, String> {
-        self.component.ask((url, PORT), &[&format!("--preflight={origin}")], Duration::ZERO).await
+        self.component.request((url, PORT), &[&format!("--preflight={origin}")], Duration::ZERO).await
     }
 
     /// Sends so many requests at once, from one address.

@@ -11,7 +11,7 @@ use super::table::{Owner, Route, is_about, routes, subject};
 use super::termination::Termination;
 use super::timeouts::IDLE;
 use super::{affinity, credentials, results, settings, traefik};
-use crate::workload::ask_once;
+use crate::clients::probe_endpoints;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
@@ -160,7 +160,7 @@ async fn through_own_controller(ctx: &ScenarioContext, routes: &mut Vec<Route>) 
     routes.retain(|route| route.backend.is_err() || !own.iter().any(|endpoint| asks(endpoint, route)));
     ctx.without_fault();
     ctx.phase(Phase::Observe);
-    ask_once(&ctx.asking(own)).await.map(|()| true)
+    probe_endpoints(&ctx.with_endpoints(own)).await.map(|()| true)
 }
 
 /// Breaks the promises about Ingresses that have no route.
@@ -200,7 +200,7 @@ async fn stays_open(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner<'_>
         let Some(route) = routes.iter().find(|route| route.path == *path) else { continue };
         is_tried = true;
         let check = check(ctx, ingress, WEBSOCKET_STAYS);
-        let finding = match proxy.ask(&route.url(), Some(IDLE)).await {
+        let finding = match proxy.request(&route.url(), Some(IDLE)).await {
             Ok(answer) if answer.status == 101 => {
                 results::record(ctx, ingress, check.held(Finding::took(Duration::from_secs(IDLE), None)));
                 continue;
@@ -225,7 +225,7 @@ async fn slow_responses(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner
         let Some(route) = routes.iter().find(|route| route.path == *path) else { continue };
         let check = check(ctx, ingress, SLOW_RESPONSE_ARRIVES);
         let url = route.url();
-        let answer = proxy.ask_with_delay(&url, IDLE).await;
+        let answer = proxy.request_with_delay(&url, IDLE).await;
         results::record(
             ctx,
             ingress,

@@ -67,8 +67,8 @@ pub fn means_no(value: &str) -> bool {
 /// The routes of all Ingresses that lead to a Service.
 pub fn routes(objects: &[Value]) -> Vec<Route> {
     let manifests = Manifest::rendered(objects);
-    let manifests = Manifests::of(&manifests);
-    manifests.of_kind("Ingress").flat_map(|ingress| of_ingress(&manifests, ingress)).collect()
+    let manifests = Manifests::new(&manifests);
+    manifests.by_kind("Ingress").flat_map(|ingress| ingress_routes(&manifests, ingress)).collect()
 }
 
 /// The subject of the checks of an object: its name, or `namespace/name` if several objects of its kind have that name.
@@ -80,10 +80,10 @@ pub fn subject(objects: &[Value], kind: &str, (namespace, name): Owner<'_>) -> S
 /// Whether an entry of the contract is about this Ingress.
 pub fn is_about(entry: &Ingress, objects: &[Value], ingress: Owner<'_>) -> bool {
     let all = Manifest::rendered(objects);
-    identity::ingresses(&Manifests::of(&all), entry).iter().any(|it| (it.namespace(), it.name()) == ingress)
+    identity::ingresses(&Manifests::new(&all), entry).iter().any(|it| (it.namespace(), it.name()) == ingress)
 }
 
-fn of_ingress(manifests: &Manifests<'_>, ingress: &Manifest) -> Vec<Route> {
+fn ingress_routes(manifests: &Manifests<'_>, ingress: &Manifest) -> Vec<Route> {
     let annotations = ingress.object["metadata"]["annotations"].as_object().into_iter().flatten();
     let annotations: Annotations = annotations
         .filter_map(|(name, value)| Some((name.strip_prefix(ANNOTATIONS)?.to_owned(), value.as_str()?.to_owned())))
@@ -126,7 +126,7 @@ fn has_certificate(spec: &Value, host: &Value) -> bool {
 
 pub fn service_of<'a>(manifests: &Manifests<'a>, namespace: &str, backend: &Value) -> Option<&'a Manifest> {
     let name = backend["name"].as_str()?;
-    manifests.of_kind("Service").find(|service| (service.namespace(), service.name()) == (namespace, name))
+    manifests.by_kind("Service").find(|service| (service.namespace(), service.name()) == (namespace, name))
 }
 
 fn address(manifests: &Manifests<'_>, namespace: &str, backend: &Value) -> Option<String> {

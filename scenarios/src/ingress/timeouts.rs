@@ -61,7 +61,7 @@ pub const IDLE: u64 = 65;
 mod tests {
     use super::*;
 
-    fn of(pairs: &[(&str, &str)]) -> Annotations {
+    fn annotations_from(pairs: &[(&str, &str)]) -> Annotations {
         pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
     }
 
@@ -83,10 +83,10 @@ mod tests {
                 found: found.map(str::to_owned),
             });
             let expected = if fits { vec![] } else { vec![other] };
-            let mistakes = mistakes(&of(&[("proxy-read-timeout", value)]), |_| found);
+            let mistakes = mistakes(&annotations_from(&[("proxy-read-timeout", value)]), |_| found);
             assert_eq!(mistakes, expected, "{value} {found:?}");
         }
-        assert!(mistakes(&of(&[("enable-cors", "true")]), |_| None).is_empty());
+        assert!(mistakes(&annotations_from(&[("enable-cors", "true")]), |_| None).is_empty());
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Example series that trigger an alert: taken from the contract, derived from an expression that compares one
 //! metric with a number, or built from the labels of live targets.
 
-use super::prometheus::of_monitor;
+use super::prometheus::monitor_targets;
 use gauntlet_core::contract::policy::Alert;
 use gauntlet_core::contract::series::{Course, Series};
 use gauntlet_core::duration::HumanDuration;
@@ -60,7 +60,7 @@ pub fn loss_of(monitor: &str, seen: &Value) -> Option<Vec<Example>> {
         let labels: Vec<String> = labels.map(|(name, value)| format!("{name}={value}")).collect();
         format!("up{{{}}}", labels.join(","))
     };
-    let own: BTreeSet<String> = of_monitor(seen, monitor).into_iter().map(up).collect();
+    let own: BTreeSet<String> = monitor_targets(seen, monitor).into_iter().map(up).collect();
     let all: BTreeSet<String> = list(seen, "activeTargets").map(up).collect();
     let example = |name: String| {
         let (healthy, cause) = if own.contains(&name) { (1.0, 0.0) } else { (0.0, 1.0) };

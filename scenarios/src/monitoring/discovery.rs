@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 pub type Discovered = Vec<(String, String)>;
 
 /// The labels of one port of a pod.
-pub fn of_pod(pod: &Pod, port: i32) -> Discovered {
+pub fn pod_labels(pod: &Pod, port: i32) -> Discovered {
     let pod = json!(pod);
     let metadata = &pod["metadata"];
     let status = &pod["status"];
@@ -30,11 +30,11 @@ pub fn of_pod(pod: &Pod, port: i32) -> Discovered {
         ("pod_controller_kind", &controller["kind"]),
         ("pod_controller_name", &controller["name"]),
     ]);
-    [of_metadata("pod", metadata), own, of_container(&pod["spec"], port).unwrap_or_default()].concat()
+    [metadata_labels("pod", metadata), own, container_labels(&pod["spec"], port).unwrap_or_default()].concat()
 }
 
 /// The labels of the container that declares a port.
-fn of_container(spec: &Value, number: i32) -> Option<Discovered> {
+fn container_labels(spec: &Value, number: i32) -> Option<Discovered> {
     [("containers", false), ("initContainers", true)].into_iter().find_map(|(field, is_init)| {
         list(spec, field).find_map(|container| {
             let port = list(container, "ports").find(|port| port["containerPort"] == number)?;
@@ -51,7 +51,7 @@ fn of_container(spec: &Value, number: i32) -> Option<Discovered> {
 }
 
 /// The labels of one port of an endpoint of a Service, with those of the pod behind it.
-pub fn of_endpoint(service: &Value, endpoint: &Endpoint, port: &EndpointPort, pod: Option<&Pod>) -> Discovered {
+pub fn endpoint_labels(service: &Value, endpoint: &Endpoint, port: &EndpointPort, pod: Option<&Pod>) -> Discovered {
     let metadata = &service["metadata"];
     let endpoint = json!(endpoint);
     let own = labels(&[
@@ -65,12 +65,12 @@ pub fn of_endpoint(service: &Value, endpoint: &Endpoint, port: &EndpointPort, po
     ]);
     // An Endpoints object has the name and the labels of its Service.
     let endpoints = json!({"name": metadata["name"], "labels": metadata["labels"]});
-    let behind = pod.zip(port.port).map(|(pod, port)| of_pod(pod, port)).unwrap_or_default();
-    [of_metadata("service", metadata), of_metadata("endpoints", &endpoints), own, behind].concat()
+    let behind = pod.zip(port.port).map(|(pod, port)| pod_labels(pod, port)).unwrap_or_default();
+    [metadata_labels("service", metadata), metadata_labels("endpoints", &endpoints), own, behind].concat()
 }
 
 /// The namespace, name, labels and annotations of an object.
-fn of_metadata(role: &str, metadata: &Value) -> Discovered {
+fn metadata_labels(role: &str, metadata: &Value) -> Discovered {
     let mut found =
         labels(&[("namespace", &metadata["namespace"]), (format!("{role}_name").as_str(), &metadata["name"])]);
     for (field, kind) in [("labels", "label"), ("annotations", "annotation")] {
@@ -110,7 +110,7 @@ mod tests {
         let containers = json!([{"name": "web"}, {"name": "exporter", "ports": [{"containerPort": 90}]}]);
         let metadata = json!({"name": "web-0", "annotations": {"prometheus.io/scrape": "yes"}});
         let pod: Pod = from_value(json!({"metadata": metadata, "spec": {"containers": containers}})).unwrap();
-        let found = of_endpoint(&service, &endpoint, &port, Some(&pod));
+        let found = endpoint_labels(&service, &endpoint, &port, Some(&pod));
         for (name, expected) in [
             ("namespace", Some("shop")),
             ("service_label_app_kubernetes_io_name", Some("web")),

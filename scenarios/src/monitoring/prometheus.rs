@@ -2,7 +2,7 @@
 //! which sends its alerts to an Alertmanager.
 
 use super::targets::{Target, configuration, gone};
-use crate::workload::component_pod::{ComponentPod, PodIdentity};
+use crate::clients::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
 use gauntlet_core::Error;
 use gauntlet_core::manifests::list;
@@ -168,7 +168,7 @@ impl<'a> Prometheus<'a> {
     /// # Errors
     /// The request failed.
     pub async fn get(&self, side: Side, path: &str) -> Result<Value, String> {
-        Ok(self.ask(&format!("http://prometheus/api/v1/{path}"), side.port()).await?["data"].take())
+        Ok(self.request(&format!("http://prometheus/api/v1/{path}"), side.port()).await?["data"].take())
     }
 
     /// The alerts that the Alertmanager has received, as its API lists them.
@@ -176,11 +176,11 @@ impl<'a> Prometheus<'a> {
     /// # Errors
     /// The request failed.
     pub async fn delivered(&self) -> Result<Value, String> {
-        self.ask("http://alertmanager/api/v2/alerts", ALERTMANAGER_PORT).await
+        self.request("http://alertmanager/api/v2/alerts", ALERTMANAGER_PORT).await
     }
 
-    async fn ask(&self, url: &str, port: u16) -> Result<Value, String> {
-        let answer: Value = self.component.ask((url, port), &["--body"], Duration::ZERO).await?;
+    async fn request(&self, url: &str, port: u16) -> Result<Value, String> {
+        let answer: Value = self.component.request((url, port), &["--body"], Duration::ZERO).await?;
         serde_json::from_str(answer["body"].as_str().unwrap_or_default()).map_err(|error| error.to_string())
     }
 
@@ -220,7 +220,7 @@ fn container(side: Side) -> Value {
 }
 
 /// The active targets of a monitor.
-pub(super) fn of_monitor<'a>(seen: &'a Value, monitor: &str) -> Vec<&'a Value> {
+pub(super) fn monitor_targets<'a>(seen: &'a Value, monitor: &str) -> Vec<&'a Value> {
     let is_of_monitor = |target: &&Value| {
         let pool = target["scrapePool"].as_str().unwrap_or_default();
         pool.rsplit_once('/').is_some_and(|(name, _)| name == monitor)

@@ -7,12 +7,12 @@ use super::alerts::ALERT_SILENT;
 use super::excuses::{Excuses, Failure, not_applied};
 use super::judge::{Judge, SEEN_WITHIN};
 use super::kube_state;
-use super::prometheus::{Prometheus, Settings, Side, of_monitor};
+use super::prometheus::{Prometheus, Settings, Side, monitor_targets};
 use super::relabelings::{self, Changes, LeftOut};
 use super::targets::{Live, rules, targets, unimplemented_settings, without_monitor, without_waiting};
+use crate::clients::component_pod::PodIdentity;
+use crate::clients::{Load, start_load};
 use crate::unimplemented;
-use crate::workload::component_pod::PodIdentity;
-use crate::workload::{Load, start_load};
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_cluster::ready;
 use gauntlet_core::contract::Deployment;
@@ -75,7 +75,7 @@ impl MonitoringScrape {
         let deployment = ctx.deployment();
         let monitoring = deployment.monitoring().ok_or_else(|| Error::harness("no monitoring"))?;
         let all = Manifest::rendered(ctx.deployed_objects());
-        let monitoring = &gauntlet_conformance::identity::monitoring(&Manifests::of(&all), monitoring);
+        let monitoring = &gauntlet_conformance::identity::monitoring(&Manifests::new(&all), monitoring);
         let rules = rules(ctx.deployed_objects());
         let settings = settings(ctx, monitoring, &rules).await?;
         let identity = identity(deployment, monitoring);
@@ -162,7 +162,7 @@ impl Judge<'_> {
             let has_targets = AtomicBool::new(false);
             let look = async || {
                 let seen = prometheus.get(Side::Live, "targets?state=active").await?;
-                has_targets.store(!of_monitor(&seen, &target.name).is_empty(), Ordering::Relaxed);
+                has_targets.store(!monitor_targets(&seen, &target.name).is_empty(), Ordering::Relaxed);
                 let silent = {
                     let mut answered = answered.lock().unwrap_or_else(PoisonError::into_inner);
                     unscraped(&seen, &target.name, &mut answered)
@@ -259,7 +259,7 @@ fn is_of(series: &str, metric: &str) -> bool {
 /// A monitor's targets that have never been scraped successfully, with the reason. A monitor without targets is listed
 /// itself.
 fn unscraped(seen: &Value, monitor: &str, answered: &mut BTreeSet<String>) -> BTreeMap<String, String> {
-    let targets = of_monitor(seen, monitor);
+    let targets = monitor_targets(seen, monitor);
     if targets.is_empty() {
         return [(monitor.to_owned(), "it selects no pod, or its relabelings drop all".to_owned())].into();
     }

@@ -52,7 +52,7 @@ pub fn targets(objects: &[Value], live: &Live<'_>) -> Vec<Target> {
             .filter(move |service| is_selected(monitor, service.namespace(), &labels(&service.object)));
         let endpoints: Vec<&Value> = list(&monitor.object["spec"], "endpoints").collect();
         selected.flat_map(move |service| {
-            endpoints.clone().into_iter().flat_map(move |endpoint| of_service(monitor, service, endpoint, live))
+            endpoints.clone().into_iter().flat_map(move |endpoint| service_targets(monitor, service, endpoint, live))
         })
     });
     let by_pods = of_kind("PodMonitor").filter(is_accepted).flat_map(|monitor| {
@@ -60,7 +60,7 @@ pub fn targets(objects: &[Value], live: &Live<'_>) -> Vec<Target> {
             let labels = pod.labels().iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
             is_selected(monitor, &pod.namespace().unwrap_or_default(), &labels)
         };
-        live.pods.iter().filter(is_selected).flat_map(|pod| of_pod(monitor, pod)).collect::<Vec<Target>>()
+        live.pods.iter().filter(is_selected).flat_map(|pod| pod_targets(monitor, pod)).collect::<Vec<Target>>()
     });
     by_services.chain(by_pods).collect()
 }
@@ -167,7 +167,7 @@ fn copied_labels(monitor: &Manifest, discovered: &[(String, String)]) -> Vec<(St
     sources.into_iter().filter_map(copy).collect()
 }
 
-fn of_service(monitor: &Manifest, service: &Manifest, endpoint: &Value, live: &Live<'_>) -> Vec<Target> {
+fn service_targets(monitor: &Manifest, service: &Manifest, endpoint: &Value, live: &Live<'_>) -> Vec<Target> {
     let is_of_service = |slice: &&EndpointSlice| {
         slice.namespace().as_deref() == Some(service.namespace())
             && slice.labels().get("kubernetes.io/service-name").is_some_and(|name| name == service.name())
@@ -180,7 +180,7 @@ fn of_service(monitor: &Manifest, service: &Manifest, endpoint: &Value, live: &L
         let pod_name = behind.target_ref.as_ref().and_then(|target| target.name.as_deref()).unwrap_or_default();
         let pod =
             live.pods.iter().find(|pod| pod.namespace().as_deref() == Some(namespace) && pod.name_any() == pod_name);
-        let discovered = discovery::of_endpoint(&service.object, behind, port, pod.map(|pod| &**pod));
+        let discovered = discovery::endpoint_labels(&service.object, behind, port, pod.map(|pod| &**pod));
         let labels =
             [("job", name), ("service", name), ("namespace", namespace), ("endpoint", port_name), ("pod", pod_name)];
         Some(target(monitor, endpoint, address, &labels, discovered))
@@ -197,7 +197,7 @@ fn of_service(monitor: &Manifest, service: &Manifest, endpoint: &Value, live: &L
     live.slices.iter().filter(is_of_service).flat_map(of_slice).collect()
 }
 
-fn of_pod(monitor: &Manifest, pod: &Pod) -> Vec<Target> {
+fn pod_targets(monitor: &Manifest, pod: &Pod) -> Vec<Target> {
     let Some(address) = pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()) else {
         return vec![];
     };
@@ -214,7 +214,7 @@ fn of_pod(monitor: &Manifest, pod: &Pod) -> Vec<Target> {
         let port = ports.iter().find(|port| port.name.as_deref() == Some(wanted))?.container_port;
         let job = format!("{}/{}", monitor.namespace(), monitor.name());
         let labels = [("job", job.as_str()), ("namespace", &namespace), ("endpoint", wanted), ("pod", &name)];
-        Some(target(monitor, endpoint, format!("{address}:{port}"), &labels, discovery::of_pod(pod, port)))
+        Some(target(monitor, endpoint, format!("{address}:{port}"), &labels, discovery::pod_labels(pod, port)))
     };
     endpoints.filter_map(of_endpoint).collect()
 }

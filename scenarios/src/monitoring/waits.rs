@@ -9,7 +9,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::list;
-use gauntlet_core::words::lasting;
+use gauntlet_core::words::human_duration;
 use gauntlet_core::{Check, CheckResult, Error, Finding, findings};
 use serde_json::{Value, json};
 use std::path::Path;
@@ -25,10 +25,10 @@ findings! {
     AlertWithoutCause { expression: String } = "alert-without-cause"
         => format!("it fires although its cause is absent: {expression}");
     AlertTooEarly { promised_us: u64 } = "alert-too-early"
-        => format!("it fires before its cause has lasted for {}", lasting(*promised_us));
+        => format!("it fires before its cause has lasted for {}", human_duration(*promised_us));
     AlertTooLate { after_us: u64, promised_us: u64 } = "alert-too-late" => {
-        let after = lasting(*after_us);
-        let promised = lasting(*promised_us);
+        let after = human_duration(*after_us);
+        let promised = human_duration(*promised_us);
         format!("it does not fire although its cause has lasted for {after}, promised {promised}")
     };
 }

@@ -2,7 +2,7 @@
 //! they serve only as destinations.
 
 use super::parties::{LIVES_FOR, Names, PREFIX, StandInPod};
-use super::plan::Who;
+use super::plan::ProbeIdentity;
 use super::prober::{Member, ProbeSource, Role};
 use futures::future::join_all;
 use gauntlet_cluster::view::Snapshot;
@@ -38,7 +38,13 @@ pub async fn enter_pods(ctx: &ScenarioContext) -> (Vec<ProbeSource>, Vec<Refused
         let container = format!("gauntlet-probe-{before}");
         let added = probe::add_container(ctx.access(), &namespace, &name, &container, image, LIVES_FOR).await;
         match added {
-            Ok(()) => Ok(ProbeSource { who: Who::Pods(workload), namespace, pod: name, container, role: Role::Both }),
+            Ok(()) => Ok(ProbeSource {
+                who: ProbeIdentity::Pods(workload),
+                namespace,
+                pod: name,
+                container,
+                role: Role::Both,
+            }),
             Err(why) => Err(Refused { workload, pod, why }),
         }
     });
@@ -62,7 +68,7 @@ pub fn one_of_each(refused: &[Refused]) -> impl Iterator<Item = &Refused> {
 impl Refused {
     /// The stand-in pod that probes in place of the workload's pods.
     pub fn stand_in(&self, names: &Names) -> StandInPod {
-        let who = Who::Pods(self.workload.clone());
+        let who = ProbeIdentity::Pods(self.workload.clone());
         let pod = serde_json::to_value(&*self.pod).unwrap_or_default();
         StandInPod::new(who, &self.workload, &self.pod.namespace().unwrap_or_default(), &pod, names)
     }
@@ -71,14 +77,14 @@ impl Refused {
     pub fn member(&self) -> Option<Member> {
         let namespace = self.pod.namespace().unwrap_or_default();
         Some(Member {
-            who: Who::Pods(self.workload.clone()),
+            who: ProbeIdentity::Pods(self.workload.clone()),
             pod: self.pod.name_any(),
             container: String::new(),
             address: self.pod.status.as_ref()?.pod_ip.clone()?,
             node: self.pod.spec.as_ref().and_then(|spec| spec.node_name.clone()).unwrap_or_default(),
-            subject: Subject::of(&self.pod),
+            subject: Subject::from_pod(&self.pod),
             namespace,
-            role: Role::Answers,
+            role: Role::Destination,
         })
     }
 }
@@ -106,18 +112,18 @@ mod tests {
     fn stand_in_probes_for_each_workload_whose_pods_reject_the_container() {
         let all =
             [refused("web", "web-1", Some("10.0.0.1")), refused("web", "web-2", None), refused("db", "db-0", None)];
-        let names = Names::of("20260101-000000-4f78");
+        let names = Names::for_run("20260101-000000-4f78");
         let stand_ins: Vec<StandInPod> = one_of_each(&all).map(|refused| refused.stand_in(&names)).collect();
         let called: Vec<&str> = stand_ins.iter().map(|stand_in| stand_in.name.as_str()).collect();
         assert_eq!(called, ["gauntlet-matrix-4f78-stand-in-web", "gauntlet-matrix-4f78-stand-in-db"]);
-        assert_eq!(stand_ins[0].who, Who::Pods("web".to_owned()));
+        assert_eq!(stand_ins[0].who, ProbeIdentity::Pods("web".to_owned()));
         assert_eq!(stand_ins[0].account.as_deref(), Some("clerk"));
         assert_eq!(stand_ins[0].labels, [("app".to_owned(), "web".to_owned())].into());
         let members: Vec<Member> = all.iter().filter_map(Refused::member).collect();
         let members = Members { all: members, ..Members::none(names) };
-        let web = Who::Pods("web".to_owned());
+        let web = ProbeIdentity::Pods("web".to_owned());
         assert_eq!(members.reached(&web).count(), 1, "one has no address");
         assert_eq!(members.probers(&web).count(), 0);
-        assert!(!members.asks(0));
+        assert!(!members.can_probe(0));
     }
 }

@@ -6,11 +6,11 @@ use super::members::Members;
 use super::parties;
 use super::plan::{OWN_PORT, Plan, Planned};
 use super::prober::Member;
-use super::questions::{Questions, must_listen};
+use super::probes::{MatrixProbePlan, must_listen};
 use super::sweeps::{self, ProbeRequests, Sweep};
 use super::targets;
+use crate::clients::fleet;
 use crate::driver::replication;
-use crate::workload::fleet;
 use gauntlet_chaos::deny::{Canary, DenyIngress};
 use gauntlet_cluster::probe::Target;
 use gauntlet_core::checks::CheckInput;
@@ -86,15 +86,15 @@ impl NetworkMatrix {
         replication::check(ctx).await?;
         // Policies that admit other scenarios' clients would also admit other pods, or isolate pods that are open.
         fleet::remove_policies(ctx).await?;
-        let plan = Plan::of(ctx.deployment(), network, &targets::beyond(ctx));
+        let plan = Plan::new(ctx.deployment(), network, &targets::external_hosts(ctx));
         ctx.phase(Phase::Control);
         let members = Members::place(ctx, network, &plan).await?;
         for (who, why) in &members.missing {
             ctx.note(format!("no prober for {who:?}: {why}"));
         }
         let resolved = targets::resolve(ctx, &plan, &members).await?;
-        let questions = Questions { network, plan: &plan, members: &members, resolved: &resolved };
-        let judged = Trial { ctx, questions }.run().await;
+        let probe_plan = MatrixProbePlan { network, plan: &plan, members: &members, resolved: &resolved };
+        let judged = Trial { ctx, probe_plan }.run().await;
         let removed = members.remove(ctx).await;
         judged.and(removed)
     }
@@ -103,7 +103,7 @@ impl NetworkMatrix {
 /// A network matrix in progress.
 struct Trial<'a> {
     ctx: &'a ScenarioContext,
-    questions: Questions<'a>,
+    probe_plan: MatrixProbePlan<'a>,
 }
 
 impl Trial<'_> {
@@ -111,8 +111,8 @@ impl Trial<'_> {
         let ctx = self.ctx;
         let canary = self.canary()?;
         let control: Control = canary.is_answered(ctx.fault_context()).await.into();
-        let controls = self.questions.controls();
-        let before = self.ask("before", &controls, PROBE_TIMEOUT).await;
+        let controls = self.probe_plan.controls();
+        let before = self.probe("before", &controls, PROBE_TIMEOUT).await;
 
         let labels = parties::canary_labels();
         let fault = DenyIngress::new(&ctx.run, "gauntlet-canary", labels, canary);
@@ -130,18 +130,18 @@ impl Trial<'_> {
         let (Some(observed), Some(enforcement)) = (observed, effect.enforcement()) else {
             let is_ignored = effect.is_ignored();
             if is_ignored && !ctx.cluster().capabilities().contains(&Capability::EnforcePolicies) {
-                ctx.lacks(Capability::EnforcePolicies);
+                ctx.skip_for_missing(Capability::EnforcePolicies);
             }
             return Ok(());
         };
         let (sweep, policies) = observed.seen;
-        let after = self.ask("after", &controls, PROBE_TIMEOUT).await;
+        let after = self.probe("after", &controls, PROBE_TIMEOUT).await;
 
         ctx.phase(Phase::Judge);
-        let controls = self.questions.control_probes(&before, &after);
-        let cells = self.questions.plan.cells.iter();
+        let controls = self.probe_plan.control_probes(&before, &after);
+        let cells = self.probe_plan.plan.cells.iter();
         let cells = cells.map(|cell| self.probed(cell, &sweep, &controls, enforcement, &policies)).collect();
-        let check = ctx.check(REACHABILITY, self.questions.network.promise.as_str());
+        let check = ctx.check(REACHABILITY, self.probe_plan.network.promise.as_str());
         let is_unconfirmed = ctx.is_unconfirmed(&check.promise);
         let probes = MatrixProbes { check, enforcement, cells };
         let matrix = probes.matrix();
@@ -153,10 +153,10 @@ impl Trial<'_> {
     /// Probes every cell, and then again where a slow machine could explain the result.
     async fn sweep(&self) -> Sweep {
         let started = Instant::now();
-        let mut sweep = self.ask("sweep", &self.questions.everything(), PROBE_TIMEOUT).await;
+        let mut sweep = self.probe("sweep", &self.probe_plan.everything(), PROBE_TIMEOUT).await;
         self.ctx.measure(Metric::new(names::PROBES, sweep.seen.len() as f64, Unit::Probes));
         self.ctx.measure(Metric::seconds(names::PROBE_TIME, started.elapsed().as_secs_f64()));
-        let retried = self.ask("retry", &self.questions.retry_candidates(&sweep), RETRY_TIMEOUT).await;
+        let retried = self.probe("retry", &self.probe_plan.retry_candidates(&sweep), RETRY_TIMEOUT).await;
         sweep.seen.extend(retried.seen);
         sweep
     }
@@ -169,22 +169,23 @@ impl Trial<'_> {
         let namespaces = namespaces.list(&ListParams::default()).await.with_context(|| "cannot list namespaces")?;
         let policies = policies.iter().map(|it| serde_json::json!(it));
         let objects: Vec<_> = policies.chain(namespaces.iter().map(|it| serde_json::json!(it))).collect();
-        Ok(Policies::of(&objects))
+        Ok(Policies::from_objects(&objects))
     }
 
     fn canary(&self) -> Result<Canary, Error> {
         let [asks, answers] = parties::CANARIES;
-        let answers = self.questions.members.named(answers).ok_or_else(|| Error::harness("the canary does not run"))?;
+        let answers =
+            self.probe_plan.members.named(answers).ok_or_else(|| Error::harness("the canary does not run"))?;
         Ok(Canary {
-            namespace: self.questions.members.names.namespace.clone(),
+            namespace: self.probe_plan.members.names.namespace.clone(),
             pod: asks.to_owned(),
             container: parties::CONTAINER.to_owned(),
             target: Target::new(&answers.address, OWN_PORT, Protocol::Tcp),
         })
     }
 
-    async fn ask(&self, what: &str, wanted: &ProbeRequests, timeout: Duration) -> Sweep {
-        let sweep = sweeps::ask(self.ctx.access(), &self.questions.members.all, wanted, timeout).await;
+    async fn probe(&self, what: &str, wanted: &ProbeRequests, timeout: Duration) -> Sweep {
+        let sweep = sweeps::run(self.ctx.access(), &self.probe_plan.members.all, wanted, timeout).await;
         for error in &sweep.errors {
             self.ctx.note(format!("{what}: {error}"));
         }
@@ -200,12 +201,12 @@ impl Trial<'_> {
         policies: &Policies,
     ) -> ProbedCell {
         let none = ControlProbes { before: None, after: None };
-        let source = &self.questions.plan.sources[cell.source];
-        let destination = &self.questions.plan.destinations[cell.destination];
-        let probes = self.questions.probes(cell);
+        let source = &self.probe_plan.plan.sources[cell.source];
+        let destination = &self.probe_plan.plan.destinations[cell.destination];
+        let probes = self.probe_plan.probes(cell);
         let results = probes.iter().map(|(prober, member, target, _)| Probed {
             way: format!("{} → {target}", member.pod),
-            seen: sweep.of(*prober, target),
+            seen: sweep.result(*prober, target),
             control: controls.get(target).copied().unwrap_or(none),
         });
         let mut probed = ProbedCell {
@@ -214,7 +215,7 @@ impl Trial<'_> {
             port: cell.port,
             protocol: cell.protocol,
             expected: cell.expected.clone(),
-            not_probed: self.questions.not_probed(cell),
+            not_probed: self.probe_plan.not_probed(cell),
             must_listen: must_listen(self.ctx.deployment(), self.ctx.deployed_objects(), &destination.what, cell.port),
             probes: results.collect(),
             policies: vec![],
@@ -236,9 +237,9 @@ impl Trial<'_> {
         reached: Option<usize>,
         policies: &Policies,
     ) -> Vec<PolicyEffect> {
-        let resolved = &self.questions.resolved[cell.destination];
+        let resolved = &self.probe_plan.resolved[cell.destination];
         let reached =
-            reached.or(resolved.behind.first().copied()).and_then(|place| self.questions.members.all.get(place));
+            reached.or(resolved.behind.first().copied()).and_then(|place| self.probe_plan.members.all.get(place));
         let to = reached.map_or_else(|| resolved.end.clone(), Member::end);
         policies.explain(&member.end(), &to, cell.port, cell.protocol)
     }

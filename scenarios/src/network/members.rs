@@ -3,7 +3,7 @@
 
 use super::enter::{Refused, enter_pods, one_of_each};
 use super::parties::{self, Names, StandInPod};
-use super::plan::{Plan, Who};
+use super::plan::{Plan, ProbeIdentity};
 use super::prober::{Member, ProbeSource, Role};
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::own_pods::{self, Namespaces};
@@ -35,7 +35,7 @@ pub struct Members {
     pub names: Names,
     pub all: Vec<Member>,
     /// Sources that could not be given a prober, and why.
-    pub missing: Vec<(Who, String)>,
+    pub missing: Vec<(ProbeIdentity, String)>,
     pub(super) made_namespaces: Vec<String>,
     pub(super) harness_pods: Vec<(String, String)>,
     pub(super) owners: Vec<String>,
@@ -52,8 +52,8 @@ impl Members {
     /// Harness pods were rejected or do not start.
     pub async fn place(ctx: &ScenarioContext, network: &Network, plan: &Plan) -> Result<Self, Error> {
         let deployment = ctx.deployment();
-        let names = Names::of(&ctx.run);
-        let parties = parties::of(deployment, plan, &names);
+        let names = Names::for_run(&ctx.run);
+        let parties = parties::for_plan(deployment, plan, &names);
         let peers = parties::peers(network, plan, &names);
         let mut members = Self::none(names.clone());
         members.make_namespaces(ctx, &parties::namespaces(&parties, &peers, &names)).await?;
@@ -66,12 +66,14 @@ impl Members {
         placed.map_err(|error| error.doing("cannot create the probe pods"))?;
         let own = parties.into_iter().map(|party| (party.who, party.namespace, party.name, Role::Both));
         let stand_ins =
-            stand_ins.into_iter().map(|(stand_in, _)| (stand_in.who, stand_in.namespace, stand_in.name, Role::Asks));
+            stand_ins.into_iter().map(|(stand_in, _)| (stand_in.who, stand_in.namespace, stand_in.name, Role::Source));
         for (who, namespace, pod, role) in own.chain(stand_ins) {
             places.push(ProbeSource::own(who, &namespace, &pod, role));
             members.harness_pods.push((namespace, pod));
         }
-        places.extend(parties::CANARIES.map(|name| ProbeSource::own(Who::Foreign, &names.namespace, name, Role::Both)));
+        places.extend(
+            parties::CANARIES.map(|name| ProbeSource::own(ProbeIdentity::Foreign, &names.namespace, name, Role::Both)),
+        );
         members.running(ctx, &places).await?;
         members.all.extend(refused.iter().filter_map(Refused::member));
         Ok(members)
@@ -105,7 +107,7 @@ impl Members {
         for workload in ctx.deployment().workloads().filter(|workload| !workload.kind.is_serving()) {
             let name = &workload.name.value;
             let namespace = &workload.namespace.value;
-            let who = Who::Jobs(name.clone());
+            let who = ProbeIdentity::Jobs(name.clone());
             match template(ctx, workload).await {
                 Ok(template) => wanted.push(StandInPod::new(who, name, namespace, &template, &self.names)),
                 Err(why) => self.missing.push((who, why)),
@@ -157,16 +159,16 @@ impl Members {
     }
 
     /// The members that probe as `who`, with their indexes.
-    pub fn probers<'a>(&'a self, who: &'a Who) -> impl Iterator<Item = (usize, &'a Member)> {
-        self.in_role(who, Role::Asks)
+    pub fn probers<'a>(&'a self, who: &'a ProbeIdentity) -> impl Iterator<Item = (usize, &'a Member)> {
+        self.in_role(who, Role::Source)
     }
 
     /// The members that are destinations as `who`, with their indexes.
-    pub fn reached<'a>(&'a self, who: &'a Who) -> impl Iterator<Item = (usize, &'a Member)> {
-        self.in_role(who, Role::Answers)
+    pub fn reached<'a>(&'a self, who: &'a ProbeIdentity) -> impl Iterator<Item = (usize, &'a Member)> {
+        self.in_role(who, Role::Destination)
     }
 
-    fn in_role<'a>(&'a self, who: &'a Who, role: Role) -> impl Iterator<Item = (usize, &'a Member)> {
+    fn in_role<'a>(&'a self, who: &'a ProbeIdentity, role: Role) -> impl Iterator<Item = (usize, &'a Member)> {
         let is_canary = |member: &Member| parties::CANARIES.contains(&member.pod.as_str());
         let has_role = move |member: &Member| [role, Role::Both].contains(&member.role);
         let members = self.all.iter().enumerate();
@@ -174,8 +176,8 @@ impl Members {
     }
 
     /// Whether the member at that index can probe.
-    pub fn asks(&self, place: usize) -> bool {
-        self.all.get(place).is_some_and(|member| member.role != Role::Answers)
+    pub fn can_probe(&self, place: usize) -> bool {
+        self.all.get(place).is_some_and(|member| member.role != Role::Destination)
     }
 
     pub fn named(&self, pod: &str) -> Option<&Member> {
@@ -266,7 +268,7 @@ pub fn member(snapshot: &Snapshot, place: &ProbeSource) -> Result<Member, String
         container: container.clone(),
         address,
         node: pod.spec.as_ref().and_then(|spec| spec.node_name.clone()).unwrap_or_default(),
-        subject: Subject::of(pod),
+        subject: Subject::from_pod(pod),
         role: *role,
     })
 }

@@ -3,7 +3,7 @@
 //! - [`plan`]: every source, every destination, and what the contract expects of each cell
 //! - [`parties`], [`enter`], [`members`]: harness pods, ephemeral containers in the system's pods, and their deployment
 //! - [`targets`], [`sweeps`]: addresses, and probing from all sources concurrently
-//! - [`questions`]: which probes and control probes each member runs
+//! - [`probes`]: which probes and control probes each member runs
 //! - [`matrix`]: the scenario
 //! - [`prober`]: one pod that takes part
 
@@ -13,7 +13,7 @@ pub mod members;
 pub mod parties;
 pub mod plan;
 pub mod prober;
-pub mod questions;
+pub mod probes;
 pub mod sweeps;
 pub mod targets;
 

@@ -7,7 +7,7 @@
 //! it; it is not created if a Service publishes not-ready addresses. Its controller is a harness ConfigMap, and
 //! controllers adopt only pods that have none.
 
-use super::plan::{self, OWN_PORT, Plan, Who};
+use super::plan::{self, OWN_PORT, Plan, ProbeIdentity};
 use gauntlet_cluster::{agent_pod, ownership};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::network::Network;
@@ -28,7 +28,7 @@ pub struct Names {
 }
 
 impl Names {
-    pub fn of(run: &str) -> Self {
+    pub fn for_run(run: &str) -> Self {
         Self {
             namespace: ownership::name(run, "network-matrix"),
             prefix: format!("{PREFIX}{}-", ownership::short(run)),
@@ -63,7 +63,7 @@ pub fn canary_labels() -> Labels {
 /// A harness pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Party {
-    pub who: Who,
+    pub who: ProbeIdentity,
     pub namespace: String,
     pub name: String,
     pub labels: Labels,
@@ -71,28 +71,28 @@ pub struct Party {
 }
 
 /// Every harness pod that a plan needs, except stand-in pods, which need a lookup first.
-pub fn of(deployment: Deployment<'_>, plan: &Plan, names: &Names) -> Vec<Party> {
-    let harness_pod = |who: Who, name: String, labels: Labels, listen: Vec<u16>| Party {
+pub fn for_plan(deployment: Deployment<'_>, plan: &Plan, names: &Names) -> Vec<Party> {
+    let harness_pod = |who: ProbeIdentity, name: String, labels: Labels, listen: Vec<u16>| Party {
         who,
         namespace: names.namespace.clone(),
         name,
         labels,
         listen,
     };
-    let mut parties = vec![harness_pod(Who::Foreign, "foreign".to_owned(), Labels::new(), vec![OWN_PORT])];
+    let mut parties = vec![harness_pod(ProbeIdentity::Foreign, "foreign".to_owned(), Labels::new(), vec![OWN_PORT])];
     for name in plan.look_alikes() {
         let ports =
             deployment.workload(name).map(|workload| workload.ports.iter().map(|port| port.port.value).collect());
         let labels = plan::labels_of(deployment, name);
         parties.push(harness_pod(
-            Who::LookAlike(name.to_owned()),
+            ProbeIdentity::LookAlike(name.to_owned()),
             format!("like-{name}"),
             labels,
             ports.unwrap_or_default(),
         ));
     }
     for source in &plan.sources {
-        if let Who::Stranger(namespace) = &source.who {
+        if let ProbeIdentity::Stranger(namespace) = &source.who {
             let namespace = namespace.clone();
             let name = names.beside("stranger");
             parties.push(Party {
@@ -110,13 +110,13 @@ pub fn of(deployment: Deployment<'_>, plan: &Plan, names: &Names) -> Vec<Party> 
 /// Stand-in pods for peers, whose namespaces may already exist and contain other pods.
 pub fn peers(network: &Network, plan: &Plan, names: &Names) -> Vec<StandInPod> {
     let called = plan.sources.iter().filter_map(|source| match &source.who {
-        Who::Peer(name) => Some(name),
+        ProbeIdentity::Peer(name) => Some(name),
         _ => None,
     });
     let peers = called.filter_map(|name| plan::peer(network, name));
     peers
         .map(|peer| StandInPod {
-            who: Who::Peer(peer.name.value.clone()),
+            who: ProbeIdentity::Peer(peer.name.value.clone()),
             namespace: peer.namespace.clone(),
             name: names.beside(&peer.name.value),
             labels: peer.labels.clone(),
@@ -147,7 +147,7 @@ impl Party {
 /// The identity of a stand-in pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StandInPod {
-    pub who: Who,
+    pub who: ProbeIdentity,
     pub namespace: String,
     pub name: String,
     /// Labels of the pod template.
@@ -157,7 +157,7 @@ pub struct StandInPod {
 
 impl StandInPod {
     /// `template` is the pod template of the replaced pods, or one of those pods.
-    pub fn new(who: Who, workload: &str, namespace: &str, template: &Value, names: &Names) -> Self {
+    pub fn new(who: ProbeIdentity, workload: &str, namespace: &str, template: &Value, names: &Names) -> Self {
         let labels = labels_of(&template["metadata"]["labels"]);
         Self {
             who,
@@ -247,7 +247,13 @@ mod tests {
     fn stand_in() -> StandInPod {
         let labels = json!({"app": "backup", "batch.kubernetes.io/job-name": "b-1", "job-name": "b-1"});
         let template = json!({"metadata": {"labels": labels}, "spec": {"serviceAccountName": "shop"}});
-        StandInPod::new(Who::Jobs("backup".to_owned()), "backup", "shop", &template, &Names::of("20260101-000000-4f78"))
+        StandInPod::new(
+            ProbeIdentity::Jobs("backup".to_owned()),
+            "backup",
+            "shop",
+            &template,
+            &Names::for_run("20260101-000000-4f78"),
+        )
     }
 
     #[test]
@@ -287,9 +293,9 @@ mod tests {
         let contract = crate::systems::load("cordum").unwrap().contract;
         let deployment = contract.deployment(None).unwrap();
         let network = contract.network.as_ref().unwrap();
-        let plan = Plan::of(deployment, network, &[]);
-        let names = Names::of("20260101-000000-4f78");
-        let parties = of(deployment, &plan, &names);
+        let plan = Plan::new(deployment, network, &[]);
+        let names = Names::for_run("20260101-000000-4f78");
+        let parties = for_plan(deployment, &plan, &names);
         let peers = peers(network, &plan, &names);
         let redis = parties.iter().find(|party| party.name == "like-cordum-redis").unwrap();
         assert_eq!(redis.namespace, "gauntlet-4f78-network-matrix");
@@ -304,10 +310,10 @@ mod tests {
         let contract = crate::systems::load("cordum").unwrap().contract;
         let deployment = contract.deployment(None).unwrap();
         let network = contract.network.as_ref().unwrap();
-        let plan = Plan::of(deployment, network, &[]);
+        let plan = Plan::new(deployment, network, &[]);
         let placed = |run: &str| -> BTreeSet<(String, String)> {
-            let names = Names::of(run);
-            let own = of(deployment, &plan, &names).into_iter().map(|party| (party.namespace, party.name));
+            let names = Names::for_run(run);
+            let own = for_plan(deployment, &plan, &names).into_iter().map(|party| (party.namespace, party.name));
             let stand_ins =
                 peers(network, &plan, &names).into_iter().map(|stand_in| (stand_in.namespace, stand_in.name));
             own.chain(stand_ins).collect()

@@ -2,7 +2,7 @@
 //! It depends on neither a cluster nor the policies under test.
 
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::network::{Expected, Network, Peer, Protocol, Question};
+use gauntlet_core::contract::network::{Expected, Flow, Network, Peer, Protocol};
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::manifests::selector::Labels;
 use std::collections::BTreeSet;
@@ -21,7 +21,7 @@ const NODE_PORT: u16 = 10_250;
 
 /// The identity of a probe's source or destination pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Who {
+pub enum ProbeIdentity {
     /// The pods of a serving workload.
     Pods(String),
     /// The short-lived pods of a Job or CronJob, represented by a stand-in pod.
@@ -42,14 +42,14 @@ pub struct Source {
     pub name: String,
     /// The name in the contract's rows; `None` if no row refers to it.
     pub known_as: Option<String>,
-    pub who: Who,
+    pub who: ProbeIdentity,
 }
 
 /// The kind of a destination.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum What {
+pub enum DestinationKind {
     /// Every pod of a workload, or a harness pod.
-    Pods(Who),
+    Pods(ProbeIdentity),
     /// The Service in front of a workload.
     Service {
         workload: String,
@@ -67,7 +67,7 @@ pub enum What {
 pub struct Destination {
     pub name: String,
     pub known_as: Option<String>,
-    pub what: What,
+    pub what: DestinationKind,
     pub ports: Vec<(u16, Protocol)>,
 }
 
@@ -100,7 +100,7 @@ pub struct Plan {
 
 impl Plan {
     /// The matrix of a deployment, on a cluster that has these hosts outside of it.
-    pub fn of(deployment: Deployment<'_>, network: &Network, beyond: &[ExternalHost]) -> Self {
+    pub fn new(deployment: Deployment<'_>, network: &Network, beyond: &[ExternalHost]) -> Self {
         let undocumented = undocumented(deployment);
         let sources = sources(deployment, network);
         let destinations = destinations(deployment, network, beyond, undocumented);
@@ -108,13 +108,14 @@ impl Plan {
         for (source, from) in sources.iter().enumerate() {
             for (destination, to) in destinations.iter().enumerate() {
                 // A harness pod can always reach itself, regardless of policies.
-                if matches!(&to.what, What::Pods(who) if *who == from.who && !matches!(who, Who::Pods(_))) {
+                if matches!(&to.what, DestinationKind::Pods(who) if *who == from.who && !matches!(who, ProbeIdentity::Pods(_)))
+                {
                     continue;
                 }
                 for (port, protocol) in to.ports.iter().copied() {
                     let from = from.known_as.as_deref();
                     let to = to.known_as.as_deref();
-                    let expected = network.expect(Question { from, to, port, protocol });
+                    let expected = network.expect(Flow { from, to, port, protocol });
                     cells.push(Planned { source, destination, port, protocol, expected });
                 }
             }
@@ -126,11 +127,11 @@ impl Plan {
     pub fn look_alikes<'a>(&'a self) -> BTreeSet<&'a str> {
         let sources = self.sources.iter().map(|source| &source.who);
         let targets = self.destinations.iter().filter_map(|destination| match &destination.what {
-            What::Pods(who) => Some(who),
+            DestinationKind::Pods(who) => Some(who),
             _ => None,
         });
-        let name = |who: &'a Who| match who {
-            Who::LookAlike(name) => Some(name.as_str()),
+        let name = |who: &'a ProbeIdentity| match who {
+            ProbeIdentity::LookAlike(name) => Some(name.as_str()),
             _ => None,
         };
         sources.chain(targets).filter_map(name).collect()
@@ -181,21 +182,25 @@ const FOREIGN_NAME: &str = "a foreign pod";
 fn sources(deployment: Deployment<'_>, network: &Network) -> Vec<Source> {
     let own = deployment.workloads().map(|workload| {
         let name = workload.name.value.clone();
-        let who = if workload.kind.is_serving() { Who::Pods(name.clone()) } else { Who::Jobs(name.clone()) };
+        let who = if workload.kind.is_serving() {
+            ProbeIdentity::Pods(name.clone())
+        } else {
+            ProbeIdentity::Jobs(name.clone())
+        };
         Source { known_as: Some(name.clone()), name, who }
     });
-    let unknown = |name: String, who: Who| Source { name, known_as: None, who };
+    let unknown = |name: String, who: ProbeIdentity| Source { name, known_as: None, who };
     let strangers = namespaces(deployment).into_iter().map(|namespace| Source {
         known_as: namespace_wide_peer(network, namespace),
-        ..unknown(stranger_name(namespace), Who::Stranger(namespace.to_owned()))
+        ..unknown(stranger_name(namespace), ProbeIdentity::Stranger(namespace.to_owned()))
     });
-    let foreign = std::iter::once(unknown(FOREIGN_NAME.to_owned(), Who::Foreign));
+    let foreign = std::iter::once(unknown(FOREIGN_NAME.to_owned(), ProbeIdentity::Foreign));
     let imitators = worth_imitating_as_source(deployment, network)
         .into_iter()
-        .map(|workload| unknown(look_alike_name(workload), Who::LookAlike(workload.name.value.clone())));
+        .map(|workload| unknown(look_alike_name(workload), ProbeIdentity::LookAlike(workload.name.value.clone())));
     let peers = network.peers.iter().map(|peer| {
         let name = peer.name.value.clone();
-        Source { known_as: Some(name.clone()), who: Who::Peer(name.clone()), name }
+        Source { known_as: Some(name.clone()), who: ProbeIdentity::Peer(name.clone()), name }
     });
     own.chain(strangers).chain(foreign).chain(imitators).chain(peers).collect()
 }
@@ -215,43 +220,44 @@ fn destinations(
         let name = workload.name.value.clone();
         let known_as = Some(name.clone());
         let ports = documented(workload).into_iter().chain([tcp(undocumented)]).collect();
-        let what = What::Pods(Who::Pods(name.clone()));
+        let what = DestinationKind::Pods(ProbeIdentity::Pods(name.clone()));
         all.push(Destination { name: name.clone(), known_as: known_as.clone(), what, ports });
         if let Some(service) = workload.service.clone().filter(|_| !workload.ports.is_empty()) {
-            let what = What::Service { workload: name, service: service.clone() };
+            let what = DestinationKind::Service { workload: name, service: service.clone() };
             all.push(Destination { name: format!("service {service}"), known_as, what, ports: documented(workload) });
         }
     }
-    let unknown = |name: String, who: Who, ports: Vec<(u16, Protocol)>| Destination {
+    let unknown = |name: String, who: ProbeIdentity, ports: Vec<(u16, Protocol)>| Destination {
         name,
         known_as: None,
-        what: What::Pods(who),
+        what: DestinationKind::Pods(who),
         ports,
     };
     for namespace in namespaces(deployment) {
-        let stranger = unknown(stranger_name(namespace), Who::Stranger(namespace.to_owned()), vec![tcp(OWN_PORT)]);
+        let stranger =
+            unknown(stranger_name(namespace), ProbeIdentity::Stranger(namespace.to_owned()), vec![tcp(OWN_PORT)]);
         all.push(Destination { known_as: namespace_wide_peer(network, namespace), ..stranger });
     }
-    all.push(unknown(FOREIGN_NAME.to_owned(), Who::Foreign, vec![tcp(OWN_PORT)]));
+    all.push(unknown(FOREIGN_NAME.to_owned(), ProbeIdentity::Foreign, vec![tcp(OWN_PORT)]));
     for workload in worth_imitating_as_destination(deployment, network) {
-        let who = Who::LookAlike(workload.name.value.clone());
+        let who = ProbeIdentity::LookAlike(workload.name.value.clone());
         all.push(unknown(look_alike_name(workload), who, documented(workload)));
     }
-    let known = |name: &str, what: What, ports: Vec<(u16, Protocol)>| Destination {
+    let known = |name: &str, what: DestinationKind, ports: Vec<(u16, Protocol)>| Destination {
         name: name.to_owned(),
         known_as: Some(name.to_owned()),
         what,
         ports,
     };
-    all.push(known("dns", What::Dns, vec![(DNS_PORT, Protocol::Udp), (DNS_PORT, Protocol::Tcp)]));
-    all.push(known("api-server", What::ApiServer, vec![tcp(API_PORT)]));
-    all.push(known("nodes", What::Nodes, vec![tcp(NODE_PORT)]));
+    all.push(known("dns", DestinationKind::Dns, vec![(DNS_PORT, Protocol::Udp), (DNS_PORT, Protocol::Tcp)]));
+    all.push(known("api-server", DestinationKind::ApiServer, vec![tcp(API_PORT)]));
+    all.push(known("nodes", DestinationKind::Nodes, vec![tcp(NODE_PORT)]));
     for (place, host) in beyond.iter().enumerate() {
         if host.is_private && !network.excludes_private_ranges {
             continue;
         }
         let ports = host.tcp.iter().copied().map(tcp).collect();
-        all.push(known(&host.name, What::Outside(place), ports));
+        all.push(known(&host.name, DestinationKind::Outside(place), ports));
     }
     all
 }
@@ -280,7 +286,7 @@ mod tests {
 
     fn plan() -> Plan {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        Plan::of(contract.deployment(None).unwrap(), contract.network.as_ref().unwrap(), &beyond())
+        Plan::new(contract.deployment(None).unwrap(), contract.network.as_ref().unwrap(), &beyond())
     }
 
     fn expected(plan: &Plan, from: &str, to: &str, port: u16) -> String {
@@ -296,7 +302,7 @@ mod tests {
     fn private_hosts_are_probed_only_where_the_contract_excludes_them() {
         assert_eq!(expected(&plan(), "cordum-api-gateway", "private-10", 80), "no such cell");
         let contract = crate::systems::load("nexus").unwrap().contract;
-        let plan = Plan::of(contract.deployment(None).unwrap(), contract.network.as_ref().unwrap(), &beyond());
+        let plan = Plan::new(contract.deployment(None).unwrap(), contract.network.as_ref().unwrap(), &beyond());
         assert_eq!(["outside", "private-10"].map(|to| expected(&plan, "nexus-runtime", to, 80)), ["allowed", "denied"]);
     }
 
@@ -342,7 +348,7 @@ mod tests {
         network.peers[0].namespace = "cordum".to_owned();
         network.peers[0].labels.clear();
         let peer_name = network.peers[0].name.value.clone();
-        let plan = Plan::of(contract.deployment(None).unwrap(), contract.network.as_ref().unwrap(), &beyond());
+        let plan = Plan::new(contract.deployment(None).unwrap(), contract.network.as_ref().unwrap(), &beyond());
         let stranger = plan.sources.iter().find(|source| source.name == "an unlabelled pod in cordum").unwrap();
         assert_eq!(stranger.known_as, Some(peer_name));
     }
@@ -355,7 +361,9 @@ mod tests {
             .destinations
             .iter()
             .filter(|to| match &to.what {
-                What::Pods(who) => !matches!(who, Who::Pods(_)) && plan.sources.iter().any(|from| from.who == *who),
+                DestinationKind::Pods(who) => {
+                    !matches!(who, ProbeIdentity::Pods(_)) && plan.sources.iter().any(|from| from.who == *who)
+                }
                 _ => false,
             })
             .map(|destination| destination.ports.len())

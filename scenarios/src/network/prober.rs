@@ -1,13 +1,13 @@
 //! A pod that takes part in the matrix, before and after it runs.
 
 use super::parties::CONTAINER;
-use super::plan::Who;
+use super::plan::ProbeIdentity;
 use gauntlet_core::connections::policies::{End, Subject};
 
 /// A pod that takes part in the matrix, and its identity for policies.
 #[derive(Debug, Clone)]
 pub struct Member {
-    pub who: Who,
+    pub who: ProbeIdentity,
     pub namespace: String,
     pub pod: String,
     /// The container that has the agent.
@@ -30,15 +30,15 @@ impl Member {
 pub enum Role {
     Both,
     /// A stand-in pod: only a source, with the identity of the pods that it replaces.
-    Asks,
+    Source,
     /// A real pod that rejected the ephemeral container: only a destination.
-    Answers,
+    Destination,
 }
 
 /// A pod, and the container in it that is awaited.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProbeSource {
-    pub who: Who,
+    pub who: ProbeIdentity,
     pub namespace: String,
     pub pod: String,
     pub container: String,
@@ -47,7 +47,7 @@ pub struct ProbeSource {
 
 impl ProbeSource {
     /// The agent container of a harness pod.
-    pub fn own(who: Who, namespace: &str, pod: &str, role: Role) -> Self {
+    pub fn own(who: ProbeIdentity, namespace: &str, pod: &str, role: Role) -> Self {
         Self { who, namespace: namespace.to_owned(), pod: pod.to_owned(), container: CONTAINER.to_owned(), role }
     }
 }

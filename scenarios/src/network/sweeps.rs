@@ -5,7 +5,7 @@ use futures::future::join_all;
 use gauntlet_cluster::Access;
 use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::probe::{self, Target};
-use gauntlet_core::matrix::Seen;
+use gauntlet_core::matrix::ProbeResult;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -15,19 +15,19 @@ pub type ProbeRequests = BTreeMap<usize, BTreeSet<Target>>;
 /// The results of a sweep.
 #[derive(Debug, Clone, Default)]
 pub struct Sweep {
-    pub seen: BTreeMap<(usize, Target), Seen>,
+    pub seen: BTreeMap<(usize, Target), ProbeResult>,
     /// Why probers could not be run.
     pub errors: Vec<String>,
 }
 
 impl Sweep {
-    pub fn of(&self, prober: usize, target: &Target) -> Seen {
-        self.seen.get(&(prober, target.clone())).copied().unwrap_or(Seen::ProbeFailed)
+    pub fn result(&self, prober: usize, target: &Target) -> ProbeResult {
+        self.seen.get(&(prober, target.clone())).copied().unwrap_or(ProbeResult::ProbeFailed)
     }
 }
 
 /// Runs all requested probes, each on a new connection.
-pub async fn ask(access: &Access, members: &[Member], wanted: &ProbeRequests, timeout: Duration) -> Sweep {
+pub async fn run(access: &Access, members: &[Member], wanted: &ProbeRequests, timeout: Duration) -> Sweep {
     let asked = wanted.iter().filter(|(_, targets)| !targets.is_empty()).filter_map(|(prober, targets)| {
         let member = members.get(*prober)?;
         let targets: Vec<Target> = targets.iter().cloned().collect();

@@ -1,7 +1,7 @@
 //! Resolves the plan's destinations to addresses in the cluster.
 
 use super::members::Members;
-use super::plan::{Destination, ExternalHost, Plan, What};
+use super::plan::{Destination, DestinationKind, ExternalHost, Plan};
 use super::prober::Member;
 use gauntlet_cluster::probe::Target;
 use gauntlet_core::Error;
@@ -38,7 +38,7 @@ pub struct Resolved {
 }
 
 /// Hosts outside the cluster, as the plan needs them.
-pub fn beyond(ctx: &ScenarioContext) -> Vec<ExternalHost> {
+pub fn external_hosts(ctx: &ScenarioContext) -> Vec<ExternalHost> {
     let hosts = ctx.cluster().outside_hosts().iter();
     let external = hosts.map(|host| {
         let is_private = matches!(host.address, std::net::IpAddr::V4(address) if address.is_private());
@@ -63,13 +63,13 @@ async fn one(ctx: &ScenarioContext, destination: &Destination, members: &Members
     let plain = |host: String| Way { host, pod: None, node: None, ports: None };
     let only = |host: Option<String>| Resolved { ways: host.map(plain).into_iter().collect(), ..Resolved::default() };
     Ok(match &destination.what {
-        What::Pods(who) => {
+        DestinationKind::Pods(who) => {
             let pods: Vec<(usize, &Member)> = members.reached(who).collect();
             let way = |(place, member): &(usize, &Member)| Way { pod: Some(*place), ..plain(member.address.clone()) };
             Resolved { ways: pods.iter().map(way).collect(), ..Resolved::default() }
         }
-        What::Service { workload, service } => {
-            let who = super::plan::Who::Pods(workload.clone());
+        DestinationKind::Service { workload, service } => {
+            let who = super::plan::ProbeIdentity::Pods(workload.clone());
             let pods: Vec<(usize, &Member)> = members.reached(&who).collect();
             let namespace = ctx.deployment().workload(workload).map_or("default", |w| &w.namespace.value);
             let found = get(ctx, namespace, service).await?;
@@ -83,9 +83,13 @@ async fn one(ctx: &ScenarioContext, destination: &Destination, members: &Members
             }
         }
         // Wherever DNS really runs, policies see it as the pods behind its Service.
-        What::Dns => Resolved { end: End { pod: Some(Subject::dns()), address: None }, ..only(dns(ctx).await?) },
-        What::ApiServer => only(get(ctx, "default", "kubernetes").await?.map(|service| host(&service, None))),
-        What::Nodes => {
+        DestinationKind::Dns => {
+            Resolved { end: End { pod: Some(Subject::dns()), address: None }, ..only(dns(ctx).await?) }
+        }
+        DestinationKind::ApiServer => {
+            only(get(ctx, "default", "kubernetes").await?.map(|service| host(&service, None)))
+        }
+        DestinationKind::Nodes => {
             let nodes = ctx.view().snapshot().nodes;
             let way = |node: &std::sync::Arc<k8s_openapi::api::core::v1::Node>| {
                 let addresses = node.status.as_ref()?.addresses.as_ref()?;
@@ -97,7 +101,7 @@ async fn one(ctx: &ScenarioContext, destination: &Destination, members: &Members
             let address = ways.first().and_then(|way| way.host.parse().ok());
             Resolved { ways, end: End { pod: None, address }, ..Resolved::default() }
         }
-        What::Outside(place) => {
+        DestinationKind::Outside(place) => {
             let address = ctx.cluster().outside_hosts().get(*place).map(|host| host.address);
             let end = End { pod: None, address };
             Resolved { end, ..only(address.map(|address| address.to_string())) }

@@ -2,9 +2,9 @@
 //! some requests must fail. Afterwards Services exclude these pods, unless they publish not-ready addresses.
 
 use super::pods::{is_behind, node_of};
-use crate::workload::checks::FEW_REQUESTS_FAIL;
-use crate::workload::clients::SERVICES;
-use crate::workload::{Fleet, Histories, checks, now_us};
+use crate::clients::checks::FEW_REQUESTS_FAIL;
+use crate::clients::client::SERVICES;
+use crate::clients::{Fleet, Histories, checks, now_us};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::findings::FailedRequests;
@@ -34,7 +34,7 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 const FAILED_PERCENT: u64 = 15;
 
 /// The fewest requests that give a meaningful percentage.
-const FEWEST: u64 = 50;
+const MIN_REQUESTS: u64 = 50;
 
 /// The clients' requests after the cluster detected the loss.
 pub struct AfterNotice {
@@ -60,7 +60,7 @@ impl AfterNotice {
     /// Checks that hardly any request failed to Services that had a ready pod all the time. Where a contract limits how many may fail while
     /// nodes are lost, that is checked elsewhere.
     pub fn check(&self, ctx: &ScenarioContext, histories: &Histories, situation: &Situation) {
-        let Some(history) = histories.of(SERVICES) else { return };
+        let Some(history) = histories.get(SERVICES) else { return };
         let kept_a_pod = |it| ctx.longest_without_pods(it, self.window).is_some_and(|gap| gap.to_us == gap.from_us);
         for endpoint in self.endpoints.iter().filter(|it| kept_a_pod(it)) {
             let objective = ctx.deployment().serving(endpoint);
@@ -100,7 +100,7 @@ impl AfterNotice {
 
 /// Whether more requests failed than noise explains; `None` if there were too few.
 fn is_too_much(failed: u64, of: u64) -> Option<bool> {
-    (of >= FEWEST).then_some(failed * 100 > of * FAILED_PERCENT)
+    (of >= MIN_REQUESTS).then_some(failed * 100 > of * FAILED_PERCENT)
 }
 
 /// The Services with pods on these nodes and ready ones elsewhere. Excludes headless Services, whose clients pick pods

@@ -13,17 +13,17 @@ use std::sync::Arc;
 /// several replicas without a pod, then the one that takes all replicas of most workloads, then most volumes that
 /// are promised to be bound to their node, then most stores as a whole, then most pods of the deployment, and of these
 /// the first. `None` where no group has a pod of the deployment.
-pub fn hardest<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> Option<&'a [String]> {
-    Placement::of(ctx).hardest(groups, |_| false)
+pub fn most_disruptive<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> Option<&'a [String]> {
+    Placement::current(ctx).hardest(groups, |_| false)
 }
 
-/// As [`hardest`], but a group without which a store cannot fail over comes first.
-pub fn hardest_with<'a>(
+/// As [`most_disruptive`], but a group without which a store cannot fail over comes first.
+pub fn most_disruptive_with<'a>(
     ctx: &ScenarioContext,
     groups: &'a [Vec<String>],
     stores: &[Box<dyn replication::Placement + '_>],
 ) -> Option<&'a [String]> {
-    Placement::of(ctx).hardest(groups, |group| stores.iter().any(|store| !store.can_fail_over(group)))
+    Placement::current(ctx).hardest(groups, |group| stores.iter().any(|store| !store.can_fail_over(group)))
 }
 
 /// The node of each pod in a set; `None` for an unscheduled pod.
@@ -45,7 +45,7 @@ struct Placement {
 }
 
 impl Placement {
-    fn of(ctx: &ScenarioContext) -> Self {
+    fn current(ctx: &ScenarioContext) -> Self {
         let snapshot = ctx.view().snapshot();
         let deployment = ctx.deployment();
         let pods = || {

@@ -1,7 +1,7 @@
 //! `node.loss`, `node.freeze`, `node.isolation`: the node whose loss has the most impact is stopped, frozen or
 //! partitioned until the cluster detects it, then restored. They need no contract.
 
-use super::choice::hardest_with;
+use super::choice::most_disruptive_with;
 use super::outage::lose;
 use crate::driver::replication;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
@@ -81,7 +81,7 @@ impl NodeLoss {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let nodes: Vec<Vec<String>> = ctx.cluster().workers().iter().map(|node| vec![node.clone()]).collect();
         let stores = replication::placements(ctx).await?;
-        let node = hardest_with(ctx, &nodes, &stores)
+        let node = most_disruptive_with(ctx, &nodes, &stores)
             .ok_or_else(|| Error::harness("no node that may be disturbed runs pods of the deployment"))?;
         let fails_over = async {
             for store in &stores {

@@ -20,7 +20,7 @@ mod power_loss;
 mod volumes;
 mod zone;
 
-pub(crate) use choice::hardest;
+pub(crate) use choice::most_disruptive;
 
 pub use loss::{FREEZE, ISOLATION, LOSS, NodeLoss};
 pub use power_loss::StorePowerLoss;

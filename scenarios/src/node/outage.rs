@@ -7,9 +7,9 @@
 use super::avoided::AfterNotice;
 use super::pods::node_of;
 use super::volumes::check_bound;
+use crate::clients::tool::ToolPod;
+use crate::clients::{Client, checks};
 use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
-use crate::workload::tool::Tool;
-use crate::workload::{Client, checks};
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
@@ -67,7 +67,7 @@ impl<F: Future<Output = Result<(), Error>> + Send> Experiment for NodesOut<'_, F
     async fn faults(&mut self, on: &Stage<'_>, _: usize) -> Result<Faults, Error> {
         if on.ctx.endpoints.is_empty() {
             // A client on another node is needed to observe that these nodes stop responding.
-            Tool::client(on.ctx, &Client::Services(&[])).await?;
+            ToolPod::client(on.ctx, &Client::Services(&[])).await?;
         }
         Ok(experiment::faults([NodeOutage::new(self.nodes.to_vec(), self.outage)]))
     }

@@ -5,11 +5,11 @@
 //! less than a store may lose, the power is cut again, since a store that never syncs would be indistinguishable from
 //! one that does.
 
+use crate::clients::checks::{self, Allowance, MESSAGES_INTACT, SERVED_AFTER_FAULT, Served};
+use crate::clients::writers::{SYNC_LAG, allowed, may_lose};
+use crate::clients::{Client, Histories, Writers, now_us};
 use crate::driver::{self, NO_LOSS};
 use crate::volumes::own::OwnVolumes;
-use crate::workload::checks::{self, Allowance, MESSAGES_INTACT, SERVED_AFTER_FAULT, Served};
-use crate::workload::writers::{SYNC_LAG, allowed, may_lose};
-use crate::workload::{Client, Histories, Writers, now_us};
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
@@ -57,7 +57,7 @@ const WRITTEN: u64 = 200;
 const WRITTEN_WITHIN: Duration = Duration::from_secs(60);
 
 /// Successes that show that a store serves again.
-const AT_WORK: u64 = 30;
+const MIN_SUCCESSES: u64 = 30;
 
 /// The name of the pod and claim that measure lost unsynced data, and of the note with the result.
 const UNSYNCED: &str = "unsynced";
@@ -81,7 +81,7 @@ impl Scenario for StorePowerLoss {
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        let on_disk = || deployment.stores().filter(|store| driver::of(store).synced_within().is_some());
+        let on_disk = || deployment.stores().filter(|store| driver::for_store(store).synced_within().is_some());
         on_disk().next().ok_or(NoDurableStore)?;
         Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(on_disk().filter_map(Store::durability))])
     }
@@ -145,7 +145,7 @@ fn on_disks<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<StoreOnD
         Some(StoreOnDisk {
             store,
             client,
-            may_lose: may_lose(driver::of(store).synced_within()?),
+            may_lose: may_lose(driver::for_store(store).synced_within()?),
             allowance,
             nodes: pods.iter().filter_map(|pod| pod.spec.as_ref()?.node_name.clone()).collect(),
             claim: pods.iter().find_map(claim_of)?,
@@ -158,7 +158,7 @@ fn on_disks<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<StoreOnD
 fn record_absent_volumes(ctx: &ScenarioContext) {
     let deployment = ctx.deployment();
     let snapshot = ctx.view().snapshot();
-    for store in deployment.stores().filter(|store| driver::of(store).synced_within().is_some()) {
+    for store in deployment.stores().filter(|store| driver::for_store(store).synced_within().is_some()) {
         let Some((promise, workload)) = store.durability().zip(deployment.workload(&store.workload.value)) else {
             continue;
         };
@@ -258,7 +258,7 @@ impl Trial<'_> {
         };
         let check = ctx.check(STEADY_STATE, expectation::REPLACES.id).when(POWER_CUT);
         let is_steady = ctx.check_steady_state(&check, within).await;
-        writers.fleet().await_service_of(is_store, AT_WORK, within).await?;
+        writers.fleet().await_service_of(is_store, MIN_SUCCESSES, within).await?;
         let window = TimeWindow { from_us: injected_us, to_us: now_us() };
         let histories = writers.finish(is_steady).await?;
         // No client can be served without power.

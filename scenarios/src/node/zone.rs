@@ -2,7 +2,7 @@
 //! restarted. It needs no contract.
 
 use super::budgets;
-use super::choice::hardest;
+use super::choice::most_disruptive;
 use super::outage::lose;
 use super::pods::node_of;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
@@ -96,7 +96,7 @@ impl ZoneLoss {
             });
         }
         check_quorums(ctx, &snapshot, &zones);
-        let nodes = hardest(ctx, &groups)
+        let nodes = most_disruptive(ctx, &groups)
             .ok_or_else(|| Error::harness("no zone with several nodes runs pods of the deployment"))?;
         let situation = ZONE_LOST;
         lose(ctx, nodes, Outage::Stop, &situation, budgets::check_used_up(ctx, nodes, &situation)).await

@@ -62,10 +62,10 @@ impl<'a> Expected<'a> {
     pub fn unmet(&self, snapshot: &Snapshot) -> Vec<String> {
         match self.effect {
             Effect::RolledOut(_) | Effect::RolledBack(_) => {
-                self.workloads().filter_map(|workload| self.of_deployment(&workload, snapshot)).collect()
+                self.workloads().filter_map(|workload| self.unmet_by_deployment(&workload, snapshot)).collect()
             }
-            Effect::JobSucceeded(_) => self.workloads().filter_map(|job| self.of_job(&job, snapshot)).collect(),
-            Effect::Drained => self.of_node(snapshot).into_iter().collect(),
+            Effect::JobSucceeded(_) => self.workloads().filter_map(|job| self.unmet_by_job(&job, snapshot)).collect(),
+            Effect::Drained => self.unmet_by_node(snapshot).into_iter().collect(),
             Effect::Reloaded(_) => vec![],
         }
     }
@@ -75,7 +75,7 @@ impl<'a> Expected<'a> {
         named.map(|workload| WorkloadRef::new(workload.kind.as_str(), &workload.namespace.value, &workload.name.value))
     }
 
-    fn of_deployment(&self, workload: &WorkloadRef, snapshot: &Snapshot) -> Option<String> {
+    fn unmet_by_deployment(&self, workload: &WorkloadRef, snapshot: &Snapshot) -> Option<String> {
         let name = &workload.name;
         let Some(found) = snapshot.deployments.iter().find(|it| is(workload, &***it)) else {
             return Some(format!("there is no Deployment {name}"));
@@ -93,7 +93,7 @@ impl<'a> Expected<'a> {
             .then(|| format!("{name} does not have the template from before its release"))
     }
 
-    fn of_job(&self, job: &WorkloadRef, snapshot: &Snapshot) -> Option<String> {
+    fn unmet_by_job(&self, job: &WorkloadRef, snapshot: &Snapshot) -> Option<String> {
         let found = snapshot.jobs.iter().find(|it| is(job, &***it));
         if found.and_then(|found| found.uid()).is_some_and(|uid| self.old.contains(&uid)) {
             return Some(format!("{} has not been recreated", job.name));
@@ -105,7 +105,7 @@ impl<'a> Expected<'a> {
         }
     }
 
-    fn of_node(&self, snapshot: &Snapshot) -> Option<String> {
+    fn unmet_by_node(&self, snapshot: &Snapshot) -> Option<String> {
         let node = self.node?;
         let left = snapshot.pods.iter().filter(|pod| self.is_old(pod)).count();
         let found = snapshot.nodes.iter().find(|it| it.name_any() == node);

@@ -3,12 +3,12 @@
 use super::effect::{Expected, Templates, has_images_of, is_complete};
 use super::groups::groups;
 use super::manifests::{self, NEW_TAG};
-use crate::node::hardest;
+use crate::node::most_disruptive;
 use crate::procedures::section::{Effect, Procedure, RunValue};
 use crate::steps::StepFailed;
 use async_trait::async_trait;
 use futures::future::try_join_all;
-use gauntlet_chaos::commands::{Before, CommandsRun};
+use gauntlet_chaos::commands::{CommandsRun, SavedState};
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
@@ -68,7 +68,7 @@ pub struct Commands<'a> {
     kubectl: Kubectl<'a>,
     /// The nodes that commands refer to. The first one runs pods of the system.
     nodes: Vec<String>,
-    before: Before,
+    before: SavedState,
     templates: Templates,
     /// Each Deployment's template before its last release, which a rollback must restore.
     last: Mutex<Templates>,
@@ -98,7 +98,7 @@ impl<'a> Commands<'a> {
             _ => None,
         });
         let jobs: Vec<(&str, &str)> = jobs.map(|job| (job.namespace.as_str(), job.name.as_str())).collect();
-        let before = Before::of(ctx.access(), &deployments, &jobs, nodes.clone()).await?;
+        let before = SavedState::capture(ctx.access(), &deployments, &jobs, nodes.clone()).await?;
         let pods = ctx.workloads.iter().flat_map(|workload| workload.pods(&snapshot)).filter_map(|pod| pod.uid());
         let mut namespaces = ownership::namespaces(ctx.deployed_objects());
         namespaces.extend(contract.contract.prerequisites.namespaces.iter().map(|name| name.value.clone()));
@@ -334,7 +334,8 @@ impl<'a> Commands<'a> {
             last.get(&place) == it.spec.as_ref().map(|spec| &spec.template)
         };
         let unreleased = snapshot.deployments.iter().filter(is_named).filter(is_as_before);
-        let releases: Vec<Release> = unreleased.filter_map(|it| Release::of(it, Defect::Unnoticed)).collect();
+        let releases: Vec<Release> =
+            unreleased.filter_map(|it| Release::from_deployment(it, Defect::Unnoticed)).collect();
         (!releases.is_empty()).then(|| FailingRelease::new(Defect::Unnoticed, releases))
     }
 
@@ -404,7 +405,7 @@ async fn nodes(ctx: &ScenarioContext) -> Result<Vec<String>, Error> {
     let workers = ctx.cluster().workers();
     let groups: Vec<Vec<String>> = workers.iter().map(|node| vec![node.clone()]).collect();
     let is_needed = ctx.deployment().entries::<Procedure>().any(Procedure::needs_node);
-    let Some(first) = hardest(ctx, &groups).and_then(<[String]>::first).filter(|_| is_needed) else {
+    let Some(first) = most_disruptive(ctx, &groups).and_then(<[String]>::first).filter(|_| is_needed) else {
         return Ok(vec![]);
     };
     let needs_all = ctx.deployment().entries::<Procedure>().any(|procedure| procedure.needs(RunValue::EachNode));

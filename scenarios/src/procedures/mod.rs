@@ -11,9 +11,9 @@ mod groups;
 mod manifests;
 pub mod section;
 
+use crate::clients::now_us;
+use crate::clients::{Load, Writers, checks, start_probes};
 use crate::procedures::section::Procedure;
-use crate::workload::now_us;
-use crate::workload::{Load, Writers, checks, start_asking};
 use follow::Commands;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::checks::kinds::STEADY_STATE;
@@ -79,7 +79,7 @@ impl Scenario for ProceduresPrinted {
 impl ProceduresPrinted {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let others = OnceLock::new();
-        let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
+        let Some((ctx, control, fleet)) = start_probes(ctx, &others).await? else { return Ok(()) };
         let (control, mut writers) = Writers::start_with(ctx, &others, control, Load::LIGHT).await?;
         let situation = PROCEDURES_FOLLOWED;
         let check = ctx.check(STEADY_STATE, expectation::RESTARTS.id).when(situation.clone());

@@ -4,7 +4,7 @@ mod validation;
 
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::command::Command;
-use gauntlet_core::contract::reference::{Only, Ref};
+use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::contract::store::five_minutes;
 use gauntlet_core::duration::HumanDuration;
@@ -39,7 +39,7 @@ pub struct Procedure {
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// A value that a run substitutes for a placeholder.
@@ -126,7 +126,7 @@ impl Entry for Procedure {
         Some(&self.promise)
     }
 
-    fn overlays(&self) -> &Only {
+    fn overlays(&self) -> &OverlayFilter {
         &self.overlays
     }
 

@@ -40,7 +40,7 @@ impl PodKill {
             pods.sort_by_key(|pod| {
                 (pod.spec.as_ref().map(|spec| (&spec.hostname, &spec.node_name)), &pod.metadata.name)
             });
-            ctx.seed.choose(&workload.name, &pods).map(|pod| PodId::of(pod))
+            ctx.seed.choose(&workload.name, &pods).map(|pod| PodId::from_pod(pod))
         };
         let pods: Vec<PodId> = ctx.workloads.iter().filter(|it| it.is_serving()).filter_map(victim).collect();
         if pods.is_empty() {

@@ -4,8 +4,8 @@
 use super::moved_data::MovedData;
 use super::upgrade::{OldPods, SERVED_BY_RELEASE, answered_by};
 use super::{SERVED, SERVED_WITHIN};
+use crate::clients::{Client, Fleet, Histories, Load, checks, start_probes};
 use crate::steps::{Procedure, StepFailed};
-use crate::workload::{Client, Fleet, Histories, Load, checks, start_asking};
 use async_trait::async_trait;
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::replace::{NothingToHeal, PodsGone};
@@ -44,9 +44,9 @@ findings! {
 const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 /// Successful operations of pipeline clients that show that jobs are being processed.
-const AT_WORK: u64 = 20;
+const MIN_SUCCESSES: u64 = 20;
 
-const AT_WORK_WITHIN: Duration = Duration::from_secs(60);
+const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(60);
 
 pub struct ReleaseMigrate;
 
@@ -80,10 +80,10 @@ impl ReleaseMigrate {
         };
         ctx.prepare_release(&release).await?;
         let others = OnceLock::new();
-        let Some((ctx, control, services)) = start_asking(ctx, &others).await? else { return Ok(()) };
-        let pipelines = Client::of_application(ctx.deployment());
+        let Some((ctx, control, services)) = start_probes(ctx, &others).await? else { return Ok(()) };
+        let pipelines = Client::for_application(ctx.deployment());
         let jobs = Fleet::start_clients(ctx, "jobs", Load::every_ms(100), pipelines).await?;
-        if !jobs.progress(AT_WORK, AT_WORK_WITHIN).await? {
+        if !jobs.progress(MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await? {
             return Err(Error::harness("the clients make no progress before the migration"));
         }
         let data = MovedData::fill(&before, ctx.deployment()).await?;
@@ -95,7 +95,7 @@ impl ReleaseMigrate {
                 matches!(ended.get(), Some(Ok(()))) && ctx.check_release(&release, &check(STEADY_STATE)).await?;
             if is_steady {
                 services.await_service(SERVED, SERVED_WITHIN).await?;
-                jobs.await_service(AT_WORK, AT_WORK_WITHIN).await?;
+                jobs.await_service(MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await?;
                 data.check(ctx, &check(DATA_MIGRATED)).await?;
             }
             Ok(is_steady)

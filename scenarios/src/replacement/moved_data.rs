@@ -35,7 +35,7 @@ impl<'a> MovedData<'a> {
             let dataset = TestDataset::open(ctx, old, "before").await?;
             dataset.fill(1).await?;
             let mut before = dataset.read().await?;
-            driver::of(new).test_data().after_migration(&mut before);
+            driver::for_store(new).test_data().after_migration(&mut before);
             stores.push(MovedStore { old, new, before });
         }
         Ok(Self(stores))
@@ -63,7 +63,7 @@ pub(super) async fn check_dataset(
     before: &Snapshot,
 ) {
     let look = async || {
-        let read = Read::of(before, dataset.dump().await);
+        let read = Read::new(before, dataset.dump().await);
         let is_same = read.compare().is_ok_and(|comparison| comparison.is_same());
         if is_same { Ok(read) } else { Err(read) }
     };
@@ -77,7 +77,7 @@ pub(super) async fn check_dataset(
 /// Stores with the same name and client protocol in both overlays.
 fn pairs<'a>(before: Deployment<'a>, after: Deployment<'a>) -> Vec<(&'a Store, &'a Store)> {
     let pairs = before.stores().filter_map(|old| Some((old, after.store(&old.name.value)?)));
-    pairs.filter(|(old, new)| driver::of(old).protocol() == driver::of(new).protocol()).collect()
+    pairs.filter(|(old, new)| driver::for_store(old).protocol() == driver::for_store(new).protocol()).collect()
 }
 
 #[cfg(test)]
@@ -98,7 +98,7 @@ mod tests {
             serde_json::from_value(json!({"streams": {"streams": {"CORDUM_JOBS": stream}}})).unwrap()
         };
         let mut expected = dump(1);
-        driver::of(pairs[1].1).test_data().after_migration(&mut expected);
+        driver::for_store(pairs[1].1).test_data().after_migration(&mut expected);
         assert_eq!(expected, dump(3));
     }
 }

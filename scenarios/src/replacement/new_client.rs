@@ -30,7 +30,7 @@ const SERVES_WITHIN: Duration = Duration::from_secs(60);
 
 /// Whether the test dataset stays apart from the system's data. Test messages would go into the system's own streams.
 pub(super) fn has_own_dataset(store: &Store) -> bool {
-    driver::of(store).model() != Model::Messages
+    driver::for_store(store).model() != Model::Messages
 }
 
 /// Starts a client, and waits until the store serves it. The inner error is the client's last message.
@@ -60,7 +60,7 @@ pub(super) async fn check_access<'a>(
         Err(message) => check.broken(AccessLost { changed: changed.to_vec(), message: message.clone() }),
     };
     // A pod whose probes time out on a busy machine is taken out of its Service.
-    let members = Members::of(ctx, store)?;
+    let members = Members::new(ctx, store)?;
     let pods: BTreeSet<String> = members.names().into_iter().collect();
     ctx.record(ctx.unless_overloaded(result, &members.workload.namespace.value, &pods).await);
     Ok(client.ok())

@@ -73,7 +73,7 @@ async fn fill(ctx: &ScenarioContext) -> Result<Vec<(&Store, Option<Snapshot>)>, 
     let all: Vec<&Store> = ctx.deployment().stores().collect();
     let mut stores = Vec::new();
     for store in all {
-        let driver = driver::of(store);
+        let driver = driver::for_store(store);
         let keeps_data = has_own_dataset(store)
             && (driver.saves_when_stopped() || driver.allowance(ctx.deployment(), store).is_some());
         match connect(ctx, store, "before").await? {

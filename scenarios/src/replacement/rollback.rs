@@ -94,7 +94,8 @@ impl Experiment for BadReleases {
 
     async fn faults(&mut self, on: &Stage<'_>, step: usize) -> Result<Faults, Error> {
         let Some(&defect) = Defect::ALL.get(step) else { return Ok(self.failing_migrations(on.ctx)) };
-        let releases: Vec<Release> = self.released.iter().filter_map(|it| Release::of(it, defect)).collect();
+        let releases: Vec<Release> =
+            self.released.iter().filter_map(|it| Release::from_deployment(it, defect)).collect();
         if defect == Defect::Image && is_refused(on.ctx, &releases).await? {
             return Ok(vec![]);
         }

@@ -12,7 +12,7 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 findings! {
-    pub StaleSettings { object: String, keys: Vec<String>, workload: String, through: Through } = "stale-settings" => format!(
+    pub StaleSettings { object: String, keys: Vec<String>, workload: String, through: KeyUse } = "stale-settings" => format!(
         "{object} changed ({}), but the pods of {workload} were not restarted: {}", keys.join(", "), through.consequence()
     ) => "{finding}";
     LeftToController { annotation: String } = "left-to-controller"
@@ -27,7 +27,7 @@ const RELOADERS: [&str; 3] = ["reloader.stakater.com/", "wave.pusher.com/", "con
 /// How a pod reads a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Through {
+pub enum KeyUse {
     Variable,
     SubPath,
     InitContainer,
@@ -35,7 +35,7 @@ pub enum Through {
     Volume,
 }
 
-impl Through {
+impl KeyUse {
     fn consequence(self) -> &'static str {
         match self {
             Self::Variable => "their variables keep the old values",
@@ -55,7 +55,7 @@ struct Use<'a> {
     key: Option<&'a str>,
     /// Keys that have no effect.
     overridden: Vec<&'a str>,
-    through: Through,
+    through: KeyUse,
 }
 
 impl Use<'_> {
@@ -78,17 +78,22 @@ pub(super) fn judge(
     now: &Configuration,
 ) -> Vec<CheckResult> {
     let results: Vec<CheckResult> =
-        kept.iter().flat_map(|workload| of_workload(check, workload, before, now)).collect();
+        kept.iter().flat_map(|workload| check_workload(check, workload, before, now)).collect();
     if results.is_empty() { vec![check.held(AsExpected)] } else { results }
 }
 
-fn of_workload(check: &Check, workload: &WorkloadRef, before: &Configuration, now: &Configuration) -> Vec<CheckResult> {
+fn check_workload(
+    check: &Check,
+    workload: &WorkloadRef,
+    before: &Configuration,
+    now: &Configuration,
+) -> Vec<CheckResult> {
     let object = now.workload(workload);
     // These pods are held back on purpose, by the strategy or its partition.
     if object["spec"]["updateStrategy"]["type"] == "OnDelete" || !before.changed_template(now, workload).is_empty() {
         return vec![];
     }
-    let mut stale: BTreeMap<(Through, String), BTreeSet<String>> = BTreeMap::new();
+    let mut stale: BTreeMap<(KeyUse, String), BTreeSet<String>> = BTreeMap::new();
     for used in uses(&object["spec"]["template"]["spec"]) {
         let Use { kind, name, through, .. } = used;
         let changed = before.changed_keys(now, [kind, &workload.namespace, name]);
@@ -104,7 +109,7 @@ fn of_workload(check: &Check, workload: &WorkloadRef, before: &Configuration, no
         let keys = Vec::from_iter(keys);
         let workload = format!("{} {}", workload.kind, workload.name);
         let finding = Finding::from(StaleSettings { object, keys, workload, through }).hint(ADVICE);
-        if through == Through::Volume { check.warning(finding) } else { check.broken(finding) }
+        if through == KeyUse::Volume { check.warning(finding) } else { check.broken(finding) }
     });
     results.collect()
 }
@@ -126,7 +131,7 @@ fn uses(spec: &Value) -> Vec<Use<'_>> {
             let whole = list(container, "envFrom").map(|import| (&import[all], overridden(container, import)));
             for (source, overridden) in single.chain(whole) {
                 let key = source["key"].as_str();
-                let through = Through::Variable;
+                let through = KeyUse::Variable;
                 uses.extend(source["name"].as_str().map(|name| Use { kind, name, key, overridden, through }));
             }
         }
@@ -154,7 +159,7 @@ fn overridden<'a>(container: &'a Value, import: &Value) -> Vec<&'a str> {
 }
 
 /// The mounts of a volume that may miss a change, each with its `subPath`.
-fn mounts<'a>(spec: &'a Value, volume: &Value) -> Vec<(Through, Option<&'a str>)> {
+fn mounts<'a>(spec: &'a Value, volume: &Value) -> Vec<(KeyUse, Option<&'a str>)> {
     let mut found = Vec::new();
     let mut running = 0;
     let mut is_read_at_start = false;
@@ -162,15 +167,15 @@ fn mounts<'a>(spec: &'a Value, volume: &Value) -> Vec<(Through, Option<&'a str>)
     for (container, keeps_running) in initial.chain(list(spec, "containers").map(|it| (it, true))) {
         for mount in list(container, "volumeMounts").filter(|mount| mount["name"] == volume["name"]) {
             match mount["subPath"].as_str() {
-                Some(path) => found.push((Through::SubPath, Some(path))),
+                Some(path) => found.push((KeyUse::SubPath, Some(path))),
                 None if keeps_running => running += 1,
                 None => is_read_at_start = true,
             }
         }
     }
     match running {
-        0 if is_read_at_start => found.push((Through::InitContainer, None)),
-        1 => found.push((Through::Volume, None)),
+        0 if is_read_at_start => found.push((KeyUse::InitContainer, None)),
+        1 => found.push((KeyUse::Volume, None)),
         // A second container usually watches the files and makes the first reload them.
         _ => {}
     }

@@ -5,7 +5,7 @@ use super::changes::changed_fields;
 use super::configuration::Configuration;
 use super::new_client::{ACCESS_KEPT, DATA_KEPT, check_access};
 use super::{SERVED, SERVED_WITHIN, immutable, stale};
-use crate::workload::{Client, Writers, checks, inferred, pods, start_asking};
+use crate::clients::{Client, Writers, checks, inferred, pods, start_probes};
 use gauntlet_cluster::apply::{self, Refusal, name_of};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::{WorkloadRef, workloads};
@@ -75,7 +75,7 @@ impl ReleaseUpgrade {
             return Ok(());
         }
         let others = OnceLock::new();
-        let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
+        let Some((ctx, control, fleet)) = start_probes(ctx, &others).await? else { return Ok(()) };
         let (control, writers) = match new_store(ctx.deployment(), &ctx.workloads) {
             Some(name) => {
                 ctx.note(format!("no load on stores: the previous release has no {name}"));

@@ -4,7 +4,7 @@
 //! Rules: gateway.envoyproxy.io/docs/concepts/gateway_api_extensions/security-policy. A route's policy replaces that of
 //! its Gateway.
 
-use crate::workload::component_pod::{ComponentPod, PodIdentity};
+use crate::clients::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::tokens::Keys;
@@ -142,7 +142,7 @@ impl Gateway<'_> {
             let name = route["metadata"]["name"].as_str().unwrap_or_default();
             let jwt = policy(&policies, "HTTPRoute", name)?.or(of_gateway).map_or(&Value::Null, |spec| &spec["jwt"]);
             for rule in list(&route["spec"], "rules") {
-                routes.extend(of_rule(rule, jwt)?);
+                routes.extend(rule_routes(rule, jwt)?);
             }
         }
         routes.sort_by_key(|route| Reverse((route.is_exact, route.path.len(), route.path)));
@@ -191,7 +191,7 @@ fn policy<'a>(policies: &[&'a Value], kind: &str, name: &str) -> Result<Option<&
 }
 
 /// The paths of one rule of an HTTPRoute. They lead to its first backend.
-fn of_rule<'a>(rule: &'a Value, jwt: &'a Value) -> Result<Vec<Route<'a>>, String> {
+fn rule_routes<'a>(rule: &'a Value, jwt: &'a Value) -> Result<Vec<Route<'a>>, String> {
     let mut matches: Vec<&Value> = list(rule, "matches").collect();
     if matches.is_empty() {
         matches.push(&Value::Null);

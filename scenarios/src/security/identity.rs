@@ -2,7 +2,7 @@
 //! that the program trusts. A stand-in reports which values of that header have reached it.
 
 use gauntlet_cluster::forward::{self, Port};
-use gauntlet_cluster::tokens::{Flaw, SUBJECT, Signer};
+use gauntlet_cluster::tokens::{SUBJECT, Signer, TokenFlaw};
 use gauntlet_core::contract::tokens::{ECHO_HEADER, ECHOED_HEADER, TokenCheck};
 use gauntlet_core::finding::RequestFailed;
 use gauntlet_core::property::{ABSENT, Compared, PropertyDifference};
@@ -41,7 +41,7 @@ pub async fn check(
     let Some(identity) = &promised.identity else { return Ok(None) };
     let check = ctx.check(IDENTITY_FROM_TOKEN, identity.promise.as_str());
     let check = check.about(Subject::workload(promised.workload.as_str())).when(Situation::NoFault);
-    let token = signer.header_value(Flaw::None)?;
+    let token = signer.header_value(TokenFlaw::None)?;
     let mut answers = Vec::new();
     for port in ports {
         for path in promised.paths.iter().map(|path| path.as_str()) {

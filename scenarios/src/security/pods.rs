@@ -134,7 +134,7 @@ async fn look_at_workload(
         let pod = choose(ctx, promised.workload, snapshot);
         return (look_at(ctx, &check, promised, pod).await, Ok(()));
     }
-    let Some(idle) = IdlePod::of(ctx, promised.workload) else {
+    let Some(idle) = IdlePod::for_workload(ctx, promised.workload) else {
         return (check.unknown(NoReadyPod), Ok(()));
     };
     let result = match idle.start().await {

@@ -5,12 +5,12 @@
 //! pod, and be valid for as long as promised.
 //!
 //! - `dialled`: the host names that pods use for a store
-//! - `questions`: which credentials are tried on which port
+//! - `probes`: which credentials are tried on which port
 //! - `judge`: from replies to results
 
 mod dialled;
 mod judge;
-mod questions;
+mod probes;
 
 use crate::certificate_names::NAMES_COVERED;
 use crate::driver;
@@ -28,7 +28,7 @@ use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use questions::{Question, encrypted_ports, of_routes, questions};
+use probes::{Probe, encrypted_ports, probes, route_probes};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
@@ -70,7 +70,7 @@ struct Promised<'a> {
 
 fn promised(deployment: Deployment<'_>) -> Vec<Promised<'_>> {
     let promised = deployment.stores().filter_map(|store| {
-        let protocol = driver::of(store).mutual_tls(store)?.clients;
+        let protocol = driver::for_store(store).mutual_tls(store)?.clients;
         let workload = deployment.workload(&store.workload.value)?;
         let secret = store.client_tls.as_ref()?.as_str();
         let promise = store.promise.as_ref()?.as_str();
@@ -125,20 +125,21 @@ async fn look_at(ctx: &ScenarioContext, promised: Promised<'_>, pods: Vec<Arc<Po
     if pods.is_empty() {
         return vec![check.unknown(NoReadyPod)];
     }
-    let clients = match Clients::of_secret(ctx.access(), promised.workload.namespace.as_str(), promised.secret).await {
+    let clients = match Clients::from_secret(ctx.access(), promised.workload.namespace.as_str(), promised.secret).await
+    {
         Ok(clients) => clients,
         Err(error) => return vec![check.unknown(Finding::quote(error.to_string()))],
     };
     let free = Semaphore::new(AT_ONCE);
-    let mut asking = Vec::new();
+    let mut probing = Vec::new();
     for pod in &pods {
         let dialled = dialled::names(ctx.deployed_objects(), pod, promised.store.port.value);
-        let routes = of_routes(promised, pod, ctx.deployed_objects());
-        for question in questions(promised, pod, &dialled, clients.have_expired()).into_iter().chain(routes) {
-            asking.push(ask(ctx, &clients, &free, pod, question));
+        let routes = route_probes(promised, pod, ctx.deployed_objects());
+        for probe in probes(promised, pod, &dialled, clients.have_expired()).into_iter().chain(routes) {
+            probing.push(run_probe(ctx, &clients, &free, pod, probe));
         }
     }
-    let mut results = results(&check, promised, clients.have_expired(), &join_all(asking).await);
+    let mut results = results(&check, promised, clients.have_expired(), &join_all(probing).await);
     if let Some(days) = promised.store.certificate_days {
         let mut reading = Vec::new();
         for pod in &pods {
@@ -152,14 +153,14 @@ async fn look_at(ctx: &ScenarioContext, promised: Promised<'_>, pods: Vec<Arc<Po
     results
 }
 
-fn results(check: &Check, promised: Promised<'_>, have_expired: bool, asked: &[Asked]) -> Vec<CheckResult> {
+fn results(check: &Check, promised: Promised<'_>, have_expired: bool, exchanges: &[Exchange]) -> Vec<CheckResult> {
     let expired = check.named(EXPIRED_CERTIFICATE_REFUSED);
     let expired = if have_expired {
-        judge::expired(&expired, asked)
+        judge::expired(&expired, exchanges)
     } else {
         expired.not_judged(ForeignAuthority { secret: promised.secret.to_owned() })
     };
-    vec![judge::clients(check, asked), expired, judge::names(&check.named(NAMES_COVERED), asked)]
+    vec![judge::clients(check, exchanges), expired, judge::names(&check.named(NAMES_COVERED), exchanges)]
 }
 
 /// The certificate on one port of a pod.
@@ -189,27 +190,27 @@ async fn served(
 
 /// A probe and its reply.
 #[derive(Debug)]
-struct Asked {
+struct Exchange {
     pod: String,
-    question: Question,
+    probe: Probe,
     reply: Result<Reply, String>,
 }
 
-async fn ask(ctx: &ScenarioContext, clients: &Clients, free: &Semaphore, pod: &Pod, question: Question) -> Asked {
+async fn run_probe(ctx: &ScenarioContext, clients: &Clients, free: &Semaphore, pod: &Pod, probe: Probe) -> Exchange {
     // The semaphore is never closed.
     let _place = free.acquire().await;
     let namespace = pod.namespace().unwrap_or_default();
     let name = pod.name_any();
-    let port = Port { namespace: &namespace, pod: &name, number: question.port };
+    let port = Port { namespace: &namespace, pod: &name, number: probe.port };
     let attempt = Attempt {
-        protocol: question.protocol,
-        credentials: question.credentials,
-        host: question.name.as_deref().unwrap_or(&name),
-        verifies_name: question.name.is_some(),
+        protocol: probe.protocol,
+        credentials: probe.credentials,
+        host: probe.name.as_deref().unwrap_or(&name),
+        verifies_name: probe.name.is_some(),
     };
     let reply = match ready::is_ready(pod) {
-        true => clients.ask(ctx.access(), port, attempt).await,
+        true => clients.probe(ctx.access(), port, attempt).await,
         false => Err("the pod is not ready".to_owned()),
     };
-    Asked { pod: name, question, reply }
+    Exchange { pod: name, probe, reply }
 }

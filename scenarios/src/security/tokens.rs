@@ -11,7 +11,7 @@ use super::identity;
 use futures::future::join_all;
 use gauntlet_cluster::forward::{self, Port};
 use gauntlet_cluster::ready;
-use gauntlet_cluster::tokens::{self, Flaw, Keys, Signer};
+use gauntlet_cluster::tokens::{self, Keys, Signer, TokenFlaw};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::tokens::TokenCheck;
 use gauntlet_core::duration::HumanDuration;
@@ -95,7 +95,7 @@ impl SecurityTokens {
 }
 
 /// The token that a request presents, identified by its flaw; `None` for no token.
-type PresentedToken = Option<Flaw>;
+type PresentedToken = Option<TokenFlaw>;
 
 /// A request and its response status, or the error.
 #[derive(Debug)]
@@ -126,8 +126,8 @@ async fn check_tokens(ctx: &ScenarioContext, keys: &Keys, promised: &TokenCheck)
     let ports: Vec<Port<'_>> =
         pods.iter().map(|(namespace, pod)| Port { namespace, pod, number: promised.port }).collect();
     let has_key = promised.secret.is_some() || !tokens::changed(ctx.deployed_objects(), &keys.published()).is_empty();
-    let signer = Signer::of(ctx.access(), ctx.deployment(), promised).await?;
-    let required = judge(&check, &ask_all(ctx, &signer, promised, has_key, &ports).await?);
+    let signer = Signer::load(ctx.access(), ctx.deployment(), promised).await?;
+    let required = judge(&check, &probe_all(ctx, &signer, promised, has_key, &ports).await?);
     Ok([required].into_iter().chain(identity::check(ctx, &signer, promised, &ports).await?).collect())
 }
 
@@ -148,8 +148,8 @@ async fn check_gateway(
     for &promised in promised {
         let ports = [proxy.port(gateway::PORT)];
         // Only the control is awaited. If it never gets an answer, the requests below show that.
-        let signer = Signer::of(ctx.access(), ctx.deployment(), promised).await?;
-        let valid = signer.header_value(Flaw::None)?;
+        let signer = Signer::load(ctx.access(), ctx.deployment(), promised).await?;
+        let valid = signer.header_value(TokenFlaw::None)?;
         let header = Some((promised.header.as_str(), valid.as_str()));
         let path = promised.paths.first().map_or("/", |path| path.as_str());
         let look = async || match forward::status(ctx.access(), ports[0], path, header, ANSWERS_WITHIN).await {
@@ -158,7 +158,7 @@ async fn check_gateway(
             Err(error) => Err(error.message),
         };
         let _ = ctx.poll_until(&format!("an answer on {path}"), ADMITTED_WITHIN, look).await;
-        let asked = ask_all(ctx, &signer, promised, true, &ports).await?;
+        let asked = probe_all(ctx, &signer, promised, true, &ports).await?;
         results.push(judge(&check_of(ctx, promised), &asked));
         results.extend(identity::check(ctx, &signer, promised, &ports).await?);
     }
@@ -167,7 +167,7 @@ async fn check_gateway(
 }
 
 /// Requests every path at every port, without a token and with each of [`flaws`].
-async fn ask_all(
+async fn probe_all(
     ctx: &ScenarioContext,
     signer: &Signer<'_>,
     promised: &TokenCheck,
@@ -179,31 +179,37 @@ async fn ask_all(
         headers.push((Some(flaw), Some(signer.header_value(flaw)?)));
     }
     let free = Semaphore::new(AT_ONCE);
-    let mut asking = Vec::new();
+    let mut probing = Vec::new();
     for port in ports {
         for path in &promised.paths {
             for (shown, value) in &headers {
                 let header = value.as_deref().map(|value| (promised.header.as_str(), value));
-                asking.push(ask(ctx, &free, *port, path.as_str(), *shown, header));
+                probing.push(probe_path(ctx, &free, *port, path.as_str(), *shown, header));
             }
         }
     }
-    Ok(join_all(asking).await)
+    Ok(join_all(probing).await)
 }
 
 /// The tokens to try. A valid one exists only if the run has a key that the deployment trusts.
-fn flaws(promised: &TokenCheck, has_key: bool) -> Vec<Flaw> {
-    let all = [Flaw::None, Flaw::Expired, Flaw::ForeignSignature, Flaw::OtherIssuer, Flaw::OtherAudience];
-    let is_tried = |flaw: &Flaw| match flaw {
-        Flaw::None => has_key,
-        Flaw::OtherIssuer => promised.issuer.is_some(),
-        Flaw::OtherAudience => promised.audience.is_some(),
+fn flaws(promised: &TokenCheck, has_key: bool) -> Vec<TokenFlaw> {
+    let all = [
+        TokenFlaw::None,
+        TokenFlaw::Expired,
+        TokenFlaw::ForeignSignature,
+        TokenFlaw::OtherIssuer,
+        TokenFlaw::OtherAudience,
+    ];
+    let is_tried = |flaw: &TokenFlaw| match flaw {
+        TokenFlaw::None => has_key,
+        TokenFlaw::OtherIssuer => promised.issuer.is_some(),
+        TokenFlaw::OtherAudience => promised.audience.is_some(),
         _ => true,
     };
     all.into_iter().filter(is_tried).collect()
 }
 
-async fn ask(
+async fn probe_path(
     ctx: &ScenarioContext,
     free: &Semaphore,
     port: Port<'_>,
@@ -266,11 +272,11 @@ fn difference(property: String, status: u16, pods: Vec<String>) -> PropertyDiffe
 fn shown(shown: PresentedToken) -> &'static str {
     match shown {
         None => "without a token",
-        Some(Flaw::None) => "with a valid token",
-        Some(Flaw::Expired) => "with an expired token",
-        Some(Flaw::ForeignSignature) => "with a token signed by an untrusted key",
-        Some(Flaw::OtherIssuer) => "with a token of another issuer",
-        Some(Flaw::OtherAudience) => "with a token for another audience",
+        Some(TokenFlaw::None) => "with a valid token",
+        Some(TokenFlaw::Expired) => "with an expired token",
+        Some(TokenFlaw::ForeignSignature) => "with a token signed by an untrusted key",
+        Some(TokenFlaw::OtherIssuer) => "with a token of another issuer",
+        Some(TokenFlaw::OtherAudience) => "with a token for another audience",
     }
 }
 
@@ -281,14 +287,14 @@ fn is_refusal(status: u16) -> bool {
 /// Whether the same pod serves the same request with a valid token.
 fn serves_valid_token(one: &Exchange, asked: &[Exchange]) -> bool {
     asked.iter().any(|other| {
-        (&other.pod, &other.path, other.shown) == (&one.pod, &one.path, Some(Flaw::None))
+        (&other.pod, &other.path, other.shown) == (&one.pod, &one.path, Some(TokenFlaw::None))
             && other.status.as_ref().is_ok_and(|status| *status < 500 && *status != 429 && !is_refusal(*status))
     })
 }
 
 /// Refusals count only where a valid token is served.
 fn seen(one: &Exchange, serves_valid_token: bool) -> Evaluation {
-    let is_valid = one.shown == Some(Flaw::None);
+    let is_valid = one.shown == Some(TokenFlaw::None);
     match &one.status {
         Err(why) => Evaluation::Inconclusive(Unserved::Error(why.clone())),
         Ok(status) if *status >= 500 || *status == 429 => {
@@ -353,14 +359,14 @@ mod tests {
         ] {
             let all = [
                 asked("a", None, without),
-                asked("a", Some(Flaw::Expired), expired),
-                asked("a", Some(Flaw::None), valid),
+                asked("a", Some(TokenFlaw::Expired), expired),
+                asked("a", Some(TokenFlaw::None), valid),
             ];
             assert_eq!(judge(&check(), &all).outcome, outcome, "{all:?}");
         }
         assert_eq!(judge(&check(), &[]).outcome, Outcome::Unknown);
         // Another pod serves valid tokens, which says nothing of this one.
-        let all = [asked("a", None, Ok(401)), asked("b", Some(Flaw::None), Ok(200))];
+        let all = [asked("a", None, Ok(401)), asked("b", Some(TokenFlaw::None), Ok(200))];
         assert_eq!(judge(&check(), &all).outcome, Outcome::Unknown);
     }
 

@@ -6,7 +6,7 @@ use crate::security::tokens::TokensNotChecked;
 use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::forward::{self, Port, Streamed};
 use gauntlet_cluster::ready;
-use gauntlet_cluster::tokens::{self, Flaw, Signer};
+use gauntlet_cluster::tokens::{self, Signer, TokenFlaw};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::{EventStream, Pipeline, Reach};
 use gauntlet_core::contract::tokens::TokenCheck;
@@ -195,8 +195,8 @@ impl Streams<'_> {
     async fn send(&self, port: Port<'_>, mut request: Builder) -> Result<Streamed, Error> {
         let name = self.pipeline.token.as_ref().map(|token| token.as_str());
         if let Some(token) = self.ctx.deployment().tokens().find(|token| Some(token.name.as_str()) == name) {
-            let signer = Signer::of(self.ctx.access(), self.ctx.deployment(), token).await?;
-            request = request.header(&token.header, signer.header_value(Flaw::None)?);
+            let signer = Signer::load(self.ctx.access(), self.ctx.deployment(), token).await?;
+            request = request.header(&token.header, signer.header_value(TokenFlaw::None)?);
         }
         let path = request.uri_ref().map(ToString::to_string).unwrap_or_default();
         let answer = forward::send(self.ctx.access(), port, request, ANSWERS_WITHIN).await?;

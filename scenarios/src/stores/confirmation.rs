@@ -1,9 +1,9 @@
 //! Confirms on a cluster that inferred stores are what they looked like in the manifests. Clients use only those that are.
 
 use super::section::SECTION;
+use crate::clients::tool::ToolPod;
+use crate::clients::{Client, inferred};
 use crate::driver;
-use crate::workload::tool::Tool;
-use crate::workload::{Client, inferred};
 use futures::future::{BoxFuture, try_join_all};
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::images::has_stand_in;
@@ -58,14 +58,14 @@ async fn confirmed(ctx: &ScenarioContext, planned: &Store, number: usize) -> Res
         return Ok(Err(late.last_seen));
     }
     let asked = store.clone();
-    let driver = driver::of(&asked);
-    let tool = Tool::client_beside(ctx, &Client::Store(&asked), &format!("store{number}")).await?;
+    let driver = driver::for_store(&asked);
+    let tool = ToolPod::client_beside(ctx, &Client::Store(&asked), &format!("store{number}")).await?;
     let mut words = vec!["store", driver.protocol(), "probe"];
     let addresses = addresses(&pods, store.port.value);
     if driver.follows_addresses() {
         words.extend(addresses.iter().map(String::as_str));
     }
-    Ok(match ctx.poll_until(&what, STARTS_WITHIN, || tool.tell(&words, ANSWERS_WITHIN)).await {
+    Ok(match ctx.poll_until(&what, STARTS_WITHIN, || tool.exec(&words, ANSWERS_WITHIN)).await {
         Ok(probed) => driver.correct(&mut store, &probed).map(|()| store),
         Err(late) => {
             let answer = late.last_seen.rsplit("agent: ").next().unwrap_or_default();
@@ -81,7 +81,7 @@ fn addresses(pods: &[Arc<Pod>], port: u16) -> Vec<String> {
 
 async fn is_replaced(ctx: &ScenarioContext, store: &Store) -> Result<bool, Error> {
     let all = Manifest::rendered(ctx.rendered_objects().await?);
-    let manifests = Manifests::of(&all);
+    let manifests = Manifests::new(&all);
     let image = inferred::server(&manifests, store).and_then(|server| server.spec["image"].as_str());
     Ok(image.is_some_and(|image| has_stand_in(image, &ctx.deployment().contract.images)))
 }
@@ -90,7 +90,7 @@ async fn is_replaced(ctx: &ScenarioContext, store: &Store) -> Result<bool, Error
 async fn with_live_settings(ctx: &ScenarioContext, planned: &Store) -> Result<Option<Store>, Error> {
     let all = inferred::live_manifests(ctx, planned).await?;
     let mut contract = ctx.deployment().contract.clone();
-    infer_stores(&mut contract, &Manifests::of(&all), &[SECTION]).map_err(|it| Error::harness(it.to_string()))?;
+    infer_stores(&mut contract, &Manifests::new(&all), &[SECTION]).map_err(|it| Error::harness(it.to_string()))?;
     // During an upgrade, the planned store is that of the next release.
     let is_same = |store: &Store| {
         let stays = |endpoint: &str| planned.endpoints.iter().any(|it| it.value == endpoint);

@@ -1,10 +1,10 @@
 //! The primary of a store is killed and kept down, alone or with its node. A replica must take over in time, and the old primary
 //! must come back as a replica in sync.
 
+use crate::clients::{Histories, Load, now_us};
 use crate::driver::Members;
 use crate::driver::checks::PRIMARY_REJOINS;
 use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
-use crate::workload::{Histories, Load, now_us};
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::{Check, Error, Metric, Situation, findings, names};
@@ -18,7 +18,7 @@ findings! {
 }
 
 /// Successes of every client that show that it is served again.
-pub const AT_WORK: u64 = 50;
+pub const MIN_SUCCESSES: u64 = 50;
 
 /// What a kind of store knows of the roles of its members. `check` is that a replica takes over.
 pub trait Roles: Send + Sync {

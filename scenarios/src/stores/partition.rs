@@ -1,12 +1,12 @@
 //! `store.partition`: a primary is cut off from its peers and not from its clients; then a primary is frozen and resumes. The store must
 //! return to one primary, and lose no more than its settings allow.
 
+use crate::clients::{Load, checks, now_us};
 use crate::dependency::calls;
 use crate::driver::checks::{NoFailover, ONE_PRIMARY, Primaries};
 use crate::driver::leadership::{self, Leadership, check_one_primary};
 use crate::driver::{self, Members, NO_LOSS};
 use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
-use crate::workload::{Load, checks, now_us};
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_chaos::traffic::CutTraffic;
 use gauntlet_cluster::traffic::Party;
@@ -62,7 +62,7 @@ impl Scenario for StorePartition {
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let plans = leadership::stores(deployment).map(|(store, leadership)| {
             let run = move |ctx| async move {
-                let members = Members::of(ctx, store)?;
+                let members = Members::new(ctx, store)?;
                 let primaries = vec![];
                 experiment::run(
                     ctx,
@@ -203,7 +203,7 @@ impl Experiment for Partition<'_> {
     fn judge(&self, ctx: &ScenarioContext, record: &Record<()>) {
         let store = self.members.store;
         let histories = &record.histories;
-        let driver = driver::of(store);
+        let driver = driver::for_store(store);
         let client = store.name.value.clone();
         let promised = driver::failover_allowance(ctx.deployment(), store).filter(|(it, _)| it.plain_percent == 0.0);
         let (excused, promise) =

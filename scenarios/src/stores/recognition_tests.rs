@@ -184,7 +184,7 @@ fn a_port_or_a_program_makes_a_candidate_whatever_the_image_is_called() {
         ("[]", "8080", None),
     ] {
         let contract = inferred(&single("example.com/own:1", args, "", true).replace("6379", port));
-        assert_eq!(contract.stores.first().map(|it| driver::of(it).protocol()), expected, "{args} on {port}");
+        assert_eq!(contract.stores.first().map(|it| driver::for_store(it).protocol()), expected, "{args} on {port}");
     }
 }
 
@@ -195,7 +195,7 @@ fn only_a_store_with_a_claim_must_keep_its_data() {
             let contract = inferred(&single(image, "[--appendonly, 'yes']", "", has_claim));
             let deployment = contract.deployment(None).unwrap();
             let store = &contract.stores[0];
-            assert_eq!(driver::of(store).allowance(deployment, store).is_some(), has_claim, "{image}");
+            assert_eq!(driver::for_store(store).allowance(deployment, store).is_some(), has_claim, "{image}");
         }
     }
 }

@@ -1,10 +1,10 @@
 //! Every pod of a store is force-deleted. The replacement pods must serve again, with every acknowledged write.
 
+use crate::clients::Load;
+use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
 use crate::driver::checks::NoStore;
 use crate::driver::{self, Members};
 use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
-use crate::workload::Load;
-use crate::workload::checks::{self, SERVED_AFTER_FAULT, Served};
 use gauntlet_chaos::replace::{KillPods, PodId};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_core::contract::Deployment;
@@ -14,7 +14,7 @@ use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 use std::time::Duration;
 
 /// Successes of the store's client that show that it is served again.
-const AT_WORK: u64 = 50;
+const MIN_SUCCESSES: u64 = 50;
 
 /// The scenario for one kind of store.
 pub struct Restart {
@@ -34,7 +34,7 @@ impl Scenario for Restart {
         let within = deployment.contract.steady_state.within.0;
         let plans = deployment.stores().filter(|store| (self.is_meant)(store)).map(|store| {
             let run = move |ctx| async move {
-                experiment::run(ctx, PodsLost { members: Members::of(ctx, store)?, within }).await
+                experiment::run(ctx, PodsLost { members: Members::new(ctx, store)?, within }).await
             };
             Plan::new(run).about(Subject::store(&store.name.value)).judges(driver::promises(store))
         });
@@ -56,7 +56,7 @@ impl Experiment for PodsLost<'_> {
     }
 
     async fn faults(&mut self, _: &Stage<'_>, _: usize) -> Result<Faults, Error> {
-        let pods = self.members.pods().iter().filter(|pod| is_ready(pod)).map(|pod| PodId::of(pod)).collect();
+        let pods = self.members.pods().iter().filter(|pod| is_ready(pod)).map(|pod| PodId::from_pod(pod)).collect();
         Ok(experiment::faults([KillPods::new(pods)]))
     }
 
@@ -64,7 +64,7 @@ impl Experiment for PodsLost<'_> {
         let store = self.members.store;
         let is_steady = on.check_steady_state(driver::durability(store), Situation::PodsKilled).await;
         if is_steady {
-            on.fleet.await_service_of(|name| name == store.name.value, AT_WORK, self.within).await?;
+            on.fleet.await_service_of(|name| name == store.name.value, MIN_SUCCESSES, self.within).await?;
         }
         Ok(is_steady)
     }

@@ -39,7 +39,7 @@ fn schema(generator: &mut SchemaGenerator) -> Option<Schema> {
 fn validate(validation: &mut Validation<'_>) {
     let contract = validation.contract;
     for store in &contract.stores {
-        let driver = driver::of(store);
+        let driver = driver::for_store(store);
         let name = &store.name.value;
         sizes(store, validation);
         driver.validate(store, validation);
@@ -60,7 +60,7 @@ fn sizes(store: &Store, validation: &mut Validation<'_>) {
         validation.overlay_names(&store.overlays).into_iter().filter_map(|it| contract.deployment(Some(it)));
     for deployment in deployments {
         let members = deployment.workload(&store.workload.value).map(|workload| deployment.replicas(workload));
-        if let Some(problem) = members.and_then(|members| driver::of(store).size_problem(members)) {
+        if let Some(problem) = members.and_then(|members| driver::for_store(store).size_problem(members)) {
             let name = &store.name.value;
             let overlay = deployment.overlay_name;
             validation.add(&store.workload, format!("store `{name}` in overlay `{overlay}`: {problem}"));
@@ -104,7 +104,7 @@ mod tests {
             (nats("sometimes"), None),
         ] {
             store.kind = StoreKind::from(yaml::parse::<Kind>("kind", &kind).unwrap());
-            assert_eq!(driver::of(&store).synced_within(), expected, "{kind}");
+            assert_eq!(driver::for_store(&store).synced_within(), expected, "{kind}");
         }
     }
 }

@@ -1,8 +1,8 @@
 //! A harness pod in place of the ingress controller. It checks that routes reach a backend and that jobs complete.
 
+use crate::clients::component_pod::ComponentPod;
 use crate::ingress::proxy;
 use crate::ingress::table::{Route, routes};
-use crate::workload::component_pod::ComponentPod;
 use gauntlet_cluster::access::error_message;
 use gauntlet_conformance::identity;
 use gauntlet_core::Error;
@@ -54,7 +54,7 @@ struct Probed {
     outcome: String,
 }
 
-/// The output of `agent ask`.
+/// The output of `agent request`.
 #[derive(Deserialize)]
 struct Response {
     status: u16,
@@ -139,7 +139,7 @@ impl<'a> Controller<'a> {
         let mut objects: Vec<Value> = self.ctx.deployed_objects().to_vec();
         let all = Manifest::rendered(&objects);
         let entry = self.ctx.deployment().ingresses().find(|it| it.name.value == ingress);
-        let found = entry.and_then(|entry| identity::ingresses(&Manifests::of(&all), entry).first().copied());
+        let found = entry.and_then(|entry| identity::ingresses(&Manifests::new(&all), entry).first().copied());
         let ingress = found.map_or(ingress, Manifest::name);
         let is_it = |object: &Value| object["kind"] == "Ingress" && object["metadata"]["name"] == ingress;
         let index = objects.iter().position(is_it);
@@ -158,22 +158,23 @@ impl<'a> Controller<'a> {
     /// # Errors
     /// The job was not accepted or its last status request failed, so it does not count as waiting.
     pub async fn waiting_job(&self, pipeline: &Pipeline) -> Result<Option<String>, Error> {
-        let accepted = self.ask(pipeline.submit.target().1, &["--post", "--body"]).await.map_err(Error::harness)?;
+        let accepted = self.request(pipeline.submit.target().1, &["--post", "--body"]).await.map_err(Error::harness)?;
         let id = accepted["id"].as_str().ok_or_else(|| Error::harness("a job was accepted without an id"))?;
         let url = pipeline.status.target().1.replace("{id}", id);
-        let look = async || expect_done(self.ask(&url, &["--body"]).await, &pipeline.done_state);
+        let look = async || expect_done(self.request(&url, &["--body"]).await, &pipeline.done_state);
         let done = self.ctx.poll_until("a job to be done", JOB_WAITS_AFTER, look).await;
         done.err().map(|late| late.last_seen.waiting()).transpose()
     }
 
     /// Requests a Service's URL and parses the JSON response.
-    async fn ask(&self, url: &str, options: &[&str]) -> Result<Value, String> {
+    async fn request(&self, url: &str, options: &[&str]) -> Result<Value, String> {
         let (service, namespace, port) = address(url).ok_or_else(|| format!("{url} names no Service"))?;
         let api: Api<Service> = Api::namespaced(self.ctx.access().client.clone(), namespace);
         let found = api.get(service).await.map_err(|error| error_message(&error))?;
         let ip = found.spec.and_then(|spec| spec.cluster_ip).ok_or_else(|| format!("{service} has no address"))?;
         let at = format!("--at={ip}:{port}");
-        let answer: Response = self.component.agent(&[&["ask", url, &at], options].concat(), Duration::ZERO).await?;
+        let answer: Response =
+            self.component.agent(&[&["request", url, &at], options].concat(), Duration::ZERO).await?;
         let body = answer.body.unwrap_or_default();
         if !(200..300).contains(&answer.status) {
             return Err(format!("{url} answers with status {}: {body}", answer.status));

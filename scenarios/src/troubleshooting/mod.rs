@@ -2,7 +2,7 @@
 //!
 //! - `symptoms`: the scenario
 //! - `groups`: which symptoms are produced at the same time
-//! - `look`: detects whether a symptom is present
+//! - `probe`: detects whether a symptom is present
 //! - `sign`: the pure part of that detection
 //! - `cpu`: the CPU usage of containers
 //! - `controller`: a harness pod in place of the ingress controller, for symptoms that are only visible from outside
@@ -10,7 +10,7 @@
 mod controller;
 mod cpu;
 mod groups;
-mod look;
+mod probe;
 mod section;
 mod sign;
 mod symptoms;

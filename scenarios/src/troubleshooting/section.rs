@@ -4,7 +4,7 @@ mod validation;
 
 use gauntlet_core::contract::cause::Cause;
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::reference::{Only, Ref};
+use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::yaml::Located;
 use serde::Deserialize;
@@ -24,7 +24,7 @@ pub struct Symptom {
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// How a symptom shows. Where no workload is named, it shows on the one that the cause restarts, or else on the object that has the
@@ -92,7 +92,7 @@ impl Entry for Symptom {
         Some(&self.promise)
     }
 
-    fn overlays(&self) -> &Only {
+    fn overlays(&self) -> &OverlayFilter {
         &self.overlays
     }
 

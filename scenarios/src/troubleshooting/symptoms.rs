@@ -2,9 +2,9 @@
 
 use super::controller::Controller;
 use super::groups::groups;
-use super::look::{Look, restarted};
+use super::probe::{SymptomProbe, restarted};
 use super::section::{Sign, Symptom};
-use crate::node::hardest;
+use crate::node::most_disruptive;
 use crate::procedures::follow::NodesStay;
 use futures::future::join_all;
 use gauntlet_chaos::Fault;
@@ -123,13 +123,13 @@ async fn try_group(
     group: &[&Symptom],
 ) -> Result<bool, Error> {
     ctx.phase(Phase::Control);
-    let looks = absent(ctx, controller, group).await?;
-    let symptoms = looks.iter().map(|look| look.symptom.symptom.value.clone()).collect();
+    let probes = absent(ctx, controller, group).await?;
+    let symptoms = probes.iter().map(|probe| probe.symptom.symptom.value.clone()).collect();
     let control = Control::Clean { finding: Finding::from(SymptomsAbsent { symptoms }) };
     let mut mistakes = Vec::new();
     let mut nodes = Vec::new();
-    for look in &looks {
-        match &look.symptom.cause {
+    for probe in &probes {
+        match &probe.symptom.cause {
             Some(cause) => {
                 let restarts = restarted(ctx.deployment(), cause);
                 let restarts = restarts.map(|workload| Restarted::new(workload.kind, workload.name));
@@ -137,15 +137,15 @@ async fn try_group(
             }
             None if ctx.cluster().node_lifecycle().is_err() => {
                 let why = Finding::from(NodesStay);
-                ctx.record(check(ctx, SYMPTOM_SHOWS, look.symptom).not_judged(why));
+                ctx.record(check(ctx, SYMPTOM_SHOWS, probe.symptom).not_judged(why));
             }
             None => nodes.push(outage(ctx)?),
         }
     }
     // A node outage is always alone in its group, so all faults have one type.
     match (mistakes.is_empty(), nodes.is_empty()) {
-        (false, _) => produce(ctx, &looks, mistakes, &control).await,
-        (true, false) => produce(ctx, &looks, nodes, &control).await,
+        (false, _) => produce(ctx, &probes, mistakes, &control).await,
+        (true, false) => produce(ctx, &probes, nodes, &control).await,
         (true, true) => Ok(true),
     }
 }
@@ -155,13 +155,13 @@ async fn absent<'a>(
     ctx: &'a ScenarioContext,
     controller: Option<&'a Controller<'a>>,
     group: &[&'a Symptom],
-) -> Result<Vec<Look<'a>>, Error> {
-    let mut looks = Vec::new();
+) -> Result<Vec<SymptomProbe<'a>>, Error> {
+    let mut probes = Vec::new();
     for symptom in group {
-        let look = Look::new(ctx, controller, symptom);
+        let probe = SymptomProbe::new(ctx, controller, symptom);
         // The sign may be left over from before: autoscalers have no metrics for pods that have just started.
-        let _ = wait(ctx, &look, false, SETTLES_WITHIN).await;
-        let before = match look.look().await {
+        let _ = wait(ctx, &probe, false, SETTLES_WITHIN).await;
+        let before = match probe.observe().await {
             // A cluster need not have a metrics server.
             Err(error) if symptom.seen == Sign::HighCpu => {
                 let why = Finding::from(NoCpuUsage { message: error.message });
@@ -175,16 +175,16 @@ async fn absent<'a>(
             ctx.record(check(ctx, SYMPTOM_SHOWS, symptom).unknown(finding));
         } else {
             ctx.note(format!("no sign of `{}`: {}", symptom.symptom.value, before.state));
-            looks.push(look);
+            probes.push(probe);
         }
     }
-    Ok(looks)
+    Ok(probes)
 }
 
 /// An outage of the node whose loss has the most impact.
 fn outage(ctx: &ScenarioContext) -> Result<NodeOutage, Error> {
     let nodes: Vec<Vec<String>> = ctx.cluster().workers().iter().map(|node| vec![node.clone()]).collect();
-    let node = hardest(ctx, &nodes).and_then(|group| group.first());
+    let node = most_disruptive(ctx, &nodes).and_then(|group| group.first());
     let node = node.ok_or_else(|| Error::harness("no node that may be disturbed runs pods of the deployment"))?;
     Ok(NodeOutage::stop(node.as_str()))
 }
@@ -192,20 +192,20 @@ fn outage(ctx: &ScenarioContext) -> Result<NodeOutage, Error> {
 /// Injects the faults, waits for the symptoms, and heals the faults. Returns whether the system recovered.
 async fn produce<F: Fault>(
     ctx: &ScenarioContext,
-    looks: &[Look<'_>],
+    probes: &[SymptomProbe<'_>],
     faults: Vec<F>,
     control: &Control,
 ) -> Result<bool, Error> {
     let observe = async {
-        Ok(join_all(looks.iter().map(async |look| {
-            let shown = wait(ctx, look, true, SHOWS_WITHIN).await;
-            let check = check(ctx, SYMPTOM_SHOWS, look.symptom);
+        Ok(join_all(probes.iter().map(async |probe| {
+            let shown = wait(ctx, probe, true, SHOWS_WITHIN).await;
+            let check = check(ctx, SYMPTOM_SHOWS, probe.symptom);
             ctx.record(match &shown {
                 Ok(state) => {
-                    ctx.note(format!("`{}` appeared: {state}", look.symptom.symptom.value));
+                    ctx.note(format!("`{}` appeared: {state}", probe.symptom.symptom.value));
                     check.held(AsExpected)
                 }
-                Err(late) if may_be_ignored(look.symptom, &ctx.cluster().capabilities()) => {
+                Err(late) if may_be_ignored(probe.symptom, &ctx.cluster().capabilities()) => {
                     check.unknown(late.finding(None))
                 }
                 Err(late) => check.broken(late.finding(None)),
@@ -220,15 +220,15 @@ async fn produce<F: Fault>(
         Err(late) => Err(late.finding(None)),
     };
     if let Err(finding) = recovered {
-        for look in looks {
-            let check = check(ctx, SYMPTOM_GOES, look.symptom);
+        for probe in probes {
+            let check = check(ctx, SYMPTOM_GOES, probe.symptom);
             ctx.record(check.broken(finding.clone()));
         }
         return Ok(false);
     }
-    let gone = join_all(looks.iter().zip(observed.seen).map(async |(look, has_shown)| {
-        let gone = wait(ctx, look, false, CLEARS_WITHIN).await;
-        let check = check(ctx, SYMPTOM_GOES, look.symptom);
+    let gone = join_all(probes.iter().zip(observed.seen).map(async |(probe, has_shown)| {
+        let gone = wait(ctx, probe, false, CLEARS_WITHIN).await;
+        let check = check(ctx, SYMPTOM_GOES, probe.symptom);
         match &gone {
             Err(late) => ctx.record(check.broken(late.finding(None))),
             Ok(_) if has_shown => ctx.record(check.held(AsExpected)),
@@ -250,13 +250,13 @@ fn may_be_ignored(symptom: &Symptom, capabilities: &BTreeSet<Capability>) -> boo
 /// Waits until the symptom is present or absent, as `shows` specifies. Returns the observed state.
 async fn wait(
     ctx: &ScenarioContext,
-    look: &Look<'_>,
+    probe: &SymptomProbe<'_>,
     shows: bool,
     within: Duration,
 ) -> Result<String, TimedOut<String>> {
-    let symptom = &look.symptom.symptom.value;
+    let symptom = &probe.symptom.symptom.value;
     let what = format!("the symptom `{symptom}` to {}", if shows { "appear" } else { "clear" });
-    let is_so = async || match look.look().await {
+    let is_so = async || match probe.observe().await {
         Ok(seen) if seen.shows == shows => Ok(seen.state),
         Ok(seen) => Err(seen.state),
         Err(error) => Err(error.message),

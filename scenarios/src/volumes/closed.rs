@@ -52,7 +52,7 @@ pub async fn judge(
     let rendered = ctx.rendered_objects().await?;
     let written = rendered.iter().chain(ctx.left_out()).find(|object| is(&closed.by, object));
     let engine = engine(ctx, &closed.by, written.is_some()).await?;
-    let offline = written.filter(|_| engine == Engine::Absent).and_then(Kyverno::of);
+    let offline = written.filter(|_| engine == Engine::Absent).and_then(Kyverno::for_policy);
     let engine = if offline.is_some() { Engine::Works } else { engine };
     let policy = format!("{} {}", closed.by.kind, closed.by.name);
     let mut last = None;
@@ -107,7 +107,7 @@ async fn refusal(
     let mut metadata = json!({"name": "gauntlet-volumes", "namespace": namespace, "labels": labels});
     metadata["labels"][AGENT_LABEL] = "volumes".into();
     let spec = own::idle(ctx.cluster().agent_image(), Some(&claim));
-    let mut fitted = limit_range::obeyed(ctx.access(), vec![json!({"metadata": metadata, "spec": spec})]).await?;
+    let mut fitted = limit_range::fit_pods(ctx.access(), vec![json!({"metadata": metadata, "spec": spec})]).await?;
     let pod: Pod = serde_json::from_value(fitted.pop().unwrap_or_default())
         .with_context(|| "cannot build a pod that mounts a volume")?;
     let api: Api<Pod> = Api::namespaced(ctx.access().client.clone(), &namespace);

@@ -25,7 +25,7 @@ pub struct Kyverno<'a> {
 
 impl<'a> Kyverno<'a> {
     /// `None` if the policy is not Kyverno's, or the CLI is not installed.
-    pub fn of(policy: &'a Value) -> Option<Self> {
+    pub fn for_policy(policy: &'a Value) -> Option<Self> {
         let is_its = policy["apiVersion"].as_str().is_some_and(|version| version.starts_with("kyverno.io/"));
         Some(Self { program: programs::find("kyverno").filter(|_| is_its)?, policy })
     }

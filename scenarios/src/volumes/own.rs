@@ -111,7 +111,7 @@ impl<'a> OwnVolumes<'a> {
     /// Reads a note from a pod's volume; `None` if the pod cannot read it.
     pub async fn read(&self, pod: &str, note: &str) -> Result<Option<String>, Error> {
         let command = ["/gauntlet", "agent", "dataset", "read-note", MOUNT, note];
-        let output = exec::ask(self.ctx.access(), self.place(pod), &command, ANSWERS_WITHIN).await?;
+        let output = exec::exec_read_only(self.ctx.access(), self.place(pod), &command, ANSWERS_WITHIN).await?;
         Ok(output.success().then(|| output.stdout.trim().to_owned()))
     }
 

@@ -1,7 +1,7 @@
 //! Promises about the system's volumes, independent of their provisioner.
 
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::reference::{Only, Ref};
+use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::manifests::selector::Labels;
 use gauntlet_core::yaml::Located;
@@ -31,7 +31,7 @@ pub struct VolumePromise {
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// The pods that a policy prevents from mounting a volume.
@@ -64,7 +64,7 @@ impl Entry for VolumePromise {
         Some(&self.promise)
     }
 
-    fn overlays(&self) -> &Only {
+    fn overlays(&self) -> &OverlayFilter {
         &self.overlays
     }
 

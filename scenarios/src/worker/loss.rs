@@ -1,7 +1,7 @@
 //! `worker.loss`: the workers that process clients' jobs are killed under load, several times. No job may be lost,
 //! finish twice or be rerun needlessly, and the history must show that a run was interrupted and repeated.
 
-use crate::workload::{Fleet, Load, checks, start_load};
+use crate::clients::{Fleet, Load, checks, start_load};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_core::checks::kinds::STEADY_STATE;
@@ -40,7 +40,7 @@ const LOSSES: usize = 3;
 const SERIES: usize = 3;
 
 /// Successful operations per job client that show that processing has resumed.
-const AT_WORK: u64 = 50;
+const MIN_SUCCESSES: u64 = 50;
 
 pub struct WorkerLoss;
 
@@ -80,7 +80,7 @@ impl WorkerLoss {
             checks::jobs(ctx, &histories, client, faults.clone(), promise);
             // Without these, the result is already inconclusive.
             let Some(faults) = faults else { return Ok(()) };
-            let Some(history) = histories.of(client) else { return Ok(()) };
+            let Some(history) = histories.get(client) else { return Ok(()) };
             if !interrupted.add_history(history, &faults, &pipeline.done_state) {
                 ctx.record(check.not_judged(RunsNotReported));
                 return Ok(());
@@ -90,7 +90,9 @@ impl WorkerLoss {
             }
             ctx.note("no run was interrupted and repeated so far: the workers are killed again");
             fleet = Fleet::start(ctx, &format!("fault-{}", series + 1), load).await?;
-            fleet.await_service_of(|name| name == client, AT_WORK, deployment.contract.steady_state.within.0).await?;
+            fleet
+                .await_service_of(|name| name == client, MIN_SUCCESSES, deployment.contract.steady_state.within.0)
+                .await?;
         }
         ctx.record(check.with_outcome(interrupted.outcome(), JobsInterrupted { jobs: interrupted }));
         Ok(())
@@ -128,7 +130,7 @@ async fn kill_workers(
         if !ctx.check_steady_state(&check, within).await {
             return Ok((Some(faults), false));
         }
-        if !fleet.progress_of(|client| client == pipeline.name.value, AT_WORK, within).await? {
+        if !fleet.progress_of(|client| client == pipeline.name.value, MIN_SUCCESSES, within).await? {
             ctx.suspect("too few jobs are accepted: the workers are not killed again");
             break;
         }

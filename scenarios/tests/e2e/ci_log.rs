@@ -165,7 +165,7 @@ fn log(failures: &[String]) -> Vec<String> {
     let style = Style { live: false, colour: false, verbose: false };
     let mut terminal = Terminal::new(style, PathBuf::from("reports/run"), false);
     let mut text: Vec<String> = records.iter().filter_map(|record| terminal.output(record)).collect();
-    text.push(table::render(&RunModel::of(&records), Path::new("reports/run"), false));
+    text.push(table::render(&RunModel::from_records(&records), Path::new("reports/run"), false));
     text.iter().flat_map(|text| text.lines()).map(str::to_owned).collect()
 }
 

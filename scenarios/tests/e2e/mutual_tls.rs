@@ -25,7 +25,7 @@ fn clients(pki: &Pki) -> Clients {
 
 async fn reply(clients: &Clients, port: u16, attempt: Attempt<'_>) -> Reply {
     let stream = TcpStream::connect(("127.0.0.1", port)).await.unwrap();
-    let reply = timeout(ANSWERS_WITHIN, clients.converse(stream, attempt)).await;
+    let reply = timeout(ANSWERS_WITHIN, clients.probe_stream(stream, attempt)).await;
     reply.unwrap_or_else(|_| panic!("neither an answer nor a refusal: {attempt:?}")).unwrap()
 }
 
@@ -96,7 +96,7 @@ async fn only_responses_of_the_protocol_are_answers() {
         (nats::tls::ROUTES, "-ERR 'Secure Connection - TLS Required'\r\n", false),
     ] {
         let server = tokio::io::join(response.as_bytes(), tokio::io::sink());
-        assert_eq!(protocol.ask(server).await.is_ok(), is_answer, "{response}");
+        assert_eq!(protocol.probe(server).await.is_ok(), is_answer, "{response}");
     }
 }
 

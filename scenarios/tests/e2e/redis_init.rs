@@ -5,7 +5,7 @@ use gauntlet_core::yaml;
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
-use test_servers::{Process, wait_until, free_port, strings};
+use test_servers::{Process, free_port, strings, wait_until};
 
 const MANIFESTS: &str = include_str!("../../systems/cordum/deploy/k8s/production/redis.yaml");
 

@@ -3,7 +3,7 @@
 use sha2::{Digest, Sha256};
 
 /// `count` bytes derived from `name`.
-pub fn of(name: &str, count: usize) -> Vec<u8> {
+pub fn generate(name: &str, count: usize) -> Vec<u8> {
     let blocks = (0_u32..).flat_map(|block| Sha256::digest(format!("{name}:{block}").as_bytes()).to_vec());
     blocks.take(count).collect()
 }
@@ -30,9 +30,9 @@ mod tests {
 
     #[test]
     fn bytes_follow_from_the_name_alone() {
-        assert_eq!(of("a", 100), of("a", 100));
-        assert_ne!(of("a", 100), of("b", 100));
-        assert_eq!(of("a", 100).len(), 100);
+        assert_eq!(generate("a", 100), generate("a", 100));
+        assert_ne!(generate("a", 100), generate("b", 100));
+        assert_eq!(generate("a", 100).len(), 100);
     }
 
     #[test]

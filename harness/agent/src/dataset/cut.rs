@@ -52,7 +52,7 @@ fn change_last_byte(whole: &Path, file: &Path) -> io::Result<u64> {
 }
 
 /// Restores a damaged file from its saved copy. Does nothing if the file was not damaged.
-pub fn mend(root: &Path, path: &Path) -> Result<()> {
+pub fn restore(root: &Path, path: &Path) -> Result<()> {
     let file = largest(root, path)?;
     let aside = aside(root, &file);
     let mended = aside.exists();
@@ -126,7 +126,7 @@ mod tests {
         }
         assert_eq!(fs::read_dir(&folder).unwrap().count(), 2, "nothing is left among the files of the backup");
         for _ in 0..2 {
-            mend(root, path).unwrap();
+            restore(root, path).unwrap();
             assert_eq!(fs::read_to_string(folder.join("large")).unwrap(), "0123456789");
         }
         assert_eq!(fs::read_dir(root).unwrap().count(), 1);
@@ -143,7 +143,7 @@ mod tests {
                 cut(root, path, damage).unwrap();
                 assert_eq!(fs::read(root.join(path)).unwrap(), expected);
             }
-            mend(root, path).unwrap();
+            restore(root, path).unwrap();
             assert_eq!(fs::read(root.join(path)).unwrap(), b"012");
         }
     }

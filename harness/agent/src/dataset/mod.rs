@@ -54,7 +54,7 @@ pub async fn run(command: DatasetCommand) -> Result<()> {
     match command {
         DatasetCommand::Files { folder } => files::list(&folder),
         DatasetCommand::Cut { root, path, damage } => cut::cut(&root, &path, damage),
-        DatasetCommand::Mend { root, path } => cut::mend(&root, &path),
+        DatasetCommand::Mend { root, path } => cut::restore(&root, &path),
         DatasetCommand::Digest { root, path } => cut::digest(&root, &path),
         DatasetCommand::Measure { folder, at_most } => room::measure(&folder, at_most),
         DatasetCommand::WriteNote { folder, name, text } => notes::write(&folder, &name, &text),

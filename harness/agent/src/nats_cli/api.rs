@@ -23,7 +23,7 @@ impl Api {
     }
 
     /// Sends a request to `$JS.API.<subject>`. An error response becomes an `Err`.
-    pub async fn ask(&self, subject: &str, body: Value) -> Result<Value> {
+    pub async fn call(&self, subject: &str, body: Value) -> Result<Value> {
         let body = if body.is_null() { vec![] } else { body.to_string().into_bytes() };
         accepted(&self.request(&format!("$JS.API.{subject}"), None, body).await?.payload)
     }
@@ -32,7 +32,7 @@ impl Api {
     pub async fn names(&self, subject: &str, field: &str) -> Result<Vec<String>> {
         let mut names = Vec::new();
         loop {
-            let page = self.ask(subject, json!({"offset": names.len()})).await?;
+            let page = self.call(subject, json!({"offset": names.len()})).await?;
             let before = names.len();
             names.extend(page[field].as_array().into_iter().flatten().filter_map(Value::as_str).map(str::to_owned));
             if names.len() == before || page["total"].as_u64().is_none_or(|total| names.len() as u64 >= total) {
@@ -43,7 +43,7 @@ impl Api {
 
     /// The headers and body, as text, of the stream message that the request selects.
     pub async fn stored(&self, stream: &str, request: Value) -> Result<(String, String)> {
-        let answer = self.ask(&format!("STREAM.MSG.GET.{stream}"), request).await?;
+        let answer = self.call(&format!("STREAM.MSG.GET.{stream}"), request).await?;
         let decoded = |field: &str| {
             let bytes = BASE64_STANDARD.decode(answer["message"][field].as_str().unwrap_or_default());
             bytes
@@ -58,7 +58,7 @@ impl Api {
         if !force {
             bail!("nothing is removed without --force");
         }
-        self.ask(subject, json!(null)).await.map(drop)
+        self.call(subject, json!(null)).await.map(drop)
     }
 }
 

@@ -111,13 +111,13 @@ impl ConsumerCommand {
                 let config = settings.configuration()?;
                 let name = config["durable_name"].as_str().context("a consumer name is required")?;
                 let subject = format!("CONSUMER.DURABLE.CREATE.{stream}.{name}");
-                output::json(&api.ask(&subject, json!({"stream_name": stream, "config": config})).await?)
+                output::json(&api.call(&subject, json!({"stream_name": stream, "config": config})).await?)
             }
             Self::Ls { stream, json, names: _ } => {
                 print_names(&api.names(&format!("CONSUMER.NAMES.{stream}"), "consumers").await?, json)
             }
             Self::Info { stream, name, json: _ } => {
-                output::json(&api.ask(&format!("CONSUMER.INFO.{stream}.{name}"), json!(null)).await?)
+                output::json(&api.call(&format!("CONSUMER.INFO.{stream}.{name}"), json!(null)).await?)
             }
             Self::Next { stream, name, count, raw: _ } => {
                 for _ in 0..count {

@@ -48,7 +48,7 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    pub fn of_environment() -> Self {
+    pub fn from_env() -> Self {
         let [url, ca, cert, key, user, password, token, creds, nkey] =
             ["URL", "CA", "CERT", "KEY", "USER", "PASSWORD", "TOKEN", "CREDS", "NKEY"]
                 .map(|name| env(&format!("NATS_{name}")));
@@ -116,7 +116,7 @@ fn credentials_in(url: &str) -> Connection {
 pub(super) struct Contexts(PathBuf);
 
 impl Contexts {
-    pub fn of_user() -> Self {
+    pub fn for_current_user() -> Self {
         let of_home = || PathBuf::from(env("HOME").unwrap_or_default()).join(".config");
         Self(env("XDG_CONFIG_HOME").map_or_else(of_home, PathBuf::from).join("nats"))
     }
@@ -125,7 +125,7 @@ impl Contexts {
     pub fn complete(&self, options: Connection, context: Option<String>) -> Result<Connection> {
         let name = context.or_else(|| env("NATS_CONTEXT")).or_else(|| self.selected());
         let of_context = name.map(|name| self.read(&name)).transpose()?.unwrap_or_default();
-        Ok(options.or(Connection::of_environment()).or(of_context))
+        Ok(options.or(Connection::from_env()).or(of_context))
     }
 
     fn file(&self, name: &str) -> PathBuf {

@@ -72,7 +72,7 @@ impl KvCommand {
                     "max_msgs_per_subject": history, "max_age": ttl, "num_replicas": replicas, "discard": "new",
                     "allow_rollup_hdrs": true, "deny_delete": true, "allow_direct": true,
                 });
-                output::json(&api.ask(&format!("STREAM.CREATE.KV_{bucket}"), config).await?)
+                output::json(&api.call(&format!("STREAM.CREATE.KV_{bucket}"), config).await?)
             }
             Self::Put { bucket, key, value } => write(api, &bucket, &key, None, given_or_read(value)?).await,
             Self::Create { bucket, key, value } => {
@@ -97,7 +97,7 @@ impl KvCommand {
                 let streams = api.names("STREAM.NAMES", "streams").await?;
                 streams.iter().filter_map(|name| name.strip_prefix("KV_")).try_for_each(output::line)
             }
-            Self::Info { bucket } => output::json(&api.ask(&format!("STREAM.INFO.KV_{bucket}"), json!(null)).await?),
+            Self::Info { bucket } => output::json(&api.call(&format!("STREAM.INFO.KV_{bucket}"), json!(null)).await?),
         }
     }
 }
@@ -115,7 +115,7 @@ async fn read(api: &Api, bucket: &str, key: &str) -> Result<Option<String>> {
 
 async fn keys(api: &Api, bucket: &str) -> Result<Vec<String>> {
     let prefix = format!("$KV.{bucket}.");
-    let info = api.ask(&format!("STREAM.INFO.KV_{bucket}"), json!({"subjects_filter": format!("{prefix}>")})).await?;
+    let info = api.call(&format!("STREAM.INFO.KV_{bucket}"), json!({"subjects_filter": format!("{prefix}>")})).await?;
     let subjects = info["state"]["subjects"].as_object().into_iter().flat_map(|subjects| subjects.keys());
     let mut keys = Vec::new();
     for key in subjects.filter_map(|subject| subject.strip_prefix(&prefix)) {

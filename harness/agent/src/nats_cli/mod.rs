@@ -134,7 +134,7 @@ struct Meta {
 /// # Errors
 /// No server answers, JetStream refuses, or a file cannot be read or written.
 pub async fn run(args: NatsArgs) -> Result<()> {
-    let contexts = context::Contexts::of_user();
+    let contexts = context::Contexts::for_current_user();
     match args.command {
         Command::Context(command) => command.run(&contexts, args.connection),
         Command::Absent(words) => {
@@ -142,7 +142,7 @@ pub async fn run(args: NatsArgs) -> Result<()> {
         }
         Command::Connected(command) => {
             let connection = match args.no_context {
-                true => args.connection.or(context::Connection::of_environment()),
+                true => args.connection.or(context::Connection::from_env()),
                 false => contexts.complete(args.connection, args.context)?,
             };
             let client = connection.connect().await?;
@@ -161,7 +161,7 @@ impl Connected {
             Self::Account(command) => command.run(api).await,
             Self::Server(ServerCommand::Check { what }) => {
                 if what == "jetstream" {
-                    api.ask("INFO", json!(null)).await?;
+                    api.call("INFO", json!(null)).await?;
                 }
                 output::line(format!("OK {what}"))
             }
@@ -178,7 +178,7 @@ impl Connected {
 impl AccountCommand {
     async fn run(self, api: &Api) -> Result<()> {
         match self {
-            Self::Info => return output::json(&api.ask("INFO", json!(null)).await?),
+            Self::Info => return output::json(&api.call("INFO", json!(null)).await?),
             Self::Backup { folder } => {
                 for name in api.names("STREAM.NAMES", "streams").await? {
                     snapshot::save(&api.client, &name, &folder.join(&name), false, api.timeout).await?;
@@ -186,7 +186,7 @@ impl AccountCommand {
             }
             Self::Restore { folder } => {
                 for folder in saved_streams(&folder)? {
-                    restore::restore_stream(&api.client, &restore::Request::of(folder), api.timeout).await?;
+                    restore::restore_stream(&api.client, &restore::Request::new(folder), api.timeout).await?;
                 }
             }
         }

@@ -28,7 +28,7 @@ pub struct Request {
 
 impl Request {
     /// A request without overrides.
-    pub fn of(folder: PathBuf) -> Self {
+    pub fn new(folder: PathBuf) -> Self {
         Self { folder, stream: None, replicas: None, config: None }
     }
 }

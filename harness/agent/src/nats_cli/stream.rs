@@ -152,17 +152,17 @@ impl Settings {
 
 impl StreamCommand {
     pub async fn run(self, api: &Api) -> Result<()> {
-        let info = async |stream: &str| api.ask(&format!("STREAM.INFO.{stream}"), json!(null)).await;
+        let info = async |stream: &str| api.call(&format!("STREAM.INFO.{stream}"), json!(null)).await;
         match self {
             Self::Add(settings) => {
                 let name = settings.name()?;
                 let config = settings.over(json!({}))?;
-                output::json(&api.ask(&format!("STREAM.CREATE.{name}"), config).await?)
+                output::json(&api.call(&format!("STREAM.CREATE.{name}"), config).await?)
             }
             Self::Edit(settings) => {
                 let name = settings.name()?;
                 let config = settings.over(info(&name).await?["config"].take())?;
-                output::json(&api.ask(&format!("STREAM.UPDATE.{name}"), config).await?)
+                output::json(&api.call(&format!("STREAM.UPDATE.{name}"), config).await?)
             }
             Self::Backup { stream, folder, no_consumers } => {
                 snapshot::save(&api.client, &stream, &folder, no_consumers, api.timeout).await
@@ -173,7 +173,7 @@ impl StreamCommand {
                     [folder] => (None, folder),
                     _ => bail!("a folder to restore from is required"),
                 };
-                let request = restore::Request { stream, replicas, config, ..restore::Request::of(folder.into()) };
+                let request = restore::Request { stream, replicas, config, ..restore::Request::new(folder.into()) };
                 restore::restore_stream(&api.client, &request, api.timeout).await
             }
             Self::Ls { json, names: _ } => print_names(&api.names("STREAM.NAMES", "streams").await?, json),

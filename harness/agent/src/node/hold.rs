@@ -49,8 +49,8 @@ impl Holds {
         if self.held.contains_key(&container) {
             return Ok(());
         }
-        self.newcomers.know(proc);
-        let victims = of(proc, &container);
+        self.newcomers.mark_known(proc);
+        let victims = container_processes(proc, &container);
         if victims.is_empty() {
             bail!("no process of container {} of pod {} is on this node", container.container, container.pod);
         }
@@ -71,8 +71,8 @@ impl Holds {
         }
         // A new process cannot have started before the previous scan.
         let before = std::mem::replace(&mut self.looked, Instant::now());
-        let found = self.newcomers.look(proc);
-        for process in found.into_iter().filter(|process| !process.is_still() && !process.is_dead()) {
+        let found = self.newcomers.scan(proc);
+        for process in found.into_iter().filter(|process| !process.is_stopped() && !process.is_dead()) {
             let Some(ran) = self.held.get_mut(&process.container) else { continue };
             if let Err(error) = signal(&process, Signal::SIGSTOP) {
                 tracing::error!(error = format!("{error:#}"), "a held container could not be stopped");
@@ -100,7 +100,7 @@ impl Holds {
         // A process that is first found now may have run since the last scan.
         self.stop_new_processes(proc);
         let Some(ran) = self.held.get(container).copied() else { return Ok(None) };
-        of(proc, container).iter().try_for_each(|one| signal(one, Signal::SIGCONT))?;
+        container_processes(proc, container).iter().try_for_each(|one| signal(one, Signal::SIGCONT))?;
         self.held.remove(container);
         if self.held.is_empty() {
             self.newcomers = Newcomers::default();
@@ -128,11 +128,12 @@ impl Holds {
 
 /// Counts a container's running and stopped processes.
 pub fn processes(proc: &Path, container: &Container) -> Response {
-    let (still, running): (Vec<Process>, Vec<Process>) = of(proc, container).into_iter().partition(Process::is_still);
+    let (still, running): (Vec<Process>, Vec<Process>) =
+        container_processes(proc, container).into_iter().partition(Process::is_stopped);
     Response::Processes { running: running.len(), still: still.len() }
 }
 
-fn of(proc: &Path, container: &Container) -> Vec<Process> {
+fn container_processes(proc: &Path, container: &Container) -> Vec<Process> {
     let all = processes::all(proc).into_iter();
     all.filter(|process| process.container == *container && !process.is_dead()).collect()
 }

@@ -74,11 +74,11 @@ impl NodeCommand {
 pub async fn run(command: NodeCommand) -> Result<()> {
     match command {
         NodeCommand::Serve(args) => serve(args).await,
-        NodeCommand::Ask { request, socket } => ask(&socket, &request).await,
+        NodeCommand::Ask { request, socket } => send_request(&socket, &request).await,
     }
 }
 
-async fn ask(socket: &Path, request: &str) -> Result<()> {
+async fn send_request(socket: &Path, request: &str) -> Result<()> {
     let stream = UnixStream::connect(socket).await;
     let mut stream = stream.with_context(|| format!("no agent serves on {}", socket.display()))?;
     stream.write_all(format!("{request}\n").as_bytes()).await.context("the request could not be sent to the agent")?;
@@ -145,7 +145,7 @@ impl Node {
         Ok(Self {
             proc: args.proc.clone(),
             holds: Mutex::new(Holds::new(args.held.clone())),
-            faults: Mutex::new(Faults::of(&args.run)?),
+            faults: Mutex::new(Faults::new(&args.run)?),
             lease: Duration::from_secs(args.lease_seconds),
             renewed_at: Mutex::new(Instant::now()),
         })
@@ -212,7 +212,7 @@ impl Node {
             Request::Dial { pod, address, within_ms } => {
                 let to: SocketAddr =
                     address.parse().with_context(|| format!("{address} is not an address with a port"))?;
-                let network = netns::of_pod(&self.proc, &pod)?;
+                let network = netns::find_for_pod(&self.proc, &pod)?;
                 return network.dial(to, Duration::from_millis(within_ms)).map(Response::Dialled);
             }
         }

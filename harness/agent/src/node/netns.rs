@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
-use gauntlet_core::node_agent::Dialled;
+use gauntlet_core::node_agent::DialOutcome;
 use nix::sched::{CloneFlags, setns};
 
 use super::processes;
@@ -24,7 +24,7 @@ pub struct Network(Arc<File>);
 ///
 /// # Errors
 /// The pod has no process on this node.
-pub fn of_pod(proc: &Path, pod: &str) -> Result<Network> {
+pub fn find_for_pod(proc: &Path, pod: &str) -> Result<Network> {
     let all = processes::all(proc);
     let mut own = all.iter().filter(|process| process.container.pod == pod && !process.is_dead());
     // If a process exits meanwhile, try the next one.
@@ -84,13 +84,13 @@ impl Network {
     ///
     /// # Errors
     /// The attempt failed for a reason other than a refusal or a timeout.
-    pub fn dial(&self, to: SocketAddr, within: Duration) -> Result<Dialled> {
+    pub fn dial(&self, to: SocketAddr, within: Duration) -> Result<DialOutcome> {
         self.within(move || match TcpStream::connect_timeout(&to, within) {
-            Ok(_) => Ok(Dialled::Open),
+            Ok(_) => Ok(DialOutcome::Open),
             Err(error) => match error.kind() {
-                ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset => Ok(Dialled::Refused),
+                ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset => Ok(DialOutcome::Refused),
                 // An unreachable host counts as a timeout: it does not respond either.
-                ErrorKind::TimedOut | ErrorKind::WouldBlock | ErrorKind::HostUnreachable => Ok(Dialled::Timeout),
+                ErrorKind::TimedOut | ErrorKind::WouldBlock | ErrorKind::HostUnreachable => Ok(DialOutcome::Timeout),
                 _ => Err(error).with_context(|| format!("connecting to {to} failed")),
             },
         })

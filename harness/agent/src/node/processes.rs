@@ -21,7 +21,7 @@ pub struct Process {
 }
 
 impl Process {
-    pub fn is_still(&self) -> bool {
+    pub fn is_stopped(&self) -> bool {
         self.state == 'T'
     }
 
@@ -50,14 +50,14 @@ pub struct Newcomers {
 
 impl Newcomers {
     /// Marks all existing processes that were not seen yet as known.
-    pub fn know(&mut self, proc: &Path) {
+    pub fn mark_known(&mut self, proc: &Path) {
         for pid in pids(proc) {
             self.first_seen.entry(pid).or_insert(None);
         }
     }
 
     /// Returns new container processes, each only once.
-    pub fn look(&mut self, proc: &Path) -> Vec<Process> {
+    pub fn scan(&mut self, proc: &Path) -> Vec<Process> {
         let now = Instant::now();
         let before = std::mem::take(&mut self.first_seen);
         let mut found = Vec::new();
@@ -183,19 +183,19 @@ mod tests {
             std::fs::write(folder.join("stat"), format!("{pid} ({name}) S 1")).unwrap();
         };
         let seen = |newcomers: &mut Newcomers| -> Vec<i32> {
-            newcomers.look(proc.path()).iter().map(|process| process.pid).collect()
+            newcomers.scan(proc.path()).iter().map(|process| process.pid).collect()
         };
         let none = Vec::<i32>::new();
         let redis = "/var/lib/kubelet/pods/u/containers/redis/0a";
         let mut newcomers = Newcomers::default();
         shows(1, "redis-server", redis);
-        newcomers.know(proc.path());
+        newcomers.mark_known(proc.path());
         assert_eq!(seen(&mut newcomers), none, "it was there before");
         shows(2, "containerd-shim", "/");
         shows(3, "runc:[2:INIT]", redis);
         assert_eq!(seen(&mut newcomers), none, "none runs its program yet");
         // Holding another container must not mark pending processes as known.
-        newcomers.know(proc.path());
+        newcomers.mark_known(proc.path());
         shows(2, "sh", redis);
         shows(3, "redis-server", redis);
         let mut found = seen(&mut newcomers);

@@ -23,7 +23,7 @@ pub struct Faults {
 impl Faults {
     /// # Errors
     /// The run's name is not valid in a table name.
-    pub fn of(run: &str) -> Result<Self> {
+    pub fn new(run: &str) -> Result<Self> {
         check_name(run)?;
         Ok(Self { prefix: format!("gauntlet-{run}-"), by_id: BTreeMap::new() })
     }
@@ -50,7 +50,7 @@ impl Faults {
         }
         for pod in pods {
             let own: Vec<&Rule> = rules.iter().filter(|rule| rule.pod == pod).collect();
-            let network = known.get(&pod).cloned().map_or_else(|| netns::of_pod(proc, &pod), Ok);
+            let network = known.get(&pod).cloned().map_or_else(|| netns::find_for_pod(proc, &pod), Ok);
             let put = network.and_then(|network| network.nft(&["-f", "-"], &render(&table, &own)).map(|_| network));
             match put {
                 Ok(network) => drop(known.insert(pod, network)),

@@ -1,6 +1,6 @@
 //! The clients of stores, a folder for each protocol.
 //!
-//! Each has a workload (`agent workload PROTOCOL`), and commands that print JSON (`agent store PROTOCOL COMMAND`). `fill`, `dump`,
+//! Each has a client (`agent client PROTOCOL`), and commands that print JSON (`agent store PROTOCOL COMMAND`). `fill`, `dump`,
 //! `wipe` and `probe` are those of the test dataset. Servers and credentials come from the variables that the store's own clients use.
 
 pub mod etcd;
@@ -14,9 +14,9 @@ use std::sync::Arc;
 use anyhow::{Result, bail};
 use clap::Subcommand;
 
-use crate::workload::{Config, Workload};
+use crate::client::{Client, Config};
 
-/// Each module has a `Workload`, a `Command` and a function that runs it.
+/// Each module has a `Client`, a `Command` and a function that runs it.
 macro_rules! protocols {
     ($($variant:ident: $module:ident,)*) => {
         pub(crate) const PROTOCOLS: &[&str] = &[$(stringify!($module)),*];
@@ -32,10 +32,10 @@ macro_rules! protocols {
             }
         }
 
-        pub(crate) fn workload(protocol: &str, config: &Config) -> Result<Arc<dyn Workload>> {
+        pub(crate) fn client(protocol: &str, config: &Config) -> Result<Arc<dyn Client>> {
             match protocol {
-                $(stringify!($module) => Ok(Arc::new($module::Workload::new(config)?)),)*
-                _ => bail!("no workload is called {protocol}"),
+                $(stringify!($module) => Ok(Arc::new($module::Client::new(config)?)),)*
+                _ => bail!("no client is called {protocol}"),
             }
         }
     };

@@ -1,4 +1,4 @@
-//! Tests the etcd workload and its checkers against real members.
+//! Tests the etcd client and its checkers against real members.
 
 use std::process::Command;
 use std::time::Duration;
@@ -8,9 +8,9 @@ use gauntlet_core::dataset::revisions::RevisionsDump;
 use gauntlet_histories::checkers::Conclusion;
 use gauntlet_histories::checkers::{revisions, writes};
 use serde_json::{Value, json};
-use test_servers::agent::Workload;
+use test_servers::agent::Client;
 use test_servers::etcd::Cluster;
-use test_servers::{await_that, require};
+use test_servers::{require, wait_until};
 
 const PROGRAMS: [&str; 2] = ["etcd", "etcdctl"];
 
@@ -19,30 +19,30 @@ const NEEDS: writes::Needs = writes::Needs { plain: 100, waited: 0 };
 fn without_a_quorum_nothing_is_acknowledged_and_everything_is_kept() {
     require(&PROGRAMS);
     let mut cluster = Cluster::start(3);
-    let workload = AGENT.workload("etcd", &cluster.env(), json!({}));
-    workload.await_ok(100, Duration::from_secs(30));
+    let client = AGENT.client("etcd", &cluster.env(), json!({}));
+    client.await_ok(100, Duration::from_secs(30));
     cluster.kill(0);
-    workload.await_ok(50, Duration::from_secs(30));
+    client.await_ok(50, Duration::from_secs(30));
 
     cluster.kill(1);
     // Requests that were under way may still be acknowledged, also after the killed member's have failed.
-    let first = unanswered(&workload, 5);
-    assert_eq!(unanswered(&workload, 5)["ok"], first["ok"]);
+    let first = unanswered(&client, 5);
+    assert_eq!(unanswered(&client, 5)["ok"], first["ok"]);
 
     cluster.restart(0);
     cluster.restart(1);
-    workload.await_ok(50, Duration::from_secs(30));
-    let history = workload.verified_history();
+    client.await_ok(50, Duration::from_secs(30));
+    let history = client.verified_history();
     assert_eq!(writes::check(&history, NEEDS).conclude(0.0), Conclusion::Clean);
     assert_eq!(revisions::check(&history, 100).conclude(), Conclusion::Clean);
 }
 
-/// Waits for `more` further unanswered requests, and returns the workload's status.
-fn unanswered(workload: &Workload, more: u64) -> Value {
+/// Waits for `more` further unanswered requests, and returns the client's status.
+fn unanswered(client: &Client, more: u64) -> Value {
     let count = |status: &Value| status["unknown"].as_u64().unwrap();
-    let before = count(&workload.status());
-    await_that("requests have no answer", Duration::from_secs(60), || {
-        let status = workload.status();
+    let before = count(&client.status());
+    wait_until("requests have no answer", Duration::from_secs(60), || {
+        let status = client.status();
         if count(&status) >= before + more { Ok(status) } else { Err(status.to_string()) }
     })
 }

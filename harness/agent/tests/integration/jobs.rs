@@ -7,7 +7,7 @@ use gauntlet_histories::checkers::jobs::{Report, check};
 use gauntlet_histories::checkers::{Anomaly, Conclusion, TimeWindow, job_runs};
 use serde_json::json;
 use test_servers::postgres::Server;
-use test_servers::{Process, await_that, free_port, require, strings};
+use test_servers::{Process, free_port, require, strings, wait_until};
 
 fn now_us() -> u64 {
     SystemTime::UNIX_EPOCH.elapsed().unwrap().as_micros() as u64
@@ -27,18 +27,15 @@ fn after_a_loss(worker: &[(&str, &str)]) -> Report {
     let does_jobs = ["listener", "--does-jobs", "DATABASE_URL"];
     let _other = start("other", &does_jobs);
     let mut lost = start("lost", &does_jobs);
-    let workload = AGENT.workload(
-        "pipeline",
-        &[],
-        json!({"pipeline": pipeline(port), "pause_ms": 20, "verify_timeout_ms": 20_000}),
-    );
-    workload.await_ok(100, Duration::from_secs(20));
+    let client =
+        AGENT.client("pipeline", &[], json!({"pipeline": pipeline(port), "pause_ms": 20, "verify_timeout_ms": 20_000}));
+    client.await_ok(100, Duration::from_secs(20));
     let from_us = now_us();
     lost.kill();
     let _successor = start("successor", &does_jobs);
     let loss = TimeWindow { from_us, to_us: now_us() };
-    workload.await_ok(100, Duration::from_secs(20));
-    let history = workload.verified_history();
+    client.await_ok(100, Duration::from_secs(20));
+    let history = client.verified_history();
     let mut report = check(&history, 100);
     report.findings.extend(job_runs::check(&history, Some(&[loss])));
     report
@@ -82,14 +79,14 @@ fn deleted_tables_come_back_with_a_new_job_and_not_by_an_idle_worker() {
     let do_jobs = |client: &str| {
         let settings =
             json!({"client": client, "pipeline": pipeline(port), "pause_ms": 20, "verify_timeout_ms": 20_000});
-        let workload = AGENT.workload("pipeline", &[], settings);
-        workload.await_ok(20, Duration::from_secs(20));
-        assert_eq!(check(&workload.verified_history(), 20).conclude(), Conclusion::Clean);
+        let client = AGENT.client("pipeline", &[], settings);
+        client.await_ok(20, Duration::from_secs(20));
+        assert_eq!(check(&client.verified_history(), 20).conclude(), Conclusion::Clean);
     };
     do_jobs("before");
 
     database.query("DROP TABLE gauntlet_jobs, gauntlet_runs");
-    await_that("the worker looks for jobs again and again", Duration::from_secs(20), || {
+    wait_until("the worker looks for jobs again and again", Duration::from_secs(20), || {
         let looks = database.log().matches("\"gauntlet_jobs\" does not exist").count();
         if looks >= 3 { Ok(()) } else { Err(format!("{looks} times")) }
     });

@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::PROGRAM;
 use gauntlet_core::database_migration::{HALF_DONE, PAUSE_MS, RELEASE};
 use test_servers::postgres::Server;
-use test_servers::{Process, await_that, require, strings};
+use test_servers::{Process, require, strings, wait_until};
 
 fn migrate(name: &str, folder: &Path, database: &Server, settings: &[(&str, &str)]) -> Process {
     let url = format!("postgresql://postgres@127.0.0.1:{}/postgres", database.port);
@@ -21,7 +21,7 @@ fn after_a_kill(settings: &[(&str, &str)]) -> (Option<i32>, String) {
     let database = Server::start();
     let folder = tempfile::tempdir().unwrap();
     let mut killed = migrate("killed", folder.path(), &database, &[settings, &[(PAUSE_MS, "60000")]].concat());
-    await_that("the migration is half done", Duration::from_secs(20), || {
+    wait_until("the migration is half done", Duration::from_secs(20), || {
         let log = killed.log();
         if log.contains(HALF_DONE) { Ok(()) } else { Err(log) }
     });

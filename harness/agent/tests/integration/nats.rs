@@ -1,4 +1,4 @@
-//! Tests the JetStream workload and its checker against real servers.
+//! Tests the JetStream client and its checker against real servers.
 
 use std::time::Duration;
 
@@ -11,13 +11,13 @@ use test_servers::require;
 fn death_of_the_streams_leader_loses_nothing_that_was_acknowledged() {
     require(&["nats-server"]);
     let mut servers = Nats::cluster(3);
-    let workload = AGENT.workload("nats", &servers.env(), json!({}));
-    workload.await_ok(200, Duration::from_secs(20));
+    let client = AGENT.client("nats", &servers.env(), json!({}));
+    client.await_ok(200, Duration::from_secs(20));
     let leader = servers.leader_of("GAUNTLET");
     servers.kill(leader);
-    workload.await_ok(200, Duration::from_secs(40));
+    client.await_ok(200, Duration::from_secs(40));
     servers.restart(leader);
-    let history = workload.verified_history();
+    let history = client.verified_history();
 
     let report = nats::check(&history, "GAUNTLET", 400);
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
@@ -30,18 +30,18 @@ fn death_of_the_streams_leader_loses_nothing_that_was_acknowledged() {
 fn durable_consumer_gets_every_message_though_the_streams_leader_dies() {
     require(&["nats-server"]);
     let mut servers = Nats::cluster(3);
-    let workload = AGENT.workload("nats", &servers.env(), json!({"store": {"consumer": "taker"}}));
-    workload.await_ok(40, Duration::from_secs(20));
+    let client = AGENT.client("nats", &servers.env(), json!({"store": {"consumer": "taker"}}));
+    client.await_ok(40, Duration::from_secs(20));
     let leader = servers.leader_of("GAUNTLET");
     // Acknowledgements that a leader confirms just before it dies may not have been replicated.
     let from_us = now_us() - 1_000_000;
     servers.kill(leader);
     let unsure = TimeWindow { from_us, to_us: now_us() };
-    workload.await_ok(40, Duration::from_secs(40));
+    client.await_ok(40, Duration::from_secs(40));
     servers.restart(leader);
-    let peers = test_servers::await_that("all replicas are current", Duration::from_secs(30), || {
+    let peers = test_servers::wait_until("all replicas are current", Duration::from_secs(30), || {
         let peers: serde_json::Value =
-            serde_json::from_str(&workload.say("peers")?).map_err(|error| error.to_string())?;
+            serde_json::from_str(&client.send_command("peers")?).map_err(|error| error.to_string())?;
         let stream = peers["streams"][0].clone();
         let followers = stream["group"]["followers"].as_array().cloned().unwrap_or_default();
         let current = followers.iter().filter(|peer| peer["current"] == true).count();
@@ -51,7 +51,7 @@ fn durable_consumer_gets_every_message_though_the_streams_leader_dies() {
     assert_eq!(peers["streams"][0]["consumers"][0]["name"], "taker", "{peers}");
     let names: Vec<_> = peers["servers"].as_array().unwrap().iter().map(|server| server["name"].as_str()).collect();
     assert_eq!(names, [Some("n0"), Some("n1"), Some("n2")]);
-    let history = workload.verified_history();
+    let history = client.verified_history();
 
     let report = nats_consumer::check(&history, "GAUNTLET", "taker", 100, &[unsure]);
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
@@ -60,37 +60,37 @@ fn durable_consumer_gets_every_message_though_the_streams_leader_dies() {
 fn consumer_with_a_backlog_is_drained_to_the_end() {
     require(&["nats-server"]);
     let servers = Nats::single();
-    let other = AGENT.workload("nats", &servers.env(), json!({"client": "other"}));
+    let other = AGENT.client("nats", &servers.env(), json!({"client": "other"}));
     other.await_ok(1000, Duration::from_secs(60));
     drop(other);
     // At the pace of its load, the consumer needs 30 seconds for the backlog.
     let settings = json!({"store": {"consumer": "taker"}, "pause_ms": 1000, "verify_timeout_ms": 5000});
-    let workload = AGENT.workload("nats", &servers.env(), settings);
-    workload.await_ok(1, Duration::from_secs(20));
-    let report = nats_consumer::check(&workload.verified_history(), "GAUNTLET", "taker", 1000, &[]);
+    let client = AGENT.client("nats", &servers.env(), settings);
+    client.await_ok(1, Duration::from_secs(20));
+    let report = nats_consumer::check(&client.verified_history(), "GAUNTLET", "taker", 1000, &[]);
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
 }
 
 fn without_quorum_nothing_is_acknowledged() {
     require(&["nats-server"]);
     let mut servers = Nats::cluster(3);
-    let workload = AGENT.workload("nats", &servers.env(), json!({}));
-    workload.await_ok(50, Duration::from_secs(20));
+    let client = AGENT.client("nats", &servers.env(), json!({}));
+    client.await_ok(50, Duration::from_secs(20));
     servers.kill(0);
     servers.kill(1);
     let from_us = now_us();
     // The first timeout after the kill shows that the clients have met the lack of quorum.
-    let before = workload.status()["unknown"].as_u64().unwrap() + workload.status()["failed"].as_u64().unwrap();
-    test_servers::await_that("publishes fail without quorum", Duration::from_secs(20), || {
-        let status = workload.status();
+    let before = client.status()["unknown"].as_u64().unwrap() + client.status()["failed"].as_u64().unwrap();
+    test_servers::wait_until("publishes fail without quorum", Duration::from_secs(20), || {
+        let status = client.status();
         let bad = status["unknown"].as_u64().unwrap() + status["failed"].as_u64().unwrap();
         if bad >= before + 8 { Ok(()) } else { Err(status.to_string()) }
     });
     let to_us = now_us();
     servers.restart(0);
     servers.restart(1);
-    workload.await_ok(50, Duration::from_secs(40));
-    let history = workload.verified_history();
+    client.await_ok(50, Duration::from_secs(40));
+    let history = client.verified_history();
 
     let span = TimeWindow { from_us, to_us };
     assert_eq!(nats::acked_without_quorum(&history, "GAUNTLET", &[span]), vec![]);
@@ -101,23 +101,23 @@ fn without_quorum_nothing_is_acknowledged() {
 fn messages_of_another_client_in_the_same_stream_are_not_judged() {
     require(&["nats-server"]);
     let servers = Nats::single();
-    let other = AGENT.workload("nats", &servers.env(), json!({"client": "other"}));
+    let other = AGENT.client("nats", &servers.env(), json!({"client": "other"}));
     other.await_ok(20, Duration::from_secs(20));
     drop(other);
-    let workload = AGENT.workload("nats", &servers.env(), json!({}));
-    workload.await_ok(20, Duration::from_secs(20));
-    let report = nats::check(&workload.verified_history(), "GAUNTLET", 20);
+    let client = AGENT.client("nats", &servers.env(), json!({}));
+    client.await_ok(20, Duration::from_secs(20));
+    let report = nats::check(&client.verified_history(), "GAUNTLET", 20);
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
 }
 
 fn message_taken_from_the_stream_is_found_lost() {
     require(&["nats-server"]);
     let servers = Nats::single();
-    let workload = AGENT.workload("nats", &servers.env(), json!({}));
-    workload.await_ok(100, Duration::from_secs(20));
-    workload.say("stop").unwrap();
+    let client = AGENT.client("nats", &servers.env(), json!({}));
+    client.await_ok(100, Duration::from_secs(20));
+    client.send_command("stop").unwrap();
     delete_message(&servers.env()[0].1, 50);
-    let history = workload.verified_history();
+    let history = client.verified_history();
     let report = nats::check(&history, "GAUNTLET", 100);
     assert_eq!(report.published.lost, 1);
     assert!(matches!(&report.findings[..], [Anomaly::Lost { .. }]), "{report:?}");
@@ -126,14 +126,14 @@ fn message_taken_from_the_stream_is_found_lost() {
 fn messages_of_a_stream_that_is_gone_are_found_lost() {
     require(&["nats-server"]);
     let servers = Nats::single();
-    let workload = AGENT.workload("nats", &servers.env(), json!({"verify_timeout_ms": 3000}));
-    workload.await_ok(100, Duration::from_secs(20));
-    workload.say("stop").unwrap();
+    let client = AGENT.client("nats", &servers.env(), json!({"verify_timeout_ms": 3000}));
+    client.await_ok(100, Duration::from_secs(20));
+    client.send_command("stop").unwrap();
     let mut remove = std::process::Command::new(crate::PROGRAM);
     assert!(
         remove.args(["nats", "stream", "rm", "GAUNTLET", "-f"]).args(servers.options()).status().unwrap().success()
     );
-    let report = nats::check(&workload.verified_history(), "GAUNTLET", 100);
+    let report = nats::check(&client.verified_history(), "GAUNTLET", 100);
     assert!(report.published.lost >= 100, "{report:?}");
 }
 

@@ -8,9 +8,9 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use crate::PROGRAM;
-use gauntlet_core::node_agent::{Container, Dialled, Direction, Request, Response, Rule};
+use gauntlet_core::node_agent::{Container, DialOutcome, Direction, Request, Response, Rule};
 use tempfile::TempDir;
-use test_servers::{Process, await_that, require, strings};
+use test_servers::{Process, require, strings, wait_until};
 
 /// Timeout for something that should happen immediately.
 const SOON: Duration = Duration::from_secs(20);
@@ -54,7 +54,7 @@ impl Node {
             &format!("--lease-seconds={}", self.lease_seconds),
         ]);
         self.agent = Some(Process::start("node", self.folder.path(), PROGRAM, &args, &[]));
-        await_that("the agent to serve", SOON, || self.try_ask(&Request::Renew));
+        wait_until("the agent to serve", SOON, || self.try_ask(&Request::Renew));
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -78,7 +78,7 @@ impl Node {
         let args = strings(&["--mount", "--net", "--propagation", "private", "sh", "-c", &script]);
         let process = Process::start(name, self.folder.path(), "unshare", &args, &[]);
         let pid = process.id();
-        await_that(&format!("{name} to have its termination log mounted"), SOON, || {
+        wait_until(&format!("{name} to have its termination log mounted"), SOON, || {
             let mounts = std::fs::read_to_string(format!("/proc/{pid}/mountinfo")).unwrap_or_default();
             if mounts.contains(&format!("/pods/{uid}/")) { Ok(()) } else { Err("it is not".into()) }
         });
@@ -144,7 +144,7 @@ fn state(pid: i32) -> Option<char> {
 }
 
 fn await_state(pid: i32, wanted: char) {
-    await_that(&format!("process {pid} to be in state {wanted}"), SOON, || match state(pid) {
+    wait_until(&format!("process {pid} to be in state {wanted}"), SOON, || match state(pid) {
         Some(state) if state == wanted => Ok(()),
         other => Err(format!("{other:?}")),
     });
@@ -165,7 +165,7 @@ fn has_rules(pod: &Pod) -> bool {
 }
 
 fn await_no_rules(pod: &Pod) {
-    await_that("the rules to be gone", SOON, || if has_rules(pod) { Err("they still exist".into()) } else { Ok(()) });
+    wait_until("the rules to be gone", SOON, || if has_rules(pod) { Err("they still exist".into()) } else { Ok(()) });
 }
 
 fn traffic_is_cut_counted_and_restored() {
@@ -174,13 +174,13 @@ fn traffic_is_cut_counted_and_restored() {
     let a = node.pod("a");
     let b = node.pod("b");
     connect(&a, &b);
-    await_that("b to answer a", SOON, || match node.dial("a", "192.0.2.2:8080") {
-        Response::Dialled(Dialled::Open) => Ok(()),
+    wait_until("b to answer a", SOON, || match node.dial("a", "192.0.2.2:8080") {
+        Response::Dialled(DialOutcome::Open) => Ok(()),
         other => Err(format!("{other:?}")),
     });
-    assert_eq!(node.dial("a", "192.0.2.2:8081"), Response::Dialled(Dialled::Refused));
+    assert_eq!(node.dial("a", "192.0.2.2:8081"), Response::Dialled(DialOutcome::Refused));
     assert_eq!(node.ask(&node.cut("b", "192.0.2.1")), Response::Done);
-    assert_eq!(node.dial("a", "192.0.2.2:8080"), Response::Dialled(Dialled::Timeout));
+    assert_eq!(node.dial("a", "192.0.2.2:8080"), Response::Dialled(DialOutcome::Timeout));
     let Response::Packets { seen, dropped } = node.ask(&Request::Count { id: "cut".into() }) else { panic!() };
     assert!(dropped > 0 && seen == dropped, "{seen} {dropped}");
     // Injecting the fault again keeps its counters.
@@ -188,7 +188,7 @@ fn traffic_is_cut_counted_and_restored() {
     let Response::Packets { seen: later, .. } = node.ask(&Request::Count { id: "cut".into() }) else { panic!() };
     assert!(later >= seen);
     assert_eq!(node.ask(&Request::Restore { id: "cut".into() }), Response::Done);
-    assert_eq!(node.dial("a", "192.0.2.2:8080"), Response::Dialled(Dialled::Open));
+    assert_eq!(node.dial("a", "192.0.2.2:8080"), Response::Dialled(DialOutcome::Open));
     assert_eq!(node.ask(&Request::Restore { id: "cut".into() }), Response::NotInEffect);
     assert!(!has_rules(&b));
     assert!(matches!(node.ask(&Request::Count { id: "cut".into() }), Response::Failed(_)));
@@ -199,7 +199,7 @@ fn restarted_container_is_stopped_until_released() {
     require_all();
     let node = Node::start(60);
     let mut first = node.pod("a");
-    await_that("the container to run", SOON, || match node.ask(&Request::Look(node.container("a"))) {
+    wait_until("the container to run", SOON, || match node.ask(&Request::Look(node.container("a"))) {
         Response::Processes { running: 1, still: 0 } => Ok(()),
         other => Err(format!("{other:?}")),
     });
@@ -207,7 +207,7 @@ fn restarted_container_is_stopped_until_released() {
     assert_eq!(first.process.exit_code(), None, "it was not killed");
     let second = node.pod("a");
     // Its child processes are stopped too.
-    await_that("the restarted container to be stopped", SOON, || is_stopped(&node, "a"));
+    wait_until("the restarted container to be stopped", SOON, || is_stopped(&node, "a"));
     let released = node.ask(&Request::Release(node.container("a")));
     assert!(matches!(released, Response::Released { ran_ms: ..10_000 }), "{released:?}");
     assert_eq!(node.ask(&Request::Release(node.container("a"))), Response::NotInEffect);
@@ -225,7 +225,7 @@ fn disturbed(node: &Node) -> (Pod, Pod) {
     assert_eq!(node.ask(&Request::Hold(node.container("b"))), Response::Done);
     first.process.exit_code();
     let second = node.pod("b");
-    await_that("the second to be stopped", SOON, || {
+    wait_until("the second to be stopped", SOON, || {
         assert_eq!(node.ask(&Request::Renew), Response::Done);
         is_stopped(node, "b")
     });

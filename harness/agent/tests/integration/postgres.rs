@@ -1,4 +1,4 @@
-//! Runs the PostgreSQL workload against real servers and checks its history.
+//! Runs the PostgreSQL client against real servers and checks its history.
 
 use std::process::Command;
 use std::time::Duration;
@@ -16,11 +16,11 @@ const NEEDS: Needs = Needs { plain: 100, waited: 0 };
 fn killed_database_keeps_committed_writes() {
     require(&["pg_ctlcluster"]);
     let mut server = Server::start();
-    let workload = AGENT.workload("postgres", &server.env(), json!({}));
-    workload.await_ok(100, Duration::from_secs(20));
+    let client = AGENT.client("postgres", &server.env(), json!({}));
+    client.await_ok(100, Duration::from_secs(20));
     server.crash(false);
-    workload.await_ok(50, Duration::from_secs(30));
-    let history = workload.verified_history();
+    client.await_ok(50, Duration::from_secs(30));
+    let history = client.verified_history();
     let report = check(&history, NEEDS);
     assert_eq!(report.conclude(0.0), Conclusion::Clean, "{report:?}");
     assert!(report.failed + report.unknown > 0, "no operation failed while the server was down");
@@ -36,9 +36,9 @@ fn partial_transfer_is_detected() {
             $$ BEGIN NEW.balance := least(NEW.balance, 1000); RETURN NEW; END $$;
         CREATE TRIGGER cap BEFORE UPDATE ON gauntlet_accounts FOR EACH ROW EXECUTE FUNCTION cap()";
     run(&server, "psql", &["--no-psqlrc", "--set=ON_ERROR_STOP=1", "--command", capped]);
-    let workload = AGENT.workload("postgres", &server.env(), json!({}));
-    workload.await_ok(100, Duration::from_secs(20));
-    let history = workload.verified_history();
+    let client = AGENT.client("postgres", &server.env(), json!({}));
+    client.await_ok(100, Duration::from_secs(20));
+    let history = client.verified_history();
     assert!(matches!(transfers::check(&history, 1).conclude(), Conclusion::Found(_)));
     assert_eq!(registers::check(&history, 1).conclude(), Conclusion::Clean);
 }
@@ -46,10 +46,10 @@ fn partial_transfer_is_detected() {
 fn reinitialized_database_is_detected() {
     require(&["pg_ctlcluster"]);
     let mut server = Server::start();
-    let workload = AGENT.workload("postgres", &server.env(), json!({}));
-    workload.await_ok(100, Duration::from_secs(20));
+    let client = AGENT.client("postgres", &server.env(), json!({}));
+    client.await_ok(100, Duration::from_secs(20));
     server.crash(true);
-    let report = check(&workload.verified_history(), NEEDS);
+    let report = check(&client.verified_history(), NEEDS);
     assert!(report.plain.lost >= 100, "{report:?}");
     assert!(report.insufficient.is_empty(), "{report:?}");
 }

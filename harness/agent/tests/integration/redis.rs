@@ -1,4 +1,4 @@
-//! Runs the Redis workload against real servers and checks its history.
+//! Runs the Redis client against real servers and checks its history.
 
 use std::time::Duration;
 
@@ -8,21 +8,21 @@ use gauntlet_histories::checkers::writes::{Needs, check};
 use gauntlet_histories::checkers::{Anomaly, Conclusion, Shortfall};
 use serde_json::json;
 use test_servers::redis::{Cluster, Single};
-use test_servers::{await_that, require};
+use test_servers::{require, wait_until};
 
 const NEEDS: Needs = Needs { plain: 100, waited: 100 };
 
 fn failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard() {
     require(&["redis-server", "redis-cli"]);
     let mut cluster = Cluster::start(3, 1, true);
-    let workload = AGENT.workload("redis", &cluster.env(), json!({}));
-    workload.await_ok(100, Duration::from_secs(20));
+    let client = AGENT.client("redis", &cluster.env(), json!({}));
+    client.await_ok(100, Duration::from_secs(20));
     let victim = (0..6).find(|node| cluster.is_primary(*node)).unwrap();
     cluster.kill(victim);
-    workload.await_ok(100, Duration::from_secs(30));
+    client.await_ok(100, Duration::from_secs(30));
     let view = AGENT.json(&["store", "redis", "cluster-view"], &cluster.env());
     assert!(view["nodes"][victim]["error"].is_string() && view["writable_slots"] == 16_384, "{view:#}");
-    let history = workload.verified_history();
+    let history = client.verified_history();
 
     let report = check(&history, NEEDS);
     assert_eq!(report.waited.lost, 0, "{report:?}");
@@ -41,18 +41,18 @@ fn failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard() {
 fn thawed_primary_loses_no_confirmed_write() {
     require(&["redis-server", "redis-cli"]);
     let cluster = Cluster::start(3, 1, true);
-    let workload = AGENT.workload("redis", &cluster.env(), json!({}));
-    workload.await_ok(100, Duration::from_secs(20));
+    let client = AGENT.client("redis", &cluster.env(), json!({}));
+    client.await_ok(100, Duration::from_secs(20));
     let victim = (0..6).find(|node| cluster.is_primary(*node)).unwrap();
     cluster.nodes[victim].process.freeze();
     // Every shard accepts writes, so the frozen primary's replica took over.
-    workload.await_ok(100, Duration::from_secs(30));
+    client.await_ok(100, Duration::from_secs(30));
     cluster.nodes[victim].process.thaw();
-    await_that("the old primary follows the new one", Duration::from_secs(20), || {
+    wait_until("the old primary follows the new one", Duration::from_secs(20), || {
         let role = cluster.cli(victim, &["ROLE"]);
         if role.starts_with("slave") && role.contains("connected") { Ok(()) } else { Err(role) }
     });
-    let history = workload.verified_history();
+    let history = client.verified_history();
     let report = check(&history, NEEDS);
     assert_eq!(report.waited.lost, 0, "{report:?}");
     assert!(report.phantoms.is_empty() && report.insufficient.is_empty(), "{report:?}");
@@ -67,7 +67,7 @@ fn view_reports_links_timeouts_and_writable_slots() {
         assert_eq!(cluster.cli(node, &["CONFIG", "SET", "cluster-replica-no-failover", "yes"]).trim(), "OK");
     }
     // On a busy machine, nodes suspect each other for a moment.
-    let view = await_that("all nodes are healthy", Duration::from_secs(20), || {
+    let view = wait_until("all nodes are healthy", Duration::from_secs(20), || {
         let view = AGENT.json(&["store", "redis", "cluster-view"], &cluster.env());
         let nodes = view["nodes"].as_array().unwrap();
         let up = nodes.iter().filter(|node| node["role"] == "slave" && node["master_link_status"] == "up").count();
@@ -88,12 +88,12 @@ fn view_reports_links_timeouts_and_writable_slots() {
 fn data_loss_on_primary_is_detected() {
     require(&["redis-server", "redis-cli"]);
     let mut cluster = Cluster::start(3, 0, false);
-    let workload = AGENT.workload("redis", &cluster.env(), json!({}));
-    workload.await_ok(100, Duration::from_secs(20));
+    let client = AGENT.client("redis", &cluster.env(), json!({}));
+    client.await_ok(100, Duration::from_secs(20));
     cluster.kill(0);
     cluster.restart(0);
-    workload.await_ok(50, Duration::from_secs(30));
-    let history = workload.verified_history();
+    client.await_ok(50, Duration::from_secs(30));
+    let history = client.verified_history();
 
     let report = check(&history, NEEDS);
     // There are no replicas, so no WAIT was satisfied and every write counts as plain.
@@ -105,44 +105,44 @@ fn data_loss_on_primary_is_detected() {
     assert!(found.iter().all(|anomaly| matches!(anomaly, Anomaly::Lost { found: None, .. })), "{found:?}");
 }
 
-fn single_server_workload_exits_on_sigterm_with_a_summary() {
+fn single_server_client_exits_on_sigterm_with_a_summary() {
     require(&["redis-server"]);
     let redis = Single::start();
-    let mut workload = AGENT.workload("redis", &redis.env(), json!({}));
-    workload.await_ok(100, Duration::from_secs(20));
-    let report = check(&workload.verified_history(), Needs { plain: 100, waited: 0 });
+    let mut client = AGENT.client("redis", &redis.env(), json!({}));
+    client.await_ok(100, Duration::from_secs(20));
+    let report = check(&client.verified_history(), Needs { plain: 100, waited: 0 });
     assert_eq!(report.conclude(0.0), Conclusion::Clean, "{report:?}");
-    assert_eq!(workload.process.terminate(), Some(0));
-    assert!(workload.process.log().lines().any(|line| line.starts_with("{\"summary\":")), "{}", workload.process.log());
+    assert_eq!(client.process.terminate(), Some(0));
+    assert!(client.process.log().lines().any(|line| line.starts_with("{\"summary\":")), "{}", client.process.log());
 }
 
 fn keys_of_an_earlier_client_are_not_phantoms_but_unknown_keys_are() {
     require(&["redis-server", "redis-cli"]);
     let redis = Single::start();
     let needs = Needs { plain: 20, waited: 0 };
-    let earlier = AGENT.workload("redis", &redis.env(), json!({}));
+    let earlier = AGENT.client("redis", &redis.env(), json!({}));
     earlier.await_ok(20, Duration::from_secs(20));
     drop(earlier);
-    let workload = AGENT.workload("redis", &redis.env(), json!({}));
-    workload.await_ok(20, Duration::from_secs(20));
-    let report = check(&workload.verified_history(), needs);
+    let client = AGENT.client("redis", &redis.env(), json!({}));
+    client.await_ok(20, Duration::from_secs(20));
+    let report = check(&client.verified_history(), needs);
     assert_eq!(report.conclude(0.0), Conclusion::Clean, "{report:?}");
 
-    let key = format!("gauntlet:{}:0:999999", workload.status()["client"].as_str().unwrap());
+    let key = format!("gauntlet:{}:0:999999", client.status()["client"].as_str().unwrap());
     assert_eq!(redis.cli(&["SET", &key, "v"]).trim(), "OK");
-    let report = check(&workload.verified_history(), needs);
+    let report = check(&client.verified_history(), needs);
     assert!(matches!(&report.phantoms[..], [Anomaly::Phantom { .. }]), "{report:?}");
 }
 
 fn unreadable_final_state_is_not_data_loss() {
     require(&["redis-server"]);
     let mut redis = Single::start();
-    let workload = AGENT.workload("redis", &redis.env(), json!({"verify_timeout_ms": 1500}));
-    workload.await_ok(50, Duration::from_secs(20));
+    let client = AGENT.client("redis", &redis.env(), json!({"verify_timeout_ms": 1500}));
+    client.await_ok(50, Duration::from_secs(20));
     redis.process.kill();
-    let complaint = workload.say("verify").unwrap_err();
+    let complaint = client.send_command("verify").unwrap_err();
     assert!(complaint.contains("could not be read back"), "{complaint}");
-    let history = gauntlet_histories::history::History::parse(&workload.say("history").unwrap()).unwrap();
+    let history = gauntlet_histories::history::History::parse(&client.send_command("history").unwrap()).unwrap();
     let report = check(&history, Needs { plain: 10, waited: 0 });
     assert_eq!(report.plain.lost, 0);
     assert!(matches!(report.conclude(0.0), Conclusion::Insufficient(_)), "{report:?}");
@@ -157,7 +157,7 @@ pub fn tests() -> Vec<live_test::Test> {
         thawed_primary_loses_no_confirmed_write,
         view_reports_links_timeouts_and_writable_slots,
         data_loss_on_primary_is_detected,
-        single_server_workload_exits_on_sigterm_with_a_summary,
+        single_server_client_exits_on_sigterm_with_a_summary,
         keys_of_an_earlier_client_are_not_phantoms_but_unknown_keys_are,
         unreadable_final_state_is_not_data_loss,
     ]

@@ -7,7 +7,7 @@ use gauntlet_histories::history::Attempt;
 use serde_json::json;
 use test_servers::nats::Nats;
 use test_servers::redis::Single;
-use test_servers::{Process, await_that, free_port, require, strings};
+use test_servers::{Process, free_port, require, strings, wait_until};
 
 const SOON: Duration = Duration::from_secs(20);
 
@@ -22,21 +22,21 @@ fn plain_stores_respond_while_running() {
     ]);
     // Every request to NATS must succeed, also on a busy machine.
     let settings = json!({"services": services, "pause_ms": 20, "op_timeout_ms": 10_000});
-    let workload = AGENT.workload("services", &[], settings);
-    workload.await_ok(50, SOON);
+    let client = AGENT.client("services", &[], settings);
+    client.await_ok(50, SOON);
     // An authentication error counts as a response.
     redis.cli(&["CONFIG", "SET", "requirepass", "secret"]);
-    workload.await_ok(50, SOON);
+    client.await_ok(50, SOON);
     redis.process.kill();
-    await_that("requests to fail", SOON, || {
-        let status = workload.status();
+    wait_until("requests to fail", SOON, || {
+        let status = client.status();
         if status["refused"].as_u64() > Some(0) || status["failed"].as_u64() > Some(0) {
             Ok(())
         } else {
             Err(status.to_string())
         }
     });
-    let history = workload.verified_history();
+    let history = client.verified_history();
     let failed = |attempt: &&Attempt| !attempt.is_ok();
     let errors: Vec<&str> = history.attempts.iter().filter(failed).filter_map(|it| it.error.as_deref()).collect();
     assert!(errors.iter().any(|error| error.contains("refused")), "{errors:?}");
@@ -56,8 +56,8 @@ fn a_sentinel_leads_to_the_primary() {
     let arguments = strings(&[&config.display().to_string(), "--sentinel"]);
     let _sentinel = Process::start("sentinel", folder.path(), "redis-server", &arguments, &[]);
     let services = json!([{"name": "primary", "url": format!("sentinel://127.0.0.1:{port}")}]);
-    let workload = AGENT.workload("services", &[], json!({"services": services}));
-    workload.await_ok(50, SOON);
+    let client = AGENT.client("services", &[], json!({"services": services}));
+    client.await_ok(50, SOON);
     assert!(!redis.cli(&["KEYS", "gauntlet:*"]).is_empty());
 }
 

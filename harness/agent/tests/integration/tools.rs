@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::{AGENT, PROGRAM};
 use test_servers::nats::Nats;
 use test_servers::redis::Cluster;
-use test_servers::{Process, await_that, free_port, require, strings};
+use test_servers::{Process, free_port, require, strings, wait_until};
 
 /// `agent nats ARGS…` as a backup script calls it.
 fn nats(servers: &Nats, args: &[&str]) -> Output {
@@ -25,9 +25,9 @@ fn info(servers: &Nats, stream: &str) -> serde_json::Value {
 }
 
 fn backup_and_restore(servers: &Nats) {
-    let workload = AGENT.workload("nats", &servers.env(), serde_json::json!({"pause_ms": 0}));
-    workload.await_ok(500, Duration::from_secs(30));
-    workload.say("stop").unwrap();
+    let client = AGENT.client("nats", &servers.env(), serde_json::json!({"pause_ms": 0}));
+    client.await_ok(500, Duration::from_secs(30));
+    client.send_command("stop").unwrap();
     let before = info(servers, "GAUNTLET");
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("GAUNTLET.snapshot");
@@ -114,7 +114,7 @@ fn a_request_is_answered_through_a_context() {
     assert!(nats(&[strings(&["context", "add", "default"]), servers.options()].concat()).status.success());
     let reply = strings(&["nats", "--context=default", "reply", "--echo", "echo"]);
     let _reply = Process::start("reply", folder.path(), PROGRAM, &reply, &env);
-    await_that("an answer", Duration::from_secs(10), || {
+    wait_until("an answer", Duration::from_secs(10), || {
         let answer = output_text(&nats(&strings(&["--context=default", "request", "echo", "hi"])));
         if answer == "hi\n" { Ok(()) } else { Err(answer) }
     });
@@ -139,10 +139,10 @@ fn server_under_another_name_is_not_trusted() {
 
 fn usage_errors_and_failures_have_different_exit_codes() {
     for (args, wanted, code) in [
-        (&["workload", "reddis"][..], "redis", 2),
+        (&["client", "reddis"][..], "redis", 2),
         (&["nonsense"][..], "unrecognized subcommand", 2),
         (&["probe", "--help"][..], "--tcp", 0),
-        (&["workload", "redis", "--config", "/nowhere.json"][..], "/nowhere.json could not be read", 1),
+        (&["client", "redis", "--config", "/nowhere.json"][..], "/nowhere.json could not be read", 1),
     ] {
         let output = Command::new(PROGRAM).args(args).output().unwrap();
         assert_eq!(output.status.code(), Some(code), "{args:?}");
@@ -150,7 +150,7 @@ fn usage_errors_and_failures_have_different_exit_codes() {
     }
 }
 
-fn workload_survives_closed_stdout() {
+fn client_survives_closed_stdout() {
     require(&["redis-server"]);
     let redis = test_servers::redis::Single::start();
     let folder = tempfile::tempdir().unwrap();
@@ -160,14 +160,14 @@ fn workload_survives_closed_stdout() {
         "pause_ms": 1, "autostart": true,
     });
     let child = Command::new(PROGRAM)
-        .args(["workload", "redis"])
+        .args(["client", "redis"])
         .envs(redis.env())
-        .env("GAUNTLET_WORKLOAD", config.to_string())
+        .env("GAUNTLET_CLIENT_CONFIG", config.to_string())
         .stdout(std::process::Stdio::piped())
         .stderr(std::process::Stdio::null())
         .spawn()
         .unwrap();
-    let mut child = test_servers::Guarded(child);
+    let mut child = test_servers::ChildGuard(child);
     drop(child.0.stdout.take());
     let succeeded = || {
         let status = test_servers::http_get(port, "/status").map_err(|error| error.to_string())?;
@@ -179,7 +179,7 @@ fn workload_survives_closed_stdout() {
             Err(status.to_string())
         }
     };
-    await_that("the workload works without a reader", Duration::from_secs(20), succeeded);
+    wait_until("the client works without a reader", Duration::from_secs(20), succeeded);
     let pid = nix::unistd::Pid::from_raw(child.0.id() as i32);
     nix::sys::signal::kill(pid, nix::sys::signal::Signal::SIGTERM).unwrap();
     assert_eq!(child.0.wait().unwrap().code(), Some(0));
@@ -194,7 +194,7 @@ fn http_works_where_there_are_no_certificate_authorities() {
         .env("SSL_CERT_DIR", &nowhere)
         .output()
         .unwrap();
-    assert!(output_text(&asked).contains("no workload answers"), "{}", output_text(&asked));
+    assert!(output_text(&asked).contains("no client answers"), "{}", output_text(&asked));
 }
 
 fn listener_answers_http_and_grpc_health_on_every_port_until_term() {
@@ -204,7 +204,7 @@ fn listener_answers_http_and_grpc_health_on_every_port_until_term() {
     let env = [("DRAIN_MS".to_owned(), "0".to_owned())];
     let mut listener = Process::start("listener", folder.path(), PROGRAM, &args, &env);
     for port in ports {
-        await_that("the listener answers", Duration::from_secs(10), || {
+        wait_until("the listener answers", Duration::from_secs(10), || {
             listener.assert_running();
             let answer = test_servers::http_get(port, "/any/path").map_err(|error| error.to_string())?;
             if answer.starts_with("HTTP/1.0 200") { Ok(()) } else { Err(answer) }
@@ -228,7 +228,7 @@ pub fn tests() -> Vec<live_test::Test> {
         a_request_is_answered_through_a_context,
         server_under_another_name_is_not_trusted,
         usage_errors_and_failures_have_different_exit_codes,
-        workload_survives_closed_stdout,
+        client_survives_closed_stdout,
         http_works_where_there_are_no_certificate_authorities,
         listener_answers_http_and_grpc_health_on_every_port_until_term,
         listener_in_place_of_a_job_exits_immediately,

@@ -67,7 +67,7 @@ impl InterruptedMigration {
             let name = pod.name_any();
             let place = ContainerRef { namespace, pod: &name, container: &container.name };
             match exec::logs(access, place, false, Some(1)).await {
-                Ok(log) if log.contains(HALF_DONE) => return Ok(PodId::of(pod)),
+                Ok(log) if log.contains(HALF_DONE) => return Ok(PodId::from_pod(pod)),
                 Ok(log) => last_seen = format!("{name} last logged: {}", log.trim()),
                 Err(error) => last_seen = error,
             }
@@ -124,7 +124,7 @@ impl Fault for InterruptedMigration {
             Ok(pod) => pod,
             Err(why) => return Proof::Missing(why.clone()),
         };
-        let gone = |snapshot: &Snapshot| match snapshot.pods.iter().any(|other| PodId::of(other) == *pod) {
+        let gone = |snapshot: &Snapshot| match snapshot.pods.iter().any(|other| PodId::from_pod(other) == *pod) {
             true => Err(format!("{} is still there", pod.name)),
             false => Ok(()),
         };

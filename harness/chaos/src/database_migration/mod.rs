@@ -180,12 +180,12 @@ impl Release {
         for object in objects {
             // They may share a database.
             let release = format!("{release}-{}", all.len() + 1);
-            all.extend(Self::of(object, run, release, defect));
+            all.extend(Self::from_object(object, run, release, defect));
         }
         all
     }
 
-    fn of(object: &Value, run: &str, release: String, defect: &Value) -> Option<Self> {
+    fn from_object(object: &Value, run: &str, release: String, defect: &Value) -> Option<Self> {
         let text = |value: &Value| value.as_str().map(str::to_owned);
         let namespace = text(&object["metadata"]["namespace"])?;
         let workload = text(&object["metadata"]["name"])?;

@@ -7,7 +7,7 @@ use gauntlet_chaos::inject;
 use gauntlet_chaos::open_faults::heal_all;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_chaos::paths::NoAnswerBefore;
-use gauntlet_cluster::traffic::Dialled;
+use gauntlet_cluster::traffic::DialOutcome;
 use gauntlet_core::Proof;
 use live_test::Failed;
 use std::net::SocketAddr;
@@ -15,39 +15,39 @@ use std::time::Duration;
 
 const PODS: [(&str, &str); 2] = [("a", "node-1"), ("client", "node-2")];
 
-async fn of_a_node(fault_context: &FaultContext, outage: Outage) -> Outcome {
+async fn check_node_outage(fault_context: &FaultContext, outage: Outage) -> Outcome {
     run_pods(fault_context, &PODS).await?;
     an_outage_is_proven_and_healed(fault_context, outage).await
 }
 
-async fn of_a_frozen_node(fault_context: &FaultContext) -> Outcome {
+async fn check_frozen_node(fault_context: &FaultContext) -> Outcome {
     run_pods(fault_context, &PODS).await?;
     an_outage_of_an_unreachable_node_proves_nothing(fault_context).await?;
     another_process_heals_a_frozen_node(fault_context).await
 }
 
-async fn of_the_api_server(fault_context: &FaultContext) -> Outcome {
+async fn check_api_server_outage(fault_context: &FaultContext) -> Outcome {
     run_pods(fault_context, &PODS).await?;
     pods_answer_without_the_api_server(fault_context).await?;
     another_process_brings_the_api_server_back(fault_context).await
 }
 
 async fn pods_answer_without_the_api_server(fault_context: &FaultContext) -> Outcome {
-    check(dial_api(fault_context).await? == Dialled::Open, "a pod does not reach the API server")?;
+    check(dial_api(fault_context).await? == DialOutcome::Open, "a pod does not reach the API server")?;
     let outage = inject(fault_context, ApiOutage::new(vec![])).await.map_err(text)?;
     shown(outage.effect())?;
     check(reaches(fault_context, "client", "a").await?, "a pod does not answer without the API server")?;
     let dialled = dial_api(fault_context).await?;
     check(
-        dialled == Dialled::Refused,
+        dialled == DialOutcome::Refused,
         format!("a connection from a pod to the API server is not refused: {dialled:?}"),
     )?;
     shown(&outage.heal().await.map_err(text)?)?;
-    check(dial_api(fault_context).await? == Dialled::Open, "a pod does not reach the API server again")
+    check(dial_api(fault_context).await? == DialOutcome::Open, "a pod does not reach the API server again")
 }
 
 /// A connection from a pod to the Service `kubernetes`.
-async fn dial_api(fault_context: &FaultContext) -> Result<Dialled, Failed> {
+async fn dial_api(fault_context: &FaultContext) -> Result<DialOutcome, Failed> {
     let to = SocketAddr::from(([10, 96, 0, 1], 443));
     let traffic = fault_context.cluster.traffic().map_err(text)?;
     traffic.dial("default", "client", to, Duration::from_secs(2)).await.map_err(text)
@@ -93,15 +93,15 @@ pub fn tests() -> Vec<live_test::Test> {
         cluster_test(
             module_path!(),
             "frozen_nodes_prove_no_second_outage_and_are_healed_by_any_process",
-            of_a_frozen_node,
+            check_frozen_node,
         )
         .slow(),
         cluster_test(module_path!(), "stopped_nodes_are_healed_with_proof", async |context| {
-            of_a_node(context, Outage::Stop).await
+            check_node_outage(context, Outage::Stop).await
         }),
         cluster_test(module_path!(), "disconnected_nodes_are_healed_with_proof", async |context| {
-            of_a_node(context, Outage::Disconnect).await
+            check_node_outage(context, Outage::Disconnect).await
         }),
-        cluster_test(module_path!(), "api_servers_are_stopped_and_healed_with_proof", of_the_api_server),
+        cluster_test(module_path!(), "api_servers_are_stopped_and_healed_with_proof", check_api_server_outage),
     ]
 }

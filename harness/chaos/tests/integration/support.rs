@@ -5,7 +5,7 @@ use gauntlet_chaos::fault::FaultContext;
 use gauntlet_cluster::poll::{Pace, poll_with};
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::provider::ClusterSpec;
-use gauntlet_cluster::traffic::Dialled;
+use gauntlet_cluster::traffic::DialOutcome;
 use gauntlet_cluster::view::View;
 use gauntlet_cluster::{Cluster, Provider};
 use gauntlet_core::Proof;
@@ -45,7 +45,7 @@ async fn on_a_cluster(name: &str, test: impl AsyncFnOnce(&FaultContext) -> Outco
     let cluster: Arc<dyn Cluster> = provider.launch(ClusterSpec::bare(id, 2)).await.map_err(text)?.into();
     let fault_context = FaultContext {
         cluster: cluster.clone(),
-        view: Arc::new(View::of(cluster.access())),
+        view: Arc::new(View::watch(cluster.access())),
         journal: Arc::new(Journal::open(&folder.path().join("journal.jsonl")).map_err(text)?),
         progress: Arc::new(Quiet),
     };
@@ -93,7 +93,7 @@ pub async fn reaches(fault_context: &FaultContext, from: &str, to: &str) -> Resu
         .dial("default", from, to, Duration::from_secs(2))
         .await
         .map_err(text)?;
-    Ok(dialled == Dialled::Open)
+    Ok(dialled == DialOutcome::Open)
 }
 
 /// Waits until a pod reaches another's port: a restarted container may not be listening yet.

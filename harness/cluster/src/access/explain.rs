@@ -96,7 +96,7 @@ fn is_page(text: &str) -> bool {
 }
 
 /// An error that did not come from Kubernetes, without the HTML that it may consist of.
-pub fn foreign(code: u16, text: &str) -> String {
+pub fn non_kubernetes_error(code: u16, text: &str) -> String {
     match text.trim() {
         "" => format!("an empty answer ({code})"),
         page if is_page(page) => format!("{HTML} ({code})"),
@@ -189,7 +189,7 @@ mod tests {
     fn every_cause_has_a_message_and_a_hint() {
         let https = "https://there:6443/";
         let http = "http://there:6443/";
-        let page = foreign(503, "<html><body>No server is available</body></html>");
+        let page = non_kubernetes_error(503, "<html><body>No server is available</body></html>");
         let date = Some("Jan  1 00:00:00 2020 +00:00");
         for (server, cause, expired, why, hint) in [
             (https, "EOF while parsing a value at line 1 column 0", None, "login page", "log in"),
@@ -243,7 +243,7 @@ mod tests {
             ("", "an empty answer (500)"),
             ("<!DOCTYPE html>", "it answers with an HTML page, as a proxy or load balancer does (500)"),
         ] {
-            assert_eq!(foreign(500, text), expected);
+            assert_eq!(non_kubernetes_error(500, text), expected);
         }
     }
 

@@ -116,7 +116,7 @@ pub enum Interrupted {
 
 impl Interrupted {
     /// Classifies a failure to open a stream. An error response is a refusal, even one relayed from a node.
-    pub fn not_begun(error: &kube::Error) -> Self {
+    pub fn from_open_error(error: &kube::Error) -> Self {
         match error {
             kube::Error::Api(_) | kube::Error::UpgradeConnection(UpgradeConnectionError::ProtocolSwitch(_)) => {
                 Self::Refused(error_message(error))
@@ -133,7 +133,7 @@ impl Interrupted {
 }
 
 /// `Retry-After` in seconds; a date is not understood, nor do API servers send one.
-fn asked_for<B>(response: &Response<B>) -> Option<Duration> {
+fn retry_after_header<B>(response: &Response<B>) -> Option<Duration> {
     let seconds = response.headers().get(http::header::RETRY_AFTER)?.to_str().ok()?.parse().ok()?;
     Some(Duration::from_secs(seconds))
 }
@@ -147,7 +147,7 @@ impl<B> Policy<Request<Body>, Response<B>, BoxError> for RetryPolicy {
         result: &mut Result<Response<B>, BoxError>,
     ) -> Option<Self::Future> {
         let (reply, asked) = match result {
-            Ok(response) => (Reply::Status(StatusCode::as_u16(&response.status())), asked_for(response)),
+            Ok(response) => (Reply::Status(StatusCode::as_u16(&response.status())), retry_after_header(response)),
             Err(_) => (Reply::Nothing, None),
         };
         let method = request.method();

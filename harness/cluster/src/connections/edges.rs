@@ -43,9 +43,9 @@ impl<'a> Live<'a> {
         let pods = pods.into_iter().filter_map(|pod| {
             let address = pod.manifest.object["status"]["podIP"].as_str()?.parse().ok()?;
             let owner = workloads.iter().filter(|it| owns(it, &pod)).max_by_key(|it| it.name.len())?;
-            Some((address, (pod, Peer::of(owner.manifest))))
+            Some((address, (pod, Peer::from_manifest(owner.manifest))))
         });
-        Self { objects, pods: pods.collect(), policies: Policies::of(objects.iter().map(|it| &it.object)) }
+        Self { objects, pods: pods.collect(), policies: Policies::from_objects(objects.iter().map(|it| &it.object)) }
     }
 
     pub fn one_pod_of_each(&self) -> Vec<&'a Manifest> {
@@ -55,7 +55,7 @@ impl<'a> Live<'a> {
 
     pub fn graph(&self, activity: &Activity) -> Graph {
         let mut graph = Graph::default();
-        graph.add(activity.attempts.iter().filter_map(|attempt| self.of_attempt(attempt)));
+        graph.add(activity.attempts.iter().filter_map(|attempt| self.attempt_edge(attempt)));
         for (from, name) in &activity.unresolved {
             graph.add(self.edge(*from, Peer::host(name), None, Some(NotResolved { name: name.clone() }.into())));
         }
@@ -72,7 +72,7 @@ impl<'a> Live<'a> {
         Some(Edge { from, to, port, setting: None, is_observed: true, obstacles: Vec::from_iter(obstacle) })
     }
 
-    fn of_attempt(&self, attempt: &Attempt) -> Option<Edge> {
+    fn attempt_edge(&self, attempt: &Attempt) -> Option<Edge> {
         let address = attempt.to.ip();
         let port = attempt.to.port();
         let text = address.to_string();
@@ -96,7 +96,7 @@ impl<'a> Live<'a> {
     fn through(&self, service: &Manifest, attempt: &Attempt) -> Option<Edge> {
         let spec = &service.object["spec"];
         let port = attempt.to.port();
-        let peer = Peer::of(service);
+        let peer = Peer::from_manifest(service);
         let Some(entry) = list(spec, "ports").find(|it| it["port"] == port) else {
             let obstacle = NoSuchPort { service: service.name().to_owned(), port };
             return self.edge(attempt.from, peer, Some(port), Some(obstacle.into()));
@@ -113,7 +113,10 @@ impl<'a> Live<'a> {
     }
 
     fn end(&self, address: IpAddr) -> End {
-        End { pod: self.pods.get(&address).map(|(pod, _)| Subject::of(&pod.manifest.object)), address: Some(address) }
+        End {
+            pod: self.pods.get(&address).map(|(pod, _)| Subject::from_pod(&pod.manifest.object)),
+            address: Some(address),
+        }
     }
 
     fn dropped(&self, attempt: &Attempt, peer: &Peer, to: &End, port: u16) -> Option<Finding> {
@@ -158,7 +161,7 @@ mod tests {
             ("10.1.0.1:81", false, "Service db 81 no-such-port"),
         ] {
             let attempt = Attempt { from: [10, 0, 0, 1].into(), to: to.parse().unwrap(), is_udp: false, has_passed };
-            let edge = live.of_attempt(&attempt).unwrap();
+            let edge = live.attempt_edge(&attempt).unwrap();
             let codes: String = edge.obstacles.iter().map(|it| it.code.as_str()).collect();
             assert_eq!(format!("{} {} {codes}", edge.to, edge.port.unwrap()).trim(), expected);
         }

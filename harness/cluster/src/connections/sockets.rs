@@ -14,11 +14,11 @@ const LISTEN: &str = "0A";
 
 /// A pod adds nothing if its first container does not run or has no `cat`.
 pub(super) async fn sample(access: &Access, pods: Vec<&Manifest>) -> Activity {
-    let reads: Vec<_> = pods.into_iter().map(|pod| of_pod(access, pod)).collect();
+    let reads: Vec<_> = pods.into_iter().map(|pod| pod_attempts(access, pod)).collect();
     Activity { attempts: futures::future::join_all(reads).await.concat(), ..Activity::default() }
 }
 
-async fn of_pod(access: &Access, pod: &Manifest) -> Vec<Attempt> {
+async fn pod_attempts(access: &Access, pod: &Manifest) -> Vec<Attempt> {
     let container = pod.object["spec"]["containers"][0]["name"].as_str().unwrap_or_default();
     let place = ContainerRef { namespace: pod.namespace(), pod: pod.name(), container };
     let output = exec::exec(access, place, &["cat", "/proc/net/tcp", "/proc/net/tcp6"], ANSWERS_WITHIN).await;

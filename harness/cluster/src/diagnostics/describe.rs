@@ -7,17 +7,17 @@ use std::fmt::Write as _;
 /// Summarizes nodes, workloads, pods, disruption budgets and claims, with details of unhealthy pods.
 pub fn summary(found: &Found) -> String {
     let parts = [
-        section("Nodes", found.of("nodes").map(node)),
+        section("Nodes", found.by_kind("nodes").map(node)),
         section(
             "Workloads",
             ["deployments", "statefulsets", "daemonsets", "jobs"]
                 .into_iter()
-                .flat_map(|kind| found.of(kind))
+                .flat_map(|kind| found.by_kind(kind))
                 .map(workload),
         ),
-        section("Pods", found.of("pods").map(pod)),
-        section("Disruption budgets", found.of("poddisruptionbudgets").map(budget)),
-        section("Claims", found.of("persistentvolumeclaims").map(claim)),
+        section("Pods", found.by_kind("pods").map(pod)),
+        section("Disruption budgets", found.by_kind("poddisruptionbudgets").map(budget)),
+        section("Claims", found.by_kind("persistentvolumeclaims").map(claim)),
     ];
     parts.concat()
 }
@@ -160,7 +160,7 @@ fn claim(claim: &Value) -> String {
 
 /// The event objects, the newest last.
 pub fn events(found: &Found) -> String {
-    let mut lines: Vec<String> = found.of("events").map(event).collect();
+    let mut lines: Vec<String> = found.by_kind("events").map(event).collect();
     lines.sort();
     lines.dedup();
     lines.concat()

@@ -93,7 +93,7 @@ pub async fn collect(scope: Scope<'_>, folder: &Path, bounds: Bounds) -> Collect
         scope.redactor.learn(found.listed.iter().flat_map(|listed| &listed.objects));
         sink.text("summary.txt", &describe::summary(&found), Keep::Beginning);
         sink.text("events.txt", &describe::events(&found), Keep::End);
-        let pods: Vec<Pod> = found.of("pods").filter_map(|pod| serde_json::from_value(pod.clone()).ok()).collect();
+        let pods: Vec<Pod> = found.by_kind("pods").filter_map(|pod| serde_json::from_value(pod.clone()).ok()).collect();
         let mut tasks = stores::tasks(scope, &pods, &sink);
         tasks.extend(objects::tasks(&found, &sink));
         tasks.push(Task::new("the cluster's own view", own_view(scope, &found, &sink)));

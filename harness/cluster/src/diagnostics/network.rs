@@ -68,7 +68,7 @@ fn names(found: &Found) -> Vec<String> {
         Some(format!("{}.{}.svc", metadata["name"].as_str()?, metadata["namespace"].as_str()?))
     };
     std::iter::once("kubernetes.default.svc".to_owned())
-        .chain(found.of("services").filter_map(name))
+        .chain(found.by_kind("services").filter_map(name))
         .take(NAMES)
         .collect()
 }

@@ -34,7 +34,7 @@ pub struct Found {
 
 impl Found {
     /// Objects of a kind, wherever they are.
-    pub fn of<'a>(&'a self, plural: &'a str) -> impl Iterator<Item = &'a Value> {
+    pub fn by_kind<'a>(&'a self, plural: &'a str) -> impl Iterator<Item = &'a Value> {
         self.listed.iter().filter(move |listed| listed.plural == plural).flat_map(|listed| &listed.objects)
     }
 }

@@ -21,7 +21,7 @@ pub struct Bounds {
 
 impl Bounds {
     /// Limits for a total size of `all` bytes.
-    pub fn of_bytes(all: usize) -> Self {
+    pub fn from_total_bytes(all: usize) -> Self {
         Self { file: (all / 16).max(64 * 1024).min(all), all, within: Duration::from_secs(90) }
     }
 }

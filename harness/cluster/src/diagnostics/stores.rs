@@ -65,7 +65,7 @@ impl Member<'_> {
                     answer(words.join(" "), Err("the contract has no `cli` for this store".to_owned()));
                     break;
                 }
-                StatusQuery::Cli(words) => answer(words.join(" "), self.ask(words).await),
+                StatusQuery::Cli(words) => answer(words.join(" "), self.query(words).await),
                 StatusQuery::Script(title, script) => {
                     answer(title.to_owned(), self.run(&["sh", "-c", script], None).await)
                 }
@@ -75,7 +75,7 @@ impl Member<'_> {
         text
     }
 
-    async fn ask(&self, question: &[&str]) -> Result<String, String> {
+    async fn query(&self, question: &[&str]) -> Result<String, String> {
         let command: Vec<&str> = self.store.cli.iter().map(String::as_str).chain(question.iter().copied()).collect();
         let password = self.password().await?;
         self.run(&command, self.store.kind.password_variable.zip(password.as_deref())).await

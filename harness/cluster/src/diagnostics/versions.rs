@@ -12,7 +12,7 @@ pub fn text(programs: &BTreeMap<String, String>, cluster: &str, found: &Found) -
         let _ = writeln!(out, "{name} {version}");
     }
     let _ = write!(out, "\n# cluster\n{cluster}\n\n# nodes\n");
-    for node in found.of("nodes") {
+    for node in found.by_kind("nodes") {
         let info = &node["status"]["nodeInfo"];
         let fields = ["kernelVersion", "osImage", "architecture", "containerRuntimeVersion", "kubeletVersion"];
         let known: Vec<&str> =
@@ -29,7 +29,7 @@ pub fn text(programs: &BTreeMap<String, String>, cluster: &str, found: &Found) -
 /// Each image name with the image id that actually ran.
 fn images(found: &Found) -> BTreeSet<(String, String)> {
     let lists = ["initContainerStatuses", "containerStatuses"];
-    let statuses = found.of("pods").flat_map(|pod| lists.map(|list| &pod["status"][list]));
+    let statuses = found.by_kind("pods").flat_map(|pod| lists.map(|list| &pod["status"][list]));
     let containers = statuses.filter_map(Value::as_array).flatten();
     let image = |status: &Value| Some((status["image"].as_str()?.to_owned(), status["imageID"].as_str()?.to_owned()));
     containers.filter_map(image).filter(|(_, id)| !id.is_empty()).collect()

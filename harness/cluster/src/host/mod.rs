@@ -44,7 +44,7 @@ pub async fn ensure(
 /// # Errors
 /// As [`ensure`].
 pub async fn ensure_cluster(no_install: bool) -> Result<(), Error> {
-    ensure_programs(&programs::of_cluster(), no_install).await
+    ensure_programs(&programs::cluster_programs(), no_install).await
 }
 
 /// Tries to install BusyBox, so that containers of the `busybox` image have all of its commands. Most scripts run

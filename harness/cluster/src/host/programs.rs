@@ -94,7 +94,7 @@ impl Tool {
 }
 
 /// The programs that every embedded cluster of this user needs. `crun` does the work of `runc`.
-pub fn of_cluster() -> Vec<Program> {
+pub fn cluster_programs() -> Vec<Program> {
     let is_replaced = |program: &Program| program.name == "runc" && find("runc").is_none() && find("crun").is_some();
     let of_users = OF_USERS.into_iter().filter(|_| !nix::unistd::geteuid().is_root());
     CLUSTER.into_iter().filter(|program| !is_replaced(program)).chain(of_users).collect()
@@ -107,7 +107,7 @@ pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool], real: &[St
     let kinds = contract.stores.iter().filter(|_| objects.is_empty()).map(|store| &store.kind);
     let images =
         kinds.flat_map(|kind| kind.exporter.filter(|_| contract.monitoring.is_some()).into_iter().chain([kind.image]));
-    let stores = images.flat_map(of_image);
+    let stores = images.flat_map(image_programs);
     let has_ingress = objects.iter().any(|object| object["kind"] == "Ingress");
     let ingress = INGRESS.into_iter().filter(|_| has_ingress && Tool::IngressProxy.is_used(tools, objects));
     let monitored = contract.monitoring.as_ref().filter(|_| Tool::Prometheus.is_used(tools, objects));
@@ -115,9 +115,9 @@ pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool], real: &[St
     let alerting = ALERTING.into_iter().filter(|_| monitored.is_some_and(|it| !it.alerts.is_empty()));
     let has_redis = contract.images.iter().any(|image| image.nearest == Some(NearestProgram::RedisForDragonfly));
     let nearest = REDIS.into_iter().filter(|_| has_redis);
-    let of_cluster = of_cluster().into_iter().chain(ingress).chain(monitoring).chain(alerting).chain(nearest);
+    let of_cluster = cluster_programs().into_iter().chain(ingress).chain(monitoring).chain(alerting).chain(nearest);
     let mut programs: Vec<Program> =
-        of_cluster.chain(stores).chain(packaged(objects, real).flat_map(of_image)).collect();
+        of_cluster.chain(stores).chain(packaged(objects, real).flat_map(image_programs)).collect();
     programs.sort();
     programs.dedup();
     programs
@@ -141,7 +141,7 @@ pub fn use_busybox(objects: &[Value], real: &[String]) -> bool {
 }
 
 /// The packaged programs for an image, the main one first. One that only shares the last part of an official name has none.
-fn of_image(image: &str) -> Vec<Program> {
+fn image_programs(image: &str) -> Vec<Program> {
     match short_name(image) {
         "redis" => REDIS.to_vec(),
         "oliver006/redis_exporter" => REDIS_EXPORTER.to_vec(),
@@ -164,7 +164,7 @@ pub async fn packaged_version(image: &str) -> Option<String> {
         "envoyproxy/envoy" => "envoy",
         "minio/minio" => "minio",
         "prom/prometheus" => MONITORING[0].name,
-        _ => of_image(image).first()?.name,
+        _ => image_programs(image).first()?.name,
     };
     gauntlet_programs::version::first(&version(program).await?).map(str::to_owned)
 }
@@ -308,7 +308,7 @@ mod tests {
 
     #[test]
     fn a_deployment_without_a_contract_needs_the_programs_of_its_images() {
-        let names = |image: &str| -> Vec<&str> { of_image(image).iter().map(|program| program.name).collect() };
+        let names = |image: &str| -> Vec<&str> { image_programs(image).iter().map(|program| program.name).collect() };
         assert_eq!(names("docker.io/library/redis:7-alpine"), ["redis-server", "redis-cli"]);
         assert_eq!(names("nats@sha256:ab"), ["nats-server"]);
         assert_eq!(names("postgres:15-alpine"), ["pg_ctlcluster"]);

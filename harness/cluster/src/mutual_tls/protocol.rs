@@ -38,7 +38,7 @@ impl Protocol {
     ///
     /// # Errors
     /// The connection closed, or the response is in another protocol.
-    pub async fn ask(self, mut stream: impl AsyncRead + AsyncWrite + Unpin) -> io::Result<()> {
+    pub async fn probe(self, mut stream: impl AsyncRead + AsyncWrite + Unpin) -> io::Result<()> {
         stream.write_all(self.request).await?;
         stream.flush().await?;
         match self.response {

@@ -16,7 +16,7 @@ use crate::exec::{self, ContainerRef};
 use crate::progress::Logged;
 use crate::provider::beyond_api::{Containers, Traffic};
 use crate::ready;
-use crate::traffic::{Counters, Dialled, TrafficFault};
+use crate::traffic::{Counters, DialOutcome, TrafficFault};
 use crate::view::{Snapshot, View};
 use answers::{unexpected, was_in_effect, was_kept_down};
 use async_trait::async_trait;
@@ -98,7 +98,7 @@ impl NodeAgents {
     /// The agents cannot be created, or do not start in time.
     pub async fn deploy_within(access: &Access, run: &str, image: &str, within: Duration) -> Result<Self, Error> {
         apply::apply(access, run, manifest::objects(run, image)).await?;
-        let agents = Self::of(access, run);
+        let agents = Self::new(access, run);
         let inner = &agents.inner;
         let wanted = |snapshot: &Snapshot| {
             let set = snapshot.daemon_sets.iter().find(|set| set.namespace().as_ref() == Some(&inner.namespace));
@@ -109,7 +109,7 @@ impl NodeAgents {
             })
         };
         inner.view.until("the agents on the nodes to run", within, &Logged, wanted).await?;
-        for answer in inner.ask_all(&Request::Renew).await {
+        for answer in inner.request_all(&Request::Renew).await {
             answer?;
         }
         Ok(agents)
@@ -125,16 +125,16 @@ impl NodeAgents {
         if found.with_context(|| "cannot look for agents on the nodes")?.is_none() {
             return Ok(None);
         }
-        let agents = Self::of(access, run);
+        let agents = Self::new(access, run);
         agents.inner.view.complete().await;
         Ok(Some(agents))
     }
 
-    fn of(access: &Access, run: &str) -> Self {
+    fn new(access: &Access, run: &str) -> Self {
         let inner = Arc::new(Inner {
             access: access.clone(),
             namespace: manifest::namespace(run),
-            view: View::of(access),
+            view: View::watch(access),
             held: Mutex::default(),
             active: Mutex::default(),
         });
@@ -148,7 +148,7 @@ impl NodeAgents {
     pub async fn networks(&self) -> String {
         let nodes: Vec<String> = self.inner.agents().into_keys().collect();
         let request = Request::Network;
-        let answers = join_all(nodes.iter().map(|node| self.inner.ask(node, &request))).await;
+        let answers = join_all(nodes.iter().map(|node| self.inner.request(node, &request))).await;
         let sections = nodes.iter().zip(answers).map(|(node, answer)| match answer {
             Ok(Response::Text(text)) => format!("## {node}\n{text}\n"),
             Ok(other) => format!("## {node}\n{}\n", unexpected(node, &other).message),
@@ -165,7 +165,7 @@ impl Containers for NodeAgents {
         let target = Container { pod: uid, container: container.to_owned() };
         let key = (namespace.to_owned(), pod.to_owned(), container.to_owned());
         self.inner.held.lock().await.insert(key, (node.clone(), target.clone()));
-        self.inner.ask(&node, &Request::Hold(target)).await.map(drop)
+        self.inner.request(&node, &Request::Hold(target)).await.map(drop)
     }
 
     async fn release(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error> {
@@ -175,9 +175,9 @@ impl Containers for NodeAgents {
             // An earlier process may have held it.
             let (node, pod) = self.inner.place_of(namespace, pod).await?;
             let target = Container { pod, container: container.to_owned() };
-            return self.inner.ask(&node, &Request::Release(target)).await.map(drop);
+            return self.inner.request(&node, &Request::Release(target)).await.map(drop);
         };
-        let answer = self.inner.ask(&node, &Request::Release(target)).await?;
+        let answer = self.inner.request(&node, &Request::Release(target)).await?;
         held.remove(&key);
         was_in_effect(&node, &answer)?;
         was_kept_down(&node, container, &answer)
@@ -186,7 +186,7 @@ impl Containers for NodeAgents {
     async fn is_paused(&self, namespace: &str, pod: &str, container: &str) -> Result<bool, Error> {
         let (node, pod) = self.inner.place_of(namespace, pod).await?;
         let target = Container { pod, container: container.to_owned() };
-        match self.inner.ask(&node, &Request::Look(target)).await? {
+        match self.inner.request(&node, &Request::Look(target)).await? {
             Response::Processes { running, still } => Ok(running == 0 && still > 0),
             other => Err(unexpected(&node, &other)),
         }
@@ -211,10 +211,16 @@ impl Traffic for NodeAgents {
         let request = restore(id);
         let Some(known) = active.get(id) else {
             // An earlier process may have injected it.
-            return self.inner.ask_all(&request).await.into_iter().collect::<Result<Vec<Response>, Error>>().map(drop);
+            return self
+                .inner
+                .request_all(&request)
+                .await
+                .into_iter()
+                .collect::<Result<Vec<Response>, Error>>()
+                .map(drop);
         };
         let nodes: Vec<String> = known.sent.keys().cloned().collect();
-        let asked = join_all(nodes.iter().map(|node| self.inner.ask(node, &request))).await;
+        let asked = join_all(nodes.iter().map(|node| self.inner.request(node, &request))).await;
         let answers = asked.into_iter().collect::<Result<Vec<Response>, Error>>()?;
         active.remove(id);
         nodes.iter().zip(&answers).try_for_each(|(node, answer)| was_in_effect(node, answer))
@@ -225,7 +231,7 @@ impl Traffic for NodeAgents {
         let known = active.get(id).ok_or_else(|| Error::harness(format!("there is no fault {id}")))?;
         let mut sum = Counters { seen: 0, dropped: 0, delayed: 0 };
         for node in known.sent.keys() {
-            match self.inner.ask(node, &Request::Count { id: id.to_owned() }).await? {
+            match self.inner.request(node, &Request::Count { id: id.to_owned() }).await? {
                 Response::Packets { seen, dropped } => {
                     sum.seen += seen;
                     sum.dropped += dropped;
@@ -236,10 +242,10 @@ impl Traffic for NodeAgents {
         Ok(sum)
     }
 
-    async fn dial(&self, namespace: &str, pod: &str, to: SocketAddr, within: Duration) -> Result<Dialled, Error> {
+    async fn dial(&self, namespace: &str, pod: &str, to: SocketAddr, within: Duration) -> Result<DialOutcome, Error> {
         let (node, pod) = self.inner.place_of(namespace, pod).await?;
         let within_ms = u64::try_from(within.as_millis()).unwrap_or(u64::MAX);
-        match self.inner.ask(&node, &Request::Dial { pod, address: to.to_string(), within_ms }).await? {
+        match self.inner.request(&node, &Request::Dial { pod, address: to.to_string(), within_ms }).await? {
             Response::Dialled(dialled) => Ok(dialled),
             other => Err(unexpected(&node, &other)),
         }
@@ -259,9 +265,9 @@ impl Inner {
         self.view.until(&what, SEEN_WITHIN, &Logged, on_a_node).await
     }
 
-    async fn ask_all(&self, request: &Request) -> Vec<Result<Response, Error>> {
+    async fn request_all(&self, request: &Request) -> Vec<Result<Response, Error>> {
         let nodes: Vec<String> = self.agents().into_keys().collect();
-        join_all(nodes.iter().map(|node| self.ask(node, request))).await
+        join_all(nodes.iter().map(|node| self.request(node, request))).await
     }
 
     /// The agent's pod on each node.
@@ -274,7 +280,7 @@ impl Inner {
         agent_pods.filter_map(|pod| Some((pod.spec.as_ref()?.node_name.clone()?, pod.name_any()))).collect()
     }
 
-    async fn ask(&self, node: &str, request: &Request) -> Result<Response, Error> {
+    async fn request(&self, node: &str, request: &Request) -> Result<Response, Error> {
         let doing = || format!("cannot ask the agent on {node}");
         let text = serde_json::to_string(request).with_context(doing)?;
         let mut last = Error::harness(format!("{}: none runs there", doing()));
@@ -282,7 +288,7 @@ impl Inner {
             // An agent that has just been started may not listen yet.
             tokio::time::sleep(PAUSE * n).await;
             let Some(pod) = self.agents().remove(node) else { break };
-            match self.ask_once(&pod, &text).await {
+            match self.request_once(&pod, &text).await {
                 Ok(Response::Failed(why)) => return Err(Error::harness(format!("the agent on {node}: {why}"))),
                 Ok(answer) => return Ok(answer),
                 Err(error) => last = error.doing(doing()),
@@ -291,7 +297,7 @@ impl Inner {
         Err(last)
     }
 
-    async fn ask_once(&self, pod: &str, request: &str) -> Result<Response, Error> {
+    async fn request_once(&self, pod: &str, request: &str) -> Result<Response, Error> {
         let place = ContainerRef { namespace: &self.namespace, pod, container: manifest::CONTAINER };
         let command = [crate::images::PROGRAM, "agent", "node", "ask", request];
         let output = exec::exec(&self.access, place, &command, ANSWERS_WITHIN).await?;
@@ -312,7 +318,7 @@ impl Inner {
         let disturb = |rules: &Vec<Rule>| Request::Disturb { id: id.to_owned(), rules: rules.clone() };
         let mut requests: Vec<(&String, Request)> = changed.map(|(node, rules)| (node, disturb(rules))).collect();
         requests.extend(sent.keys().filter(|node| !rules.contains_key(*node)).map(|node| (node, restore(id))));
-        let answers = join_all(requests.iter().map(|(node, request)| self.ask(node, request))).await;
+        let answers = join_all(requests.iter().map(|(node, request)| self.request(node, request))).await;
         answers.into_iter().collect::<Result<Vec<Response>, Error>>().map(drop)
     }
 
@@ -323,7 +329,7 @@ impl Inner {
             let agents = self.agents();
             let asked = agents.iter().map(async |(node, pod)| {
                 // No retry: the next renewal follows soon.
-                match tokio::time::timeout(RENEWS_WITHIN, self.ask_once(pod, &request)).await {
+                match tokio::time::timeout(RENEWS_WITHIN, self.request_once(pod, &request)).await {
                     Ok(Ok(_)) => {}
                     Ok(Err(error)) => tracing::warn!(node, error = error.message, "a lease may run out"),
                     Err(_) => tracing::warn!(node, "a lease may run out: the agent did not answer in time"),

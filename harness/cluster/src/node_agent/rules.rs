@@ -34,7 +34,9 @@ pub fn by_node(fault: &TrafficFault, snapshot: &Snapshot) -> Result<BTreeMap<Str
     if matches!(fault.effect, Effect::Delay { .. }) {
         return Err("node agents cannot delay traffic".to_owned());
     }
-    let members = |parties: &[Party]| -> Vec<Member> { parties.iter().flat_map(|party| of(party, snapshot)).collect() };
+    let members = |parties: &[Party]| -> Vec<Member> {
+        parties.iter().flat_map(|party| party_members(party, snapshot)).collect()
+    };
     let from = members(&fault.from);
     let to = members(&fault.to);
     let mut rules = BTreeMap::new();
@@ -83,7 +85,7 @@ fn drops(fault: &TrafficFault, direction: Direction, peers: &[&str]) -> Vec<Stri
     addresses.flat_map(|addresses| rules::drops(fault, &addresses, &limit)).collect()
 }
 
-fn of(party: &Party, snapshot: &Snapshot) -> Vec<Member> {
+fn party_members(party: &Party, snapshot: &Snapshot) -> Vec<Member> {
     match party {
         Party::Pod { namespace, name } => {
             let named = |pod: &&Pod| pod.name_any() == *name && pod.namespace().as_ref() == Some(namespace);

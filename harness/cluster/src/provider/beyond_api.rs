@@ -2,7 +2,7 @@
 //!
 //! Healing a fault that is not in effect is not an error.
 
-use crate::traffic::{Counters, Dialled, Effect, TrafficFault};
+use crate::traffic::{Counters, DialOutcome, Effect, TrafficFault};
 use async_trait::async_trait;
 use gauntlet_core::Error;
 use std::collections::BTreeMap;
@@ -59,7 +59,7 @@ pub trait Traffic: Send + Sync {
     ///
     /// # Errors
     /// The connection could not be attempted.
-    async fn dial(&self, namespace: &str, pod: &str, to: SocketAddr, within: Duration) -> Result<Dialled, Error>;
+    async fn dial(&self, namespace: &str, pod: &str, to: SocketAddr, within: Duration) -> Result<DialOutcome, Error>;
 }
 
 /// PersistentVolumes can be filled, on a cluster that was launched with separate volumes.

@@ -19,7 +19,7 @@ pub(super) struct Creators {
 
 impl Creators {
     /// For a cluster that contains only these objects. On other clusters, an account may have further permissions.
-    pub fn among(objects: &[Value]) -> Self {
+    pub fn from_objects(objects: &[Value]) -> Self {
         let objects = objects.iter().filter(|object| RBAC_KINDS.iter().any(|kind| object["kind"] == *kind));
         Self { known: Some(objects.map(|object| Manifest { object: object.clone(), file: String::new() }).collect()) }
     }
@@ -34,7 +34,7 @@ impl Creators {
             // A container lacks a key of one of these.
             _ => vec!["ConfigMap", "Secret"],
         };
-        let manifests = Manifests::of(known);
+        let manifests = Manifests::new(known);
         let namespace = pod.namespace().unwrap_or_default();
         let place = &problem.workload.namespace;
         kinds.into_iter().any(|kind| rights::may_create(&manifests, (namespace.as_str(), account), kind, place))
@@ -62,8 +62,8 @@ mod tests {
             "rules": [{"apiGroups": [""], "resources": ["secrets"], "verbs": ["create"]}]});
         let binding = json!({"kind": "RoleBinding", "metadata": {"name": "maker", "namespace": "shop"},
             "roleRef": {"kind": "Role", "name": "maker"}, "subjects": [{"kind": "ServiceAccount", "name": "maker"}]});
-        let without_rights = || Creators::among(std::slice::from_ref(&account));
-        let with_rights = || Creators::among(&[account.clone(), role.clone(), binding.clone()]);
+        let without_rights = || Creators::from_objects(std::slice::from_ref(&account));
+        let with_rights = || Creators::from_objects(&[account.clone(), role.clone(), binding.clone()]);
         let missing = |object: &str| StartupCause::MissingObject { object: object.to_owned() };
         let no_key = || StartupCause::ContainerNotCreated { message: "couldn't find key".to_owned() };
         for (creators, account, has_token, cause, expected) in [

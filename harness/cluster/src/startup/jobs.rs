@@ -252,8 +252,8 @@ mod tests {
             let start = Instant::now();
             let look = |workloads: &[WorkloadRef]| {
                 let mut startup = Startup::new(false, Duration::from_secs(300));
-                assert!(startup.still(start, workloads, &snapshot, &existing).is_empty());
-                startup.still(start + Duration::from_secs(9), workloads, &snapshot, &existing)
+                assert!(startup.stalled_problems(start, workloads, &snapshot, &existing).is_empty());
+                startup.stalled_problems(start + Duration::from_secs(9), workloads, &snapshot, &existing)
             };
             let found = look(std::slice::from_ref(&job)).into_iter().map(|problem| match problem.cause {
                 StartupCause::NotReady { message, .. } => message,

@@ -133,13 +133,13 @@ impl Startup {
 
     /// Follows the start of these objects. On a simulated cluster only their pods can create further objects.
     #[must_use]
-    pub fn of(self, objects: &[serde_json::Value]) -> Self {
-        let creators = if self.is_simulated() { Creators::among(objects) } else { Creators::default() };
+    pub fn with_objects(self, objects: &[serde_json::Value]) -> Self {
+        let creators = if self.is_simulated() { Creators::from_objects(objects) } else { Creators::default() };
         Self { creators, ..self }
     }
 
     /// The current problems that will not resolve by themselves.
-    pub fn certain(
+    pub fn permanent_problems(
         &mut self,
         now: Instant,
         workloads: &[WorkloadRef],
@@ -210,7 +210,7 @@ impl Startup {
 
     /// Jobs that never end, once everything else is up. On a simulated cluster also workloads that wait for nothing but probes which do
     /// not succeed, or init containers that do not end.
-    pub fn still(
+    pub fn stalled_problems(
         &mut self,
         now: Instant,
         workloads: &[WorkloadRef],
@@ -233,7 +233,7 @@ impl Startup {
         }
         let (serving, jobs): (Vec<WorkloadRef>, Vec<WorkloadRef>) =
             waiting.iter().copied().cloned().partition(WorkloadRef::is_serving);
-        // The next attempt of a container that crashed decides: see [`Self::certain`].
+        // The next attempt of a container that crashed decides: see [`Self::permanent_problems`].
         let may_go_on = jobs.iter().any(|job| !self.standstill.has_stalled(now, job, snapshot))
             || problems(workloads, snapshot, existing).iter().any(Problem::is_crash);
         let delay = pods().map(|pod| first_answer_after(pod)).max().unwrap_or_default();
@@ -262,7 +262,7 @@ impl Startup {
             StartupCause::NotScheduled { .. } => {
                 self.is_simulated() && lasts >= NO_ROOM_FOR && stands != Stands::Starting
             }
-            // Probes may still succeed before the deadline: see [`Self::still`].
+            // Probes may still succeed before the deadline: see [`Self::stalled_problems`].
             StartupCause::NotReady { .. } => false,
         }
     }

@@ -190,13 +190,13 @@ fn is_exclusive(claim: &DynamicObject) -> bool {
 fn references(spec: &PodSpec) -> Vec<(&'static str, String)> {
     let account = spec.service_account_name.iter().filter(|name| !name.is_empty());
     let mut references: Vec<_> = account.map(|name| (ACCOUNT, name.clone())).collect();
-    references.extend(spec.volumes.iter().flatten().flat_map(of_volume));
+    references.extend(spec.volumes.iter().flatten().flat_map(volume_references));
     let containers = spec.init_containers.iter().flatten().chain(&spec.containers);
-    references.extend(containers.flat_map(of_container));
+    references.extend(containers.flat_map(container_references));
     references
 }
 
-fn of_volume(volume: &Volume) -> Vec<(&'static str, String)> {
+fn volume_references(volume: &Volume) -> Vec<(&'static str, String)> {
     let mut references = Vec::new();
     let mut add = |kind, name: Option<&String>, optional: Option<bool>| {
         references.extend(name.filter(|_| optional != Some(true)).map(|name| (kind, name.clone())));
@@ -225,7 +225,7 @@ fn of_volume(volume: &Volume) -> Vec<(&'static str, String)> {
     references
 }
 
-fn of_container(container: &Container) -> Vec<(&'static str, String)> {
+fn container_references(container: &Container) -> Vec<(&'static str, String)> {
     let mut references = Vec::new();
     let mut add = |kind, name: &str, optional: Option<bool>| {
         if optional != Some(true) && !name.is_empty() {

@@ -29,7 +29,7 @@ enum Step {
 
 /// What was seen of one workload.
 #[derive(Debug, Default)]
-struct Seen {
+struct WorkloadProgress {
     /// Since when each step has held.
     reached: HashMap<Step, Instant>,
     /// By pod and container: the restart count, and when it was first seen.
@@ -51,7 +51,7 @@ pub(super) struct Standstill {
     job_quiet_for: Duration,
     /// Until then, programs may fail because of the cluster.
     pub excused_until: Option<Instant>,
-    workloads: HashMap<WorkloadRef, Seen>,
+    workloads: HashMap<WorkloadRef, WorkloadProgress>,
     begun: Option<Instant>,
 }
 

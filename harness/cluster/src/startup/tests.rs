@@ -54,7 +54,7 @@ fn certain(is_simulated: bool, existing: &Existing, looks: &[(u64, &Value, bool)
     for (at, container, is_db_ready) in looks {
         let snapshot = snapshot(container, *is_db_ready);
         let problems = problems(&workloads, &snapshot, existing);
-        found = startup.certain(start + seconds(*at), &workloads, &snapshot, &problems);
+        found = startup.permanent_problems(start + seconds(*at), &workloads, &snapshot, &problems);
     }
     found.into_iter().map(|problem| problem.cause).collect()
 }
@@ -86,7 +86,7 @@ fn a_crash_loop_with_stale_dns_answers_is_certain_only_after_they_have_expired()
             let now = start + seconds(*at);
             let snapshot = snapshot(&waiting("CrashLoopBackOff", *restarts), true);
             let problems = problems(&workloads, &snapshot, &Existing::default());
-            let certain = startup.certain(now, &workloads, &snapshot, &problems);
+            let certain = startup.permanent_problems(now, &workloads, &snapshot, &problems);
             certain.iter().any(|problem| !startup.is_excused(now, problem, &met))
         };
         let found = [(0, 1), (11, 2), (12, 2), (31, 3), (45, 3), (71, 4)].into_iter().find(is_certain);
@@ -146,7 +146,12 @@ fn not_ready_reports_the_time_since_the_start() {
     let start = Instant::now();
     let mut startup = Startup::new(true, seconds(300));
     let mut look = |at, restarts| {
-        startup.still(start + seconds(at), &workloads, &snapshot(&running(restarts), true), &Existing::default())
+        startup.stalled_problems(
+            start + seconds(at),
+            &workloads,
+            &snapshot(&running(restarts), true),
+            &Existing::default(),
+        )
     };
     assert!(look(0, 0).is_empty() && look(50, 1).is_empty());
     let found = look(110, 1);
@@ -164,7 +169,12 @@ fn on_a_simulated_cluster_a_probe_has_a_minute_to_succeed() {
         let start = Instant::now();
         let mut startup = Startup::new(is_simulated, seconds(300));
         let found = looks.iter().map(|(at, restarts)| {
-            startup.still(start + seconds(*at), &workloads, &snapshot(&running(*restarts), true), &Existing::default())
+            startup.stalled_problems(
+                start + seconds(*at),
+                &workloads,
+                &snapshot(&running(*restarts), true),
+                &Existing::default(),
+            )
         });
         let found = found.last().unwrap();
         found.iter().map(|problem| problem.workload.name.clone()).collect::<Vec<_>>()
@@ -185,13 +195,17 @@ fn an_unknown_program_may_take_minutes_to_start() {
     let none = Existing::default();
     let mut startup = Startup::new(true, seconds(300)).with_unknown_programs(true);
     for at in [0, 250] {
-        assert!(startup.still(start + seconds(at), &workloads, &snapshot(&running, true), &none).is_empty());
+        assert!(startup.stalled_problems(start + seconds(at), &workloads, &snapshot(&running, true), &none).is_empty());
     }
     let mut startup = Startup::new(true, seconds(300)).with_unknown_programs(true);
     for (at, restarts, is_certain) in [(0, 1, false), (80, 3, false), (150, 4, true)] {
         let snapshot = snapshot(&waiting("CrashLoopBackOff", restarts), false);
-        let certain =
-            startup.certain(start + seconds(at), &workloads, &snapshot, &problems(&workloads, &snapshot, &none));
+        let certain = startup.permanent_problems(
+            start + seconds(at),
+            &workloads,
+            &snapshot,
+            &problems(&workloads, &snapshot, &none),
+        );
         assert_eq!(!certain.is_empty(), is_certain, "after {at} s beside a database that is starting");
     }
 }
@@ -385,8 +399,8 @@ fn fails_at(job: &WorkloadRef, migration: impl Fn(u64) -> Migration) -> Option<u
             startup.read_log(now, job, &line(*at));
         }
         let problems = [problems(&workloads, &snapshot, &existing), retried_jobs(&workloads, &snapshot)].concat();
-        !startup.certain(now, &workloads, &snapshot, &problems).is_empty()
-            || !startup.still(now, &workloads, &snapshot, &existing).is_empty()
+        !startup.permanent_problems(now, &workloads, &snapshot, &problems).is_empty()
+            || !startup.stalled_problems(now, &workloads, &snapshot, &existing).is_empty()
     })
 }
 

@@ -46,7 +46,7 @@ pub struct Sample {
 }
 
 impl Sample {
-    pub fn of(values: &[f64]) -> Self {
+    pub fn from_values(values: &[f64]) -> Self {
         let mut values = values.to_vec();
         values.sort_by(f64::total_cmp);
         let Some(least) = values.first() else { return Self::default() };
@@ -156,9 +156,9 @@ impl Pair<'_> {
 pub fn compare(old: &[Measurement], new: &[Measurement], level: f64) -> Vec<MetricComparison> {
     let before = by_key(old);
     let now = by_key(new);
-    let ran: BTreeSet<(&str, &str, &str, &str)> = now.keys().map(of_scenario).collect();
+    let ran: BTreeSet<(&str, &str, &str, &str)> = now.keys().map(scenario_key).collect();
     let keys: BTreeSet<&MetricKey> =
-        before.keys().filter(|key| ran.contains(&of_scenario(key))).chain(now.keys()).collect();
+        before.keys().filter(|key| ran.contains(&scenario_key(key))).chain(now.keys()).collect();
     let values = |of: &BTreeMap<MetricKey, Vec<f64>>, key| of.get(key).cloned().unwrap_or_default();
     let pairs = keys.into_iter().map(|key| Pair { key, old: values(&before, key), new: values(&now, key) });
     let pairs: Vec<Pair<'_>> = pairs.collect();
@@ -167,7 +167,7 @@ pub fn compare(old: &[Measurement], new: &[Measurement], level: f64) -> Vec<Metr
     compared
 }
 
-fn of_scenario(key: &MetricKey) -> (&str, &str, &str, &str) {
+fn scenario_key(key: &MetricKey) -> (&str, &str, &str, &str) {
     (&key.system, &key.overlay, &key.provider, &key.scenario)
 }
 
@@ -180,7 +180,7 @@ fn by_key(measurements: &[Measurement]) -> BTreeMap<MetricKey, Vec<f64>> {
 }
 
 fn judge(pairs: &[Pair<'_>], level: f64) -> Vec<MetricComparison> {
-    let probabilities: Vec<f64> = pairs.iter().map(|pair| rank::larger(&pair.old, &pair.new)).collect();
+    let probabilities: Vec<f64> = pairs.iter().map(|pair| rank::p_value(&pair.old, &pair.new)).collect();
     let tested = pairs.iter().filter(|pair| pair.is_testable()).count();
     let significant = holm(&probabilities, tested, level);
     // The strictest level is what the first alarm has to pass.
@@ -191,7 +191,10 @@ fn judge(pairs: &[Pair<'_>], level: f64) -> Vec<MetricComparison> {
             (true, _) => Change::New,
             (_, true) => Change::NotMeasured,
             _ if significant && is_relevant(pair) => Change::Regressed,
-            _ if pair.is_testable() && !significant && rank::smallest(pair.old.len(), pair.new.len()) > strictest => {
+            _ if pair.is_testable()
+                && !significant
+                && rank::minimum_p_value(pair.old.len(), pair.new.len()) > strictest =>
+            {
                 Change::TooFew
             }
             _ => Change::Steady,
@@ -202,8 +205,8 @@ fn judge(pairs: &[Pair<'_>], level: f64) -> Vec<MetricComparison> {
             subject: pair.key.subject.clone(),
             unit: pair.key.unit,
             change,
-            before: Sample::of(&pair.old),
-            now: Sample::of(&pair.new),
+            before: Sample::from_values(&pair.old),
+            now: Sample::from_values(&pair.new),
             probability: measured.then_some(probability),
             needed: (change == Change::TooFew).then(|| repeats_needed(pair.old.len(), strictest)).flatten(),
         }
@@ -228,14 +231,14 @@ fn holm(probabilities: &[f64], tests: usize, level: f64) -> Vec<bool> {
 
 /// The fewest new values that could be significant at that level.
 pub fn repeats_needed(old: usize, level: f64) -> Option<u32> {
-    let enough = (1..=MOST_REPEATS).find(|new| rank::smallest(old, *new) <= level)?;
+    let enough = (1..=MOST_REPEATS).find(|new| rank::minimum_p_value(old, *new) <= level)?;
     u32::try_from(enough).ok()
 }
 
 /// Whether the difference is large enough to matter.
 fn is_relevant(pair: &Pair<'_>) -> bool {
     let more = mean(&pair.new) - mean(&pair.old);
-    match Kind::of_unit(pair.key.unit) {
+    match Kind::from_unit(pair.key.unit) {
         Some(Kind::Time) => {
             let of_all = |by: fn(f64, f64) -> f64| {
                 let mut all: Vec<f64> =

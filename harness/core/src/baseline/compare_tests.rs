@@ -4,7 +4,7 @@ use super::*;
 
 const LEVEL: f64 = 0.05;
 
-fn of(scenario: &str, metric: &str, unit: Unit, values: &[f64]) -> Vec<Measurement> {
+fn metric_samples(scenario: &str, metric: &str, unit: Unit, values: &[f64]) -> Vec<Measurement> {
     let one = |(n, value): (usize, &f64)| Measurement {
         system: "shop".into(),
         overlay: "production".into(),
@@ -21,7 +21,7 @@ fn of(scenario: &str, metric: &str, unit: Unit, values: &[f64]) -> Vec<Measureme
 }
 
 fn judged(unit: Unit, old: &[f64], new: &[f64]) -> Change {
-    let compared = compare(&of("a", "f", unit, old), &of("a", "f", unit, new), LEVEL);
+    let compared = compare(&metric_samples("a", "f", unit, old), &metric_samples("a", "f", unit, new), LEVEL);
     assert_eq!(compared.len(), 1, "{compared:?}");
     compared[0].change
 }
@@ -51,7 +51,11 @@ fn a_regression_is_both_unlikely_by_chance_and_large_enough_to_matter() {
 
 #[test]
 fn too_few_values_say_how_many_would_do() {
-    let compared = compare(&of("a", "f", Unit::Seconds, &TEN), &of("a", "f", Unit::Seconds, &[20.0]), LEVEL);
+    let compared = compare(
+        &metric_samples("a", "f", Unit::Seconds, &TEN),
+        &metric_samples("a", "f", Unit::Seconds, &[20.0]),
+        LEVEL,
+    );
     // 1 of 11 is too likely, 1 of 66 is not.
     assert_eq!(compared[0].needed, Some(2));
     assert_eq!(repeats_needed(10, LEVEL / 12.0), Some(3));
@@ -60,13 +64,13 @@ fn too_few_values_say_how_many_would_do() {
 
 #[test]
 fn more_metrics_make_the_level_stricter() {
-    let mut old = of("a", "f", Unit::Seconds, &TEN);
-    let mut new = of("a", "f", Unit::Seconds, &[20.0, 21.0]);
+    let mut old = metric_samples("a", "f", Unit::Seconds, &TEN);
+    let mut new = metric_samples("a", "f", Unit::Seconds, &[20.0, 21.0]);
     assert_eq!(compare(&old, &new, LEVEL)[0].change, Change::Regressed);
     for n in 0..5 {
         let name = format!("g{n}");
-        old.extend(of("a", &name, Unit::Seconds, &TEN));
-        new.extend(of("a", &name, Unit::Seconds, &[10.0, 10.1]));
+        old.extend(metric_samples("a", &name, Unit::Seconds, &TEN));
+        new.extend(metric_samples("a", &name, Unit::Seconds, &[10.0, 10.1]));
     }
     let compared = compare(&old, &new, LEVEL);
     assert!(compared.iter().all(|metric| metric.change == Change::TooFew), "{compared:?}");
@@ -74,12 +78,12 @@ fn more_metrics_make_the_level_stricter() {
 
 #[test]
 fn constant_metrics_do_not_count_as_tests() {
-    let mut old = of("a", "f", Unit::Seconds, &TEN);
-    let mut new = of("a", "f", Unit::Seconds, &[20.0, 21.0]);
+    let mut old = metric_samples("a", "f", Unit::Seconds, &TEN);
+    let mut new = metric_samples("a", "f", Unit::Seconds, &[20.0, 21.0]);
     for n in 0..5 {
         let name = format!("g{n}");
-        old.extend(of("a", &name, Unit::Percent, &[0.0; 10]));
-        new.extend(of("a", &name, Unit::Percent, &[0.0; 2]));
+        old.extend(metric_samples("a", &name, Unit::Percent, &[0.0; 10]));
+        new.extend(metric_samples("a", &name, Unit::Percent, &[0.0; 2]));
     }
     let changes: Vec<Change> = compare(&old, &new, LEVEL).into_iter().map(|metric| metric.change).collect();
     assert_eq!(changes[0], Change::Regressed);
@@ -88,12 +92,12 @@ fn constant_metrics_do_not_count_as_tests() {
 
 #[test]
 fn regressions_come_first_and_scenarios_not_run_are_omitted() {
-    let mut old = of("a", "calm", Unit::Seconds, &TEN);
-    old.extend(of("a", "worse", Unit::Seconds, &TEN));
-    old.extend(of("a", "gone", Unit::Seconds, &TEN));
-    old.extend(of("b", "f", Unit::Seconds, &TEN));
-    let mut new = of("a", "calm", Unit::Seconds, &[10.0; 4]);
-    new.extend(of("a", "worse", Unit::Seconds, &[20.0, 21.0, 22.0, 23.0]));
+    let mut old = metric_samples("a", "calm", Unit::Seconds, &TEN);
+    old.extend(metric_samples("a", "worse", Unit::Seconds, &TEN));
+    old.extend(metric_samples("a", "gone", Unit::Seconds, &TEN));
+    old.extend(metric_samples("b", "f", Unit::Seconds, &TEN));
+    let mut new = metric_samples("a", "calm", Unit::Seconds, &[10.0; 4]);
+    new.extend(metric_samples("a", "worse", Unit::Seconds, &[20.0, 21.0, 22.0, 23.0]));
     let changes: Vec<(String, Change)> = compare(&old, &new, LEVEL)
         .into_iter()
         .map(|metric| (metric.metric.as_str().to_owned(), metric.change))
@@ -104,9 +108,9 @@ fn regressions_come_first_and_scenarios_not_run_are_omitted() {
 
 #[test]
 fn other_overlays_and_providers_are_not_compared() {
-    let mut old = of("a", "f", Unit::Seconds, &TEN);
+    let mut old = metric_samples("a", "f", Unit::Seconds, &TEN);
     old.iter_mut().for_each(|one| one.provider = "kind".into());
-    let compared = compare(&old, &of("a", "f", Unit::Seconds, &[20.0, 21.0, 22.0]), LEVEL);
+    let compared = compare(&old, &metric_samples("a", "f", Unit::Seconds, &[20.0, 21.0, 22.0]), LEVEL);
     assert_eq!(compared.iter().map(|metric| metric.change).collect::<Vec<_>>(), [Change::New]);
 }
 
@@ -125,7 +129,7 @@ fn holm_goes_on_until_one_is_too_likely() {
 
 #[test]
 fn a_run_in_the_baseline_is_not_compared_with_itself() {
-    let mut kept = of("a", "f", Unit::Seconds, &TEN);
+    let mut kept = metric_samples("a", "f", Unit::Seconds, &TEN);
     let slow: Vec<Measurement> = [20.0, 21.0, 19.5]
         .iter()
         .zip(1..)

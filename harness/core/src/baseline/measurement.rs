@@ -70,7 +70,7 @@ impl Origin {
     /// repetition number.
     pub fn measurements(&self, scenario: &str, metrics: &[Metric]) -> Vec<Measurement> {
         let (name, repetition) = scenario.split_once('#').unwrap_or((scenario, "1"));
-        let comparable = metrics.iter().filter(|metric| Kind::of(metric).is_some());
+        let comparable = metrics.iter().filter(|metric| Kind::from_metric(metric).is_some());
         let measurement = |metric: &Metric| Measurement {
             system: self.system.clone(),
             overlay: self.overlay.clone(),
@@ -100,11 +100,11 @@ pub enum Kind {
 
 impl Kind {
     /// `None` where it is not compared: numbers of probes, say, or how long Gauntlet itself took.
-    fn of(metric: &Metric) -> Option<Self> {
-        Self::of_unit(metric.unit).filter(|_| metric.id.as_str() != names::PROBE_TIME)
+    fn from_metric(metric: &Metric) -> Option<Self> {
+        Self::from_unit(metric.unit).filter(|_| metric.id.as_str() != names::PROBE_TIME)
     }
 
-    pub fn of_unit(unit: Unit) -> Option<Self> {
+    pub fn from_unit(unit: Unit) -> Option<Self> {
         match unit {
             Unit::Seconds => Some(Self::Time),
             Unit::Percent => Some(Self::Share),

@@ -5,7 +5,7 @@
 ///
 /// Ranks of equal values are shared. The number of ways to choose as many ranks with at least that sum is counted, so
 /// nothing is approximated, however few values or however many of them equal.
-pub fn larger(old: &[f64], new: &[f64]) -> f64 {
+pub fn p_value(old: &[f64], new: &[f64]) -> f64 {
     if old.is_empty() || new.is_empty() {
         return 1.0;
     }
@@ -21,7 +21,7 @@ pub fn larger(old: &[f64], new: &[f64]) -> f64 {
 }
 
 /// The smallest probability possible with these sample sizes: all new values above all old ones.
-pub fn smallest(old: usize, new: usize) -> f64 {
+pub fn minimum_p_value(old: usize, new: usize) -> f64 {
     let old = old as f64;
     let new = new as f64;
     let mut n = 1.0;
@@ -73,24 +73,24 @@ mod tests {
     fn it_counts_arrangements() {
         // Of three and two values there are ten arrangements; with U counted by hand.
         for (new, ways) in [([4.0, 5.0], 1.0), ([3.5, 2.5], 2.0), ([0.1, 0.2], 10.0), ([9.0, 1.5], 4.0)] {
-            assert!(near(larger(&[1.0, 2.0, 3.0], &new), ways / 10.0), "{new:?}");
+            assert!(near(p_value(&[1.0, 2.0, 3.0], &new), ways / 10.0), "{new:?}");
         }
     }
 
     #[test]
     fn equal_values_share_their_ranks() {
-        assert!(near(larger(&[0.0; 5], &[0.0; 3]), 1.0), "nothing differs");
+        assert!(near(p_value(&[0.0; 5], &[0.0; 3]), 1.0), "nothing differs");
         // One of eight is larger: it is among the three new ones in 21 of 56 choices.
-        assert!(near(larger(&[0.0; 5], &[0.0, 0.0, 1.0]), 21.0 / 56.0));
-        assert!(near(larger(&[0.0; 5], &[1.0; 3]), 1.0 / 56.0));
+        assert!(near(p_value(&[0.0; 5], &[0.0, 0.0, 1.0]), 21.0 / 56.0));
+        assert!(near(p_value(&[0.0; 5], &[1.0; 3]), 1.0 / 56.0));
     }
 
     #[test]
     fn it_agrees_with_published_tables() {
         // The critical value for samples of 5 and 5 at 5 %, one-sided, is 4: U = 4 is just inside, U = 5 just outside.
         let old = [1.0, 2.0, 3.0, 4.0, 5.0];
-        assert!(larger(&old, &[4.5, 4.6, 4.7, 4.8, 6.0]) <= 0.05);
-        assert!(larger(&old, &[3.5, 4.6, 4.7, 4.8, 6.0]) > 0.05);
+        assert!(p_value(&old, &[4.5, 4.6, 4.7, 4.8, 6.0]) <= 0.05);
+        assert!(p_value(&old, &[3.5, 4.6, 4.7, 4.8, 6.0]) > 0.05);
     }
 
     #[test]
@@ -98,15 +98,15 @@ mod tests {
         let old: Vec<f64> = (0..20).map(f64::from).collect();
         for new in 1..6_u32 {
             let above: Vec<f64> = (0..new).map(|n| 100.0 + f64::from(n)).collect();
-            let counted = larger(&old, &above);
-            let computed = smallest(old.len(), above.len());
+            let counted = p_value(&old, &above);
+            let computed = minimum_p_value(old.len(), above.len());
             assert!((counted / computed - 1.0).abs() < 1e-9, "{counted} {computed}");
         }
-        assert!(near(smallest(20, 1), 1.0 / 21.0));
+        assert!(near(minimum_p_value(20, 1), 1.0 / 21.0));
     }
 
     #[test]
     fn an_empty_sample_has_probability_one() {
-        assert!(near(larger(&[], &[1.0]), 1.0) && near(larger(&[1.0], &[]), 1.0));
+        assert!(near(p_value(&[], &[1.0]), 1.0) && near(p_value(&[1.0], &[]), 1.0));
     }
 }

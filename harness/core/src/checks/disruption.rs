@@ -137,13 +137,13 @@ pub struct Quorum {
     /// The minimum number of ready members.
     pub quorum: u32,
     /// The disruptions during the observation, by start time.
-    pub disruptions: Vec<Began>,
+    pub disruptions: Vec<DrainStart>,
     /// The initial state and every change.
     pub seen: Vec<Members>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Began {
+pub struct DrainStart {
     pub at_us: u64,
     pub what: Situation,
 }

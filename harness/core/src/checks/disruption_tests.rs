@@ -86,7 +86,7 @@ fn quorum(seen: &[(u64, u32, &str)]) -> Quorum {
         ready: *ready,
         leaving: leaving.split_whitespace().map(str::to_owned).collect(),
     };
-    let began = |at_us, node: &str| Began { at_us, what: Situation::NodeDrained(node.into()) };
+    let began = |at_us, node: &str| DrainStart { at_us, what: Situation::NodeDrained(node.into()) };
     Quorum {
         check: check("quorum-kept"),
         members: 3,

@@ -293,8 +293,8 @@ pub enum Read {
 
 impl Read {
     /// Pairs what was read, or the client's error, with the earlier contents.
-    pub fn of(before: &Snapshot, now: Result<Snapshot, String>) -> Self {
-        let compared = now.and_then(|now| before.beside(now).ok_or_else(|| "it has another data model".to_owned()));
+    pub fn new(before: &Snapshot, now: Result<Snapshot, String>) -> Self {
+        let compared = now.and_then(|now| before.pair_with(now).ok_or_else(|| "it has another data model".to_owned()));
         compared.map_or_else(|message| Self::Unreadable { message }, Self::Compared)
     }
 

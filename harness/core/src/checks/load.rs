@@ -80,7 +80,7 @@ fn moment_of_loss(history: &History, client: &str, anomalies: &[Anomaly]) -> Opt
         client: Some(client.to_owned()),
         group: None,
         operations: around(history, (last_us, &lost_us), EACH_SIDE, |_| true),
-        loss: Loss::of(history, &lost_us),
+        loss: Loss::from_history(history, &lost_us),
     })
 }
 
@@ -130,7 +130,7 @@ impl Writes {
         let lost = report.lost_waited.len() as u64;
         let allowed = self.allowance.replicated;
         let with_outcome = outcome(lost > allowed);
-        let examples = Anomalies::of(&report.lost_waited);
+        let examples = Anomalies::new(&report.lost_waited);
         let losses = Finding::from(Losses {
             lost,
             acknowledged: report.waited.acked,
@@ -145,7 +145,7 @@ impl Writes {
         let percent = report.plain.share_lost().unwrap_or(0.0) * 100.0;
         let allowed = self.allowance.plain_percent;
         let with_outcome = outcome(percent > allowed);
-        let examples = Anomalies::of(&report.lost_plain);
+        let examples = Anomalies::new(&report.lost_plain);
         let lost = report.plain.lost;
         let acked = report.plain.acked;
         let losses = Finding::from(Losses {
@@ -159,7 +159,7 @@ impl Writes {
         let acknowledged = acknowledged.with_outcome(with_outcome, finding(with_outcome, losses)).with(metric);
         let acknowledged = at_first(acknowledged, history, client, &all_lost);
 
-        let anomalies = Anomalies::of(&report.phantoms);
+        let anomalies = Anomalies::new(&report.phantoms);
         let is_broken = anomalies.total() > 0;
         let acked = report.plain.acked + report.waited.acked;
         let outcome = if is_broken { Outcome::Broken } else { Outcome::Held };
@@ -182,8 +182,8 @@ fn concluded(
     match conclusion {
         Conclusion::Clean => check.held(HistoryChecked { acknowledged, anomalies: Anomalies::default() }),
         Conclusion::Found(found) => {
-            let anomalies = Anomalies::of(&found);
-            let summary = sentences::of_all(acknowledged, operations, &anomalies);
+            let anomalies = Anomalies::new(&found);
+            let summary = sentences::anomalies_among(acknowledged, operations, &anomalies);
             let result = check.broken(Finding::from(HistoryChecked { acknowledged, anomalies }).summarized(summary));
             at_first(result, history, client, &found)
         }
@@ -248,7 +248,7 @@ impl Records {
         ];
         let judged = kinds.into_iter().filter(|(.., is_judged)| *is_judged).map(|(kind, found, insufficient, _)| {
             let check = self.check.named(kind);
-            let conclusion = Conclusion::of(&found.anomalies, insufficient);
+            let conclusion = Conclusion::new(&found.anomalies, insufficient);
             // A write that was not acknowledged may be stored twice too.
             let written = match kind == RECORDS_ONCE {
                 true => (report.written, "written records of {subject}"),
@@ -423,7 +423,7 @@ impl Cuts {
 impl Latency {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
-        let seen = latency::of(history, self.window, |it| it.group.as_ref() == Some(&self.group));
+        let seen = latency::sorted_micros(history, self.window, |it| it.group.as_ref() == Some(&self.group));
         let requests = seen.len() as u64;
         let Some(p99_us) = quantile(&seen, 99).filter(|_| requests >= NEEDED) else {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: requests, needed: NEEDED };
@@ -574,7 +574,10 @@ impl LoadControl {
                 Conclusion::Clean => acknowledged += history.attempts.len() as u64,
                 Conclusion::Found(found) => {
                     let acknowledged = history.attempts.len() as u64;
-                    return not_clean(Finding::from(HistoryChecked { acknowledged, anomalies: Anomalies::of(&found) }));
+                    return not_clean(Finding::from(HistoryChecked {
+                        acknowledged,
+                        anomalies: Anomalies::new(&found),
+                    }));
                 }
                 Conclusion::Insufficient(reasons) => return not_clean(Finding::from(Insufficient { reasons })),
             }

@@ -1,7 +1,7 @@
 //! Tests of check inputs and their results. Anomaly detection is tested with the checkers.
 
 use super::disruption::{
-    Began, Drain, DrainResult, Eviction, Evictions, Late, Members, Quorum, SteadyState, UnmetCondition,
+    Drain, DrainResult, DrainStart, Eviction, Evictions, Late, Members, Quorum, SteadyState, UnmetCondition,
 };
 use super::input::*;
 use super::*;
@@ -12,7 +12,7 @@ use crate::dataset::Compared;
 use crate::dataset::keys::{Key, KeysDump};
 use crate::dataset::streams::{Consumer as KeptConsumer, Message, Stream, StreamsDump};
 use crate::finding::Finding;
-use crate::matrix::Seen;
+use crate::matrix::ProbeResult;
 use crate::matrix::judge::{ControlProbes, Enforcement, Probed};
 use crate::matrix::probes::{MatrixProbes, ProbedCell};
 use gauntlet_histories::checkers::TimeWindow;
@@ -448,7 +448,7 @@ fn restored_data_is_compared_with_the_original() {
 }
 
 fn matrix() -> CheckInput {
-    let control = ControlProbes { before: Some(Seen::Open), after: None };
+    let control = ControlProbes { before: Some(ProbeResult::Open), after: None };
     let cell = ProbedCell {
         from: "stranger".into(),
         to: "db".into(),
@@ -457,7 +457,7 @@ fn matrix() -> CheckInput {
         expected: Expected::Denied("no row".into()),
         not_probed: None,
         must_listen: false,
-        probes: vec![Probed { way: "stranger-0 → 10.0.0.1:5432".into(), seen: Seen::Open, control }],
+        probes: vec![Probed { way: "stranger-0 → 10.0.0.1:5432".into(), seen: ProbeResult::Open, control }],
         policies: vec![],
     };
     CheckInput::Matrix(MatrixProbes {
@@ -488,7 +488,7 @@ fn one_of_each_kind() -> Vec<CheckInput> {
         check: check("quorum"),
         members: 3,
         quorum: 2,
-        disruptions: vec![Began { at_us: 1, what: Situation::DataDeleted }],
+        disruptions: vec![DrainStart { at_us: 1, what: Situation::DataDeleted }],
         seen: vec![Members { at_us: 2, ready: 1, leaving: vec!["a".into()] }],
     };
     let drain = Drain {

@@ -33,13 +33,13 @@ pub fn workloads<'a>(manifests: &Manifests<'a>) -> Vec<Workload<'a>> {
 }
 
 pub fn graph(manifests: &Manifests<'_>) -> Graph {
-    let policies = Policies::of(manifests.all.iter().map(|manifest| &manifest.object));
+    let policies = Policies::from_objects(manifests.all.iter().map(|manifest| &manifest.object));
     let calls = Calls { manifests, workloads: workloads(manifests), policies };
     let mut graph = Graph::default();
     let mut shared = Vec::new();
     for caller in &calls.workloads {
         let mut uses_names = calls.is_meant_to_call(caller);
-        for mention in mentions::of(manifests, caller) {
+        for mention in mentions::in_workload(manifests, caller) {
             let edges = calls.edges(caller, &mention);
             uses_names |= edges.iter().any(|edge| !mention.may_be_shared || edge.obstacles.is_empty());
             if mention.may_be_shared { shared.extend(edges) } else { graph.add(edges) }
@@ -92,7 +92,7 @@ impl<'a> Calls<'a, '_> {
             it.namespace() == name.namespace || (it.stated_namespace().is_none() && address::is_qualified(host))
         };
         let is_meant = name.pod.is_none_or(|pod| address::is_qualified(host) || self.set_of(pod).is_some());
-        self.manifests.of_kind("Service").find(|it| is_meant && it.name() == name.service && is_there(it))
+        self.manifests.by_kind("Service").find(|it| is_meant && it.name() == name.service && is_there(it))
     }
 
     /// The StatefulSet whose pods have such names.
@@ -105,7 +105,7 @@ impl<'a> Calls<'a, '_> {
     fn is_expected(&self, caller: &Workload<'a>, name: &ServiceName<'_>, host: &str) -> bool {
         let is_own = self.workloads.iter().any(|it| it.namespace == name.namespace);
         if address::is_qualified(host) {
-            return is_own || self.manifests.of_kind("Service").any(|it| it.name() == name.service);
+            return is_own || self.manifests.by_kind("Service").any(|it| it.name() == name.service);
         }
         is_own
             && caller.spec()["dnsConfig"]["searches"].is_null()
@@ -115,7 +115,8 @@ impl<'a> Calls<'a, '_> {
     /// The edges to the workloads behind a Service.
     fn through(&self, caller: &Workload<'a>, mention: &Mention, service: &Manifest, pod: Option<&str>) -> Vec<Edge> {
         let spec = &service.object["spec"];
-        let ends_here = |obstacle: Option<Finding>| vec![edge(caller, Peer::of(service), mention.port, obstacle)];
+        let ends_here =
+            |obstacle: Option<Finding>| vec![edge(caller, Peer::from_manifest(service), mention.port, obstacle)];
         let set = pod.and_then(|pod| self.set_of(pod));
         if let Some(set) = set.filter(|set| set.manifest.object["spec"]["serviceName"] != service.name()) {
             return ends_here(Some(NoPodName { call: call(mention), set: set.name.to_owned() }.into()));
@@ -147,29 +148,36 @@ impl<'a> Calls<'a, '_> {
                 {
                     let obstacle =
                         NotTranslated { call: call(mention), service: service.name().to_owned(), port: *port };
-                    return Some(edge(caller, Peer::of(callee.manifest), mention.port, Some(obstacle.into())));
+                    return Some(edge(
+                        caller,
+                        Peer::from_manifest(callee.manifest),
+                        mention.port,
+                        Some(obstacle.into()),
+                    ));
                 }
                 targets = vec![(called, Protocol::Tcp)];
             }
             // A workload often knows its own address without calling it.
             let is_own = std::ptr::eq(caller.manifest, callee.manifest) && !(is_direct && caller.replicas() > 1);
-            let obstacle = self.blocked(caller, &End::of(callee), &targets, &call(mention));
+            let obstacle = self.blocked(caller, &End::from_workload(callee), &targets, &call(mention));
             let port = targets.first().filter(|_| targets.len() == 1).map(|(port, _)| *port);
-            (!is_own).then(|| edge(caller, Peer::of(callee.manifest), port, obstacle))
+            (!is_own).then(|| edge(caller, Peer::from_manifest(callee.manifest), port, obstacle))
         };
         behind.into_iter().filter_map(to).collect()
     }
 
     /// The obstacle if policies deny all of these ports.
     fn blocked(&self, caller: &Workload<'a>, to: &End, ports: &[(u16, Protocol)], call: &str) -> Option<Finding> {
-        let denials = ports.iter().map(|(port, protocol)| self.policies.denial(&End::of(caller), to, *port, *protocol));
+        let denials = ports
+            .iter()
+            .map(|(port, protocol)| self.policies.denial(&End::from_workload(caller), to, *port, *protocol));
         let by = denials.collect::<Option<Vec<String>>>()?.pop()?;
         Some(CallBlocked { call: call.to_owned(), by }.into())
     }
 
     /// Whether an egress rule lets the workload call more than fixed addresses. The names may be in Secrets or in its image.
     fn is_meant_to_call(&self, caller: &Workload<'a>) -> bool {
-        let policies = self.manifests.of_kind("NetworkPolicy").filter(|it| it.namespace() == caller.namespace);
+        let policies = self.manifests.by_kind("NetworkPolicy").filter(|it| it.namespace() == caller.namespace);
         let own = policies.map(|it| &it.object["spec"]).filter(|spec| caller.is_selected(&spec["podSelector"]));
         own.flat_map(|spec| list(spec, "egress")).any(|rule| rule["to"][0]["ipBlock"].is_null())
     }
@@ -185,7 +193,7 @@ impl<'a> Calls<'a, '_> {
     fn blocked_api(&self, caller: &Workload<'a>) -> Option<Edge> {
         let account = Some(service_account(caller.spec())).filter(|name| *name != "default")?;
         let users = self.workloads.iter().filter(|it| service_account(it.spec()) == account);
-        let bindings = self.manifests.of_kind("RoleBinding").chain(self.manifests.of_kind("ClusterRoleBinding"));
+        let bindings = self.manifests.by_kind("RoleBinding").chain(self.manifests.by_kind("ClusterRoleBinding"));
         let is_bound = bindings.flat_map(|it| list(&it.object, "subjects")).any(|it| it["name"] == account);
         let calls = is_bound && users.count() == 1 && caller.spec()["automountServiceAccountToken"] != false;
         let ports = [443, 6443, 8443].map(|port| (port, Protocol::Tcp));
@@ -197,7 +205,7 @@ impl<'a> Calls<'a, '_> {
 
 fn edge(caller: &Workload<'_>, to: Peer, port: Option<u16>, obstacle: Option<Finding>) -> Edge {
     Edge {
-        from: Peer::of(caller.manifest),
+        from: Peer::from_manifest(caller.manifest),
         to,
         port,
         setting: None,

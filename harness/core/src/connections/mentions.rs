@@ -66,7 +66,7 @@ pub(super) struct Mention {
     pub may_be_shared: bool,
 }
 
-pub(super) fn of(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Mention> {
+pub(super) fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Mention> {
     let mut found = Vec::new();
     for container in workload.all_containers() {
         let mut variables = manifests.environment(workload.namespace, container);
@@ -107,7 +107,7 @@ fn files<'a>(manifests: &Manifests<'a>, workload: &Workload<'_>) -> Vec<(String,
     let volumes = list(workload.spec(), "volumes").flat_map(|it| list(&it["projected"], "sources").chain([it]));
     let mut found = Vec::new();
     for source in volumes.map(|volume| &volume["configMap"]) {
-        let mut maps = manifests.of_kind("ConfigMap").filter(|it| it.namespace() == workload.namespace);
+        let mut maps = manifests.by_kind("ConfigMap").filter(|it| it.namespace() == workload.namespace);
         let Some(map) = maps.find(|it| source["name"] == it.name()) else { continue };
         for (key, text) in map.object["data"].as_object().into_iter().flatten() {
             if source["items"].is_null() || list(source, "items").any(|item| item["key"] == *key) {

@@ -27,7 +27,7 @@ impl Peer {
         Self { kind: kind.to_owned(), namespace: namespace.to_owned(), name: name.to_owned() }
     }
 
-    pub fn of(manifest: &Manifest) -> Self {
+    pub fn from_manifest(manifest: &Manifest) -> Self {
         Self::new(manifest.kind(), manifest.namespace(), manifest.name())
     }
 

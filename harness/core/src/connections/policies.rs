@@ -26,7 +26,7 @@ pub struct Subject {
 }
 
 impl Subject {
-    pub fn of(pod: &impl Serialize) -> Self {
+    pub fn from_pod(pod: &impl Serialize) -> Self {
         let pod = json!(pod);
         let containers = list(&pod["spec"], "containers").chain(list(&pod["spec"], "initContainers"));
         Self {
@@ -59,13 +59,13 @@ pub struct End {
 
 impl End {
     /// Any pod of a workload. Policies usually do not apply to those with `hostNetwork`.
-    pub fn of(workload: &Workload<'_>) -> Self {
+    pub fn from_workload(workload: &Workload<'_>) -> Self {
         let mut labels = workload.labels();
         if workload.kind == "Job" {
             labels.extend(["job-name", "batch.kubernetes.io/job-name"].map(|key| (key, workload.name)));
         }
         let pod = json!({"metadata": {"namespace": workload.namespace, "labels": labels}, "spec": workload.spec()});
-        Self { pod: (workload.spec()["hostNetwork"] != true).then(|| Subject::of(&pod)), address: None }
+        Self { pod: (workload.spec()["hostNetwork"] != true).then(|| Subject::from_pod(&pod)), address: None }
     }
 }
 
@@ -78,7 +78,7 @@ pub struct Policies {
 
 impl Policies {
     /// The NetworkPolicies and Namespaces among these objects. Other namespaces may have any label, except `kube-system`.
-    pub fn of<'a>(objects: impl IntoIterator<Item = &'a Value>) -> Self {
+    pub fn from_objects<'a>(objects: impl IntoIterator<Item = &'a Value>) -> Self {
         let mut items = Vec::new();
         let mut namespaces = BTreeMap::from([("kube-system".to_owned(), Labels::new())]);
         for object in objects {

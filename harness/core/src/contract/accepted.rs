@@ -1,6 +1,6 @@
 //! Known failures, as a contract lists them. [`crate::accepted`] applies them to results.
 
-use super::reference::{Only, Ref};
+use super::reference::{OverlayFilter, Ref};
 use crate::yaml::Located;
 use serde::{Deserialize, Serialize};
 
@@ -21,7 +21,7 @@ pub struct AcceptedFailure {
     pub cause: Option<FailureCause>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
     /// Why the failure is accepted, for reports.
     pub reason: Located<String>,
     /// A link to details, such as an issue.

@@ -1,7 +1,7 @@
 //! A workload that looks like a store in the manifests. The kinds of stores describe it, for `init` and for runs without a contract.
 
 use super::store::Inferred;
-use crate::manifests::container::Given;
+use crate::manifests::container::ConfigValue;
 use serde_json::Value;
 
 #[derive(Default)]
@@ -15,7 +15,7 @@ pub struct Candidate {
     pub is_indirect: bool,
     pub cli: Vec<String>,
     pub init_job: Option<String>,
-    pub password: Option<Given>,
+    pub password: Option<ConfigValue>,
     pub redundancy: Option<Redundancy>,
     /// Why clients cannot use it.
     pub obstacle: Option<String>,

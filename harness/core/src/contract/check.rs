@@ -6,7 +6,7 @@ mod references;
 mod requests;
 
 use super::model::Contract;
-use super::reference::{Only, Ref};
+use super::reference::{OverlayFilter, Ref};
 use crate::problem::Problem;
 use crate::suggest;
 use crate::yaml::Located;
@@ -48,7 +48,7 @@ impl<'a> Validation<'a> {
     }
 
     /// Reports `reference` unless it is in `known`. `what` names its kind in the message.
-    pub fn known(&mut self, what: &str, reference: &Ref, known: &[&str]) {
+    pub fn require_known(&mut self, what: &str, reference: &Ref, known: &[&str]) {
         if known.contains(&reference.as_str()) {
             return;
         }
@@ -60,19 +60,19 @@ impl<'a> Validation<'a> {
     /// Reports the id unless a promise has it.
     pub fn promise(&mut self, id: &Ref) {
         let known: Vec<&str> = self.contract.promises.iter().map(|promise| promise.id.as_str()).collect();
-        self.known("promise", id, &known);
+        self.require_known("promise", id, &known);
     }
 
     /// Reports the name unless a workload has it.
     pub fn workload(&mut self, name: &Ref) {
         let known: Vec<&str> = self.contract.workloads.iter().map(|workload| workload.name.as_str()).collect();
-        self.known("workload", name, &known);
+        self.require_known("workload", name, &known);
     }
 
     /// Reports the name unless a store has it.
     pub fn store(&mut self, name: &Ref) {
         let known: Vec<&str> = self.contract.stores.iter().map(|store| store.name.as_str()).collect();
-        self.known("store", name, &known);
+        self.require_known("store", name, &known);
     }
 
     /// Reports the name if it is empty.
@@ -82,15 +82,15 @@ impl<'a> Validation<'a> {
         }
     }
 
-    pub(super) fn overlays(&mut self, only: &Only) {
+    pub(super) fn overlays(&mut self, only: &OverlayFilter) {
         let known: Vec<&str> = self.contract.overlays.keys().map(String::as_str).collect();
         for name in only {
-            self.known("overlay", name, &known);
+            self.require_known("overlay", name, &known);
         }
     }
 
     /// Overlays in which something restricted to `only` exists.
-    pub fn overlay_names(&self, only: &'a Only) -> Vec<&'a str> {
+    pub fn overlay_names(&self, only: &'a OverlayFilter) -> Vec<&'a str> {
         let all = self.contract.overlays.keys().map(String::as_str);
         all.filter(|name| only.is_empty() || only.iter().any(|o| o.value == *name)).collect()
     }

@@ -40,7 +40,7 @@ impl Contract {
     /// workloads run there.
     pub fn add_namespaces_of(&mut self, objects: &[Value]) {
         let all = Manifest::rendered(objects);
-        let manifests = Manifests::of(&all);
+        let manifests = Manifests::new(&all);
         let foreign = manifests.foreign_namespaces().into_keys().filter(|name| !EVERYWHERE.contains(name));
         let names = manifests.namespaces().into_iter().chain(foreign);
         self.add_namespaces(names.map(|name| Located::nowhere(name.to_owned())).collect());

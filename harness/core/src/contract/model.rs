@@ -8,7 +8,7 @@ use super::objective::{Objectives, Pipeline, Serving, SteadyState};
 use super::policy::{Autoscaler, Budget, Ingress, Limits, Monitoring, Nodes, Quorum};
 use super::prerequisites::Prerequisites;
 use super::records::Records;
-use super::reference::{Only, Ref};
+use super::reference::{OverlayFilter, Ref};
 use super::store::Store;
 use super::tokens::TokenCheck;
 use super::user_test::UserTest;
@@ -206,7 +206,7 @@ pub struct Promise {
     pub judged_in: Option<String>,
     /// The overlays to which the promise applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
     /// Generated and not yet confirmed by a person: it is checked and reported, but does not affect the verdict.
     #[serde(default)]
     pub unconfirmed: bool,

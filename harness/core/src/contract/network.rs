@@ -5,7 +5,7 @@
 //! what a row lists; for an unrestricted end, a row can still state that a connection must work. A cell that no row
 //! covers and no restriction denies is left open by the document.
 
-use super::reference::{Only, Ref};
+use super::reference::{OverlayFilter, Ref};
 use crate::manifests::selector::Labels;
 use crate::yaml::Located;
 use serde::{Deserialize, Serialize};
@@ -44,7 +44,7 @@ pub struct Network {
     pub unconfirmed: bool,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// Pods outside the system, identified by namespace and labels.
@@ -142,7 +142,7 @@ impl Expected {
 
 /// A connection to look up in the contract. An end that the document does not name is `None`.
 #[derive(Debug, Clone, Copy)]
-pub struct Question<'a> {
+pub struct Flow<'a> {
     pub from: Option<&'a str>,
     pub to: Option<&'a str>,
     pub port: u16,
@@ -156,14 +156,14 @@ impl Rule {
         format!("{} to {}", names(&self.from), names(&self.to))
     }
 
-    fn covers(&self, question: Question<'_>) -> bool {
+    fn covers(&self, flow: Flow<'_>) -> bool {
         let among = |list: &[Ref], party: Option<&str>| {
             list.iter().any(|name| name.value == ANYWHERE || Some(name.value.as_str()) == party)
         };
-        among(&self.from, question.from)
-            && among(&self.to, question.to)
-            && self.protocols.contains(&question.protocol)
-            && (self.ports.is_empty() || self.ports.iter().any(|port| port.value == question.port))
+        among(&self.from, flow.from)
+            && among(&self.to, flow.to)
+            && self.protocols.contains(&flow.protocol)
+            && (self.ports.is_empty() || self.ports.iter().any(|port| port.value == flow.port))
     }
 }
 
@@ -185,21 +185,21 @@ struct Side<'a> {
 }
 
 impl Network {
-    fn end<'a>(&'a self, side: &Side<'a>, question: Question<'_>) -> End<'a> {
-        let covering = || side.rules.iter().filter(|rule| rule.covers(question));
+    fn end<'a>(&'a self, side: &Side<'a>, flow: Flow<'_>) -> End<'a> {
+        let covering = || side.rules.iter().filter(|rule| rule.covers(flow));
         match covering().find(|rule| !rule.unconfirmed).or_else(|| covering().next()) {
             Some(rule) if rule.unconfirmed => End::Unconfirmed(&rule.reference),
             Some(rule) => End::Listed(&rule.reference),
             None if !side.restricted.iter().any(|name| Some(name.value.as_str()) == side.party) => End::Unrestricted,
-            None => self.doubt(side, question).map_or(End::NotListed, |rule| End::Unconfirmed(&rule.reference)),
+            None => self.doubt(side, flow).map_or(End::NotListed, |rule| End::Unconfirmed(&rule.reference)),
         }
     }
 
     /// An unconfirmed `open` row, generated for a rule that could not be interpreted, that suspends denial at this end.
     /// Rows with `anywhere` at this end do not.
-    fn doubt<'a>(&'a self, side: &Side<'a>, question: Question<'_>) -> Option<&'a Rule> {
+    fn doubt<'a>(&'a self, side: &Side<'a>, flow: Flow<'_>) -> Option<&'a Rule> {
         let speaks = |rule: &Rule| !(side.column)(rule).iter().any(|name| name.value == ANYWHERE);
-        self.open.iter().find(|rule| rule.unconfirmed && rule.covers(question) && speaks(rule))
+        self.open.iter().find(|rule| rule.unconfirmed && rule.covers(flow) && speaks(rule))
     }
 
     /// The rows of all tables.
@@ -225,22 +225,22 @@ impl Network {
     }
 
     /// What is expected of one cell.
-    pub fn expect(&self, question: Question<'_>) -> Expected {
-        if let Some(rule) = self.open.iter().find(|rule| !rule.unconfirmed && rule.covers(question)) {
+    pub fn expect(&self, flow: Flow<'_>) -> Expected {
+        if let Some(rule) = self.open.iter().find(|rule| !rule.unconfirmed && rule.covers(flow)) {
             return Expected::Open(rule.reference.clone());
         }
-        let is_party = |peer: &&Peer| [question.from, question.to].contains(&Some(peer.name.value.as_str()));
+        let is_party = |peer: &&Peer| [flow.from, flow.to].contains(&Some(peer.name.value.as_str()));
         if let Some(peer) = self.peers.iter().filter(|peer| peer.unconfirmed).find(is_party) {
             return Expected::Open(format!("unconfirmed: the peer {}", peer.name.value));
         }
         let rules = &self.egress;
         let restricted = &self.restricted_egress;
-        let leaves = self.end(&Side { rules, restricted, party: question.from, column: |rule| &rule.from }, question);
+        let leaves = self.end(&Side { rules, restricted, party: flow.from, column: |rule| &rule.from }, flow);
         let rules = &self.ingress;
         let restricted = &self.restricted_ingress;
-        let enters = self.end(&Side { rules, restricted, party: question.to, column: |rule| &rule.to }, question);
-        let from = question.from.unwrap_or("a stranger");
-        let to = question.to.unwrap_or("a stranger");
+        let enters = self.end(&Side { rules, restricted, party: flow.to, column: |rule| &rule.to }, flow);
+        let from = flow.from.unwrap_or("a stranger");
+        let to = flow.to.unwrap_or("a stranger");
         match (leaves, enters) {
             (End::NotListed, _) => Expected::Denied(format!("no egress row of {from} lists it")),
             (_, End::NotListed) => Expected::Denied(format!("no ingress row of {to} lists it")),
@@ -277,7 +277,7 @@ open:
 
     fn expected(from: Option<&str>, to: Option<&str>, port: u16, protocol: Protocol) -> String {
         let network: Network = crate::yaml::parse("n", NETWORK).unwrap();
-        let expected = network.expect(Question { from, to, port, protocol });
+        let expected = network.expect(Flow { from, to, port, protocol });
         format!("{}: {}", expected.word(), expected.row())
     }
 
@@ -289,8 +289,8 @@ open:
             .replace("reference: scraped", "reference: scraped, unconfirmed: true");
         let network: Network = crate::yaml::parse("n", &text).unwrap();
         let expected = |network: &Network, from, to, port| {
-            let question = Question { from: Some(from), to: Some(to), port, protocol: Tcp };
-            network.expect(question).word()
+            let flow = Flow { from: Some(from), to: Some(to), port, protocol: Tcp };
+            network.expect(flow).word()
         };
         for (from, to, port, now, assumed) in [
             ("api", "db", 5432, "left open", "allowed"),
@@ -308,9 +308,9 @@ open:
         let text = NETWORK.replace("namespace: monitoring}", "namespace: monitoring, unconfirmed: true}");
         let network: Network = crate::yaml::parse("n", &text).unwrap();
         for (to, port, assumed) in [("api", 9090, "allowed"), ("db", 5432, "denied")] {
-            let question = Question { from: Some("prometheus"), to: Some(to), port, protocol: Protocol::Tcp };
-            assert_eq!(network.expect(question).word(), "left open");
-            assert_eq!(network.assumed().expect(question).word(), assumed);
+            let flow = Flow { from: Some("prometheus"), to: Some(to), port, protocol: Protocol::Tcp };
+            assert_eq!(network.expect(flow).word(), "left open");
+            assert_eq!(network.assumed().expect(flow).word(), assumed);
         }
     }
 
@@ -331,9 +331,9 @@ open:
             (Some("api"), Some("db"), 5433, "left open"),
             (Some("api"), Some("db"), 1, "denied"),
         ] {
-            let question = Question { from, to, port, protocol: Protocol::Tcp };
-            assert_eq!(network.expect(question).word(), says, "{from:?} to {to:?} {port}");
-            assert_eq!(network.assumed().expect(question).word(), says, "{from:?} to {to:?} {port}");
+            let flow = Flow { from, to, port, protocol: Protocol::Tcp };
+            assert_eq!(network.expect(flow).word(), says, "{from:?} to {to:?} {port}");
+            assert_eq!(network.assumed().expect(flow).word(), says, "{from:?} to {to:?} {port}");
         }
     }
 

@@ -1,7 +1,7 @@
 //! Promises about fields of individual objects that no other table covers: settings, images, probes, resources,
 //! quotas, storage classes, permissions.
 
-use super::reference::{Only, Ref};
+use super::reference::{OverlayFilter, Ref};
 use crate::yaml::Located;
 use serde::Deserialize;
 use serde_json::Value;
@@ -46,12 +46,12 @@ pub struct ObjectFields {
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 impl ObjectFields {
     /// Whether this entry is about that object.
-    pub fn means(&self, kind: &str, namespace: &str, name: &str) -> bool {
+    pub fn refers_to(&self, kind: &str, namespace: &str, name: &str) -> bool {
         self.kind.value == kind
             && self.name.as_deref().is_none_or(|own| own == name)
             && self.namespace.as_ref().is_none_or(|own| own.value == namespace)

@@ -1,6 +1,6 @@
 //! The steady state, client traffic, and the limits on what clients may notice of a disruption.
 
-use super::reference::{Only, Ref};
+use super::reference::{OverlayFilter, Ref};
 use super::request::Request;
 use super::store::SecretKey;
 use crate::check::Situation;
@@ -64,7 +64,7 @@ pub struct Pipeline {
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// A stream of server-sent events on each pod that accepts jobs. An event contains the id of its job.
@@ -162,7 +162,7 @@ pub struct Serving {
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// Limits on error rate and latency for one kind of disruption. Each replaces the endpoint's general limit.
@@ -433,7 +433,10 @@ pub struct Jobs {
 }
 
 /// Applies a contract's request settings to these endpoints.
-pub fn asked<'a>(mut endpoints: Vec<Endpoint>, objectives: impl IntoIterator<Item = &'a Serving>) -> Vec<Endpoint> {
+pub fn with_request_settings<'a>(
+    mut endpoints: Vec<Endpoint>,
+    objectives: impl IntoIterator<Item = &'a Serving>,
+) -> Vec<Endpoint> {
     for objective in objectives {
         let is_it = |endpoint: &&mut Endpoint| Some(endpoint.service.as_str()) == objective.service();
         let Some(endpoint) = endpoints.iter_mut().find(is_it) else { continue };

@@ -1,6 +1,6 @@
 //! Rules around the workloads: budgets, quorums, default limits, autoscaling, ingress, monitoring.
 
-use super::reference::{Only, Ref};
+use super::reference::{OverlayFilter, Ref};
 use super::series::Series;
 use crate::duration::HumanDuration;
 use crate::yaml::Located;
@@ -27,7 +27,7 @@ pub struct Quorum {
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// A PodDisruptionBudget.
@@ -44,7 +44,7 @@ pub struct Budget {
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// The limit that a PodDisruptionBudget sets, as a number of pods.
@@ -70,7 +70,7 @@ pub struct Limits {
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// Kubernetes resource quantities, compared by value, not as text.
@@ -103,7 +103,7 @@ pub struct Nodes {
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// A HorizontalPodAutoscaler.
@@ -129,7 +129,7 @@ pub struct Autoscaler {
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// An Ingress and the routes that it has to have.
@@ -154,7 +154,7 @@ pub struct Ingress {
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// A path of an Ingress, and the workload whose Service it leads to.
@@ -195,7 +195,7 @@ pub struct Monitoring {
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// A port of a workload that serves metrics.

@@ -1,6 +1,6 @@
 //! What must exist before the overlay is applied: the part of the installation guide that is not manifests.
 
-use super::reference::{Only, Ref};
+use super::reference::{OverlayFilter, Ref};
 use crate::yaml::Located;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -76,7 +76,7 @@ pub struct Certificate {
     pub keys: Vec<TlsKey>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 fn all_tls_keys() -> Vec<TlsKey> {
@@ -127,7 +127,7 @@ pub struct Secret {
     pub optional: bool,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// Where the value of a key comes from.
@@ -152,5 +152,5 @@ pub struct Claim {
     pub storage: String,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }

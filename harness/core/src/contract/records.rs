@@ -1,6 +1,6 @@
 //! Records: what clients write and read through the application's own HTTP API.
 
-use super::reference::{Only, Ref};
+use super::reference::{OverlayFilter, Ref};
 use super::request::Request;
 use super::store::SecretKey;
 use crate::duration::HumanDuration;
@@ -53,7 +53,7 @@ pub struct Records {
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 const fn ten() -> u32 {

@@ -6,9 +6,9 @@ use crate::yaml::Located;
 pub type Ref = Located<String>;
 
 /// Names of the overlays in which something exists; empty means in all of them.
-pub type Only = Vec<Ref>;
+pub type OverlayFilter = Vec<Ref>;
 
 /// Whether something that is limited to these overlays exists in `overlay`.
-pub(super) fn exists(only: &Only, overlay: &str) -> bool {
+pub(super) fn exists(only: &OverlayFilter, overlay: &str) -> bool {
     only.is_empty() || only.iter().any(|name| name.value == overlay)
 }

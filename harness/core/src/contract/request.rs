@@ -191,7 +191,7 @@ pub enum Part {
 
 impl Part {
     /// The text there, without surrounding white space; `None` if it is absent, null or empty.
-    pub fn of(&self, response: &Response) -> Option<String> {
+    pub fn extract(&self, response: &Response) -> Option<String> {
         let text = match self {
             Self::Pointer(pointer) => match serde_json::from_str::<Value>(&response.body).ok()?.pointer(pointer)? {
                 Value::Null => return None,
@@ -269,7 +269,7 @@ mod tests {
             (r#"regex:"id": (\d+)"#, Some("7")),
             ("body", Some(response.body.trim())),
         ] {
-            assert_eq!(Part::try_from(part.to_owned()).unwrap().of(&response).as_deref(), expected, "{part}");
+            assert_eq!(Part::try_from(part.to_owned()).unwrap().extract(&response).as_deref(), expected, "{part}");
         }
         for invalid in ["id", "regex:(", "regex:id"] {
             assert!(Part::try_from(invalid.to_owned()).is_err(), "{invalid}");

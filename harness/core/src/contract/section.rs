@@ -6,7 +6,7 @@ use super::candidate::Candidate;
 use super::check::Validation;
 use super::deployment::Deployment;
 use super::model::Contract;
-use super::reference::{Only, Ref, exists};
+use super::reference::{OverlayFilter, Ref, exists};
 use crate::manifests::container::Container;
 use crate::problem::Problem;
 use crate::yaml::Document;
@@ -25,7 +25,7 @@ pub trait Entry: DeserializeOwned + JsonSchema + Send + Sync + 'static {
     fn promise(&self) -> Option<&Ref>;
 
     /// The overlays to which the entry applies. They must exist.
-    fn overlays(&self) -> &Only;
+    fn overlays(&self) -> &OverlayFilter;
 
     /// The namespace of the system that the entry names, which a run then creates.
     fn namespace(&self) -> Option<&Ref> {
@@ -104,7 +104,7 @@ mod tests {
         namespace: Ref,
         promise: Ref,
         #[serde(default)]
-        overlays: Only,
+        overlays: OverlayFilter,
     }
 
     impl Entry for Alarm {
@@ -115,7 +115,7 @@ mod tests {
             Some(&self.promise)
         }
 
-        fn overlays(&self) -> &Only {
+        fn overlays(&self) -> &OverlayFilter {
             &self.overlays
         }
 

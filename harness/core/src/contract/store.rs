@@ -1,6 +1,6 @@
 //! Data stores, how clients reach them, and the steps that restore them.
 
-use super::reference::{Only, Ref};
+use super::reference::{OverlayFilter, Ref};
 use crate::duration::HumanDuration;
 use crate::yaml::Located;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -50,7 +50,7 @@ pub struct Store {
     pub durability_promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
     /// Set if no contract names the store.
     #[serde(skip)]
     pub inferred: Option<Inferred>,

@@ -1,6 +1,6 @@
 //! Requests that require a valid token (a JWT), and the criteria for validity.
 
-use super::reference::{Only, Ref};
+use super::reference::{OverlayFilter, Ref};
 use super::store::SecretKey;
 use crate::yaml::Located;
 use serde::Deserialize;
@@ -52,7 +52,7 @@ pub struct TokenCheck {
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// A request header that the program trusts. The proxy must set it to the token's subject, whatever the client sent.

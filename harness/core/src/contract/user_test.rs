@@ -1,6 +1,6 @@
 //! The user's own tests: containers that run around faults, and are judged by their exit code.
 
-use super::reference::{Only, Ref};
+use super::reference::{OverlayFilter, Ref};
 use super::store::five_minutes;
 use crate::duration::HumanDuration;
 use crate::yaml::Located;
@@ -39,7 +39,7 @@ pub struct UserTest {
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// When a test runs in a scenario.

@@ -1,6 +1,6 @@
 //! Workloads as the inventory lists them: kind, replicas, ports, security; and their images.
 
-use super::reference::{Only, Ref};
+use super::reference::{OverlayFilter, Ref};
 use crate::manifests::selector::Labels;
 use crate::yaml::Located;
 use serde::{Deserialize, Deserializer};
@@ -45,13 +45,13 @@ pub struct WorkloadEntry {
     pub spread: bool,
     /// Overlays in which `spread` applies; empty means all.
     #[serde(default)]
-    pub spread_in: Only,
+    pub spread_in: OverlayFilter,
     /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
     #[serde(default)]
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
     /// Whether the entry was taken from the manifests, and is not in the file.
     #[serde(skip)]
     pub is_unlisted: bool,

@@ -62,17 +62,17 @@ impl KeysDump {
             let shard = &before.shard;
             match (now.keys.get(key), before.expires_ms) {
                 (None, Some(at)) if at <= now.taken_ms + EXPIRY_MAY_MOVE_MS => {}
-                (None, _) => differences.push(Difference::of_key(shard, key, Change::Gone)),
+                (None, _) => differences.push(Difference::for_key(shard, key, Change::Gone)),
                 (Some(_), Some(at)) if at + EXPIRY_MAY_MOVE_MS < now.taken_ms => {
-                    differences.push(Difference::of_key(shard, key, Change::Outlived));
+                    differences.push(Difference::for_key(shard, key, Change::Outlived));
                 }
                 (Some(after), _) => {
-                    differences.extend(changed(before, after).map(|change| Difference::of_key(shard, key, change)));
+                    differences.extend(changed(before, after).map(|change| Difference::for_key(shard, key, change)));
                 }
             }
         }
         let added = now.keys.iter().filter(|(key, _)| key.starts_with(own) && !self.keys.contains_key(*key));
-        differences.extend(added.map(|(key, after)| Difference::of_key(&after.shard, key, Change::New)));
+        differences.extend(added.map(|(key, after)| Difference::for_key(&after.shard, key, Change::New)));
         differences
     }
 }
@@ -135,7 +135,7 @@ mod tests {
     #[test]
     fn only_new_keys_with_the_dataset_prefix_are_differences() {
         let now = dump(1, &[("own:1", key("string", "d", None)), ("other", key("string", "d", None))]);
-        assert_eq!(dump(0, &[]).against(&now, "own:"), [Difference::of_key("a:1", "own:1", Change::New)]);
+        assert_eq!(dump(0, &[]).against(&now, "own:"), [Difference::for_key("a:1", "own:1", Change::New)]);
     }
 
     #[test]

@@ -55,7 +55,7 @@ impl Snapshot {
     }
 
     /// Pairs it with a later snapshot; `None` if that has another data model.
-    pub fn beside(&self, now: Self) -> Option<Compared> {
+    pub fn pair_with(&self, now: Self) -> Option<Compared> {
         Some(match (self.clone(), now) {
             (Self::Keys(before), Self::Keys(now)) => Compared::Keys { before, now, own: keys::OWN.to_owned() },
             (Self::Streams(before), Self::Streams(now)) => Compared::Streams { before, now },
@@ -142,11 +142,11 @@ impl Difference {
         Self { what, place: place.to_owned(), change }
     }
 
-    fn of_key(place: &str, key: &str, change: Change) -> Self {
+    fn for_key(place: &str, key: &str, change: Change) -> Self {
         Self::new(place, Item::Key { key: key.to_owned() }, change)
     }
 
-    fn of_relation(place: &str, name: &str, change: Change) -> Self {
+    fn for_relation(place: &str, name: &str, change: Change) -> Self {
         Self::new(place, Item::Relation { name: name.to_owned() }, change)
     }
 }

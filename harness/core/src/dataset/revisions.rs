@@ -35,10 +35,10 @@ impl RevisionsDump {
                 None => Some(Change::Gone),
                 Some(after) => before.changed(after),
             };
-            differences.extend(change.map(|change| Difference::of_key(OWN, name, change)));
+            differences.extend(change.map(|change| Difference::for_key(OWN, name, change)));
         }
         let new = now.keys.keys().filter(|name| !self.keys.contains_key(*name));
-        differences.extend(new.map(|name| Difference::of_key(OWN, name, Change::New)));
+        differences.extend(new.map(|name| Difference::for_key(OWN, name, Change::New)));
         differences
     }
 
@@ -84,6 +84,6 @@ mod tests {
             let found: Vec<Change> = before.against(&now).into_iter().map(|difference| difference.change).collect();
             assert_eq!(found, expected.into_iter().collect::<Vec<_>>(), "{now:?}");
         }
-        assert_eq!(RevisionsDump::default().against(&before), [Difference::of_key(OWN, "a", Change::New)]);
+        assert_eq!(RevisionsDump::default().against(&before), [Difference::for_key(OWN, "a", Change::New)]);
     }
 }

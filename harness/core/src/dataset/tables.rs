@@ -54,10 +54,10 @@ impl TablesDump {
                 None => Some(Change::Gone),
                 Some(after) => before.changed(after),
             };
-            differences.extend(change.map(|change| Difference::of_relation(&before.schema, name, change)));
+            differences.extend(change.map(|change| Difference::for_relation(&before.schema, name, change)));
         }
         let added = now.relations.iter().filter(|(name, it)| it.in_dataset && !self.relations.contains_key(*name));
-        differences.extend(added.map(|(name, it)| Difference::of_relation(&it.schema, name, Change::New)));
+        differences.extend(added.map(|(name, it)| Difference::for_relation(&it.schema, name, Change::New)));
         differences
     }
 
@@ -172,7 +172,7 @@ mod tests {
         let before = dump(&[("s.a", false, "d", rows(1, "a"))]);
         let now = dump(&[("s.own", true, "d", rows(1, "a")), ("s.other", false, "d", rows(1, "a"))]);
         let expected =
-            [Difference::of_relation("s", "s.a", Change::Gone), Difference::of_relation("s", "s.own", Change::New)];
+            [Difference::for_relation("s", "s.a", Change::Gone), Difference::for_relation("s", "s.own", Change::New)];
         assert_eq!(before.against(&now), expected);
     }
 

@@ -9,15 +9,15 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 
 /// Enough nodes for most deployments, and a quorum of three can lose one.
-pub const LEAST: u64 = 3;
+pub const MIN_NODES: u64 = 3;
 
 /// Upper bound: anything larger is the size of a whole production cluster.
-const MOST: u64 = 16;
+const MAX_NODES: u64 = 16;
 
 /// The number of nodes on which all pods can be scheduled, even while one node is drained.
 pub fn nodes_needed(objects: &[Value]) -> u8 {
     let manifests = Manifest::rendered(objects);
-    let manifests = Manifests::of(&manifests);
+    let manifests = Manifests::new(&manifests);
     // A DaemonSet has one pod on each node, however many there are.
     let stay = || manifests.workloads.iter().filter(|workload| workload.is_serving() && workload.kind != "DaemonSet");
     let mut by_port = BTreeMap::<u64, u64>::new();
@@ -26,9 +26,9 @@ pub fn nodes_needed(objects: &[Value]) -> u8 {
     }
     let apart = stay().filter(|workload| requires_separate_nodes(workload)).map(Workload::initial_replicas);
     // A deployment that fits on the default nodes is tested there, even if a drain then finds no capacity.
-    let filled = Some(room::nodes_filled(stay())).filter(|filled| *filled > LEAST);
+    let filled = Some(room::nodes_filled(stay())).filter(|filled| *filled > MIN_NODES);
     let most = apart.chain(by_port.into_values()).chain(filled).max().unwrap_or_default();
-    u8::try_from(most.saturating_add(1).clamp(LEAST, MOST)).unwrap_or(u8::MAX)
+    u8::try_from(most.saturating_add(1).clamp(MIN_NODES, MAX_NODES)).unwrap_or(u8::MAX)
 }
 
 /// The host ports of a workload's pods. Two pods with the same host port cannot share a node.

@@ -19,7 +19,7 @@ pub fn scaling(manifest: &Manifest) -> Option<Cow<'_, Value>> {
     let spec = &manifest.object["spec"];
     match manifest.kind() {
         "HorizontalPodAutoscaler" => Some(Cow::Borrowed(spec)),
-        "ScaledObject" if manifest.group() == KEDA => Some(Cow::Owned(of_scaled_object(spec))),
+        "ScaledObject" if manifest.group() == KEDA => Some(Cow::Owned(translate_scaled_object(spec))),
         _ => None,
     }
 }
@@ -39,7 +39,7 @@ pub fn unknown_target(scaling: &Value) -> Option<Finding> {
 
 /// Translates a ScaledObject as KEDA does, except that `minReplicas` is the count while no trigger is active, which may
 /// be zero.
-fn of_scaled_object(spec: &Value) -> Value {
+fn translate_scaled_object(spec: &Value) -> Value {
     let target = &spec["scaleTargetRef"];
     let least = spec["idleReplicaCount"].as_u64().or_else(|| spec["minReplicaCount"].as_u64()).unwrap_or(0);
     let metrics: Vec<Value> = list(spec, "triggers").map(metric).collect();

@@ -17,8 +17,8 @@ pub fn allowance(budget: &Manifest, replicas: u64) -> Option<(&'static str, u64)
 }
 
 /// The minimum number of pods that a workload's budgets keep available; `None` without a budget.
-pub fn floor(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<u64> {
-    let budgets = manifests.of_kind("PodDisruptionBudget");
+pub fn minimum_available(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<u64> {
+    let budgets = manifests.by_kind("PodDisruptionBudget");
     let mine = budgets.filter(|budget| subjects(manifests, budget).next().is_some_and(|w| w.name == workload.name));
     let floors = mine.filter_map(|budget| {
         let (word, amount) = allowance(budget, workload.replicas())?;

@@ -16,7 +16,7 @@ pub struct Container<'a> {
 
 /// A value that a container is given. It has no `Debug`, since it may be a password.
 #[derive(Clone, Default)]
-pub struct Given {
+pub struct ConfigValue {
     /// `None` if it is in an object that the manifests lack.
     pub text: Option<String>,
     pub source: Source,
@@ -68,15 +68,15 @@ impl<'a> Container<'a> {
     }
 
     /// The first of these variables that has a value: its own, or that of the file that `NAME_FILE` names.
-    pub fn variable(&self, names: &[&str]) -> Option<Given> {
+    pub fn variable(&self, names: &[&str]) -> Option<ConfigValue> {
         let of_file = |name: &str| self.file(&self.set(&format!("{name}_FILE"))?.text?);
-        let has_value = |given: &Given| given.text.as_deref() != Some("");
+        let has_value = |given: &ConfigValue| given.text.as_deref() != Some("");
         names.iter().find_map(|name| self.set(name).filter(has_value).or_else(|| of_file(name).filter(has_value)))
     }
 
     /// The value of an option on the command line, or else in a variable or a mounted file. The last one in each counts, and
     /// a reference to a variable or a file is followed.
-    pub fn option(&self, name: &str) -> Option<Given> {
+    pub fn option(&self, name: &str) -> Option<ConfigValue> {
         const VALUE: &str = r#""[^"\n]*"|'[^'\n]*'|\$\([^)\n]*\)|\$\{\w+\}|[^\s,;}"']+"#;
         let key = regex::escape(name);
         let pattern = format!(r#"(?:^|[\s{{,"'])-{{0,2}}{key}["']?(?:\s*[=:]\s*|\s+)({VALUE})"#);
@@ -93,7 +93,7 @@ impl<'a> Container<'a> {
             }
             let shell =
                 format!(r#""$(printf '%s\n' {} | sed -n 's/^ *{name}  *//p' | tail -n 1 | xargs)""#, within.shell);
-            Some(Given { text: Some(word.to_owned()), source: Source::Hidden, shell })
+            Some(ConfigValue { text: Some(word.to_owned()), source: Source::Hidden, shell })
         })
     }
 
@@ -113,7 +113,7 @@ impl<'a> Container<'a> {
         })
     }
 
-    fn texts(&self) -> Vec<Given> {
+    fn texts(&self) -> Vec<ConfigValue> {
         let mut line = String::new();
         let mut is_value = false;
         for item in self.arguments() {
@@ -126,7 +126,7 @@ impl<'a> Container<'a> {
     }
 
     /// The value of `$(NAME)`, `${NAME}`, `$NAME` or `$(cat FILE)`.
-    fn referenced(&self, word: &str) -> Option<Given> {
+    fn referenced(&self, word: &str) -> Option<ConfigValue> {
         let inner = word.trim_matches(['$', '(', ')', '{', '}']);
         match inner.strip_prefix("cat ").or_else(|| inner.strip_prefix('<')) {
             Some(path) => self.file(path.trim()),
@@ -134,7 +134,7 @@ impl<'a> Container<'a> {
         }
     }
 
-    fn set(&self, name: &str) -> Option<Given> {
+    fn set(&self, name: &str) -> Option<ConfigValue> {
         let all: Vec<&Value> = list(self.spec, "env").collect();
         let mut wanted = name;
         // `$(OTHER)` stands for an earlier variable.
@@ -146,23 +146,23 @@ impl<'a> Container<'a> {
             wanted = other.unwrap_or(wanted);
             self.value_of(variable).filter(|_| other.is_none())
         });
-        own.or_else(|| self.imported(wanted)).map(|given| Given { shell: format!("\"${name}\""), ..given })
+        own.or_else(|| self.imported(wanted)).map(|given| ConfigValue { shell: format!("\"${name}\""), ..given })
     }
 
-    fn value_of(&self, variable: &Value) -> Option<Given> {
+    fn value_of(&self, variable: &Value) -> Option<ConfigValue> {
         let from = &variable["valueFrom"];
         if from.is_null() {
             return Some(plain(variable["value"].as_str().unwrap_or_default()));
         }
         let Some([kind, field, ..]) = SOURCES.into_iter().find(|[_, field, ..]| from[*field].is_object()) else {
-            return Some(Given { source: Source::Hidden, ..Given::default() });
+            return Some(ConfigValue { source: Source::Hidden, ..ConfigValue::default() });
         };
         let given = self.entry(kind, from[field]["name"].as_str()?, from[field]["key"].as_str()?);
         (given.text.is_some() || from[field]["optional"] != true).then_some(given)
     }
 
     /// A variable of `envFrom`.
-    fn imported(&self, name: &str) -> Option<Given> {
+    fn imported(&self, name: &str) -> Option<ConfigValue> {
         let sources = list(self.spec, "envFrom").flat_map(|source| SOURCES.map(|fields| (source, fields)));
         let values = sources.filter_map(|(source, [kind, _, field, _])| {
             let key = name.strip_prefix(source["prefix"].as_str().unwrap_or_default())?;
@@ -172,15 +172,15 @@ impl<'a> Container<'a> {
     }
 
     /// A mounted file, without the line breaks at its end.
-    fn file(&self, path: &str) -> Option<Given> {
+    fn file(&self, path: &str) -> Option<ConfigValue> {
         let (_, file) = self.files().into_iter().find(|(at, _)| at == path)?;
         let text = file.text.as_deref().map(|text| text.trim_end_matches('\n').to_owned());
         let is_part = text != file.text && file.source != Source::Plain;
-        Some(Given { text, source: if is_part { Source::Hidden } else { file.source }, shell: file.shell })
+        Some(ConfigValue { text, source: if is_part { Source::Hidden } else { file.source }, shell: file.shell })
     }
 
     /// The mounted files by their paths.
-    fn files(&self) -> Vec<(String, Given)> {
+    fn files(&self) -> Vec<(String, ConfigValue)> {
         let mut files = Vec::new();
         for mount in list(self.spec, "volumeMounts") {
             let at = mount["mountPath"].as_str().unwrap_or_default().trim_end_matches('/');
@@ -193,13 +193,13 @@ impl<'a> Container<'a> {
                     _ => continue,
                 };
                 let shell = format!("\"$(cat {})\"", plain(&path).shell);
-                files.push((path, Given { shell, ..file }));
+                files.push((path, ConfigValue { shell, ..file }));
             }
         }
         files
     }
 
-    fn files_of(&self, volume: &'a Value) -> Vec<(&'a str, Given)> {
+    fn files_of(&self, volume: &'a Value) -> Vec<(&'a str, ConfigValue)> {
         let mut files = Vec::new();
         for [kind, .., field] in SOURCES {
             let source = &volume[field];
@@ -214,28 +214,36 @@ impl<'a> Container<'a> {
     }
 
     fn object(&self, kind: &str, name: &str) -> Option<&'a Manifest> {
-        self.manifests.of_kind(kind).find(|it| it.namespace() == self.workload.namespace && it.name() == name)
+        self.manifests.by_kind(kind).find(|it| it.namespace() == self.workload.namespace && it.name() == name)
     }
 
-    fn entry(&self, kind: &str, name: &str, key: &str) -> Given {
+    fn entry(&self, kind: &str, name: &str, key: &str) -> ConfigValue {
         let under = |field: &str| Some(self.object(kind, name)?.object[field][key].as_str()?.to_owned());
         if kind != "Secret" {
-            return Given { text: under("data"), ..Given::default() };
+            return ConfigValue { text: under("data"), ..ConfigValue::default() };
         }
         let text = under("stringData").or_else(|| String::from_utf8(bytes::decode(&under("data")?).ok()?).ok());
-        Given { text, source: Source::Secret { name: name.to_owned(), key: key.to_owned() }, shell: String::new() }
+        ConfigValue {
+            text,
+            source: Source::Secret { name: name.to_owned(), key: key.to_owned() },
+            shell: String::new(),
+        }
     }
 }
 
-fn plain(text: &str) -> Given {
-    Given { text: Some(text.to_owned()), source: Source::Plain, shell: format!("'{}'", text.replace('\'', r"'\''")) }
+fn plain(text: &str) -> ConfigValue {
+    ConfigValue {
+        text: Some(text.to_owned()),
+        source: Source::Plain,
+        shell: format!("'{}'", text.replace('\'', r"'\''")),
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn of<T>(containers: &str, read: impl Fn(Container<'_>) -> T) -> T {
+    fn with_container<T>(containers: &str, read: impl Fn(Container<'_>) -> T) -> T {
         let text = format!(
             r#"{{kind: Secret, metadata: {{name: s}}, data: {{WORD: c2VzYW1l}}, stringData: {{conf: "pass old\npass sesame\n# pass no\n"}}}}
 ---
@@ -244,7 +252,7 @@ mod tests {
     {{name: p, projected: {{sources: [{{secret: {{name: s, items: [{{key: WORD, path: w}}]}}}}]}}}}]}}}}}}}}"#
         );
         let all = Manifest::rendered(&crate::yaml::parse_all("m", &text).unwrap());
-        let manifests = Manifests::of(&all);
+        let manifests = Manifests::new(&all);
         read(Container::all(&manifests, &manifests.workloads[0]).next().unwrap())
     }
 
@@ -259,7 +267,8 @@ mod tests {
             "args: [-c, 'db --pass \"$(cat /w)\"'], volumeMounts: [{name: s, mountPath: /w, subPath: WORD}]",
             "volumeMounts: [{name: s, mountPath: /etc/db}]",
         ] {
-            let given = of(fields, |it| it.option("pass").or_else(|| it.variable(&["WORD"]))).expect(fields);
+            let given =
+                with_container(fields, |it| it.option("pass").or_else(|| it.variable(&["WORD"]))).expect(fields);
             assert_eq!(given.text.as_deref(), Some("sesame"), "{fields}");
             assert!(given.source != Source::Plain && !given.shell.contains("sesame"), "{fields}");
         }
@@ -272,7 +281,7 @@ mod tests {
             ("command: [sh, -c, 'cd /; exec postgres -D /data']", true),
             ("command: [psql, -U, postgres]", false),
         ] {
-            assert_eq!(of(fields, |it| it.starts(&["postgres"])), expected, "{fields}");
+            assert_eq!(with_container(fields, |it| it.starts(&["postgres"])), expected, "{fields}");
         }
     }
 
@@ -284,7 +293,7 @@ mod tests {
             ("volumeMounts: [{name: data, readOnly: true}]", false),
             ("name: cache}, {volumeMounts: [{name: data}]", false),
         ] {
-            assert_eq!(of(containers, |it| it.has_claim()), expected, "{containers}");
+            assert_eq!(with_container(containers, |it| it.has_claim()), expected, "{containers}");
         }
     }
 }

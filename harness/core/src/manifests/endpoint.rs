@@ -92,7 +92,7 @@ pub struct Members {
 /// The headless Services of long-running pods that have a TCP port that the containers declare or that is probed.
 pub fn headless(objects: &[Value]) -> Vec<Members> {
     let manifests = Manifest::rendered(objects);
-    let manifests = Manifests::of(&manifests);
+    let manifests = Manifests::new(&manifests);
     let of = |workload: &Workload<'_>, service: &Manifest| {
         let is_known = |port: &u16| {
             workload.listed_ports().iter().any(|(_, listed)| listed == port)
@@ -144,9 +144,9 @@ pub fn members(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Members> {
 /// are omitted: they have no address.
 pub fn endpoints(objects: &[Value]) -> Vec<Endpoint> {
     let manifests = Manifest::rendered(objects);
-    let manifests = Manifests::of(&manifests);
+    let manifests = Manifests::new(&manifests);
     let mut taken = BTreeSet::new();
-    let with_address = manifests.of_kind("Service").filter(|service| service.object["spec"]["clusterIP"] != "None");
+    let with_address = manifests.by_kind("Service").filter(|service| service.object["spec"]["clusterIP"] != "None");
     let services = with_address.filter_map(|service| {
         let workload = manifests.workloads.iter().find(|workload| {
             workload.is_serving()
@@ -226,7 +226,7 @@ fn url(service: &Manifest, workload: &Workload<'_>) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::contract::objective::{Serving, asked};
+    use crate::contract::objective::{Serving, with_request_settings};
 
     const SHOP: &str = r#"
 apiVersion: apps/v1
@@ -337,7 +337,7 @@ spec:
 - {name: gone}
 ";
         let objectives: Vec<Serving> = crate::yaml::parse("o", objectives).unwrap();
-        let found = asked(endpoints(&crate::yaml::parse_all("m", SHOP).unwrap()), &objectives);
+        let found = with_request_settings(endpoints(&crate::yaml::parse_all("m", SHOP).unwrap()), &objectives);
         let found: Vec<_> = found.iter().map(|it| (&*it.name, &*it.url, it.expect, it.is_outside())).collect();
         assert_eq!(
             found,

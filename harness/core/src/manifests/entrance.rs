@@ -11,9 +11,9 @@ use serde_json::Value;
 /// `is_real` says whether a container runs its own program: a stand-in routes nothing.
 pub fn endpoints(objects: &[Value], direct: &[Endpoint], is_real: impl Fn(&Value) -> bool) -> Vec<Endpoint> {
     let manifests = Manifest::rendered(objects);
-    let manifests = Manifests::of(&manifests);
+    let manifests = Manifests::new(&manifests);
     let mut found: Vec<Endpoint> = Vec::new();
-    for ingress in manifests.of_kind("Ingress") {
+    for ingress in manifests.by_kind("Ingress") {
         let Some((controller, service)) = controller(&manifests, ingress, &is_real) else { continue };
         let rules = list(&ingress.object["spec"], "rules");
         for (host, path) in
@@ -52,7 +52,7 @@ fn controller<'a, 'm>(
     is_real: &impl Fn(&Value) -> bool,
 ) -> Option<(&'m Workload<'a>, &'a Manifest)> {
     let class =
-        manifests.of_kind("IngressClass").find(|class| match ingress.object["spec"]["ingressClassName"].as_str() {
+        manifests.by_kind("IngressClass").find(|class| match ingress.object["spec"]["ingressClassName"].as_str() {
             Some(name) => class.name() == name,
             None => class.object["metadata"]["annotations"]["ingressclass.kubernetes.io/is-default-class"] == "true",
         })?;

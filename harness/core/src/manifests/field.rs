@@ -20,7 +20,7 @@ pub struct Field {
 }
 
 impl Field {
-    pub fn of(manifest: &Manifest, path: impl Into<String>) -> Self {
+    pub fn new(manifest: &Manifest, path: impl Into<String>) -> Self {
         let [kind, namespace, name] = [manifest.kind(), manifest.namespace(), manifest.name()].map(str::to_owned);
         Self { kind, namespace, name, path: path.into(), value: None }
     }

@@ -23,18 +23,18 @@ const BUILT_IN: [&str; 15] = [
 ];
 
 /// Whether the real program is available without pulling the image.
-pub fn is_at_hand(image: &str) -> bool {
+pub fn is_available_locally(image: &str) -> bool {
     BUILT_IN.contains(&short_name(image))
 }
 
 /// Whether a package has the program of this image. The `nats` of nats-box is Gauntlet's own, so a contract must ask for it.
 pub fn is_packaged(image: &str) -> bool {
-    is_at_hand(image) && short_name(image) != "natsio/nats-box"
+    is_available_locally(image) && short_name(image) != "natsio/nats-box"
 }
 
 /// Whether this is an off-the-shelf image, such as a store's server, rather than the deployment's own.
 pub fn is_official(image: &str) -> bool {
-    is_at_hand(image) || OFFICIAL.contains(&short_name(image))
+    is_available_locally(image) || OFFICIAL.contains(&short_name(image))
 }
 
 /// Well-known official images of Docker Hub. Short names and common words are absent, since programs of deployments have names that
@@ -89,7 +89,7 @@ mod tests {
             ("localhost:5000/postgres", false, false),
             ("shop/web:1", false, false),
         ] {
-            assert_eq!((is_at_hand(image), is_official(image)), (at_hand, official), "{image}");
+            assert_eq!((is_available_locally(image), is_official(image)), (at_hand, official), "{image}");
         }
     }
 

@@ -150,13 +150,13 @@ pub struct Manifests<'a> {
 }
 
 impl<'a> Manifests<'a> {
-    pub fn of(all: &'a [Manifest]) -> Self {
+    pub fn new(all: &'a [Manifest]) -> Self {
         let (nameless, all): (Vec<&Manifest>, Vec<&Manifest>) = all.iter().partition(|m| m.name().is_empty());
         let mut manifests = Self { all, nameless, workloads: vec![], unusable: vec![] };
         let workloads: Vec<Workload<'a>> =
             manifests.all.iter().filter_map(|manifest| Workload::from_manifest(manifest)).collect();
         for workload in workloads {
-            let workload = workload.scaled_by(manifests.of_kind("HorizontalPodAutoscaler"));
+            let workload = workload.scaled_by(manifests.by_kind("HorizontalPodAutoscaler"));
             match manifests.obstacle(&workload) {
                 Some(why) => manifests.unusable.push((workload, why)),
                 None => manifests.workloads.push(workload),
@@ -190,7 +190,7 @@ impl<'a> Manifests<'a> {
         workload.labels().is_empty().then(|| "its pods have no labels to select them by".to_owned())
     }
 
-    pub fn of_kind(&self, kind: &str) -> impl Iterator<Item = &'a Manifest> {
+    pub fn by_kind(&self, kind: &str) -> impl Iterator<Item = &'a Manifest> {
         self.all.iter().copied().filter(move |manifest| manifest.kind() == kind)
     }
 
@@ -198,7 +198,7 @@ impl<'a> Manifests<'a> {
     pub fn environment(&self, namespace: &str, container: &Value) -> BTreeMap<String, String> {
         let field = |kind: &str, source: &Value, field: &str| {
             let is_it = |it: &&Manifest| it.namespace() == namespace && source["name"] == it.name();
-            self.of_kind(kind).find(is_it).and_then(|it| it.object[field].as_object())
+            self.by_kind(kind).find(is_it).and_then(|it| it.object[field].as_object())
         };
         let data = |source: &Value| field("ConfigMap", source, "data");
         let mut variables = BTreeMap::new();
@@ -229,7 +229,7 @@ impl<'a> Manifests<'a> {
     /// Custom resources of kinds that the manifests do not define.
     pub fn undefined(&self) -> impl Iterator<Item = &'a Manifest> {
         let is_defined = |manifest: &Manifest| {
-            self.of_kind("CustomResourceDefinition").any(|definition| {
+            self.by_kind("CustomResourceDefinition").any(|definition| {
                 let spec = &definition.object["spec"];
                 spec["group"] == manifest.group() && spec["names"]["kind"] == manifest.kind()
             })
@@ -240,7 +240,7 @@ impl<'a> Manifests<'a> {
 
     /// Whether there is an object of that kind and name.
     pub fn has(&self, kind: &str, namespace: &str, name: &str) -> bool {
-        self.of_kind(kind).any(|manifest| manifest.namespace() == namespace && manifest.name() == name)
+        self.by_kind(kind).any(|manifest| manifest.namespace() == namespace && manifest.name() == name)
     }
 
     /// The workloads in a namespace whose pods a selector matches.
@@ -251,7 +251,7 @@ impl<'a> Manifests<'a> {
     /// The system's namespaces: those that it creates, those that hold its pods, and any others that are not well-known
     /// shared ones.
     pub fn namespaces(&self) -> BTreeSet<&'a str> {
-        let declared = self.of_kind("Namespace").map(Manifest::name);
+        let declared = self.by_kind("Namespace").map(Manifest::name);
         let has_pods = |it: &&&Manifest| ["Pod", "ReplicaSet", "ReplicationController"].contains(&it.kind());
         let pods = self.all.iter().filter(has_pods).map(|manifest| manifest.namespace());
         let own = self.workloads.iter().map(|workload| workload.namespace).chain(declared).chain(pods);
@@ -269,7 +269,7 @@ impl<'a> Manifests<'a> {
 
     /// The replicas with which a workload starts, and the minimum and maximum of its autoscaler.
     pub fn sizes(&self, workload: &Workload<'a>) -> BTreeSet<u64> {
-        let scalers = self.of_kind("HorizontalPodAutoscaler").filter(|it| workload.is_scaled_by(it));
+        let scalers = self.by_kind("HorizontalPodAutoscaler").filter(|it| workload.is_scaled_by(it));
         let most = scalers.filter_map(|it| count(&it.object["spec"]["maxReplicas"]));
         most.chain(workload.scaled_from).chain([workload.replicas()]).collect()
     }
@@ -278,7 +278,7 @@ impl<'a> Manifests<'a> {
     pub fn services(&self, workload: &Workload<'a>) -> impl Iterator<Item = &'a Manifest> {
         let namespace = workload.namespace;
         let labels = workload.labels();
-        self.of_kind("Service").filter(move |service| {
+        self.by_kind("Service").filter(move |service| {
             service.namespace() == namespace && selector::service_selects(&service.object["spec"]["selector"], &labels)
         })
     }

@@ -36,7 +36,7 @@ const CLUSTER_SCOPED: [&str; 27] = [
 
 /// Sets the given namespace on objects that specify none. Cluster-scoped objects are unchanged. Custom resources count
 /// as namespaced unless their definition is in the manifests and says otherwise.
-pub fn placed(mut manifests: Vec<Manifest>, namespace: Option<&str>) -> Vec<Manifest> {
+pub fn with_default_namespace(mut manifests: Vec<Manifest>, namespace: Option<&str>) -> Vec<Manifest> {
     let Some(namespace) = namespace else { return manifests };
     let definitions = manifests.iter().filter(|manifest| manifest.kind() == "CustomResourceDefinition");
     let of_cluster = definitions.map(|manifest| &manifest.object["spec"]).filter(|spec| spec["scope"] == "Cluster");
@@ -96,7 +96,7 @@ mod tests {
             }
             let definitions = [definition("Shop", "Namespaced"), definition("Region", "Cluster")];
             let all = [object].into_iter().chain(definitions).map(manifest).collect();
-            let placed = placed(all, Some("shop"));
+            let placed = with_default_namespace(all, Some("shop"));
             assert_eq!(placed[0].stated_namespace(), expected, "{version} {kind} {stated:?}");
             assert!(placed[1..].iter().all(|definition| definition.stated_namespace().is_none()));
         }
@@ -106,7 +106,7 @@ mod tests {
     fn subjects_of_bindings_stay_as_they_are() {
         let binding = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": {"name": "web"},
             "subjects": [{"kind": "ServiceAccount", "name": "web"}]});
-        let placed = placed(vec![manifest(binding.clone())], Some("shop"));
+        let placed = with_default_namespace(vec![manifest(binding.clone())], Some("shop"));
         assert_eq!(placed[0].object["subjects"], binding["subjects"]);
     }
 }

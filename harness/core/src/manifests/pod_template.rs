@@ -22,7 +22,7 @@ impl Place {
     pub const ALL: [Self; 4] = [Self::CronJob, Self::ScaledJob, Self::Controller, Self::Pod];
 
     /// The place in an object of this kind, provided that it has pods.
-    pub fn of_kind(kind: &str) -> Self {
+    pub fn for_kind(kind: &str) -> Self {
         match kind {
             "CronJob" => Self::CronJob,
             "ScaledJob" => Self::ScaledJob,
@@ -62,7 +62,7 @@ pub fn spec_path(object: &Value) -> Option<&'static str> {
     let kind = object["kind"].as_str()?;
     let is_rollout = kind == "Rollout" && object["apiVersion"] == "argoproj.io/v1alpha1";
     (KINDS.contains(&kind) || ["Pod", "ReplicaSet"].contains(&kind) || is_rollout)
-        .then(|| Place::of_kind(kind).spec_path())
+        .then(|| Place::for_kind(kind).spec_path())
 }
 
 /// The ServiceAccount of the pods with this spec, as the API server chooses it: `serviceAccountName`, or else its deprecated
@@ -99,8 +99,8 @@ mod tests {
             ("ScaledJob", json!({"jobTargetRef": {"template": pod}})),
         ] {
             let object = json!({"spec": spec});
-            assert_eq!(Place::find(&object, &Place::ALL), Some(Place::of_kind(kind)));
-            assert_eq!(*Place::of_kind(kind).template(&object), pod, "{kind}");
+            assert_eq!(Place::find(&object, &Place::ALL), Some(Place::for_kind(kind)));
+            assert_eq!(*Place::for_kind(kind).template(&object), pod, "{kind}");
         }
     }
 }

@@ -28,7 +28,7 @@ pub fn bindings<'a>(manifests: &Manifests<'a>, namespace: &str, account: &str) -
             }
         })
     };
-    manifests.of_kind("RoleBinding").chain(manifests.of_kind("ClusterRoleBinding")).filter(means).collect()
+    manifests.by_kind("RoleBinding").chain(manifests.by_kind("ClusterRoleBinding")).filter(means).collect()
 }
 
 /// Whether an account could create an object of a kind, such as `Secret`, in the namespace `place`, directly or
@@ -62,7 +62,7 @@ fn role<'a>(manifests: &Manifests<'a>, binding: &Manifest) -> Option<&'a Value> 
     let name = named["name"].as_str()?;
     let is_it =
         |role: &&Manifest| role.name() == name && (kind == "ClusterRole" || role.namespace() == binding.namespace());
-    let found = manifests.of_kind(kind).find(is_it)?;
+    let found = manifests.by_kind(kind).find(is_it)?;
     // The rules of an aggregated role come from other roles.
     found.object["aggregationRule"].is_null().then_some(&found.object)
 }
@@ -92,7 +92,7 @@ mod tests {
             json!({"kind": "RoleBinding", "metadata": {"name": "web", "namespace": bound_in},
                 "roleRef": {"kind": "Role", "name": "web"}, "subjects": [subject]}),
         ]);
-        may_create(&Manifests::of(&objects), ("shop", "web"), "Secret", "shop")
+        may_create(&Manifests::new(&objects), ("shop", "web"), "Secret", "shop")
     }
 
     #[test]
@@ -134,7 +134,7 @@ mod tests {
             (vec![account, binding], "web", true),
         ] {
             let objects = Manifest::rendered(&objects);
-            let found = may_create(&Manifests::of(&objects), ("shop", name), "Secret", "shop");
+            let found = may_create(&Manifests::new(&objects), ("shop", name), "Secret", "shop");
             assert_eq!(found, expected, "{name} with {} objects", objects.len());
         }
     }

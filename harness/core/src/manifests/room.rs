@@ -6,9 +6,9 @@ use super::{Manifest, Manifests, list};
 use serde_json::Value;
 
 /// The largest request of any pod in these objects: `cpu` in cores, `memory` in bytes.
-pub fn most_requested(objects: &[Value], resource: &str) -> f64 {
+pub fn largest_request(objects: &[Value], resource: &str) -> f64 {
     let manifests = Manifest::rendered(objects);
-    let manifests = Manifests::of(&manifests);
+    let manifests = Manifests::new(&manifests);
     let bare = manifests.all.iter().filter_map(|manifest| Workload::from_pod(manifest));
     // Pods without labels count, too.
     let others = manifests.unusable.iter().map(|(workload, _)| *workload);
@@ -34,7 +34,7 @@ pub fn nodes_filled<'a>(workloads: impl Iterator<Item = &'a Workload<'a>>) -> u6
 pub fn exceeds(pod: &Value, node: &Value) -> bool {
     NODE.iter().any(|(resource, _)| {
         let has = amount(&node["status"]["allocatable"][resource]);
-        has.is_some_and(|has| most_requested(std::slice::from_ref(pod), resource) > has)
+        has.is_some_and(|has| largest_request(std::slice::from_ref(pod), resource) > has)
     })
 }
 
@@ -74,7 +74,7 @@ mod tests {
                 json!({"kind": "Deployment", "metadata": {"name": "db"}, "spec": {"template": template}}),
                 json!({"kind": "Pod", "metadata": {"name": "bare"}, "spec": {"containers": [{}]}}),
             ];
-            let found = most_requested(&objects, "memory") / GI;
+            let found = largest_request(&objects, "memory") / GI;
             assert!((found - expected).abs() < 1e-6, "{spec}: {found}");
         }
     }

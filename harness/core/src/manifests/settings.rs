@@ -16,7 +16,7 @@ pub struct Settings {
 }
 
 impl Settings {
-    pub fn of(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Self {
+    pub fn from_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Self {
         let mut text = workload.commands().replace(" --", " ").replace("\n--", "\n");
         if let Some(rest) = text.strip_prefix("--") {
             text = rest.to_owned();
@@ -31,7 +31,7 @@ impl Settings {
             }
         }
         for needed in workload.needs().into_iter().filter(|needed| needed.kind == "ConfigMap") {
-            let maps = manifests.of_kind("ConfigMap").filter(|map| map.namespace() == workload.namespace);
+            let maps = manifests.by_kind("ConfigMap").filter(|map| map.namespace() == workload.namespace);
             for map in maps.filter(|map| map.name() == needed.name) {
                 for (key, value) in map.object["data"].as_object().into_iter().flatten() {
                     files.push(key.clone());
@@ -67,7 +67,7 @@ impl Settings {
 
     /// Whether the manifests contain every configuration file that the commands name, so that anything unset has the
     /// program's default.
-    pub fn are_whole(&self) -> bool {
+    pub fn is_complete(&self) -> bool {
         let words = self.text[..self.commands].split_whitespace().filter(|word| word.ends_with(".conf"));
         let mut names = words.map(|path| path.rsplit('/').next().unwrap_or(path));
         names.all(|name| self.files.iter().any(|file| file == name))
@@ -133,8 +133,8 @@ mod tests {
                 "selector": {"matchLabels": {"app": "db"}},
                 "template": {"metadata": {"labels": {"app": "db"}}, "spec": pod}}}),
         ]);
-        let manifests = Manifests::of(&all);
-        Settings::of(&manifests, &manifests.workloads[0])
+        let manifests = Manifests::new(&all);
+        Settings::from_workload(&manifests, &manifests.workloads[0])
     }
 
     #[test]
@@ -166,8 +166,8 @@ mod tests {
     #[test]
     fn settings_are_whole_where_every_file_is_known() {
         let file = [("redis.conf", "port 6379\ndir /data\n")];
-        assert!(settings(&["redis-server", "/conf/redis.conf"], &file).are_whole());
-        assert!(!settings(&["redis-server", "/conf/secret.conf"], &file).are_whole());
-        assert!(settings(&["redis-server"], &[]).are_whole());
+        assert!(settings(&["redis-server", "/conf/redis.conf"], &file).is_complete());
+        assert!(!settings(&["redis-server", "/conf/secret.conf"], &file).is_complete());
+        assert!(settings(&["redis-server"], &[]).is_complete());
     }
 }

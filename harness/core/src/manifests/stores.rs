@@ -61,16 +61,16 @@ pub fn program(container: &Value) -> &str {
 }
 
 /// The store that a workload is, if it is a known one.
-pub fn known<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<Found<'a>> {
+pub fn recognise<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<Found<'a>> {
     if !matches!(workload.kind, "Deployment" | "StatefulSet") {
         return None;
     }
-    let settings = Settings::of(manifests, workload);
+    let settings = Settings::from_workload(manifests, workload);
     let mut found: Vec<Found<'a>> = Vec::new();
     for (place, container) in workload.containers().enumerate() {
         // An application's cache sidecar is not a store of the system.
         let is_asked = place == 0 || workload.kind == "StatefulSet" || is_reached(manifests, workload, container);
-        if let Some(known) = is_asked.then(|| of_container(workload, container, &settings)).flatten() {
+        if let Some(known) = is_asked.then(|| recognise_container(workload, container, &settings)).flatten() {
             found.push(Found { known, container });
         }
     }
@@ -85,8 +85,8 @@ pub fn known<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<F
 }
 
 /// A workload's main container: its store, or else the first.
-pub fn main<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<&'a Value> {
-    known(manifests, workload).map(|found| found.container).or_else(|| workload.containers().next())
+pub fn main_container<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<&'a Value> {
+    recognise(manifests, workload).map(|found| found.container).or_else(|| workload.containers().next())
 }
 
 /// Whether a Service targets a port of the container.
@@ -95,7 +95,7 @@ fn is_reached<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>, container:
     container_ports(container).any(|(_, port)| sent.contains(&port))
 }
 
-fn of_container(workload: &Workload<'_>, container: &Value, settings: &Settings) -> Option<Known> {
+fn recognise_container(workload: &Workload<'_>, container: &Value, settings: &Settings) -> Option<Known> {
     match program(container) {
         "redis-sentinel" | "valkey-sentinel" => Some(Known::Sentinels),
         "redis" | "valkey" if is_sentinel(container) => Some(Known::Sentinels),

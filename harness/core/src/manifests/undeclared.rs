@@ -43,7 +43,7 @@ pub enum NamedBy {
 /// and port.
 pub fn undeclared_ports(objects: &[Value], is_stand_in_on: impl Fn(&Value, u16) -> bool) -> Vec<UndeclaredPort> {
     let manifests = Manifest::rendered(objects);
-    let manifests = Manifests::of(&manifests);
+    let manifests = Manifests::new(&manifests);
     let mut found: Vec<UndeclaredPort> = Vec::new();
     for workload in manifests.workloads.iter().filter(|it| it.is_serving() && it.initial_replicas() > 0) {
         let declared: Vec<u16> = workload.all_containers().flat_map(container_ports).map(|(_, port)| port).collect();

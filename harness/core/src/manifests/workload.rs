@@ -20,7 +20,7 @@ pub struct Workload<'a> {
 
 /// An object that pods need in order to start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Needed<'a> {
+pub struct RequiredObject<'a> {
     pub kind: &'static str,
     pub name: &'a str,
     /// The key, where one is named.
@@ -76,7 +76,7 @@ impl<'a> Workload<'a> {
     }
 
     fn template(&self) -> &'a Value {
-        Place::of_kind(self.kind).template(&self.manifest.object)
+        Place::for_kind(self.kind).template(&self.manifest.object)
     }
 
     pub fn spec(&self) -> &'a Value {
@@ -189,27 +189,27 @@ impl<'a> Workload<'a> {
     }
 
     /// Secrets, ConfigMaps and claims that its pods cannot start without.
-    pub fn needs(&self) -> Vec<Needed<'a>> {
+    pub fn needs(&self) -> Vec<RequiredObject<'a>> {
         self.references().into_iter().filter(|(_, is_optional)| !is_optional).map(|(needed, _)| needed).collect()
     }
 
     /// Secrets that the pods use, including optional ones.
-    pub fn secrets(&self) -> impl Iterator<Item = Needed<'a>> {
+    pub fn secrets(&self) -> impl Iterator<Item = RequiredObject<'a>> {
         self.references().into_iter().map(|(needed, _)| needed).filter(|needed| needed.kind == "Secret")
     }
 
     /// Optional Secrets of the pods.
-    pub fn optional_secrets(&self) -> impl Iterator<Item = Needed<'a>> {
+    pub fn optional_secrets(&self) -> impl Iterator<Item = RequiredObject<'a>> {
         let references = self.references().into_iter();
         references.filter(|(needed, is_optional)| *is_optional && needed.kind == "Secret").map(|(needed, _)| needed)
     }
 
     /// The objects that the pods refer to, and whether each is optional.
-    fn references(&self) -> Vec<(Needed<'a>, bool)> {
+    fn references(&self) -> Vec<(RequiredObject<'a>, bool)> {
         let mut needs = Vec::new();
         let mut need = |kind, source: &'a Value, field: &str, key: Option<&'a str>| {
             let name = source[field].as_str().filter(|name| !name.is_empty());
-            needs.extend(name.map(|name| (Needed { kind, name, key }, source["optional"] == true)));
+            needs.extend(name.map(|name| (RequiredObject { kind, name, key }, source["optional"] == true)));
         };
         for volume in list(self.spec(), "volumes") {
             for (kind, source, field) in [

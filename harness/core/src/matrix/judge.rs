@@ -4,7 +4,7 @@
 //! the connection got through. A refusal by the target's host counts as an answer, unless policies on this cluster also
 //! reject connections. A documented port must be usable, however: if it refuses every client, the promise is broken.
 
-use super::{CellFinding, Doubt, NotProbed, Seen};
+use super::{CellFinding, Doubt, NotProbed, ProbeResult};
 use crate::check::Outcome;
 use crate::contract::network::Expected;
 use serde::{Deserialize, Serialize};
@@ -22,9 +22,9 @@ pub enum Enforcement {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ControlProbes {
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub before: Option<Seen>,
+    pub before: Option<ProbeResult>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub after: Option<Seen>,
+    pub after: Option<ProbeResult>,
 }
 
 /// A probe, and the control probes of its target.
@@ -32,7 +32,7 @@ pub struct ControlProbes {
 pub struct Probed {
     /// `pod → address`, for display.
     pub way: String,
-    pub seen: Seen,
+    pub seen: ProbeResult,
     pub control: ControlProbes,
 }
 
@@ -47,21 +47,21 @@ enum Way {
 
 fn way(probed: &Probed, enforcement: Enforcement) -> Way {
     match (probed.seen, enforcement) {
-        (Seen::Open, _) | (Seen::Refused, Enforcement::Drops) => Way::Through,
-        (Seen::Timeout, _) => Way::Stopped,
-        (Seen::Refused, Enforcement::Rejects) => match (probed.control.before, probed.control.after) {
-            (Some(Seen::Open), Some(Seen::Open)) => Way::Stopped,
+        (ProbeResult::Open, _) | (ProbeResult::Refused, Enforcement::Drops) => Way::Through,
+        (ProbeResult::Timeout, _) => Way::Stopped,
+        (ProbeResult::Refused, Enforcement::Rejects) => match (probed.control.before, probed.control.after) {
+            (Some(ProbeResult::Open), Some(ProbeResult::Open)) => Way::Stopped,
             _ => Way::Unclear(Doubt::RefusedByHostOrPolicy),
         },
-        (Seen::Unresolved, _) => Way::Unclear(Doubt::Unresolved),
-        (Seen::ProbeFailed, _) => Way::Unclear(Doubt::ProbeFailed),
+        (ProbeResult::Unresolved, _) => Way::Unclear(Doubt::Unresolved),
+        (ProbeResult::ProbeFailed, _) => Way::Unclear(Doubt::ProbeFailed),
     }
 }
 
 /// Whether the target refused every client, so that its port is closed.
 fn is_closed(probed: &Probed) -> bool {
     let ControlProbes { before, after } = probed.control;
-    [Some(probed.seen), before, after].iter().all(|seen| *seen == Some(Seen::Refused))
+    [Some(probed.seen), before, after].iter().all(|seen| *seen == Some(ProbeResult::Refused))
 }
 
 /// The outcome of a cell, with a finding if it did not hold. There is no outcome if the document leaves the cell open,
@@ -123,14 +123,14 @@ fn unanswered(control: ControlProbes) -> Doubt {
 /// The probe to explain for a cell that differs: one with an unexpected result, else the first.
 pub fn probe_to_explain(expected: &Expected, probes: &[Probed]) -> Option<usize> {
     let surprising = |probed: &Probed| match expected {
-        Expected::Denied(_) => matches!(probed.seen, Seen::Open | Seen::Refused),
-        Expected::Allowed(_) | Expected::Open(_) => probed.seen != Seen::Open,
+        Expected::Denied(_) => matches!(probed.seen, ProbeResult::Open | ProbeResult::Refused),
+        Expected::Allowed(_) | Expected::Open(_) => probed.seen != ProbeResult::Open,
     };
     probes.iter().position(surprising).or((!probes.is_empty()).then_some(0))
 }
 
 /// Counts probes by result.
-pub fn tally(probes: &[Probed]) -> BTreeMap<Seen, u32> {
+pub fn tally(probes: &[Probed]) -> BTreeMap<ProbeResult, u32> {
     let mut seen = BTreeMap::new();
     for probed in probes {
         *seen.entry(probed.seen).or_insert(0) += 1;
@@ -143,14 +143,18 @@ mod tests {
     use super::*;
     use Enforcement::{Drops, Rejects};
     use Outcome::{Broken, Held, Unknown};
-    use Seen::{Open, ProbeFailed, Refused, Timeout, Unresolved};
+    use ProbeResult::{Open, ProbeFailed, Refused, Timeout, Unresolved};
 
     const BOTH: ControlProbes = ControlProbes { before: Some(Open), after: Some(Open) };
     const CLOSED: ControlProbes = ControlProbes { before: Some(Refused), after: Some(Refused) };
     const NONE: ControlProbes = ControlProbes { before: None, after: None };
     const ONLY_BEFORE: ControlProbes = ControlProbes { before: Some(Open), after: None };
 
-    fn of(expected: &Expected, probes: &[(Seen, ControlProbes)], enforcement: Enforcement) -> Option<Outcome> {
+    fn judged_outcome(
+        expected: &Expected,
+        probes: &[(ProbeResult, ControlProbes)],
+        enforcement: Enforcement,
+    ) -> Option<Outcome> {
         let probes: Vec<Probed> = probes
             .iter()
             .map(|(seen, control)| Probed { way: "a → b".into(), seen: *seen, control: *control })
@@ -179,7 +183,7 @@ mod tests {
             (&[(ProbeFailed, BOTH), (Open, BOTH)], Drops, Broken),
             (&[], Drops, Unknown),
         ] {
-            assert_eq!(of(&denied, probes, enforcement), Some(outcome), "{probes:?} {enforcement:?}");
+            assert_eq!(judged_outcome(&denied, probes, enforcement), Some(outcome), "{probes:?} {enforcement:?}");
         }
     }
 
@@ -196,7 +200,7 @@ mod tests {
             (&[(Unresolved, BOTH)], Drops, Unknown),
             (&[(ProbeFailed, BOTH)], Drops, Unknown),
         ] {
-            assert_eq!(of(&allowed, probes, enforcement), Some(outcome), "{probes:?} {enforcement:?}");
+            assert_eq!(judged_outcome(&allowed, probes, enforcement), Some(outcome), "{probes:?} {enforcement:?}");
         }
     }
 
@@ -225,7 +229,7 @@ mod tests {
     #[test]
     fn open_cells_are_never_judged() {
         let open = Expected::Open(String::new());
-        assert_eq!(of(&open, &[(Open, BOTH)], Drops), None);
-        assert_eq!(of(&open, &[(Timeout, BOTH)], Drops), None);
+        assert_eq!(judged_outcome(&open, &[(Open, BOTH)], Drops), None);
+        assert_eq!(judged_outcome(&open, &[(Timeout, BOTH)], Drops), None);
     }
 }

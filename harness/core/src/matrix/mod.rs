@@ -18,7 +18,7 @@ use std::fmt;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
-pub enum Seen {
+pub enum ProbeResult {
     /// The target answered.
     Open,
     /// The host refused the connection.
@@ -31,7 +31,7 @@ pub enum Seen {
     ProbeFailed,
 }
 
-impl fmt::Display for Seen {
+impl fmt::Display for ProbeResult {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Open => "open",
@@ -54,7 +54,7 @@ pub struct Cell {
     #[serde(flatten)]
     pub expected: Expected,
     /// Probe counts by result.
-    pub seen: BTreeMap<Seen, u32>,
+    pub seen: BTreeMap<ProbeResult, u32>,
     /// `None` if the document leaves the cell open: it is reported, not judged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outcome: Option<Outcome>,
@@ -76,7 +76,7 @@ pub enum CellFinding {
         count: u32,
         of: u32,
         example: String,
-        seen: Seen,
+        seen: ProbeResult,
     },
     /// An inconclusive probe, with the reason.
     Unclear {
@@ -210,7 +210,7 @@ impl Matrix {
 mod tests {
     use super::*;
 
-    fn cell(seen: &[(Seen, u32)], outcome: Option<Outcome>) -> Cell {
+    fn cell(seen: &[(ProbeResult, u32)], outcome: Option<Outcome>) -> Cell {
         Cell {
             from: "a".into(),
             to: "b".into(),
@@ -226,7 +226,7 @@ mod tests {
 
     #[test]
     fn a_cell_is_parsed_back_from_json() {
-        let cell = cell(&[(Seen::Open, 1), (Seen::ProbeFailed, 2)], Some(Outcome::Broken));
+        let cell = cell(&[(ProbeResult::Open, 1), (ProbeResult::ProbeFailed, 2)], Some(Outcome::Broken));
         let text = serde_json::to_string(&cell).unwrap();
         assert!(text.contains(r#""expected":"denied","row":"row""#), "{text}");
         assert_eq!(serde_json::from_str::<Cell>(&text).unwrap(), cell);
@@ -235,7 +235,7 @@ mod tests {
     #[test]
     fn an_unconfirmed_table_has_nothing_held_or_broken() {
         let outcomes = [Some(Outcome::Held), Some(Outcome::Broken), Some(Outcome::Unknown), None];
-        let matrix = Matrix { cells: outcomes.map(|outcome| cell(&[(Seen::Open, 1)], outcome)).to_vec() };
+        let matrix = Matrix { cells: outcomes.map(|outcome| cell(&[(ProbeResult::Open, 1)], outcome)).to_vec() };
         let tally = matrix.unconfirmed().tally();
         assert_eq!(tally, Tally { unconfirmed: 2, open: 2, ..Tally::default() });
     }

@@ -111,11 +111,11 @@ impl MatrixProbes {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::matrix::Seen;
+    use crate::matrix::ProbeResult;
     use crate::matrix::judge::ControlProbes;
 
-    fn cell(from: &str, expected: Expected, seen: Seen) -> ProbedCell {
-        let control = ControlProbes { before: Some(Seen::Open), after: Some(Seen::Open) };
+    fn cell(from: &str, expected: Expected, seen: ProbeResult) -> ProbedCell {
+        let control = ControlProbes { before: Some(ProbeResult::Open), after: Some(ProbeResult::Open) };
         let to = "db".to_owned();
         let way = format!("{from}-0 → 10.0.0.1:5432");
         ProbedCell {
@@ -131,12 +131,12 @@ mod tests {
         }
     }
 
-    fn probes(stranger: Seen) -> MatrixProbes {
+    fn probes(stranger: ProbeResult) -> MatrixProbes {
         let cells = vec![
-            cell("api", Expected::Allowed("row".into()), Seen::Open),
+            cell("api", Expected::Allowed("row".into()), ProbeResult::Open),
             cell("stranger", Expected::Denied("none".into()), stranger),
-            cell("stranger", Expected::Denied("none".into()), Seen::Timeout),
-            cell("open", Expected::Open("silent".into()), Seen::Open),
+            cell("stranger", Expected::Denied("none".into()), ProbeResult::Timeout),
+            cell("open", Expected::Open("silent".into()), ProbeResult::Open),
         ];
         let check = Check::new("network.matrix", "reachability", "p");
         MatrixProbes { check, enforcement: Enforcement::Drops, cells }
@@ -149,14 +149,15 @@ mod tests {
         };
         let source = |name: &str| Some(Subject::Source(name.to_owned()));
         let held = (source("api"), Outcome::Held);
-        assert_eq!(outcomes(Seen::Timeout), [held.clone(), (source("stranger"), Outcome::Held)]);
-        assert_eq!(outcomes(Seen::Open), [held.clone(), (source("stranger"), Outcome::Broken)]);
-        assert_eq!(outcomes(Seen::Unresolved), [held, (source("stranger"), Outcome::Unknown)]);
+        assert_eq!(outcomes(ProbeResult::Timeout), [held.clone(), (source("stranger"), Outcome::Held)]);
+        assert_eq!(outcomes(ProbeResult::Open), [held.clone(), (source("stranger"), Outcome::Broken)]);
+        assert_eq!(outcomes(ProbeResult::Unresolved), [held, (source("stranger"), Outcome::Unknown)]);
     }
 
     #[test]
     fn a_result_counts_what_held_and_names_what_did_not() {
-        let Some(Reached { allowed, denied, unexpected, .. }) = probes(Seen::Open).results()[1].finding.read() else {
+        let Some(Reached { allowed, denied, unexpected, .. }) = probes(ProbeResult::Open).results()[1].finding.read()
+        else {
             panic!("another finding")
         };
         assert_eq!((allowed, denied, unexpected.len()), (0, 1, 1));
@@ -166,6 +167,6 @@ mod tests {
     #[test]
     fn policies_are_listed_only_for_cells_that_differ() {
         let policies = |seen| probes(seen).matrix().cells[1].policies.len();
-        assert_eq!((policies(Seen::Timeout), policies(Seen::Open)), (0, 1));
+        assert_eq!((policies(ProbeResult::Timeout), policies(ProbeResult::Open)), (0, 1));
     }
 }

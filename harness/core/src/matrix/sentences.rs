@@ -113,11 +113,11 @@ pub(super) fn reached(first: &Cell, others: usize) -> String {
 mod tests {
     use super::*;
     use crate::contract::network::Protocol;
-    use crate::matrix::Seen;
+    use crate::matrix::ProbeResult;
 
     #[test]
     fn probe_counts_are_shown_only_for_mixed_results() {
-        let cell = |seen: &[(Seen, u32)]| Cell {
+        let cell = |seen: &[(ProbeResult, u32)]| Cell {
             from: "a".into(),
             to: "b".into(),
             port: 80,
@@ -128,8 +128,8 @@ mod tests {
             finding: None,
             policies: vec![],
         };
-        assert_eq!(seen(&cell(&[(Seen::Open, 4)])), "open");
-        assert_eq!(seen(&cell(&[(Seen::Open, 4), (Seen::Timeout, 1)])), "4 open, 1 timeout");
+        assert_eq!(seen(&cell(&[(ProbeResult::Open, 4)])), "open");
+        assert_eq!(seen(&cell(&[(ProbeResult::Open, 4), (ProbeResult::Timeout, 1)])), "4 open, 1 timeout");
         assert_eq!(seen(&cell(&[])), "not probed");
     }
 

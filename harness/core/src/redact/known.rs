@@ -104,7 +104,7 @@ impl Known {
     /// The tokens that may be secrets in a document stored in a Secret.
     fn within(&self, document: &[u8]) -> Vec<Vec<u8>> {
         let candidate = |token: &str| Candidate { value: token.to_owned(), is_sure: false };
-        let candidates = std::str::from_utf8(document).into_iter().flat_map(tokens::of).map(candidate);
+        let candidates = std::str::from_utf8(document).into_iter().flat_map(tokens::random_words).map(candidate);
         candidates.filter(|token| self.is_distinctive(token)).map(|token| token.value.into_bytes()).collect()
     }
 

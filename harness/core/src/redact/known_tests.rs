@@ -116,7 +116,7 @@ fn numeric_secret_is_not_redacted_inside_longer_numbers() {
 
 #[test]
 fn keys_whose_values_are_too_short_are_named() {
-    let redactor = Redactor::sparing(["shop".to_owned()]);
+    let redactor = Redactor::with_exempt_names(["shop".to_owned()]);
     let data = json!({"SHORT": "k9Q2z", "LONG": "long enough", "EMPTY": "", "NAMESPACE": "shop"});
     redactor.learn([&json!({"kind": "Secret", "metadata": {"name": "s", "namespace": "shop"}, "stringData": data})]);
     assert_eq!(redactor.too_short().into_iter().collect::<Vec<_>>(), ["SHORT of shop/s"]);
@@ -124,7 +124,7 @@ fn keys_whose_values_are_too_short_are_named() {
 
 #[test]
 fn secret_is_kept_only_inside_public_names() {
-    let redactor = Redactor::sparing(["shopping-control-plane", "--overlay"].map(str::to_owned));
+    let redactor = Redactor::with_exempt_names(["shopping-control-plane", "--overlay"].map(str::to_owned));
     let data = json!({"A": "shopping", "B": "overlay", "C": "x9-shopping-control-plane-7q"});
     redactor.learn([&json!({"kind": "Secret", "stringData": data})]);
     for (text, expected) in [

@@ -1,7 +1,7 @@
 //! Extracts secrets from objects: Secret values, values that look like secrets or have a secret-like name, and names
 //! that are not secrets.
 
-use super::object::{self, Seen};
+use super::object::{self, Sensitivity};
 use super::{keys, shape};
 use serde_json::Value;
 
@@ -30,7 +30,7 @@ pub struct Candidate {
 }
 
 impl Learned {
-    pub fn of<'a>(objects: impl IntoIterator<Item = &'a Value>) -> Self {
+    pub fn from_objects<'a>(objects: impl IntoIterator<Item = &'a Value>) -> Self {
         let mut learned = Self::default();
         objects.into_iter().for_each(|object| learned.add(object));
         learned
@@ -50,11 +50,11 @@ impl Learned {
         // Uses the same traversal as redaction, so that exactly the redacted values are learned.
         object::walk(&mut object.clone(), &mut |seen, text| {
             let (values, is_sure) = match seen {
-                Seen::Entry => return,
+                Sensitivity::Entry => return,
                 // Kubernetes unescapes `$$` to `$`.
-                Seen::Secret { is_sure } => (vec![text.clone(), text.replace("$$", "$")], is_sure),
-                Seen::Connection if shape::without(text) == *text => (vec![text.clone()], true),
-                Seen::Connection | Seen::Text => (shape::values(text), true),
+                Sensitivity::Secret { is_sure } => (vec![text.clone(), text.replace("$$", "$")], is_sure),
+                Sensitivity::Connection if shape::without(text) == *text => (vec![text.clone()], true),
+                Sensitivity::Connection | Sensitivity::Text => (shape::values(text), true),
             };
             self.candidates.extend(values.into_iter().map(|value| Candidate { value, is_sure }));
         });

@@ -68,21 +68,21 @@ pub struct Redactor {
 impl Redactor {
     /// A redactor that never redacts these names, such as workload names, even if a Secret contains them. Reports would
     /// be unreadable without them.
-    pub fn sparing(names: impl IntoIterator<Item = String>) -> Self {
+    pub fn with_exempt_names(names: impl IntoIterator<Item = String>) -> Self {
         let public = names.into_iter().map(|name| name.to_lowercase()).collect();
         Self { public: Arc::new(public), ..Self::default() }
     }
 
     /// Keeps the names of these Secret objects where they follow a key such as `secret`, as they do in contracts.
     #[must_use]
-    pub fn naming(self, secret_objects: impl IntoIterator<Item = String>) -> Self {
+    pub fn with_secret_names(self, secret_objects: impl IntoIterator<Item = String>) -> Self {
         Self { secret_objects: Arc::new(secret_objects.into_iter().collect()), ..self }
     }
 
     /// Adds the secrets in these objects to the known values: Secret data, and values in other objects that are
     /// redacted by position or pattern.
     pub fn learn<'a>(&self, objects: impl IntoIterator<Item = &'a Value>) {
-        let learned = Learned::of(objects);
+        let learned = Learned::from_objects(objects);
         // Hold the write lock throughout, or a concurrent update would be lost.
         let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
         *known = Arc::new(known.with(learned, &self.public));

@@ -43,7 +43,7 @@ pub fn is_secret_name(name: &str) -> bool {
 }
 
 /// Whether the name unambiguously denotes a secret.
-pub fn is_sure(name: &str) -> bool {
+pub fn is_certainly_secret(name: &str) -> bool {
     SURE.is_match(name)
 }
 
@@ -69,7 +69,7 @@ pub struct Command {
 }
 
 impl Command {
-    pub fn of(line: &[&str]) -> Self {
+    pub fn from_line(line: &[&str]) -> Self {
         let runs = |programs: &[&str]| {
             line.iter().any(|word| word.rsplit('/').next().is_some_and(|program| programs.contains(&program)))
         };

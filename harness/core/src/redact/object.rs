@@ -10,7 +10,7 @@ const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
 /// The classification of a string by its position in an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Seen {
+pub enum Sensitivity {
     /// An entry of a Secret.
     Entry,
     /// A value under a secret-like name. `is_sure` is set if the name is unambiguous.
@@ -22,7 +22,7 @@ pub enum Seen {
     Text,
 }
 
-type Visit<'a> = dyn FnMut(Seen, &mut String) + 'a;
+type Visit<'a> = dyn FnMut(Sensitivity, &mut String) + 'a;
 
 /// Whether the object is a Secret. List items have no `kind`, so they are recognized by `type` and `data`.
 pub fn is_secret(object: &Value) -> bool {
@@ -44,9 +44,9 @@ pub fn redacted(mut object: Value, text: &dyn Fn(&str) -> String) -> Value {
     }
     walk(&mut object, &mut |seen, string| {
         let replacement = match seen {
-            Seen::Entry | Seen::Secret { .. } => REDACTED.to_owned(),
-            Seen::Connection if shape::without(string) == *string => REDACTED.to_owned(),
-            Seen::Connection | Seen::Text => text(string),
+            Sensitivity::Entry | Sensitivity::Secret { .. } => REDACTED.to_owned(),
+            Sensitivity::Connection if shape::without(string) == *string => REDACTED.to_owned(),
+            Sensitivity::Connection | Sensitivity::Text => text(string),
         };
         if replacement != *string {
             *string = replacement;
@@ -67,7 +67,7 @@ pub fn walk(object: &mut Value, visit: &mut Visit<'_>) {
             Value::Object(entries) if secret && is_data(field) => {
                 entries.values_mut().for_each(|value| {
                     if let Value::String(text) = value {
-                        visit(Seen::Entry, text)
+                        visit(Sensitivity::Entry, text)
                     }
                 });
             }
@@ -83,9 +83,9 @@ pub fn walk(object: &mut Value, visit: &mut Visit<'_>) {
 
 fn within(value: &mut Value, visit: &mut Visit<'_>) {
     match value {
-        Value::String(string) => visit(Seen::Text, string),
+        Value::String(string) => visit(Sensitivity::Text, string),
         Value::Array(list) => {
-            let command = names::Command::of(&list.iter().filter_map(Value::as_str).collect::<Vec<_>>());
+            let command = names::Command::from_line(&list.iter().filter_map(Value::as_str).collect::<Vec<_>>());
             arguments(list, command, visit);
         }
         Value::Object(fields) => entries(fields, visit),
@@ -105,7 +105,7 @@ fn arguments(list: &mut [Value], command: names::Command, visit: &mut Visit<'_>)
             Value::String(string)
                 if is_next || command.is_secret(string) || (may_be_next && sentences::is_random(string)) =>
             {
-                visit(Seen::Secret { is_sure: true }, string);
+                visit(Sensitivity::Secret { is_sure: true }, string);
             }
             value => within(value, visit),
         }
@@ -117,7 +117,7 @@ fn entries(fields: &mut Map<String, Value>, visit: &mut Visit<'_>) {
     let variable = fields.get("name").and_then(Value::as_str).map(str::to_owned);
     // The program is often in `command` and its arguments in `args`.
     let lists = ["command", "args"].into_iter().filter_map(|field| fields.get(field)?.as_array());
-    let command = names::Command::of(&lists.flatten().filter_map(Value::as_str).collect::<Vec<_>>());
+    let command = names::Command::from_line(&lists.flatten().filter_map(Value::as_str).collect::<Vec<_>>());
     for (name, value) in fields {
         match (value, &variable) {
             (Value::String(string), Some(variable)) if name == "value" => visit_named(variable, true, string, visit),
@@ -140,13 +140,13 @@ fn variables(entries: &mut Map<String, Value>, visit: &mut Visit<'_>) {
 }
 
 fn visit_named(name: &str, is_variable: bool, string: &mut String, visit: &mut Visit<'_>) {
-    let is_sure = names::is_sure(name);
+    let is_sure = names::is_certainly_secret(name);
     let is_secret = names::is_secret_name(name) || (is_variable && names::is_secret_variable(name));
     if !is_secret {
-        let seen = if names::is_connection(name, string) { Seen::Connection } else { Seen::Text };
+        let seen = if names::is_connection(name, string) { Sensitivity::Connection } else { Sensitivity::Text };
         visit(seen, string);
     } else if !harmless::is_reference(string) && (is_sure || !harmless::is_key_file(string)) {
-        visit(Seen::Secret { is_sure }, string);
+        visit(Sensitivity::Secret { is_sure }, string);
     }
 }
 

@@ -9,7 +9,8 @@ pub type IsKey<'a> = &'a dyn Fn(&str) -> bool;
 /// Whether a variable of this name, or an entry that may become one, has a secret for its value.
 pub fn is_in_variable(name: &str, value: &str, is_key: IsKey<'_>) -> bool {
     // Sort keys and partition keys are not secrets.
-    let is_other_key = !names::is_sure(name) && name.to_lowercase().ends_with("key") && !sentences::is_random(value);
+    let is_other_key =
+        !names::is_certainly_secret(name) && name.to_lowercase().ends_with("key") && !sentences::is_random(value);
     let is_named = is_key(name) || (names::is_secret_variable(name) && !is_other_key);
     // A key/value connection string: `host=db password=…`.
     let connects = || names::is_connection(name, value) && !value.contains("://") && !shape::values(value).is_empty();
@@ -18,7 +19,7 @@ pub fn is_in_variable(name: &str, value: &str, is_key: IsKey<'_>) -> bool {
 
 /// Whether a command line has a secret among its words.
 pub fn is_in_arguments(words: &[&str], is_key: IsKey<'_>) -> bool {
-    let command = names::Command::of(words);
+    let command = names::Command::from_line(words);
     let follows = |pair: &[&str]| {
         // `-a` and `-p` are for passwords alone, in the programs that are known to take them.
         command.announces_secret(pair[0]) && is_secret_value(pair[0], pair[1], pair[0].len() == 2)
@@ -38,7 +39,7 @@ fn is_in_line(line: &str, is_key: IsKey<'_>) -> bool {
         let name = bare(name.trim_start_matches("- ").trim_start_matches("export "));
         let value = bare(value);
         let is_own = is_key(&name);
-        (is_own || names::is_sure(&name)) && is_secret_value(&name, &value, is_own)
+        (is_own || names::is_certainly_secret(&name)) && is_secret_value(&name, &value, is_own)
     });
     let mut words = line.split_whitespace();
     let is_directive = matches!(words.next(), Some("requirepass" | "masterauth"));

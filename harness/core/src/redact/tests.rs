@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use serde_json::json;
 
 fn knowing(values: &[&str]) -> Redactor {
-    let redactor = Redactor::sparing(["orders-redis".to_owned()]);
+    let redactor = Redactor::with_exempt_names(["orders-redis".to_owned()]);
     let data: serde_json::Map<String, Value> =
         values.iter().enumerate().map(|(n, value)| (n.to_string(), STANDARD.encode(value).into())).collect();
     redactor.learn([&json!({"kind": "Secret", "data": data})]);
@@ -110,7 +110,7 @@ fn public_names_are_not_redacted() {
 
 #[test]
 fn secret_names_in_a_contract_are_kept() {
-    let redactor = Redactor::default().naming(["orders-redis".to_owned()]);
+    let redactor = Redactor::default().with_secret_names(["orders-redis".to_owned()]);
     let text = "password: {secret: orders-redis, key: password}\npassword: orders-9";
     assert_eq!(redactor.text(text), "password: {secret: orders-redis, key: password}\npassword: REDACTED");
 }

@@ -28,7 +28,7 @@ static ORDINARY: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// The random-looking words of a document.
-pub fn of(document: &str) -> impl Iterator<Item = &str> {
+pub fn random_words(document: &str) -> impl Iterator<Item = &str> {
     document.split(is_end).filter_map(|word| values(word).filter(|value| is_random(value)).last())
 }
 
@@ -69,7 +69,7 @@ mod tests {
             ("alice: k8dz4Qpw1:b7Xq91mfa", "k8dz4Qpw1:b7Xq91mfa"),
             ("https://example.com/in?k=k8dz4Qpw1&x=1", "k8dz4Qpw1"),
         ] {
-            assert_eq!(of(document).collect::<Vec<_>>(), [found], "{document}");
+            assert_eq!(random_words(document).collect::<Vec<_>>(), [found], "{document}");
         }
     }
 
@@ -90,7 +90,7 @@ mod tests {
             "production",
             "1234567890",
         ] {
-            assert_eq!(of(word).next(), None, "{word}");
+            assert_eq!(random_words(word).next(), None, "{word}");
         }
     }
 }

@@ -41,7 +41,7 @@ pub enum ScaledDown {
 
 impl ScaleDown {
     /// Parses `spec.behavior.scaleDown`, with the Kubernetes defaults for missing fields.
-    pub fn of(rules: &Value) -> Self {
+    pub fn from_rules(rules: &Value) -> Self {
         const WINDOW: u64 = 300;
         Self {
             window: Duration::from_secs(rules["stabilizationWindowSeconds"].as_u64().unwrap_or(WINDOW)),
@@ -167,7 +167,7 @@ mod tests {
             (json!({"policies": [tenth, two], "selectPolicy": "Min"}), 4, 75 + 15),
         ] {
             let expected = seconds(300 + removing) + LATE_AT_MOST;
-            assert_eq!(ScaleDown::of(&rules).takes_at_most(pods, 2), expected, "{rules} {pods}");
+            assert_eq!(ScaleDown::from_rules(&rules).takes_at_most(pods, 2), expected, "{rules} {pods}");
         }
     }
 
@@ -189,7 +189,7 @@ mod tests {
             (&at_once, &[(0, 6), (30, 3)], None),
         ] {
             let course: Vec<(Duration, u32)> = course.iter().map(|(at, pods)| (seconds(*at), *pods)).collect();
-            let judged = ScaleDown::of(rules).judge(&course, 2, course[course.len() - 1].0);
+            let judged = ScaleDown::from_rules(rules).judge(&course, 2, course[course.len() - 1].0);
             assert_eq!(judged, expected.map(|(pods, allowed)| ScaledDown::TooFast { pods, allowed }), "{course:?}");
         }
     }
@@ -216,7 +216,11 @@ mod tests {
             (&never, &[(0, 6), (350, 5)], 350, Some(ScaledDown::TooSoon(seconds(350)))),
         ] {
             let course: Vec<(Duration, u32)> = course.iter().map(|(at, pods)| (seconds(*at), *pods)).collect();
-            assert_eq!(ScaleDown::of(rules).judge(&course, 2, seconds(now)), expected, "{rules} {course:?} {now}");
+            assert_eq!(
+                ScaleDown::from_rules(rules).judge(&course, 2, seconds(now)),
+                expected,
+                "{rules} {course:?} {now}"
+            );
         }
     }
 }

@@ -16,7 +16,7 @@ pub struct ScaleUp {
 
 /// A deviation from the configured scale-up rate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum OffPace {
+pub enum RateDeviation {
     /// The autoscaler scaled to `pods` when at most `allowed` were allowed.
     TooFast { pods: u32, allowed: u32 },
     /// In the interval of length `after` that ended at `at`, the autoscaler scaled from `before` to `pods` instead of
@@ -26,7 +26,7 @@ pub enum OffPace {
 
 impl ScaleUp {
     /// Parses `spec.behavior.scaleUp`, with the Kubernetes defaults for missing fields.
-    pub fn of(rules: &Value) -> Self {
+    pub fn from_rules(rules: &Value) -> Self {
         let defaults =
             [Policy { is_percent: true, value: 100, period: 15 }, Policy { is_percent: false, value: 4, period: 15 }];
         Self {
@@ -38,20 +38,26 @@ impl ScaleUp {
 
     /// The first deviation up to `now`. `course` has each number of pods with the time when it was first seen, and begins before the
     /// load; at `loaded` the autoscaler had seen that load.
-    pub fn judge(&self, course: &[(Duration, u32)], most: u32, loaded: Duration, now: Duration) -> Option<OffPace> {
+    pub fn judge(
+        &self,
+        course: &[(Duration, u32)],
+        most: u32,
+        loaded: Duration,
+        now: Duration,
+    ) -> Option<RateDeviation> {
         course.iter().enumerate().find_map(|(step, &(at, pods))| {
             let since = at.max(loaded + self.window);
             self.too_fast(&course[..step], at, pods).or_else(|| self.too_slow(course, (since, pods), most, now))
         })
     }
 
-    fn too_fast(&self, before: &[(Duration, u32)], at: Duration, pods: u32) -> Option<OffPace> {
+    fn too_fast(&self, before: &[(Duration, u32)], at: Duration, pods: u32) -> Option<RateDeviation> {
         let (_, first) = *before.first()?;
         let allowed = self.allowed(|policy| {
             let period_began = (at + PACE_TOLERANCE).saturating_sub(Duration::from_secs(policy.period));
             pods_at(before, period_began).unwrap_or(first)
         });
-        (pods > allowed).then_some(OffPace::TooFast { pods, allowed })
+        (pods > allowed).then_some(RateDeviation::TooFast { pods, allowed })
     }
 
     fn too_slow(
@@ -60,14 +66,14 @@ impl ScaleUp {
         (since, before): (Duration, u32),
         most: u32,
         now: Duration,
-    ) -> Option<OffPace> {
+    ) -> Option<RateDeviation> {
         let longest = self.policies.iter().map(|policy| policy.period).max()?;
         // A sync just before the end of the period adds no pods.
         let after = Duration::from_secs(longest + SYNC_PERIOD) + PACE_TOLERANCE;
         let at = since + after;
         let pods = pods_at(course, at)?;
         let due = self.allowed(|_| before).min(most);
-        (at <= now && pods < due).then_some(OffPace::TooSlow { before, pods, due, after, at })
+        (at <= now && pods < due).then_some(RateDeviation::TooSlow { before, pods, due, after, at })
     }
 
     /// The highest replica count that the policies allow, given the count at the start of each policy's period.
@@ -101,9 +107,9 @@ mod tests {
         let by_default = json!(null);
         let least = json!({"selectPolicy": "Min"});
         let patient = json!({"stabilizationWindowSeconds": 60});
-        let fast = |pods, allowed| Some(OffPace::TooFast { pods, allowed });
+        let fast = |pods, allowed| Some(RateDeviation::TooFast { pods, allowed });
         let slow =
-            |before, pods, due| Some(OffPace::TooSlow { before, pods, due, after: seconds(40), at: seconds(60) });
+            |before, pods, due| Some(RateDeviation::TooSlow { before, pods, due, after: seconds(40), at: seconds(60) });
         for (rules, course, now, expected) in [
             (&doubles, &[(0, 2), (20, 4), (35, 8), (50, 10)][..], 200, None),
             // Every other sync is slightly too early.
@@ -120,7 +126,7 @@ mod tests {
             (&one_a_minute, &[(0, 2), (20, 3), (35, 4)], 35, fast(4, 3)),
         ] {
             let course: Vec<(Duration, u32)> = course.iter().map(|(at, pods)| (seconds(*at), *pods)).collect();
-            let judged = ScaleUp::of(rules).judge(&course, 10, seconds(20), seconds(now));
+            let judged = ScaleUp::from_rules(rules).judge(&course, 10, seconds(20), seconds(now));
             assert_eq!(judged, expected, "{rules} {course:?} {now}");
         }
     }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Operations {
-    pub shown: Vec<OperationSeen>,
+    pub shown: Vec<ObservedOperation>,
     /// The number of omitted operations of the same client and group between those shown.
     pub left_out: u64,
 }
@@ -21,7 +21,7 @@ impl Operations {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct OperationSeen {
+pub struct ObservedOperation {
     /// Milliseconds since 1970.
     pub at_ms: u64,
     /// Absent if the client never saw the operation complete.
@@ -63,9 +63,9 @@ pub fn around(
     }
 }
 
-fn seen(attempt: &Attempt, lost_us: &[u64]) -> OperationSeen {
+fn seen(attempt: &Attempt, lost_us: &[u64]) -> ObservedOperation {
     let took = attempt.completed.map(|at| at.mono_us.saturating_sub(attempt.invoked.mono_us));
-    OperationSeen {
+    ObservedOperation {
         at_ms: attempt.invoked.wall_us / 1000,
         took_ms: took.map(|us| us as f64 / 1000.0),
         group: attempt.group.clone(),

@@ -26,7 +26,7 @@ pub struct Loss {
 
 impl Loss {
     /// `lost_us` are the times at which the lost writes were acknowledged. `None` if there are none, or they are more than a day apart.
-    pub fn of(history: &History, lost_us: &[u64]) -> Option<Self> {
+    pub fn from_history(history: &History, lost_us: &[u64]) -> Option<Self> {
         let lost: BTreeSet<u64> = lost_us.iter().copied().collect();
         let first = *lost.first()?;
         let last = *lost.last()?;

@@ -28,7 +28,7 @@ pub enum Action {
 /// A pod's observed state at one point in time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct PodSeen {
+pub struct PodObservation {
     pub namespace: String,
     pub pod: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -62,7 +62,7 @@ impl Client {
         while let Some(event) = events.next().await {
             match event {
                 Ok(Event::Apply(object)) => drop(store.put(&resource, typed(object))),
-                Ok(Event::Delete(object)) => store.remove(&resource, &ObjectKey::of(&typed(object))),
+                Ok(Event::Delete(object)) => store.remove(&resource, &ObjectKey::from_object(&typed(object))),
                 Ok(Event::Init) => list.clear(),
                 Ok(Event::InitApply(object)) => list.push(typed(object)),
                 Ok(Event::InitDone) => {

@@ -10,18 +10,18 @@ use serde::{Deserialize, Serialize};
 
 /// Derives durations from a seed. The same seed and label always give the same duration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Draw {
+pub struct DelaySampler {
     pub seed: u64,
 }
 
-impl Draw {
+impl DelaySampler {
     /// A uniformly distributed duration within these limits.
-    pub fn evenly(self, label: &str, shortest: Duration, longest: Duration) -> Duration {
+    pub fn uniform(self, label: &str, shortest: Duration, longest: Duration) -> Duration {
         shortest + longest.saturating_sub(shortest).mul_f64(self.fraction(label))
     }
 
     /// A duration within these limits, skewed towards the shortest: the mean is at a third of the range.
-    pub fn mostly_short(self, label: &str, shortest: Duration, longest: Duration) -> Duration {
+    pub fn skewed_short(self, label: &str, shortest: Duration, longest: Duration) -> Duration {
         shortest + longest.saturating_sub(shortest).mul_f64(self.fraction(label).powi(2))
     }
 
@@ -94,7 +94,7 @@ impl MetDelays {
     }
 
     /// A pod's delays, in order of first occurrence.
-    pub fn of(&self, namespace: &str, pod: &str) -> Vec<Delay> {
+    pub fn for_pod(&self, namespace: &str, pod: &str) -> Vec<Delay> {
         self.by_pod.lock().get(&(namespace.to_owned(), pod.to_owned())).cloned().unwrap_or_default()
     }
 }
@@ -110,19 +110,19 @@ mod tests {
         let shortest = Duration::from_millis(50);
         let longest = Duration::from_millis(1200);
         let drawn = |seed| -> Vec<Duration> {
-            (0..100).map(|n| Draw { seed }.evenly(&format!("pod-{n}"), shortest, longest)).collect()
+            (0..100).map(|n| DelaySampler { seed }.uniform(&format!("pod-{n}"), shortest, longest)).collect()
         };
         assert_eq!(drawn(1), drawn(1));
         assert_ne!(drawn(1), drawn(2));
         assert!(drawn(1).iter().all(|time| (shortest..=longest).contains(time)));
         assert!(drawn(1).iter().collect::<BTreeSet<_>>().len() > 90);
-        assert_eq!(Draw::default().evenly("a", longest, shortest), longest);
+        assert_eq!(DelaySampler::default().uniform("a", longest, shortest), longest);
     }
 
     #[test]
     fn mostly_short_averages_a_third_of_the_range() {
         let longest = Duration::from_secs(1);
-        let all = (0..1000).map(|n| Draw { seed: 7 }.mostly_short(&n.to_string(), Duration::ZERO, longest));
+        let all = (0..1000).map(|n| DelaySampler { seed: 7 }.skewed_short(&n.to_string(), Duration::ZERO, longest));
         let average = all.sum::<Duration>() / 1000;
         assert!((Duration::from_millis(290)..Duration::from_millis(380)).contains(&average), "{average:?}");
     }
@@ -134,9 +134,9 @@ mod tests {
         for (of, ms) in [("db", 5), ("cache", 9), ("db", 7), ("db", 6)] {
             met.note("shop", "web", delay(of, ms));
         }
-        assert_eq!(met.clone().of("shop", "web"), [delay("db", 7), delay("cache", 9)]);
-        assert_eq!(met.of("shop", "other"), []);
+        assert_eq!(met.clone().for_pod("shop", "web"), [delay("db", 7), delay("cache", 9)]);
+        assert_eq!(met.for_pod("shop", "other"), []);
         met.forget("shop", "web");
-        assert_eq!(met.of("shop", "web"), []);
+        assert_eq!(met.for_pod("shop", "web"), []);
     }
 }

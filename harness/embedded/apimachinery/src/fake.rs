@@ -64,7 +64,7 @@ impl Api for Store {
 
     async fn delete(&self, resource: &GroupResource, object: &Value) -> Result<()> {
         conflict_if(object::uid(&*self.current(resource, object)?) != object::uid(object))?;
-        self.remove(resource, &ObjectKey::of(object));
+        self.remove(resource, &ObjectKey::from_object(object));
         Ok(())
     }
 

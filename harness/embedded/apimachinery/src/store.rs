@@ -76,7 +76,7 @@ impl Store {
 
     /// Stores an object. One of the same name and another uid counts as deleted first.
     pub fn put(&self, resource: &GroupResource, object: Value) -> Object {
-        let key = ObjectKey::of(&object);
+        let key = ObjectKey::from_object(&object);
         let object = Object::new(object);
         let mut inner = self.inner.write();
         match inner.objects.entry(*resource).or_default().insert(key, object.clone()) {
@@ -99,8 +99,8 @@ impl Store {
 
     /// Takes a complete list, after a watch was interrupted. Only differences count as changes.
     pub fn replace(&self, resource: &GroupResource, objects: Vec<Value>) {
-        let listed: HashSet<ObjectKey> = objects.iter().map(ObjectKey::of).collect();
-        let known = self.list(resource, None).into_iter().map(|known| ObjectKey::of(&known));
+        let listed: HashSet<ObjectKey> = objects.iter().map(ObjectKey::from_object).collect();
+        let known = self.list(resource, None).into_iter().map(|known| ObjectKey::from_object(&known));
         known.filter(|key| !listed.contains(key)).for_each(|key| self.remove(resource, &key));
         for object in objects {
             self.put(resource, object);

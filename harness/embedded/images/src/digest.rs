@@ -6,7 +6,7 @@ use sha2::{Digest, Sha256};
 
 use crate::Failure;
 
-pub fn of(bytes: &[u8]) -> String {
+pub fn sha256(bytes: &[u8]) -> String {
     text(Sha256::new_with_prefix(bytes))
 }
 

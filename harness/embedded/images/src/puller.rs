@@ -9,7 +9,7 @@ use tokio::sync::Semaphore;
 
 use crate::cache::{Cache, Lease};
 use crate::source::archive::Archive;
-use crate::source::{Blob, Offer, Source, engine, registry};
+use crate::source::{AvailableImage, Blob, Source, engine, registry};
 use crate::{Failure, Image, Origin, Policy, Settings};
 
 /// How many layers are downloaded and unpacked at once.
@@ -139,7 +139,7 @@ impl Puller {
         Err(if is_unusable { Failure::Unusable(why) } else { Failure::Unavailable(why) })
     }
 
-    async fn store(&self, source: &dyn Source, offer: Offer) -> Result<Image, Failure> {
+    async fn store(&self, source: &dyn Source, offer: AvailableImage) -> Result<Image, Failure> {
         let layers = offer.image.layers.iter().zip(&offer.blobs);
         // Every worker has ended, and removed what it could not complete, before a failure is returned.
         let stored = futures::future::join_all(layers.map(|(layer, blob)| self.store_layer(source, layer, blob))).await;

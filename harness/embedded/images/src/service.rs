@@ -48,7 +48,11 @@ pub async fn serve(puller: &Puller, mut cluster: UnixStream) -> io::Result<()> {
 }
 
 /// The cluster's side: passes requests on, and calls `answered` for each. If the service has ended, every image is unavailable.
-pub async fn ask(mut service: UnixStream, mut requests: mpsc::UnboundedReceiver<Request>, answered: impl Fn(Answer)) {
+pub async fn forward_requests(
+    mut service: UnixStream,
+    mut requests: mpsc::UnboundedReceiver<Request>,
+    answered: impl Fn(Answer),
+) {
     let (answers, mut to_service) = service.split();
     let mut answers = BufReader::new(answers).lines();
     let mut open = Vec::new();

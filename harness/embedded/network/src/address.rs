@@ -89,7 +89,7 @@ impl NodeIndex {
     }
 
     /// The node that a pod's address belongs to; `None` for other addresses.
-    pub fn of_pod(address: Ipv4Addr) -> Option<Self> {
+    pub fn from_pod_address(address: Ipv4Addr) -> Option<Self> {
         match address.octets() {
             [10, 244, node, _] => Self::new(node),
             _ => None,
@@ -110,9 +110,9 @@ mod tests {
     #[test]
     fn a_pods_node_follows_from_its_address() {
         let node = NodeIndex::new(3).unwrap();
-        assert_eq!(NodeIndex::of_pod(node.pod_address(9)), Some(node));
-        assert_eq!(NodeIndex::of_pod(node.address()), None);
-        assert_eq!(NodeIndex::of_pod(DNS_SERVICE), None);
+        assert_eq!(NodeIndex::from_pod_address(node.pod_address(9)), Some(node));
+        assert_eq!(NodeIndex::from_pod_address(node.address()), None);
+        assert_eq!(NodeIndex::from_pod_address(DNS_SERVICE), None);
     }
 
     #[test]

@@ -50,7 +50,7 @@ pub async fn forget(namespace: &NetNs) -> Result<()> {
 
 pub async fn read(namespace: &NetNs) -> Result<Vec<Attempt>> {
     let command = ["--numeric-protocol", "list", "table", "ip", TABLE].map(str::to_owned).to_vec();
-    let table = nft::ask(namespace, WHAT, command).await?;
+    let table = nft::query_json(namespace, WHAT, command).await?;
     let [tried, passed] = SETS.map(|(set, _)| elements(&table, set));
     Ok(tried.into_iter().map(|attempt| Attempt { has_passed: passed.contains(&attempt), ..attempt }).collect())
 }

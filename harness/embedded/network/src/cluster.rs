@@ -175,7 +175,7 @@ impl ClusterNetwork {
         let Some((attachment, namespace)) = self.shared.state.lock().pods.remove(pod) else { return Ok(()) };
         drop(namespace);
         let address = attachment.address;
-        self.shared.coverage.outdate();
+        self.shared.coverage.invalidate();
         let shared = self.shared.clone();
         let unrouted =
             blocking(move || shared.socket.lock().delete_link_route((address, 32), veth_index(address))).await;
@@ -317,7 +317,7 @@ impl ClusterNetwork {
     }
 
     fn release(&self, address: Ipv4Addr) {
-        if let Some(node) = NodeIndex::of_pod(address)
+        if let Some(node) = NodeIndex::from_pod_address(address)
             && let Some(pool) = self.shared.state.lock().pools.get_mut(&node)
         {
             pool.release(address);

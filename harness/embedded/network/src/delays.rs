@@ -1,6 +1,6 @@
 //! How long rules and DNS take to follow a change.
 
-use embedded_apimachinery::delays::Draw;
+use embedded_apimachinery::delays::DelaySampler;
 use std::time::Duration;
 
 /// Propagation delays of network rules and DNS, as on real clusters. Zero by default.
@@ -17,5 +17,5 @@ pub struct Delays {
     /// How long DNS caches an answer, including NXDOMAIN.
     pub dns_cache: Duration,
     /// The random source for the delays of pods and of updates.
-    pub draw: Draw,
+    pub draw: DelaySampler,
 }

@@ -34,7 +34,7 @@ impl Pool {
 
     /// Releases an address. Ignores free addresses and those of other nodes.
     pub fn release(&mut self, address: Ipv4Addr) {
-        if NodeIndex::of_pod(address) == Some(self.node) {
+        if NodeIndex::from_pod_address(address) == Some(self.node) {
             self.taken.remove(&address.octets()[3]);
         }
     }

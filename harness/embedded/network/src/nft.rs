@@ -47,7 +47,11 @@ pub(crate) async fn load(namespace: &NetNs, what: &'static str, rules: String) -
 }
 
 /// Runs a command with `nft --json` and parses its output.
-pub(crate) async fn ask(namespace: &NetNs, what: &'static str, command: Vec<String>) -> Result<serde_json::Value> {
+pub(crate) async fn query_json(
+    namespace: &NetNs,
+    what: &'static str,
+    command: Vec<String>,
+) -> Result<serde_json::Value> {
     let arguments = std::iter::once("--json".to_owned()).chain(command).collect();
     let output = run(namespace, what, arguments, String::new()).await?;
     serde_json::from_slice(&output).map_err(io::Error::other).doing(|| what)

@@ -54,7 +54,7 @@ pub fn tests() -> Vec<Test> {
         cluster_test("a_dead_cluster_makes_room_for_its_successor", a_dead_cluster_makes_room_for_its_successor),
         cluster_test("a_detached_cluster_outlives_its_launcher", a_detached_cluster_outlives_its_launcher),
         cluster_test("two_clusters_do_not_disturb_each_other", two_clusters_do_not_disturb_each_other).busy(),
-        cluster_test("of_two_racing_starts_one_wins", of_two_racing_starts_one_wins),
+        cluster_test("one_of_two_racing_starts_wins", one_of_two_racing_starts_wins),
         cluster_test("a_running_cluster_is_not_cleaned", a_running_cluster_is_not_cleaned),
         cluster_test("a_taken_port_is_refused", a_taken_port_is_refused),
         cluster_test("a_full_disk_is_refused", a_full_disk_is_refused),
@@ -366,7 +366,7 @@ async fn two_clusters_do_not_disturb_each_other() -> Outcome {
     Ok(b.stop(DEADLINE).await?)
 }
 
-async fn of_two_racing_starts_one_wins() -> Outcome {
+async fn one_of_two_racing_starts_wins() -> Outcome {
     let sandbox = Sandbox::new()?;
     let before = Host::look(&sandbox);
     let (a, b) = tokio::join!(launch(sandbox.config("a"), DEADLINE), launch(sandbox.config("a"), DEADLINE));
@@ -480,7 +480,7 @@ async fn an_ordinary_user_has_clusters_that_own_nothing() -> Outcome {
     let sandbox = Sandbox::new()?;
     // Into root's cache, which the user reads.
     support::kubernetes::programs();
-    let user = OrdinaryUser::at_home_in(&sandbox.state_dir())?;
+    let user = OrdinaryUser::with_home(&sandbox.state_dir())?;
     let mut command = user.command(&std::env::current_exe()?)?;
     let output = command.arg(AS_USER).env("GAUNTLET_STATE_DIR", user.home().join("state")).output()?;
     let printed = String::from_utf8_lossy(&output.stdout);

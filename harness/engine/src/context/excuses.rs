@@ -2,7 +2,7 @@
 
 use super::ScenarioContext;
 use crate::killed;
-use crate::startup::{NotUp, Start};
+use crate::startup::{Start, StartupFailure};
 use gauntlet_cluster::startup::{Problem, WorkloadRef};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::{Check, CheckResult, Finding, Outcome};
@@ -63,8 +63,8 @@ impl ScenarioContext {
             redactor: &self.redactor,
         };
         match start.explain(self.deployment(), within, &self.processors).await {
-            NotUp::Error(error) => check.not_judged(error),
-            NotUp::Broken(results) => match results.into_iter().next() {
+            StartupFailure::Error(error) => check.not_judged(error),
+            StartupFailure::Broken(results) => match results.into_iter().next() {
                 Some(result) if result.is_broken() => check.broken(result.finding),
                 Some(result) => check.not_judged(result.finding),
                 None => check.unknown(Finding::quote(format!("the job {} succeeded late", job.name))),

@@ -18,7 +18,7 @@ use crate::diagnostics_session::DiagnosticsSession;
 use crate::overload::{LateRules, Processors};
 use crate::pause::Pause;
 use crate::release::Release;
-use crate::startup::NotUp;
+use crate::startup::StartupFailure;
 use gauntlet_chaos::disturbance::Disturbance;
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_cluster::poll::{TimedOut, poll_until};
@@ -71,7 +71,7 @@ pub struct ScenarioContext {
     pub(crate) release: Arc<Release>,
     pub(crate) next: Option<Arc<Release>>,
     /// How the last rollout has ended, until that is checked.
-    pub(crate) rolled_out: Arc<Mutex<Option<Result<Release, NotUp>>>>,
+    pub(crate) rolled_out: Arc<Mutex<Option<Result<Release, StartupFailure>>>>,
     pub(crate) provider: Arc<dyn Provider>,
     pub(crate) connections: Arc<Connections>,
     pub(crate) fault_context: FaultContext,
@@ -130,7 +130,7 @@ impl ScenarioContext {
 
     /// A copy of the context whose clients use these endpoints.
     #[must_use]
-    pub fn asking(&self, endpoints: Vec<Endpoint>) -> Self {
+    pub fn with_endpoints(&self, endpoints: Vec<Endpoint>) -> Self {
         Self { endpoints: endpoints.into(), ..self.clone() }
     }
 
@@ -303,7 +303,7 @@ impl ScenarioContext {
     /// # Errors
     /// The deadline passed.
     pub async fn wait_for_steady_state(&self, deadline: Duration) -> Result<Result<(), Error>, TimedOut<String>> {
-        let workloads = self.lasting_workloads();
+        let workloads = self.long_running_workloads();
         let condition = |snapshot: &Snapshot| match unmet_conditions(&workloads, snapshot, ready::now()) {
             lacking if lacking.is_empty() => Ok(None),
             lacking => match workloads.iter().find(|workload| workload.has_failed(snapshot)) {
@@ -319,7 +319,7 @@ impl ScenarioContext {
 
     /// The workloads of the steady state. Excludes Jobs that may still be running: they finish eventually, and a fault
     /// may terminate them.
-    pub fn lasting_workloads(&self) -> Vec<WorkloadRef> {
+    pub fn long_running_workloads(&self) -> Vec<WorkloadRef> {
         self.workloads.iter().filter(|workload| !workload.may_run_on).cloned().collect()
     }
 

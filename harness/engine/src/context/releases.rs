@@ -3,7 +3,7 @@
 use super::ScenarioContext;
 use crate::diagnostics;
 use crate::release::{Release, adapted};
-use crate::startup::{HelmRun, NotUp, Start};
+use crate::startup::{HelmRun, Start, StartupFailure};
 use crate::system::System;
 use futures::FutureExt;
 use gauntlet_chaos::upgrade::Upgrade;
@@ -138,7 +138,7 @@ impl ScenarioContext {
         Upgrade::new(Box::new(roll_out), release.workloads.to_vec())
     }
 
-    async fn roll_out_charts(&self, release: &Release, step: Step) -> Result<Release, NotUp> {
+    async fn roll_out_charts(&self, release: &Release, step: Step) -> Result<Release, StartupFailure> {
         let mut rolled_out = release.clone();
         for chart in release.charts() {
             let rendered =
@@ -158,14 +158,14 @@ impl ScenarioContext {
         self.is_disturbed.store(true, Ordering::Relaxed);
         match self.helm(&self.release, step, chart).await {
             Ok(_) => {}
-            Err(NotUp::Error(error)) => return Err(error),
-            Err(NotUp::Broken(results)) => results.into_iter().for_each(|result| self.record(result)),
+            Err(StartupFailure::Error(error)) => return Err(error),
+            Err(StartupFailure::Broken(results)) => results.into_iter().for_each(|result| self.record(result)),
         }
         Ok(())
     }
 
     /// Runs a command of Helm, and records its success. Returns what it has rendered.
-    async fn helm(&self, release: &Release, step: Step, chart: &Package) -> Result<Vec<Value>, NotUp> {
+    async fn helm(&self, release: &Release, step: Step, chart: &Package) -> Result<Vec<Value>, StartupFailure> {
         let namespaces = diagnostics::namespaces(&release.system);
         let start = self.start(release, &namespaces);
         let provider = self.provider.as_ref();
@@ -202,8 +202,8 @@ impl ScenarioContext {
         };
         match started {
             Ok(()) => self.record(check.held(AsExpected)),
-            Err(NotUp::Error(error)) => return Err(error),
-            Err(NotUp::Broken(results)) => {
+            Err(StartupFailure::Error(error)) => return Err(error),
+            Err(StartupFailure::Broken(results)) => {
                 for result in results {
                     let check =
                         Check { promise: check.promise.clone(), situation: check.situation.clone(), ..result.check };

@@ -2,7 +2,7 @@
 //!
 //! Rules: gateway-api.sigs.k8s.io/reference/spec, under `RouteParentStatus` and `GatewayConditionType`.
 
-use super::{Secret, WayIn};
+use super::{EntryPoint, Secret};
 use gauntlet_core::manifests::certificate::covers;
 use gauntlet_core::manifests::list;
 use serde_json::Value;
@@ -13,17 +13,17 @@ use std::collections::BTreeSet;
 const NOT_YET: [&str; 5] = ["Pending", "NotReconciled", "NoResources", "AddressNotAssigned", "AddressNotUsable"];
 
 /// The ways to reach a host through the routes that match it.
-pub fn by_routes(host: &str, gateways: &[Value], routes: &[Value]) -> Vec<WayIn> {
-    routes.iter().flat_map(|route| of_route(host, gateways, route)).collect()
+pub fn by_routes(host: &str, gateways: &[Value], routes: &[Value]) -> Vec<EntryPoint> {
+    routes.iter().flat_map(|route| route_entry_points(host, gateways, route)).collect()
 }
 
 /// The ways to a host by the Gateways that listen for it, whether or not a route is known.
-pub fn by_listeners(host: &str, gateways: &[Value]) -> Vec<WayIn> {
+pub fn by_listeners(host: &str, gateways: &[Value]) -> Vec<EntryPoint> {
     let listening = gateways.iter().filter(|gateway| listeners(host, gateway, &Value::Null).next().is_some());
-    listening.map(|gateway| of_gateway(host, gateway, &Value::Null)).collect()
+    listening.map(|gateway| gateway_entry_point(host, gateway, &Value::Null)).collect()
 }
 
-fn of_route(host: &str, gateways: &[Value], route: &Value) -> Vec<WayIn> {
+fn route_entry_points(host: &str, gateways: &[Value], route: &Value) -> Vec<EntryPoint> {
     let names: Vec<&str> = list(&route["spec"], "hostnames").filter_map(Value::as_str).collect();
     if !names.is_empty() && !names.iter().any(|name| covers(name, host)) {
         return vec![];
@@ -35,21 +35,21 @@ fn of_route(host: &str, gateways: &[Value], route: &Value) -> Vec<WayIn> {
         let gateway = gateways.iter().find(is_it)?;
         // A route without hostnames inherits those of the listeners.
         let is_for_it = !names.is_empty() || listeners(host, gateway, &parent["sectionName"]).next().is_some();
-        let way = of_gateway(host, gateway, &parent["sectionName"]);
-        is_for_it.then(|| WayIn { denied: way.denied.clone().or_else(|| denial(route, parent)), ..way })
+        let way = gateway_entry_point(host, gateway, &parent["sectionName"]);
+        is_for_it.then(|| EntryPoint { denied: way.denied.clone().or_else(|| denial(route, parent)), ..way })
     };
     let parents =
         list(&route["spec"], "parentRefs").filter(|parent| parent["kind"].as_str().is_none_or(|it| it == "Gateway"));
     parents.filter_map(way).collect()
 }
 
-fn of_gateway(host: &str, gateway: &Value, section: &Value) -> WayIn {
+fn gateway_entry_point(host: &str, gateway: &Value, section: &Value) -> EntryPoint {
     let references = listeners(host, gateway, section).flat_map(|listener| list(&listener["tls"], "certificateRefs"));
     let secret = |reference: &Value| -> Option<Secret> {
         Some((namespace_of(reference, gateway).to_owned(), reference["name"].as_str()?.to_owned()))
     };
     let conditions = list(&gateway["status"], "conditions");
-    WayIn {
+    EntryPoint {
         address: super::address(list(&gateway["status"], "addresses").map(|entry| &entry["value"])),
         secrets: references.filter_map(secret).collect::<BTreeSet<Secret>>(),
         denied: refused(conditions, &["Accepted", "Programmed"]).map(|why| format!("{} {why}", named(gateway))),

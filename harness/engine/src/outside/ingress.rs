@@ -1,17 +1,17 @@
 //! Access to hosts through an Ingress. Pure.
 
-use super::WayIn;
+use super::EntryPoint;
 use gauntlet_core::manifests::certificate::{covers, secrets_of_ingress};
 use gauntlet_core::manifests::list;
 use serde_json::Value;
 
 /// The way to reach a host, if a rule of the Ingress matches it.
-pub fn way(host: &str, ingress: &Value) -> Option<WayIn> {
+pub fn entry_point(host: &str, ingress: &Value) -> Option<EntryPoint> {
     let mut rules = list(&ingress["spec"], "rules").map(|rule| rule["host"].as_str().unwrap_or("*"));
     rules.find(|rule| covers(rule, host))?;
     let namespace = ingress["metadata"]["namespace"].as_str().unwrap_or("default");
     let secret = |name: &str| (namespace.to_owned(), name.to_owned());
-    Some(WayIn {
+    Some(EntryPoint {
         address: super::address(list(&ingress["status"]["loadBalancer"], "ingress").map(|entry| &entry["ip"])),
         secrets: secrets_of_ingress(ingress, host).into_iter().map(secret).collect(),
         denied: None,
@@ -36,13 +36,13 @@ mod tests {
         for (host, expected) in
             [("shop.example", Some(vec!["shop/shop-tls"])), ("a.cart.example", Some(vec![])), ("other.example", None)]
         {
-            let found = way(host, &ingress);
+            let found = entry_point(host, &ingress);
             assert!(found.iter().all(|way| way.address.as_deref() == Some("10.0.0.9")), "{host}");
             let secrets =
                 found.map(|way| way.secrets.iter().map(|(at, name)| format!("{at}/{name}")).collect::<Vec<_>>());
             assert_eq!(secrets, expected.map(|names| names.into_iter().map(str::to_owned).collect()), "{host}");
         }
         let any = json!({"spec": {"rules": [{}]}});
-        assert_eq!(way("shop.example", &any), Some(WayIn::default()));
+        assert_eq!(entry_point("shop.example", &any), Some(EntryPoint::default()));
     }
 }

@@ -23,7 +23,7 @@ pub(crate) struct LateRules {
 }
 
 impl LateRules {
-    pub fn of(cluster: Arc<dyn Cluster>) -> Self {
+    pub fn watch(cluster: Arc<dyn Cluster>) -> Self {
         let (sender, updates) = watch::channel(vec![]);
         let ask = async move {
             loop {

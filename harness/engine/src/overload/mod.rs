@@ -47,7 +47,7 @@ pub(crate) struct Processors {
 }
 
 impl Processors {
-    pub fn of(cluster: &dyn Cluster) -> Self {
+    pub fn from_cluster(cluster: &dyn Cluster) -> Self {
         let readings: Arc<Mutex<Readings>> = Arc::default();
         let can_tell = cluster.capabilities().contains(&Capability::MeasureProcessors);
         let measuring = can_tell.then(|| AbortOnDropHandle::new(tokio::spawn(measure(readings.clone()))));

@@ -1,7 +1,7 @@
 //! Runs a command of Helm and follows its hooks, so that one that fails or waits in vain is named with its cause.
 
 use super::logs::StartLogs;
-use super::{NotUp, POLL_INTERVAL, Start};
+use super::{POLL_INTERVAL, Start, StartupFailure};
 use crate::overload::Processors;
 use crate::release::post_rendered;
 use gauntlet_cluster::chart::Package;
@@ -56,7 +56,7 @@ impl HelmRun<'_> {
     ///
     /// # Errors
     /// Why it has failed, or is certain to.
-    pub async fn finish(&self) -> Result<Vec<Value>, NotUp> {
+    pub async fn finish(&self) -> Result<Vec<Value>, StartupFailure> {
         let Self { start, step, chart, run, .. } = *self;
         let change = |objects: Vec<Value>| {
             start.redactor.learn(&objects);
@@ -65,7 +65,7 @@ impl HelmRun<'_> {
         let helm = Helm { step, chart, access: start.access(), run, timeout: self.timeout(), change: &change };
         start.view.complete().await;
         let hooks = Hooks::after(&start.view.snapshot(), start.namespaces);
-        let processors = Processors::of(start.cluster);
+        let processors = Processors::from_cluster(start.cluster);
         let Ended { objects, failure } = tokio::select! {
             ended = helm.finish() => ended?,
             problem = self.await_failure(&hooks) => return Err(self.judge(problem, &hooks, &processors).await),
@@ -76,9 +76,9 @@ impl HelmRun<'_> {
         let Some(message) = failure else { return Ok(objects) };
         match self.unfinished(&hooks).await {
             Some(problem) => Err(self.judge(problem, &hooks, &processors).await),
-            None => {
-                Err(NotUp::Broken(vec![self.check().broken(HelmFailed { message: start.redactor.text(&message) })]))
-            }
+            None => Err(StartupFailure::Broken(vec![
+                self.check().broken(HelmFailed { message: start.redactor.text(&message) }),
+            ])),
         }
     }
 
@@ -114,12 +114,16 @@ impl HelmRun<'_> {
             let created = hooks.created(&snapshot);
             let start = Start { workloads: &workloads, ..self.start };
             logs.read_progress(&start, &snapshot, &mut startup).await;
-            let mut certain =
-                startup.certain(Instant::now(), &workloads, &snapshot, &start.problems(&snapshot, &existing));
+            let mut certain = startup.permanent_problems(
+                Instant::now(),
+                &workloads,
+                &snapshot,
+                &start.problems(&snapshot, &existing),
+            );
             if start.is_any_excused(&mut startup, &certain, &snapshot).await {
                 certain.retain(|problem| !problem.is_crash());
             }
-            certain.extend(startup.still(Instant::now(), &workloads, &snapshot, &existing));
+            certain.extend(startup.stalled_problems(Instant::now(), &workloads, &snapshot, &existing));
             if let Some(problem) = certain.into_iter().find(|problem| created.contains_key(&problem.workload)) {
                 return problem;
             }
@@ -142,7 +146,7 @@ impl HelmRun<'_> {
     }
 
     /// The result for a hook's problem, followed by those of workloads that it may be waiting for.
-    async fn judge(&self, problem: Problem, hooks: &Hooks<'_>, processors: &Processors) -> NotUp {
+    async fn judge(&self, problem: Problem, hooks: &Hooks<'_>, processors: &Processors) -> StartupFailure {
         // Earlier hooks may have created Secrets that its log shows.
         if let Err(error) = learn_secrets(self.start.access(), self.start.redactor, self.start.namespaces).await {
             return Error::harness(error).into();
@@ -158,7 +162,7 @@ impl HelmRun<'_> {
             Ok(deployment) => start.judge(deployment, vec![problem], after, processors).await,
             Err(error) => error.into(),
         };
-        if let NotUp::Broken(results) = &mut judged
+        if let StartupFailure::Broken(results) = &mut judged
             && let Some(result) = results.first_mut()
         {
             let hook = format!("{} {}", hook.kind, hook.name);

@@ -67,14 +67,14 @@ const READ_LINES: i64 = 50;
 const NAMED: usize = 8;
 
 /// Why a deployment is not up.
-pub enum NotUp {
+pub enum StartupFailure {
     /// The deployment cannot come up.
     Broken(Vec<CheckResult>),
     /// The cluster or the harness is the cause.
     Error(Error),
 }
 
-impl fmt::Display for NotUp {
+impl fmt::Display for StartupFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Error(error) => error.fmt(f),
@@ -83,7 +83,7 @@ impl fmt::Display for NotUp {
     }
 }
 
-impl From<Error> for NotUp {
+impl From<Error> for StartupFailure {
     fn from(error: Error) -> Self {
         Self::Error(error)
     }
@@ -93,12 +93,12 @@ impl From<Error> for NotUp {
 ///
 /// # Errors
 /// One does not exist, which breaks a check of `scenario`; or one cannot be had, which is also emitted.
-pub(crate) fn check_images(scenario: &str, release: &Release, emitter: &Emitter) -> Result<(), NotUp> {
+pub(crate) fn check_images(scenario: &str, release: &Release, emitter: &Emitter) -> Result<(), StartupFailure> {
     let deployment = release.system.known_deployment()?;
     let broken = |problem| result(scenario, deployment, problem, Outcome::Broken, vec![], (false, vec![]));
     let missing: Vec<CheckResult> = supplies::missing(release).into_iter().map(broken).collect();
     if !missing.is_empty() {
-        return Err(NotUp::Broken(missing));
+        return Err(StartupFailure::Broken(missing));
     }
     let Some(error) = supplies::unavailable(release) else { return Ok(()) };
     emitter.emit(Event::Error { stage: Stage::Cluster, message: error.message.clone(), hints: error.hints.clone() });
@@ -126,12 +126,12 @@ impl Start<'_> {
     ///
     /// # Errors
     /// The reason why the steady state is not reached.
-    pub async fn finish(&self, progress: &dyn Progress) -> Result<(), NotUp> {
-        let deployment = self.system.known_deployment().map_err(NotUp::Error)?;
+    pub async fn finish(&self, progress: &dyn Progress) -> Result<(), StartupFailure> {
+        let deployment = self.system.known_deployment().map_err(StartupFailure::Error)?;
         let within = self.system.contract.steady_state.within.0;
         let mut jobs = AwaitedJobs::default();
         let begun = Instant::now();
-        let processors = Processors::of(self.cluster);
+        let processors = Processors::from_cluster(self.cluster);
         let condition = |snapshot: &Snapshot| {
             let mut lacking = match self.system.has_promises() {
                 true => unmet_conditions(self.workloads, snapshot, ready::now()),
@@ -149,17 +149,22 @@ impl Start<'_> {
             },
             certain = self.await_certainty(within, progress) => return Err(match certain {
                 Ok(problems) => self.judge(deployment, jobs_first(problems), Some(begun.elapsed()), &processors).await,
-                Err(error) => NotUp::Error(error),
+                Err(error) => StartupFailure::Error(error),
             }),
         };
         Err(match self.explain(deployment, within, &processors).await {
-            NotUp::Broken(results) if results.is_empty() => NotUp::Error(timed_out),
+            StartupFailure::Broken(results) if results.is_empty() => StartupFailure::Error(timed_out),
             not_up => not_up,
         })
     }
 
     /// Why the workloads are not up, for a caller that has waited for them itself, up to `within`.
-    pub async fn explain(&self, deployment: Deployment<'_>, within: Duration, processors: &Processors) -> NotUp {
+    pub async fn explain(
+        &self,
+        deployment: Deployment<'_>,
+        within: Duration,
+        processors: &Processors,
+    ) -> StartupFailure {
         let snapshot = self.view.snapshot();
         let existing = Existing::read(self.access(), self.namespaces).await;
         let mut found = self.problems(&snapshot, &existing);
@@ -173,7 +178,7 @@ impl Start<'_> {
 
     fn startup(&self, within: Duration) -> Startup {
         let is_unknown = |supply: &Supply| !matches!(supply, Supply::Packaged { because: None, .. });
-        let startup = Startup::new(self.cluster.is_simulated(), within).of(self.system.known_objects());
+        let startup = Startup::new(self.cluster.is_simulated(), within).with_objects(self.system.known_objects());
         startup.with_unknown_programs(self.system.supplies.values().any(is_unknown))
     }
 
@@ -192,7 +197,7 @@ impl Start<'_> {
             let snapshot = self.view.snapshot();
             logs.read_progress(self, &snapshot, &mut startup).await;
             let present = self.problems(&snapshot, &existing);
-            let mut certain = startup.certain(Instant::now(), self.workloads, &snapshot, &present);
+            let mut certain = startup.permanent_problems(Instant::now(), self.workloads, &snapshot, &present);
             if self.is_any_excused(&mut startup, &certain, &snapshot).await {
                 // The other programs may be waiting for that one.
                 certain.retain(|problem| !problem.is_crash());
@@ -203,7 +208,7 @@ impl Start<'_> {
                 {
                     return Err(without_driver(workload, &driver));
                 }
-                certain = startup.still(Instant::now(), self.workloads, &snapshot, &existing);
+                certain = startup.stalled_problems(Instant::now(), self.workloads, &snapshot, &existing);
             }
             if !certain.is_empty() {
                 // Only a contract promises that jobs complete.
@@ -240,12 +245,12 @@ impl Start<'_> {
         mut problems: Vec<Problem>,
         early: Option<Duration>,
         processors: &Processors,
-    ) -> NotUp {
+    ) -> StartupFailure {
         let limit = |problem| limit_of_simulation(problem, self.has_given_size && self.fits_a_node(problem));
         if self.cluster.is_simulated()
             && let Some(error) = problems.iter().find_map(limit)
         {
-            return NotUp::Error(error);
+            return StartupFailure::Error(error);
         }
         let others = match early {
             Some(after) => self.others(&problems, after).await,
@@ -273,7 +278,7 @@ impl Start<'_> {
             if !place.is_some_and(|(pod, name)| ready::was_oom_killed(pod, name))
                 && let Some(error) = self.excuse(&problem, &snapshot, &log).await
             {
-                return NotUp::Error(error.doing(does_not_start(&problem.workload)));
+                return StartupFailure::Error(error.doing(does_not_start(&problem.workload)));
             }
             let delays = met_delays(self.cluster, &problem, &snapshot, &policies).await;
             let late = (may_be_too_early(&problem, &snapshot, &policies), delays);
@@ -286,7 +291,7 @@ impl Start<'_> {
             });
         }
         excuse_dependents(&mut results);
-        NotUp::Broken(results)
+        StartupFailure::Broken(results)
     }
 
     /// Why a container that crashes or does not become ready might run elsewhere.

@@ -130,7 +130,7 @@ pub struct Anomalies {
 impl Anomalies {
     const EXAMPLES: usize = 3;
 
-    pub fn of(all: &[Anomaly]) -> Self {
+    pub fn new(all: &[Anomaly]) -> Self {
         let mut counts = BTreeMap::new();
         for anomaly in all {
             *counts.entry(anomaly.kind()).or_default() += 1;
@@ -212,7 +212,7 @@ pub enum Conclusion {
 
 impl Conclusion {
     /// An anomaly outweighs insufficiency; insufficiency outweighs cleanness.
-    pub fn of(anomalies: &[Anomaly], insufficient: &[Shortfall]) -> Self {
+    pub fn new(anomalies: &[Anomaly], insufficient: &[Shortfall]) -> Self {
         if !anomalies.is_empty() {
             Self::Found(anomalies.to_vec())
         } else if !insufficient.is_empty() {
@@ -251,9 +251,9 @@ mod tests {
     fn an_anomaly_outweighs_insufficiency() {
         let anomaly = Anomaly::Duplicate { what: Item::Message { id: "a".into() }, times: 2 };
         let reason = vec![Shortfall::NotReadBack { count: 1 }];
-        assert_eq!(Conclusion::of(std::slice::from_ref(&anomaly), &reason), Conclusion::Found(vec![anomaly]));
-        assert_eq!(Conclusion::of(&[], &reason), Conclusion::Insufficient(reason));
-        assert_eq!(Conclusion::of(&[], &[]), Conclusion::Clean);
+        assert_eq!(Conclusion::new(std::slice::from_ref(&anomaly), &reason), Conclusion::Found(vec![anomaly]));
+        assert_eq!(Conclusion::new(&[], &reason), Conclusion::Insufficient(reason));
+        assert_eq!(Conclusion::new(&[], &[]), Conclusion::Clean);
     }
 
     #[test]
@@ -266,7 +266,7 @@ mod tests {
     fn many_anomalies_are_counted_by_kind_with_the_first_as_examples() {
         let lost = |sequence: u64| Anomaly::Undelivered { what: Item::MessageAt { sequence } };
         let all: Vec<Anomaly> = (0..5).map(lost).collect();
-        let anomalies = Anomalies::of(&all);
+        let anomalies = Anomalies::new(&all);
         assert_eq!((anomalies.total(), anomalies.examples.as_slice()), (5, &all[..3]));
         assert_eq!(anomalies.counts, [(AnomalyKind::Undelivered, 5)].into());
     }

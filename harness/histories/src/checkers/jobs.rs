@@ -37,13 +37,13 @@ pub struct Report {
 
 impl Report {
     pub fn conclude(&self) -> Conclusion {
-        Conclusion::of(&self.findings, &self.insufficient)
+        Conclusion::new(&self.findings, &self.insufficient)
     }
 
     /// Judges only the jobs that are gone or never ended.
     pub fn conclude_losses(&self) -> Conclusion {
         let losses: Vec<Anomaly> = self.findings.iter().filter(|found| is_loss(found)).cloned().collect();
-        Conclusion::of(&losses, &self.insufficient)
+        Conclusion::new(&losses, &self.insufficient)
     }
 
     /// Judges all other anomalies: a second end, a needless run, a shared id, more jobs than submissions. A job that is
@@ -54,7 +54,7 @@ impl Report {
         if insufficient.is_empty() && self.accepted.lost == self.accepted.acked {
             insufficient.push(Shortfall::NoJobLeft { accepted: self.accepted.acked });
         }
-        Conclusion::of(&duplicates, &insufficient)
+        Conclusion::new(&duplicates, &insufficient)
     }
 }
 

@@ -5,7 +5,7 @@ use crate::history::{Attempt, History};
 
 /// The latencies of all requests that match `select` and began in the window, in microseconds, ascending. An abandoned
 /// request counts with the time its client waited, because the slowest requests are never answered.
-pub fn of(history: &History, window: TimeWindow, select: impl Fn(&Attempt) -> bool) -> Vec<u64> {
+pub fn sorted_micros(history: &History, window: TimeWindow, select: impl Fn(&Attempt) -> bool) -> Vec<u64> {
     let begun = |attempt: &&Attempt| (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us);
     let requests = history.attempts.iter().filter(begun).filter(|attempt| select(attempt));
     let mut times: Vec<u64> = requests

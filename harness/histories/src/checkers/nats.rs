@@ -29,7 +29,7 @@ impl Report {
     }
 
     pub fn conclude(&self) -> Conclusion {
-        Conclusion::of(&self.findings, &self.insufficient)
+        Conclusion::new(&self.findings, &self.insufficient)
     }
 }
 

@@ -40,7 +40,7 @@ impl Report {
     pub fn conclude(&self) -> Conclusion {
         let findings: Vec<Anomaly> =
             self.findings.iter().chain(&self.redelivered).chain(&self.floors).cloned().collect();
-        Conclusion::of(&findings, &self.insufficient)
+        Conclusion::new(&findings, &self.insufficient)
     }
 }
 

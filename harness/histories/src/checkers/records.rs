@@ -45,13 +45,13 @@ impl Report {
     /// The conclusion from all anomalies. A list is not required.
     pub fn conclude(&self) -> Conclusion {
         let all = [&self.lost, &self.stale, &self.wrong, &self.duplicated].map(|found| found.anomalies.as_slice());
-        Conclusion::of(&all.concat(), &self.insufficient)
+        Conclusion::new(&all.concat(), &self.insufficient)
     }
 }
 
 /// What was seen of one value.
 #[derive(Default)]
-struct Seen<'a> {
+struct ValueHistory<'a> {
     /// The answered reads, with what each found.
     reads: Vec<(&'a Attempt, Option<&'a str>)>,
     /// The result of the final read, if it was answered.
@@ -77,8 +77,8 @@ pub fn check(history: &History, needed: u64, only_final_state: bool) -> Report {
     report
 }
 
-fn seen(history: &History, only_final_state: bool) -> HashMap<&str, Seen<'_>> {
-    let mut by_value: HashMap<&str, Seen<'_>> = HashMap::new();
+fn seen(history: &History, only_final_state: bool) -> HashMap<&str, ValueHistory<'_>> {
+    let mut by_value: HashMap<&str, ValueHistory<'_>> = HashMap::new();
     for read in history.attempts.iter().filter(|_| !only_final_state) {
         if let Operation::ReadRecord { value } = &read.op
             && let Some(Reply::ReadRecord { found }) = &read.reply
@@ -97,7 +97,7 @@ fn seen(history: &History, only_final_state: bool) -> HashMap<&str, Seen<'_>> {
 }
 
 impl Report {
-    fn judge(&mut self, write: &Attempt, what: Item, value: &str, seen: &Seen<'_>) {
+    fn judge(&mut self, write: &Attempt, what: Item, value: &str, seen: &ValueHistory<'_>) {
         self.written += 1;
         if seen.listed > 1 {
             self.duplicated.add(write, Anomaly::Duplicate { what: what.clone(), times: seen.listed });

@@ -21,7 +21,7 @@ pub struct Report {
 
 impl Report {
     pub fn conclude(&self) -> Conclusion {
-        Conclusion::of(&self.findings, &self.insufficient)
+        Conclusion::new(&self.findings, &self.insufficient)
     }
 }
 

@@ -75,7 +75,7 @@ pub fn examples(anomalies: &Anomalies) -> String {
 }
 
 /// `1 of 2,310 accepted jobs never ended`
-pub fn of_all(all: u64, things: &str, anomalies: &Anomalies) -> String {
+pub fn anomalies_among(all: u64, things: &str, anomalies: &Anomalies) -> String {
     let all = count(all);
     // These kinds are not a subset of the counted operations, so they are not phrased as a share.
     let is_share = |kind: AnomalyKind| !matches!(kind, AnomalyKind::Phantom | AnomalyKind::FloorWentBack);
@@ -198,7 +198,7 @@ mod tests {
             (vec![lost(), not_ended(), not_ended()], "of 2,310 accepted jobs, 1 was lost, 2 never ended"),
             (vec![stranger()], "of 2,310 accepted jobs, 1 more was found that no client sent"),
         ] {
-            assert_eq!(of_all(2_310, "accepted jobs", &Anomalies::of(&anomalies)), text);
+            assert_eq!(anomalies_among(2_310, "accepted jobs", &Anomalies::new(&anomalies)), text);
         }
     }
 
@@ -206,7 +206,7 @@ mod tests {
     fn only_the_first_anomalies_are_listed() {
         let lost = |sequence: u64| Anomaly::Undelivered { what: Item::MessageAt { sequence } };
         let all: Vec<Anomaly> = (1..=5).map(lost).collect();
-        let text = examples(&Anomalies::of(&all));
+        let text = examples(&Anomalies::new(&all));
         assert!(text.starts_with("message 1 was never delivered to the consumer; message 2"), "{text}");
         assert!(text.ends_with(", and 2 more"), "{text}");
     }

@@ -59,7 +59,7 @@ impl Report {
         if self.plain.share_lost().is_some_and(|share| share > allowed_share) {
             findings.extend(self.lost_plain.iter().cloned());
         }
-        Conclusion::of(&findings, &self.insufficient)
+        Conclusion::new(&findings, &self.insufficient)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::last_lines;
 use crate::Release;
-use crate::lock::alone;
+use crate::lock::exclusive;
 use crate::machine::installed;
 use crate::notice::notice;
 use crate::release::Source;
@@ -60,7 +60,7 @@ impl Source for Debian {
 /// # Errors
 /// `apt-get` failed; the error has its last lines.
 pub async fn install(packages: &[&str]) -> Result<(), Error> {
-    let _alone = alone(Path::new(LOCK)).await?;
+    let _alone = exclusive(Path::new(LOCK)).await?;
     let _policy = Policy::set(Path::new(POLICY))?;
     apt_get(&["update"]).await?;
     let options = ["install", "--yes", "--no-install-recommends"];

@@ -17,7 +17,7 @@ pub struct Conda {
 }
 
 impl Conda {
-    pub fn of(package: &str, version: impl std::fmt::Display) -> Box<Self> {
+    pub fn new(package: &str, version: impl std::fmt::Display) -> Box<Self> {
         Box::new(Self { specification: format!("{package}=={version}") })
     }
 }

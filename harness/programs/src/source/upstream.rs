@@ -33,7 +33,7 @@ pub struct Download {
 }
 
 impl Upstream {
-    pub fn of(downloads: impl IntoIterator<Item = Download>) -> Box<Self> {
+    pub fn new(downloads: impl IntoIterator<Item = Download>) -> Box<Self> {
         let mirror = std::env::var(VARIABLE).ok().filter(|value| !value.is_empty());
         Box::new(Self { downloads: downloads.into_iter().collect(), mirror })
     }

@@ -73,7 +73,7 @@ fn promise_stays_unconfirmed_while_its_objectives_are_unconfirmed() {
 
 #[test]
 fn a_confirmed_table_denies_nothing_that_a_policy_allows() {
-    use gauntlet_core::contract::network::{Protocol, Question};
+    use gauntlet_core::contract::network::{Flow, Protocol};
     let block = "{ipBlock: {cidr: 10.1.2.0/24}}";
     let front = "{podSelector: {matchLabels: {app: front}}}";
     for (from, ports, asked, now) in [
@@ -89,20 +89,20 @@ fn a_confirmed_table_denies_nothing_that_a_policy_allows() {
         let (text, _) = proposed(&format!("{}---\n{}{policy}", deployment("web", ""), deployment("front", "")));
         let doubts = text.find("\n  open:").map_or("\u{0}", |from| &text[from..]);
         let network = confirmed(&text, doubts).network.unwrap();
-        let question = Question { from: asked, to: Some("web"), port: 80, protocol: Protocol::Tcp };
-        assert_eq!(network.expect(question).word(), now, "{from} {ports} {asked:?}\n{text}");
+        let flow = Flow { from: asked, to: Some("web"), port: 80, protocol: Protocol::Tcp };
+        assert_eq!(network.expect(flow).word(), now, "{from} {ports} {asked:?}\n{text}");
     }
 }
 
 #[test]
 fn a_policy_for_every_pod_restricts_those_without_labels_too() {
-    use gauntlet_core::contract::network::{Protocol, Question};
+    use gauntlet_core::contract::network::{Flow, Protocol};
     let deny = "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: deny, namespace: a}, \
                 spec: {podSelector: {}, policyTypes: [Ingress, Egress], egress: [{ports: [{port: 53}]}]}}\n";
     let (text, _) = proposed(&format!("{}---\n{deny}", deployment("web", "")));
     let network = confirmed(&text, "\u{0}").network.unwrap();
     for (to, port, expected) in [("web", 80, "denied"), ("dns", 53, "allowed"), ("dns", 54, "denied")] {
-        let question = Question { from: Some("pods-of-a"), to: Some(to), port, protocol: Protocol::Tcp };
-        assert_eq!(network.expect(question).word(), expected, "{to} {port}\n{text}");
+        let flow = Flow { from: Some("pods-of-a"), to: Some(to), port, protocol: Protocol::Tcp };
+        assert_eq!(network.expect(flow).word(), expected, "{to} {port}\n{text}");
     }
 }

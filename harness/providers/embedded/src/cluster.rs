@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use gauntlet_cluster::host::programs;
 use gauntlet_cluster::provider::Diagnostics;
 use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic, Volumes};
-use gauntlet_cluster::traffic::{Activity, Counters, Dialled, OutsideHost, TrafficFault};
+use gauntlet_cluster::traffic::{Activity, Counters, DialOutcome, OutsideHost, TrafficFault};
 use gauntlet_cluster::{Access, Cluster, Progress};
 use gauntlet_core::duration::micros;
 use gauntlet_core::startup::{Delay, DelayKind};
@@ -127,14 +127,14 @@ impl Traffic for Running {
         with_timeout(format!("cannot read the counters of fault {id}"), self.admin().network_counters(id)).await
     }
 
-    async fn dial(&self, namespace: &str, pod: &str, to: SocketAddr, within: Duration) -> Result<Dialled, Error> {
+    async fn dial(&self, namespace: &str, pod: &str, to: SocketAddr, within: Duration) -> Result<DialOutcome, Error> {
         let doing = format!("cannot dial {to} from {namespace}/{pod}");
         let within_ms = u64::try_from(within.as_millis()).unwrap_or(u64::MAX);
         let dial = Dial { namespace: namespace.to_owned(), pod: pod.to_owned(), to, within_ms };
         Ok(match with_timeout(doing, self.admin().dial(dial)).await? {
-            DialResult::Open => Dialled::Open,
-            DialResult::Refused => Dialled::Refused,
-            DialResult::Timeout => Dialled::Timeout,
+            DialResult::Open => DialOutcome::Open,
+            DialResult::Refused => DialOutcome::Refused,
+            DialResult::Timeout => DialOutcome::Timeout,
         })
     }
 }
@@ -331,7 +331,7 @@ impl Cluster for Running {
         let ask = || async { drop(admin.info().await) };
         tokio::select! {
             () = gone => self.why_ended().await,
-            () = silence::lasting(ask, progress) => silence::error(),
+            () = silence::await_unresponsive(ask, progress) => silence::error(),
             error = program_replaced() => error,
         }
     }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 /// The objects without such webhook configurations and APIServices, and definitions without such a conversion.
 pub fn served(objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
     let all = Manifest::rendered(&objects);
-    let manifests = Manifests::of(&all);
+    let manifests = Manifests::new(&all);
     let keep = |mut object: Value| {
         let is_served = |client: &Value| can_serve(&manifests, images, &object, client);
         let is_kept = match object["kind"].as_str().unwrap_or_default() {

@@ -20,7 +20,7 @@ const NAMING: [&str; 10] =
 ///
 /// # Errors
 /// The cluster cannot map all ids that the security contexts request.
-pub fn give(config: &mut Config, objects: &[Value]) -> Result<(), Error> {
+pub fn configure(config: &mut Config, objects: &[Value]) -> Result<(), Error> {
     let ids = objects.iter().flat_map(asked).filter_map(|(_, id)| u32::try_from(id).ok());
     let asked: BTreeSet<u32> = ids.collect();
     // Ids that scripts switch to are not declared. Mapping a number that is not an id has no effect.

@@ -19,12 +19,13 @@ findings! {
 pub fn remark(objects: &[Value]) -> Option<Finding> {
     let mut settings: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for object in objects {
-        of(object).for_each(|setting| settings.entry(setting.to_owned()).or_default().push(name_of(object)));
+        ignored_features(object)
+            .for_each(|setting| settings.entry(setting.to_owned()).or_default().push(name_of(object)));
     }
     (!settings.is_empty()).then_some(Finding::from(NotEnforced { settings }))
 }
 
-fn of(object: &Value) -> impl Iterator<Item = &'static str> {
+fn ignored_features(object: &Value) -> impl Iterator<Item = &'static str> {
     let pod = spec_path(object).and_then(|path| object.pointer(path)).unwrap_or(&Value::Null);
     let is_local = |policy: &str| object["kind"] == "Service" && object["spec"][policy] == "Local";
     let has_host_port =
@@ -53,7 +54,7 @@ mod tests {
             ("Pod", json!({"containers": containers, "shareProcessNamespace": true}), 2),
             ("Pod", json!({"containers": containers, "hostNetwork": true}), 0),
         ] {
-            assert_eq!(of(&json!({"kind": kind, "spec": spec})).count(), expected, "{spec}");
+            assert_eq!(ignored_features(&json!({"kind": kind, "spec": spec})).count(), expected, "{spec}");
         }
     }
 }

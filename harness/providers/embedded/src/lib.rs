@@ -48,7 +48,7 @@ pub use gauntlet_embedded::AllowedHost;
 pub use gauntlet_embedded::images::{Mirror, Policy, Settings};
 /// Programs that launch such clusters call it first thing in `main`.
 pub use gauntlet_embedded::{default_state_dir, dispatch};
-pub use pulls::Wanted;
+pub use pulls::RequiredImages;
 
 /// Timeout for a new cluster's API to respond. It takes a few seconds, or longer on a loaded machine.
 const READY_WITHIN: Duration = Duration::from_secs(120);
@@ -153,7 +153,7 @@ impl Provider for Embedded {
     }
 
     fn remarks(&self, objects: &[Value]) -> Vec<Finding> {
-        let shortage = room::shortage(Amounts::requested(objects), Amounts::of_machine());
+        let shortage = room::shortage(Amounts::requested(objects), Amounts::detect());
         shortage.into_iter().chain(ignored::remark(objects)).collect()
     }
 
@@ -213,7 +213,7 @@ impl Provider for Embedded {
         }
         config.allowed_hosts.clone_from(&self.allowed_hosts);
         gauntlet_embedded::preflight::check(&config).map_err(convert_error)?;
-        ids::give(&mut config, &wanted.objects)?;
+        ids::configure(&mut config, &wanted.objects)?;
         let handle = gauntlet_embedded::launch(config, READY_WITHIN).await.map_err(convert_error)?;
         let info = handle.info().clone();
         let access = match Access::from_kubeconfig(&info.kubeconfig).await {
@@ -301,8 +301,8 @@ impl Embedded {
     ///
     /// # Errors
     /// The cache cannot be used. Invalid input: an archive is damaged or unsafe.
-    pub async fn pull(&self, wanted: Wanted, settings: Settings) -> Result<Vec<String>, Error> {
-        let pulled = Pulled::of(wanted, settings, &self.state_dir, self.host_access).await?;
+    pub async fn pull(&self, wanted: RequiredImages, settings: Settings) -> Result<Vec<String>, Error> {
+        let pulled = Pulled::pull(wanted, settings, &self.state_dir, self.host_access).await?;
         Ok(self.pulled.0.get_or_init(|| pulled).real())
     }
 

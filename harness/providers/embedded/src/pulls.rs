@@ -6,7 +6,7 @@ use gauntlet_cluster::host::programs;
 use gauntlet_cluster::images;
 use gauntlet_cluster::notice::notice;
 use gauntlet_core::contract::workload::Image as Entry;
-use gauntlet_core::manifests::known_images::{is_at_hand, is_packaged};
+use gauntlet_core::manifests::known_images::{is_available_locally, is_packaged};
 use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::pod_template::{service_account, spec_path};
 use gauntlet_core::supply::{Supplies, Supply};
@@ -23,9 +23,9 @@ const PROGRESS_EVERY: Duration = Duration::from_secs(3);
 
 /// Images by name, each with the contents of the pull secrets of its pods.
 #[derive(Default)]
-pub struct Wanted(BTreeMap<String, Vec<String>>);
+pub struct RequiredImages(BTreeMap<String, Vec<String>>);
 
-impl Wanted {
+impl RequiredImages {
     /// Adds the images of objects that are adapted to embedded clusters, apart from those that `entries` replace.
     pub fn add(&mut self, objects: &[Value], entries: &[Entry]) {
         // Whether such a stand-in runs depends on what is installed later.
@@ -70,8 +70,8 @@ pub(crate) struct Pulled {
 impl Pulled {
     /// # Errors
     /// The cache cannot be used. Invalid input: an archive, or an image in it, is damaged or unsafe.
-    pub async fn of(
-        Wanted(wanted): Wanted,
+    pub async fn pull(
+        RequiredImages(wanted): RequiredImages,
         settings: Settings,
         state_dir: &Path,
         host_access: bool,
@@ -129,7 +129,7 @@ impl Pulled {
     /// Unless a contract asks for packaged programs, only those count that are the whole program of their image.
     fn is_packaged(&self, name: &str, failure: &Failure) -> bool {
         let is_asked_for = self.settings.as_ref().is_none_or(|settings| !settings.asks_engines);
-        let has_recipe = || is_at_hand(name) || Catalogue::new(vec![]).find(name).is_some();
+        let has_recipe = || is_available_locally(name) || Catalogue::new(vec![]).find(name).is_some();
         matches!(failure, Failure::Unavailable(_)) && (is_packaged(name) || (is_asked_for && has_recipe()))
     }
 

@@ -1,7 +1,7 @@
 //! The capacity that nodes advertise. All nodes share this machine, so capacity only affects scheduling. It is raised
 //! so that pods with unusually large requests can still be scheduled.
 
-use gauntlet_core::manifests::room::most_requested;
+use gauntlet_core::manifests::room::largest_request;
 use gauntlet_core::{Finding, findings};
 use gauntlet_embedded::Capacity;
 use serde_json::Value;
@@ -31,11 +31,11 @@ pub struct Amounts {
 impl Amounts {
     /// The largest pod requests among these objects.
     pub fn requested(objects: &[Value]) -> Self {
-        Self { cpu: most_requested(objects, "cpu"), memory: most_requested(objects, "memory") }
+        Self { cpu: largest_request(objects, "cpu"), memory: largest_request(objects, "memory") }
     }
 
     /// This machine's resources. Unknown amounts count as unlimited.
-    pub fn of_machine() -> Self {
+    pub fn detect() -> Self {
         let cpu = std::thread::available_parallelism().ok().and_then(|count| u32::try_from(count.get()).ok());
         let memory = std::fs::read_to_string("/proc/meminfo").ok().and_then(|text| total_memory(&text));
         Self { cpu: cpu.map_or(f64::INFINITY, f64::from), memory: memory.unwrap_or(f64::INFINITY) }

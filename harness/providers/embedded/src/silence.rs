@@ -16,7 +16,7 @@ const WARN_AFTER: Duration = Duration::from_secs(6);
 const GIVEN_UP_AFTER: Duration = Duration::from_secs(60);
 
 /// Returns once a probe has had no response for [`GIVEN_UP_AFTER`]. `ask` sends one probe and awaits its response.
-pub async fn lasting<F: Future<Output = ()>>(ask: impl Fn() -> F, progress: &dyn Progress) {
+pub async fn await_unresponsive<F: Future<Output = ()>>(ask: impl Fn() -> F, progress: &dyn Progress) {
     loop {
         let mut answer = pin!(ask());
         if timeout(WARN_AFTER, answer.as_mut()).await.is_err() {
@@ -59,7 +59,7 @@ mod tests {
             let ask = || sleep(Duration::from_secs(answers_after));
             // Long enough for one probe, but too short for a second one to be reported.
             let within = Duration::from_secs(answers_after.max(3) + 4);
-            let ended = timeout(within, lasting(ask, &heard)).await;
+            let ended = timeout(within, await_unresponsive(ask, &heard)).await;
             let heard = heard.0.into_inner().unwrap();
             assert_eq!((heard.len(), ended.is_ok()), (notes, is_given_up), "{answers_after} s: {heard:?}");
         }

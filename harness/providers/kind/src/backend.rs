@@ -76,7 +76,7 @@ impl NodeLifecycle for KindBackend {
     }
 
     async fn bring_back(&self, node: &str) -> Result<(), Error> {
-        outage::bring_back(&self.docker, node).await
+        outage::restore(&self.docker, node).await
     }
 }
 

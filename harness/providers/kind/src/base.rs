@@ -8,7 +8,7 @@ const OS_RELEASE: &str = "/etc/os-release";
 const FALLBACK: &str = "debian:12-slim";
 
 /// The base for this machine.
-pub fn of_this_machine() -> String {
+pub fn for_this_machine() -> String {
     base(&std::fs::read_to_string(OS_RELEASE).unwrap_or_default())
 }
 

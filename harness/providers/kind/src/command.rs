@@ -84,7 +84,7 @@ impl Call {
         let leader = child.id().filter(|_| !holds_file);
         let mut ended = pin!(child.wait_with_output());
         // Dropped before the child, so that the id still refers to this group.
-        let mut group = Group::of(leader);
+        let mut group = Group::from_leader(leader);
         let output = match tokio::time::timeout(within, ended.as_mut()).await {
             Err(_) => {
                 return Err(Error::harness(format!("{command_line} did not exit within {}", HumanDuration(within))));
@@ -103,7 +103,7 @@ impl Call {
 struct Group(Option<Pid>);
 
 impl Group {
-    fn of(leader: Option<u32>) -> Self {
+    fn from_leader(leader: Option<u32>) -> Self {
         Self(leader.and_then(|leader| i32::try_from(leader).ok()).map(Pid::from_raw))
     }
 

@@ -53,7 +53,7 @@ impl Container {
 }
 
 /// The containers of a cluster.
-pub async fn of(docker: &Path, name: &str) -> Result<Vec<Container>, Error> {
+pub async fn in_cluster(docker: &Path, name: &str) -> Result<Vec<Container>, Error> {
     let filter = format!("label={CLUSTER_LABEL}={name}");
     let format = format!("{{{{.Names}}}} {{{{.State}}}} {{{{.Label \"{ROLE_LABEL}\"}}}}");
     let list = ["ps", "--all", "--filter", &filter, "--format", &format];
@@ -101,7 +101,7 @@ pub async fn remove(docker: &Path, name: &str, still_for: Duration) -> Result<()
     let until = Instant::now() + GONE_WITHIN;
     let mut still_since = None;
     loop {
-        let found = of(docker, name).await?;
+        let found = in_cluster(docker, name).await?;
         let now = Instant::now();
         if found.is_empty() {
             if now - *still_since.get_or_insert(now) >= still_for {

@@ -15,7 +15,7 @@ use serde_json::Value;
 use std::path::{Path, PathBuf};
 
 /// The fewest members that have a quorum without one of them.
-const FEWEST: usize = 3;
+const MIN_MEMBERS: usize = 3;
 
 /// Variables and functions for every script. The etcd image has no shell, and sees `$data` at the same path.
 const PRELUDE: &str = r#"set -eu
@@ -62,7 +62,7 @@ impl StaticPods {
     /// The control plane on these nodes; `None` if they are too few to lose one.
     pub fn on(mut nodes: Vec<String>, docker: &Path, record: &Record) -> Option<Self> {
         nodes.sort();
-        (nodes.len() >= FEWEST).then(|| Self { nodes, docker: docker.to_owned(), copy: record.snapshot() })
+        (nodes.len() >= MIN_MEMBERS).then(|| Self { nodes, docker: docker.to_owned(), copy: record.snapshot() })
     }
 
     async fn run(&self, node: &str, doing: &str, script: &str, arguments: &[&str]) -> Result<String, Error> {
@@ -218,7 +218,7 @@ mod tests {
 
     #[test]
     fn two_nodes_are_too_few_to_lose_one() {
-        let record = Record::of(Path::new("state"), "id");
+        let record = Record::new(Path::new("state"), "id");
         let on =
             |nodes: &[&str]| StaticPods::on(nodes.iter().map(|it| it.to_string()).collect(), Path::new("d"), &record);
         assert!(on(&["a", "b"]).is_none());

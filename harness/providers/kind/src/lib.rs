@@ -122,7 +122,7 @@ impl Kind {
     }
 
     async fn bring_up(&self, programs: &Programs, wanted: &ClusterSpec) -> Result<RemoteCluster, Error> {
-        let record = Record::of(&self.state_dir, &wanted.id);
+        let record = Record::new(&self.state_dir, &wanted.id);
         let name = cluster_name(&wanted.id);
         let (config, node_count) = self.topology.cluster(&name, wanted.workers);
         {
@@ -135,7 +135,7 @@ impl Kind {
         // kind's own wait succeeds even on timeout, and checks only the control plane.
         let what = format!("the nodes of {name}");
         let ready = |snapshot: &gauntlet_cluster::view::Snapshot| nodes::all_ready(&snapshot.nodes, node_count);
-        View::of(&access).until(&what, self.ready_within, &Logged, ready).await?;
+        View::watch(&access).until(&what, self.ready_within, &Logged, ready).await?;
         let onto = load::Nodes { programs, cluster: &name };
         for archive in &self.archives {
             onto.load_archive(archive).await?;
@@ -163,13 +163,13 @@ impl Kind {
     /// A recorded cluster's containers, and the access to its API, which is not contacted. `None` if there is no such
     /// cluster.
     async fn existing(&self, id: &str) -> Result<Option<(Programs, Vec<Container>, Access)>, Error> {
-        let record = Record::of(&self.state_dir, id);
+        let record = Record::new(&self.state_dir, id);
         if !record.exists() {
             return Ok(None);
         }
         let programs = self.programs(topology::ANY_KIND).await?;
         let name = cluster_name(id);
-        let found = containers::of(&programs.docker, &name).await?;
+        let found = containers::in_cluster(&programs.docker, &name).await?;
         if found.is_empty() {
             return Ok(None);
         }
@@ -192,7 +192,7 @@ impl Kind {
         let nodes = nodes::choose_of_own(&list.items);
         let found = discovery::discover(&access, &nodes).await;
         let with_etcd = list.items.iter().filter(|node| node.labels().contains_key(nodes::CONTROL_PLANE));
-        let record = Record::of(&self.state_dir, &id);
+        let record = Record::new(&self.state_dir, &id);
         let docker = programs.docker.clone();
         let api_servers = ApiServers { nodes: with_etcd.map(ResourceExt::name_any).collect(), docker: docker.clone() };
         let control_plane = StaticPods::on(api_servers.nodes.clone(), &docker, &record);
@@ -211,7 +211,7 @@ impl Kind {
 
     /// Deletes a cluster and everything created for it; continues after errors.
     async fn delete(&self, programs: &Programs, id: &str) -> Result<(), Error> {
-        let record = Record::of(&self.state_dir, id);
+        let record = Record::new(&self.state_dir, id);
         let name = cluster_name(id);
         let ending = creator::end(&record.lock_file()).await;
         let still_for = if ending == Ok(Ending::Done) { Duration::ZERO } else { containers::STILL_FOR };
@@ -313,7 +313,7 @@ impl Provider for Kind {
         let nodes = found.into_iter().filter(Container::is_control_plane).map(|it| it.name).collect();
         let api_servers = ApiServers { nodes, docker: programs.docker.clone() };
         api_servers.start_api().await?;
-        let record = Record::of(&self.state_dir, id);
+        let record = Record::new(&self.state_dir, id);
         if let Some(control_plane) = StaticPods::on(api_servers.nodes, &programs.docker, &record) {
             control_plane.restore().await?;
         }
@@ -326,7 +326,7 @@ impl Provider for Kind {
     }
 
     async fn discard(&self, id: &str) -> Result<(), Error> {
-        if !Record::of(&self.state_dir, id).exists() {
+        if !Record::new(&self.state_dir, id).exists() {
             return Ok(());
         }
         let programs = self.programs(topology::ANY_KIND).await?;

@@ -31,7 +31,7 @@ impl Kind {
     /// # Errors
     /// The record cannot be written.
     pub fn adopt(&self, id: &str) -> Result<(), Error> {
-        Record::of(&self.state_dir, id).adopt()
+        Record::new(&self.state_dir, id).adopt()
     }
 }
 

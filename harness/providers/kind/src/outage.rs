@@ -38,7 +38,7 @@ pub async fn disconnect(docker: &Path, node: &str) -> Result<(), Error> {
 }
 
 /// Restores a node from any outage.
-pub async fn bring_back(docker: &Path, node: &str) -> Result<(), Error> {
+pub async fn restore(docker: &Path, node: &str) -> Result<(), Error> {
     let steps = reach(docker, node, Goal::Healthy).await?;
     // A starting node detects an address change by itself.
     if steps.contains(&Step::Start) {

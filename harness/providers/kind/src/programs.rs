@@ -2,7 +2,7 @@
 //! problems are reported together.
 
 use crate::command::Call;
-use gauntlet_cluster::render::{OLDEST_KUBECTL, dotted, version_in};
+use gauntlet_cluster::render::{OLDEST_KUBECTL, format_version, version_in};
 use gauntlet_core::Error;
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -79,7 +79,8 @@ pub async fn find(path: &OsStr, oldest_kind: Version) -> Result<Programs, Error>
     let found = tokio::join!(look(path, &docker), look(path, &kind), look(path, &kubectl));
     match found {
         (Ok((docker, engine)), Ok((kind, release)), Ok(_)) => {
-            let versions = [("docker", engine), ("kind", release)].map(|(name, it)| (name.to_owned(), dotted(it)));
+            let versions =
+                [("docker", engine), ("kind", release)].map(|(name, it)| (name.to_owned(), format_version(it)));
             Ok(Programs { docker, kind, docker_version: engine, versions: versions.into() })
         }
         (docker, kind, kubectl) => {
@@ -121,8 +122,8 @@ fn judge(needed: &Needed, text: &str) -> Result<Version, String> {
     let name = needed.name;
     let found = version_in(text).ok_or_else(|| format!("{name} printed no version, only: {}", text.trim()))?;
     if found < needed.oldest {
-        let found = dotted(found);
-        let oldest = dotted(needed.oldest);
+        let found = format_version(found);
+        let oldest = format_version(needed.oldest);
         return Err(format!("{name} {found} is too old: {oldest} or later is needed ({})", needed.because));
     }
     Ok(found)

@@ -14,7 +14,7 @@ pub struct Record {
 }
 
 impl Record {
-    pub fn of(state_dir: &Path, id: &str) -> Self {
+    pub fn new(state_dir: &Path, id: &str) -> Self {
         Self { folder: folder(state_dir).join(id) }
     }
 
@@ -121,7 +121,7 @@ mod tests {
     fn records_are_listed_until_removed() {
         let state = tempfile::tempdir().unwrap();
         assert_eq!(Record::ids(state.path()).unwrap(), Vec::<String>::new());
-        let record = Record::of(state.path(), "r-1-1");
+        let record = Record::new(state.path(), "r-1-1");
         record.create(&Value::Null).unwrap();
         assert_eq!(Record::ids(state.path()).unwrap(), ["r-1-1"]);
         record.remove().unwrap();

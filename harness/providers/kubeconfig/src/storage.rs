@@ -31,7 +31,7 @@ pub async fn check(access: &Access, objects: &[&Value]) -> Result<(), Error> {
     }
     let classes: Api<StorageClass> = Api::all(access.client.clone());
     let classes = classes.list(&ListParams::default()).await.with_context(|| "cannot list storage classes")?;
-    let wanted = by_hand(&claims, &[classes.items, of_kind(objects)].concat());
+    let wanted = by_hand(&claims, &[classes.items, parse_kind(objects)].concat());
     if wanted.is_empty() {
         return Ok(());
     }
@@ -42,11 +42,11 @@ pub async fn check(access: &Access, objects: &[&Value]) -> Result<(), Error> {
         Err(kube::Error::Api(status)) if status.code == 403 => vec![],
         Err(error) => return Err(error).with_context(|| "cannot list volumes"),
     };
-    enough(&wanted, &free(&existing, &of_kind(objects)))
+    enough(&wanted, &free(&existing, &parse_kind(objects)))
 }
 
 /// The objects of one kind. Invalid ones are left out: the API will refuse them.
-fn of_kind<K: k8s_openapi::Resource + DeserializeOwned>(objects: &[&Value]) -> Vec<K> {
+fn parse_kind<K: k8s_openapi::Resource + DeserializeOwned>(objects: &[&Value]) -> Vec<K> {
     objects.iter().filter(|it| it["kind"] == K::KIND).filter_map(|it| K::deserialize(*it).ok()).collect()
 }
 
@@ -191,13 +191,13 @@ mod tests {
             "provisioner": "p"});
         let own = [&class, &volume(json!("fast"), Value::Null)];
         let wanted = ["files", "fast"].map(|class| Claims { class: Some(class.to_owned()), number: 2 });
-        assert_eq!(by_hand(&wanted, &of_kind(&own)), counts(&[("fast", 2)]));
+        assert_eq!(by_hand(&wanted, &parse_kind(&own)), counts(&[("fast", 2)]));
         let existing = [
             &volume(Value::Null, json!("Available")),
             &volume(json!("fast"), json!("Available")),
             &volume(Value::Null, json!("Bound")),
             &volume(json!("fast"), json!("Released")),
         ];
-        assert_eq!(free(&of_kind(&existing), &of_kind(&own)), counts(&[("", 1), ("fast", 2)]));
+        assert_eq!(free(&parse_kind(&existing), &parse_kind(&own)), counts(&[("", 1), ("fast", 2)]));
     }
 }

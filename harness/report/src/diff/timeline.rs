@@ -241,13 +241,13 @@ mod tests {
     use gauntlet_core::Check;
     use gauntlet_core::event::{Event, Phase, Record};
     use gauntlet_core::finding::AsExpected;
-    use gauntlet_core::timeline::{PodSeen, Series};
+    use gauntlet_core::timeline::{PodObservation, Series};
     use gauntlet_core::verdict::FaultId;
 
     const A: &str = "a";
 
     fn pod(name: &str, state: PodState) -> Event {
-        let seen = PodSeen { namespace: "n".into(), pod: name.into(), node: None, state, detail: None };
+        let seen = PodObservation { namespace: "n".into(), pod: name.into(), node: None, state, detail: None };
         Event::PodChanged { scenario: Some(A.into()), seen }
     }
 
@@ -290,7 +290,7 @@ mod tests {
         records.extend(more.into_iter().map(|(at, event)| Record::new(zero + at, event)));
         let proof = gauntlet_core::Proof::Shown(gauntlet_core::Finding::quote("seen"));
         records.push(Record::new(zero + healed, Event::FaultHealed { scenario: A.into(), fault: fault(), proof }));
-        RunModel::of(&records)
+        RunModel::from_records(&records)
     }
 
     /// The diff of two runs, each with a promise optionally broken that many milliseconds after the fault.

@@ -23,7 +23,7 @@ pub(super) struct Inputs<'a> {
 }
 
 impl<'a> Inputs<'a> {
-    pub fn of(run: &'a RunModel) -> Self {
+    pub fn from_run(run: &'a RunModel) -> Self {
         let header = run.header.as_ref();
         let digest = run.deployed.as_ref().map(|(digest, _)| digest);
         let images = run.supplies.iter().filter_map(|(name, supply)| match supply {

@@ -76,7 +76,7 @@ pub struct Trend {
 pub type Recorded = (RunModel, Option<String>);
 
 /// One history for each system, overlay and provider. It shows the `last` runs; a first bad run may be an earlier one.
-pub fn of(mut runs: Vec<Recorded>, last: usize) -> Vec<History> {
+pub fn from_runs(mut runs: Vec<Recorded>, last: usize) -> Vec<History> {
     runs.sort_by_key(|(run, _)| run.started_ms);
     let mut groups: BTreeMap<[String; 3], Vec<Recorded>> = BTreeMap::new();
     let mut ids = BTreeSet::new();
@@ -92,7 +92,7 @@ pub fn of(mut runs: Vec<Recorded>, last: usize) -> Vec<History> {
 }
 
 fn history([system, overlay, provider]: [String; 3], runs: &[Recorded], from: usize) -> History {
-    let inputs: Vec<Inputs<'_>> = runs.iter().map(|(run, _)| Inputs::of(run)).collect();
+    let inputs: Vec<Inputs<'_>> = runs.iter().map(|(run, _)| Inputs::from_run(run)).collect();
     let column = |(at, (run, page)): (usize, &Recorded)| Run {
         id: id(run),
         date: scope::date(run.started_ms),

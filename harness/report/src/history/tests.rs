@@ -7,7 +7,7 @@ use gauntlet_core::{Event, Outcome, Record, RunId};
 
 /// Nights with the outcome of the scenario `a`, and the digest of its one object.
 fn nights(nights: &[(Outcome, &str)]) -> History {
-    of(recorded(nights), 30).remove(0)
+    from_runs(recorded(nights), 30).remove(0)
 }
 
 /// The same runs, the latest first.
@@ -23,7 +23,7 @@ fn recorded(nights: &[(Outcome, &str)]) -> Vec<Recorded> {
             Event::Contents(Contents { objects, ..Contents::default() }),
             finished("a", seen.judge(), seen),
         ];
-        (RunModel::of(&events.map(|event| Record::new(u64::from(number), event))), None)
+        (RunModel::from_records(&events.map(|event| Record::new(u64::from(number), event))), None)
     };
     (1..).zip(nights).map(night).collect::<Vec<_>>().into_iter().rev().collect()
 }
@@ -72,7 +72,7 @@ fn a_trend_compares_the_last_value_with_the_median_of_the_others() {
 fn another_option_is_a_change_and_no_flake() {
     let mut runs = recorded(&[(Outcome::Held, "1"), (Outcome::Broken, "1")]);
     runs[0].0.header.as_mut().unwrap().options = "gauntlet run shop --strict".to_owned();
-    let history = of(runs, 30).remove(0);
+    let history = from_runs(runs, 30).remove(0);
     assert_eq!(history.scenarios[0].regressions[0].changes, ["now with --strict"]);
     assert_eq!(history.flaky(), [""; 0]);
 }
@@ -80,7 +80,7 @@ fn another_option_is_a_change_and_no_flake() {
 #[test]
 fn the_first_bad_run_may_be_older_than_those_that_are_shown() {
     let outcomes = [Outcome::Broken, Outcome::Held, Outcome::Broken, Outcome::Broken];
-    let history = of(recorded(&outcomes.map(|outcome| (outcome, "1"))), 1).remove(0);
+    let history = from_runs(recorded(&outcomes.map(|outcome| (outcome, "1"))), 1).remove(0);
     let [regression] = &history.scenarios[0].regressions[..] else { panic!("{history:?}") };
     assert_eq!(history.named(&regression.first_bad), format!("the earlier run {}", RunId::new(0, 3)));
     assert_eq!(history.scenarios[0].verdicts, [Some("failed")]);

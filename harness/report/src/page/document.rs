@@ -28,7 +28,7 @@ pub struct Citation {
 }
 
 impl Citation {
-    pub fn of(run: &RunModel, promise: &str) -> Self {
+    pub fn new(run: &RunModel, promise: &str) -> Self {
         let reference = run.reference(promise);
         let text = if reference.is_empty() { promise } else { reference };
         Self { text: text.to_owned(), anchor: anchor(promise) }

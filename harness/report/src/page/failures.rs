@@ -92,7 +92,7 @@ fn explained(run: &RunModel, broken: &Broken<'_>) -> Explained {
         let name = file.path.rsplit('/').next().unwrap_or_default();
         let whose = if file.path.contains("/gone/") { "a pod that is gone" } else { "a container that has failed" };
         let text = lines[lines.len().saturating_sub(LOG_LINES)..].join("\n");
-        LogEnd { title: format!("Log of {whose}: {name}"), link: FileView::of(file).link, text }
+        LogEnd { title: format!("Log of {whose}: {name}"), link: FileView::new(file).link, text }
     };
     let logs = broken.logs().into_iter().filter_map(|path| run.file(path)).map(end).collect();
     Explained {
@@ -111,7 +111,7 @@ fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
         also: broken.others.iter().map(|result| also(result)).collect(),
         // Without a summary, the headline already shows the promise.
         says: broken.says.filter(|_| summary(broken.lead).is_some()).map(str::to_owned),
-        cited: Some(Citation::of(run, &broken.lead.check.promise)),
+        cited: Some(Citation::new(run, &broken.lead.check.promise)),
         tried: timeline.map(|timeline| sentence(&timeline.summary)).filter(|says| !says.is_empty()),
         anchor: Some(anchor(&outcome.scenario)),
         // No history shows when a write was lost.
@@ -125,7 +125,7 @@ fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
         scenario: Some(outcome.scenario.clone()),
         explained: explained(run, broken),
     };
-    broken::of(run, outcome).iter().map(failure).collect()
+    broken::broken_promises(run, outcome).iter().map(failure).collect()
 }
 
 fn also(result: &CheckResult) -> String {

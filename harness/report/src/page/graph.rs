@@ -33,7 +33,7 @@ pub struct Line {
 
 impl Drawing {
     /// `None` for a graph without edges.
-    pub fn of(graph: &Graph) -> Option<Self> {
+    pub fn from_graph(graph: &Graph) -> Option<Self> {
         let edges = graph.edges();
         let callers = Vec::from_iter(edges.iter().map(|edge| &edge.from).collect::<BTreeSet<_>>());
         let mut peers = Vec::from_iter(edges.iter().map(|edge| &edge.to).collect::<BTreeSet<_>>());

@@ -72,7 +72,7 @@ struct CellData(&'static str, usize, usize, String, Vec<String>);
 type Column<'a> = (&'a str, String);
 
 impl MatrixView {
-    pub fn of(matrix: &Matrix) -> Self {
+    pub fn new(matrix: &Matrix) -> Self {
         let mut differing = differences(matrix);
         let mut unfolded = differing.split_off(differing.len().min(LISTED));
         let unlisted = unfolded.split_off(unfolded.len().min(UNFOLDED)).iter().map(|more| more.ports.len()).sum();
@@ -227,7 +227,7 @@ fn data(sources: &[&str], columns: &[Column<'_>], grid: &[Vec<Option<&Cell>>]) -
 mod tests {
     use super::*;
     use gauntlet_core::contract::network::{Expected, Protocol};
-    use gauntlet_core::matrix::{ConnectionEnd, PolicyEffect, Seen};
+    use gauntlet_core::matrix::{ConnectionEnd, PolicyEffect, ProbeResult};
 
     fn cell(from: &str, to: &str, port: u16, outcome: Option<Outcome>) -> Cell {
         Cell {
@@ -236,7 +236,7 @@ mod tests {
             port,
             protocol: Protocol::Tcp,
             expected: if port == 80 { Expected::Allowed("row".into()) } else { Expected::Denied("row".into()) },
-            seen: [(Seen::Open, 2)].into(),
+            seen: [(ProbeResult::Open, 2)].into(),
             outcome,
             finding: None,
             policies: vec![],
@@ -253,7 +253,7 @@ mod tests {
             cell("web", "db", 5432, None),
             cell("web", "web", 80, Some(Outcome::Unknown)),
         ];
-        let view = MatrixView::of(&Matrix { cells });
+        let view = MatrixView::new(&Matrix { cells });
         assert_eq!(view.destinations, [("db".to_owned(), 2), ("web".to_owned(), 1)]);
         assert_eq!(view.ports, ["5432/tcp", "9100/tcp", "80/tcp"]);
         let shapes: Vec<(&str, Vec<&str>)> = view
@@ -269,7 +269,7 @@ mod tests {
     #[test]
     fn shared_texts_are_stored_once() {
         let cells = (1..=500).map(|port| cell("api", "db", port + 1000, Some(Outcome::Held))).collect();
-        let view = MatrixView::of(&Matrix { cells });
+        let view = MatrixView::new(&Matrix { cells });
         assert_eq!(view.data.matches("denied (row)").count(), 1);
     }
 
@@ -284,7 +284,7 @@ mod tests {
     #[test]
     fn the_list_of_differences_is_truncated() {
         let cells = (0..250).map(|n| cell("api", &format!("db-{n}"), 5432, Some(Outcome::Broken))).collect();
-        let view = MatrixView::of(&Matrix { cells });
+        let view = MatrixView::new(&Matrix { cells });
         assert_eq!((view.differing.len(), view.unfolded.len(), view.unlisted), (12, 200, 38));
     }
 }

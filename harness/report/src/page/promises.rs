@@ -63,7 +63,7 @@ pub struct Section {
 
 /// The contract's promises by document section, followed by the expectations that were checked.
 pub fn sections(run: &RunModel) -> Vec<Section> {
-    let promises = promises::of(run);
+    let promises = promises::judge_all(run);
     let of_contract = by_section(&promises).into_iter().map(|(name, promises)| Section {
         name: name.to_owned(),
         promises: promises.iter().map(|it| row(run, &it.promised.id, &it.result)).collect(),
@@ -104,7 +104,7 @@ fn row(run: &RunModel, id: &str, result: &PromiseResult<'_>) -> PromiseRow {
     PromiseRow {
         id: id.to_owned(),
         says: run.promise(id).map_or(String::new(), |promised| promised.says.clone()),
-        cited: Citation::of(run, id),
+        cited: Citation::new(run, id),
         word,
         mark: text::promise::word(result),
         // For a broken promise, the links already name the scenarios.

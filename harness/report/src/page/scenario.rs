@@ -43,7 +43,7 @@ pub struct Scenario {
     pub moments: Vec<MomentView>,
     pub matrices: Vec<MatrixView>,
     pub files: Vec<FileView>,
-    pub searched: Searched,
+    pub searched: SearchCoverage,
     pub notes: Vec<(String, String)>,
     pub events: Vec<(String, String, bool)>,
 }
@@ -115,7 +115,7 @@ pub struct FileView {
 }
 
 /// How much of the diagnostics files is embedded in the page and therefore searchable.
-pub struct Searched {
+pub struct SearchCoverage {
     /// `1.2 MiB of 5.6 MiB`.
     pub share: String,
     /// Truncated files: the embedded share, name and link of each.
@@ -146,7 +146,7 @@ fn scenario(run: &RunModel, name: &str, outcome: Option<&ScenarioOutcome>) -> Sc
         Some(_) => vec![],
         None => vec!["the run ended before this scenario was judged".to_owned()],
     };
-    let files: Vec<FileView> = timeline.diagnostics.iter().map(FileView::of).collect();
+    let files: Vec<FileView> = timeline.diagnostics.iter().map(FileView::new).collect();
     Scenario {
         name: name.to_owned(),
         is_folded: false,
@@ -166,8 +166,8 @@ fn scenario(run: &RunModel, name: &str, outcome: Option<&ScenarioOutcome>) -> Sc
             .into_iter()
             .map(|(result, at)| moment(timeline, result, at))
             .collect(),
-        matrices: timeline.matrices.iter().map(MatrixView::of).collect(),
-        searched: Searched::of(&files),
+        matrices: timeline.matrices.iter().map(MatrixView::new).collect(),
+        searched: SearchCoverage::from_files(&files),
         files,
         notes: timed(timeline, &timeline.notes),
         events: timeline
@@ -191,7 +191,7 @@ fn charts(run: &RunModel, timeline: &ScenarioTimeline, results: &[CheckResult]) 
     if timeline.phases.is_empty() {
         return String::new();
     }
-    Timeline::of(timeline, results, run.last_ms).to_json()
+    Timeline::new(timeline, results, run.last_ms).to_json()
 }
 
 fn timed(timeline: &ScenarioTimeline, texts: &[(u64, String)]) -> Vec<(String, String)> {
@@ -252,7 +252,7 @@ fn checks(run: &RunModel, results: &[CheckResult]) -> Vec<CheckView> {
                 .collect::<Vec<String>>()
                 .join("; "),
             promise: result.check.promise.clone(),
-            cited: Citation::of(run, &result.check.promise),
+            cited: Citation::new(run, &result.check.promise),
         }
     };
     sorted.into_iter().map(view).collect()
@@ -306,7 +306,7 @@ fn moment(timeline: &ScenarioTimeline, result: &CheckResult, moment: &Moment) ->
 }
 
 impl FileView {
-    pub fn of(file: &DiagnosticsFile) -> Self {
+    pub fn new(file: &DiagnosticsFile) -> Self {
         let plain = |c: char| c.is_ascii_alphanumeric() || "/._-".contains(c);
         let escaped = |c: char| {
             if plain(c) {
@@ -325,8 +325,8 @@ impl FileView {
     }
 }
 
-impl Searched {
-    pub fn of(files: &[FileView]) -> Self {
+impl SearchCoverage {
+    pub fn from_files(files: &[FileView]) -> Self {
         let shown = |file: &FileView| file.excerpt.len() as u64;
         let part = |file: &FileView| {
             let name = file.path.rsplit('/').next().unwrap_or_default().to_owned();

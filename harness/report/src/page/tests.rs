@@ -5,9 +5,9 @@ use crate::model::tests::{finished, header, observations, skipped, unconfirmed_e
 use gauntlet_core::contract::network::{Expected, Protocol};
 use gauntlet_core::event::{Event, Phase, Record, Stage};
 use gauntlet_core::finding::{AsExpected, TimedOut};
-use gauntlet_core::matrix::{Cell, ConnectionEnd, Matrix, PolicyEffect, Seen};
+use gauntlet_core::matrix::{Cell, ConnectionEnd, Matrix, PolicyEffect, ProbeResult};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::timeline::{DiagnosticsFile, KubernetesEvent, PodSeen, PodState};
+use gauntlet_core::timeline::{DiagnosticsFile, KubernetesEvent, PodObservation, PodState};
 use gauntlet_core::verdict::{FaultId, SkipReason};
 use gauntlet_core::{ExitCode, Finding, Observations, Outcome, Seed, Verdict};
 
@@ -15,7 +15,7 @@ const HOSTILE: &str = "</script><script>alert(1)</script><img src=x onerror=aler
 
 fn page(events: Vec<Event>) -> String {
     let records: Vec<Record> = events.into_iter().enumerate().map(|(n, e)| Record::new(1_000 * n as u64, e)).collect();
-    render(&RunModel::of(&records)).unwrap()
+    render(&RunModel::from_records(&records)).unwrap()
 }
 
 fn started(scenario: &str) -> Event {
@@ -214,7 +214,7 @@ fn matrix_differences_precede_the_grid() {
         port: 5432,
         protocol: Protocol::Tcp,
         expected: Expected::Denied("Ingress Rules".into()),
-        seen: [(Seen::Open, 2)].into(),
+        seen: [(ProbeResult::Open, 2)].into(),
         outcome: Some(outcome),
         finding: None,
         policies: vec![PolicyEffect::not_selected(ConnectionEnd::Destination)],
@@ -260,7 +260,7 @@ fn system_output_is_escaped() {
         .at(1)
         .labelled(HOSTILE);
     broken.faults[0].description = HOSTILE.into();
-    let seen = PodSeen {
+    let seen = PodObservation {
         namespace: "n".into(),
         pod: HOSTILE.into(),
         node: None,

@@ -95,7 +95,7 @@ const SECOND: u64 = 1000;
 
 impl Timeline {
     /// `results` are those of the scenario's verdict, `last_ms` the run's last event.
-    pub fn of(timeline: &ScenarioTimeline, results: &[CheckResult], last_ms: u64) -> Self {
+    pub fn new(timeline: &ScenarioTimeline, results: &[CheckResult], last_ms: u64) -> Self {
         let end_ms = timeline.to_ms.unwrap_or(last_ms).max(timeline.from_ms + SECOND);
         let axis = Axis { zero_ms: timeline.zero_ms(), end_ms };
         let (first, count) = axis.seconds(timeline);
@@ -175,9 +175,9 @@ impl Axis {
         spans
     }
 
-    fn pod(&self, namespace: &str, name: &str, seen: &[At<gauntlet_core::timeline::PodSeen>]) -> Pod {
+    fn pod(&self, namespace: &str, name: &str, seen: &[At<gauntlet_core::timeline::PodObservation>]) -> Pod {
         let ends = seen.iter().skip(1).map(|(at, _)| *at).chain([self.end_ms]);
-        let span = |((at, seen), end): (&At<gauntlet_core::timeline::PodSeen>, u64)| PodSpan {
+        let span = |((at, seen), end): (&At<gauntlet_core::timeline::PodObservation>, u64)| PodSpan {
             from: self.at(*at),
             to: self.at(end),
             state: seen.state,

@@ -7,7 +7,7 @@ use super::failures::{Failure, failures};
 use super::graph::Drawing;
 use super::inline_code::inline_code;
 use super::promises::{Section, sections};
-use super::scenario::{self, FileView, Scenario, Searched, duration};
+use super::scenario::{self, FileView, Scenario, SearchCoverage, duration};
 use super::skipped::{SkippedGroup, skipped};
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::repeats::{self, Repeated, Repetition};
@@ -61,7 +61,7 @@ pub struct Page {
     repeats: Vec<RepeatView>,
     notes: Vec<String>,
     setup_files: Vec<FileView>,
-    setup_searched: Searched,
+    setup_searched: SearchCoverage,
     style: &'static str,
     script: &'static str,
     uplot_style: &'static str,
@@ -99,7 +99,7 @@ struct TimesRow {
 }
 
 impl Page {
-    pub fn of(run: &RunModel) -> Self {
+    pub fn new(run: &RunModel) -> Self {
         let header = run.header.as_ref();
         let name = header.map_or("run".to_owned(), |header| header.run.to_string());
         let (word, headline) = headline(run);
@@ -107,14 +107,14 @@ impl Page {
         let sections = sections(run);
         let looked_at = |id: &str| sections.iter().flat_map(|section| &section.promises).any(|row| row.id == id);
         let promised = header.iter().flat_map(|header| &header.promises).filter(|promised| !looked_at(&promised.id));
-        let not_looked_at = promised.map(|p| (p.id.clone(), p.says.clone(), Citation::of(run, &p.id)));
+        let not_looked_at = promised.map(|p| (p.id.clone(), p.says.clone(), Citation::new(run, &p.id)));
         let not_looked_at = not_looked_at.collect();
-        let setup_files: Vec<FileView> = run.diagnostics.iter().map(FileView::of).collect();
+        let setup_files: Vec<FileView> = run.diagnostics.iter().map(FileView::new).collect();
         Self {
             title: format!("{word}: {name}"),
             word,
             headline,
-            judged: text::promise::headline(&promises::of(run)),
+            judged: text::promise::headline(&promises::judge_all(run)),
             tested: scope::tested(run),
             limit: run.unexpected().next().map(str::to_owned).or_else(|| scope::main_limit(run)),
             filters: filters(run),
@@ -125,16 +125,16 @@ impl Page {
             sections,
             scenarios,
             skipped: skipped(run),
-            graph: Drawing::of(&run.connections),
+            graph: Drawing::from_graph(&run.connections),
             facts: facts(run),
             stages: run.stages.iter().map(stage).collect(),
             phases: PHASES.iter().map(|phase| phase.title()).collect(),
-            repeats: repeats::of(run).into_iter().map(repeat).collect(),
+            repeats: repeats::from_run(run).into_iter().map(repeat).collect(),
             times: run.outcomes.iter().map(|outcome| times(run, outcome)).collect(),
             notes: run.notes.iter().map(|(_, text)| text.clone()).collect(),
             contract: contract(setup_files.iter().map(|file| file.path.as_str())),
             passages: passages(run),
-            setup_searched: Searched::of(&setup_files),
+            setup_searched: SearchCoverage::from_files(&setup_files),
             setup_files,
             run: name,
             style: assets::STYLE,
@@ -182,7 +182,7 @@ fn repeat(repeated: Repeated) -> RepeatView {
 }
 
 fn times(run: &RunModel, outcome: &ScenarioOutcome) -> TimesRow {
-    let spent = |phase| run.times.of(&outcome.scenario, phase).map_or("–".to_owned(), duration);
+    let spent = |phase| run.times.in_phase(&outcome.scenario, phase).map_or("–".to_owned(), duration);
     TimesRow {
         name: outcome.scenario.clone(),
         anchor: anchor(&outcome.scenario),
@@ -223,7 +223,7 @@ fn headline(run: &RunModel) -> (&'static str, String) {
         .map(|result| result.check.promise.as_str())
         .collect();
     let judged = run.outcomes.len();
-    let applying = scope::applying(run);
+    let applying = scope::applicable_count(run);
     if !broken.is_empty() {
         let of = format!("in {} of {}", count("failed"), plural(applying, "scenario"));
         let was = if broken.len() == 1 { "was" } else { "were" };
@@ -262,7 +262,7 @@ fn headline(run: &RunModel) -> (&'static str, String) {
     };
     let what = if is_only_configured(run, &held) { format!("is {}", text::promise::CONFIGURED) } else { "held".into() };
     let checks = plural(held.len(), "check");
-    let manifests = run.passed_what();
+    let manifests = run.passed_suffix();
     let warnings = match run.warnings().len() {
         0 => String::new(),
         count => format!(", {}", plural(count, "warning")),

@@ -23,10 +23,10 @@ pub fn name(id: &MetricId, subject: Option<&Subject>) -> String {
         // The other ids are readable as they are.
         other => other.replace('-', " "),
     };
-    subject.map_or(quantity.clone(), |subject| format!("{quantity} ({})", of(subject)))
+    subject.map_or(quantity.clone(), |subject| format!("{quantity} ({})", subject_label(subject)))
 }
 
-fn of(subject: &Subject) -> &str {
+fn subject_label(subject: &Subject) -> &str {
     subject.name().unwrap_or(match subject {
         Subject::Consumer => "consumer",
         _ => "publishers",

@@ -16,7 +16,7 @@ fn records() -> Vec<Record> {
 /// The recorded run in a browser, after `script` has run.
 fn load(script: &str) -> Loaded {
     let browser = Browser::find();
-    let page = page::render(&RunModel::of(&records())).unwrap();
+    let page = page::render(&RunModel::from_records(&records())).unwrap();
     let end = page.rfind("</body>").unwrap();
     browser.load(&format!("{}<script>{script}</script>{}", &page[..end], &page[end..]))
 }
@@ -110,7 +110,7 @@ fn every_chart_has_labels() {
           const canvases = [...document.querySelectorAll('.timeline canvas')];
           document.body.dataset.labels = JSON.stringify(canvases.map((canvas) => (canvas.labels ?? []).length));
         }, 2000);</script><script>";
-    let page = page::render(&RunModel::of(&records())).unwrap().replacen("<script>", listen, 1);
+    let page = page::render(&RunModel::from_records(&records())).unwrap().replacen("<script>", listen, 1);
     let counts = browser.load(&page).json("labels");
     let counts: Vec<u64> = counts.as_array().unwrap().iter().filter_map(Value::as_u64).collect();
     assert!(counts.len() > 4 && counts.iter().all(|labels| *labels > 0), "labels on each chart: {counts:?}");
@@ -213,7 +213,7 @@ fn a_search_says_how_much_was_searched_and_where_the_rest_is() {
 /// Nothing is wider than a phone screen, so there is no horizontal scrolling.
 fn the_page_fits_a_phone() {
     let browser = Browser::find();
-    let page = page::render(&RunModel::of(&records())).unwrap();
+    let page = page::render(&RunModel::from_records(&records())).unwrap();
     let seen = browser.load_at_width(&page, 390).json("width");
     assert!(seen["page"].as_f64().unwrap() <= 390.0, "{seen}");
     assert!(

@@ -5,7 +5,7 @@ use crate::support::browser::{Browser, Loaded};
 use gauntlet_core::Outcome;
 use gauntlet_core::contract::network::{Expected, Protocol};
 use gauntlet_core::event::{Event, Record};
-use gauntlet_core::matrix::{Cell, CellFinding, ConnectionEnd, Effect, Matrix, PolicyEffect, Seen};
+use gauntlet_core::matrix::{Cell, CellFinding, ConnectionEnd, Effect, Matrix, PolicyEffect, ProbeResult};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Observations, Seed, Verdict};
 use gauntlet_report::{RunModel, page};
@@ -27,9 +27,9 @@ fn cell(from: usize, to: usize, port: u16) -> Cell {
     let policy = PolicyEffect { end: ConnectionEnd::Destination, effect: Effect::Allowed, policies };
     let row = format!("row {port}");
     let (expected, seen) = match port {
-        80 => (Expected::Allowed(row), if differs { Seen::Timeout } else { Seen::Open }),
-        6379 => (Expected::Denied(row), if differs { Seen::Open } else { Seen::Timeout }),
-        _ => (Expected::Open("no row speaks of it".to_owned()), Seen::Timeout),
+        80 => (Expected::Allowed(row), if differs { ProbeResult::Timeout } else { ProbeResult::Open }),
+        6379 => (Expected::Denied(row), if differs { ProbeResult::Open } else { ProbeResult::Timeout }),
+        _ => (Expected::Open("no row speaks of it".to_owned()), ProbeResult::Timeout),
     };
     Cell {
         from: format!("source-{from}"),
@@ -68,7 +68,7 @@ fn page() -> String {
         },
     ];
     let records: Vec<Record> = events.into_iter().map(|event| Record::new(1_000, event)).collect();
-    page::render(&RunModel::of(&records)).unwrap()
+    page::render(&RunModel::from_records(&records)).unwrap()
 }
 
 /// Loads the page and runs `script`, which stores its results in `seen`.

@@ -18,7 +18,7 @@ fn records() -> Vec<Record> {
 /// link within the page resolves.
 fn seen(records: &[Record], options: &[&str], script: &str) -> Value {
     let browser = Browser::find();
-    let page = page::render(&RunModel::of(records)).unwrap();
+    let page = page::render(&RunModel::from_records(records)).unwrap();
     let end = page.rfind("</body>").unwrap();
     let tail = format!(
         "<script>const text = (what) => document.querySelector(what)?.textContent;

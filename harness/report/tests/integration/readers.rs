@@ -20,7 +20,7 @@ fn records() -> Vec<Record> {
 fn junit_of(records: &[Record]) -> Value {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("junit.xml");
-    std::fs::write(&file, junit::render(&RunModel::of(records), Path::new("reports/r")).unwrap()).unwrap();
+    std::fs::write(&file, junit::render(&RunModel::from_records(records), Path::new("reports/r")).unwrap()).unwrap();
     python::read(&[Path::new("junit"), &here("tests/readers/junit-10.xsd"), &file])
 }
 
@@ -28,7 +28,7 @@ fn jenkins_accepts_the_file_and_parsers_find_the_whole_failure() {
     let seen = junit_of(&records());
     assert_eq!(seen["problems"], serde_json::json!([]));
     // The scenario and 23 promises, of which two are broken and one held.
-    let promises = promises::of(&RunModel::of(&records())).len() as u64;
+    let promises = promises::judge_all(&RunModel::from_records(&records())).len() as u64;
     let skipped = seen["counts"][3].as_u64().unwrap();
     assert_eq!(seen["counts"], serde_json::json!([1 + promises, 3, 0, skipped]));
     assert!(promises > 20 && skipped > 10 && skipped < promises - 1, "{seen}");
@@ -61,7 +61,7 @@ fn a_run_that_died_in_its_set_up_is_an_accepted_file_with_an_error() {
     };
     let records: Vec<Record> = started.into_iter().chain([Record::new(1, error)]).collect();
     let seen = junit_of(&records);
-    let promises = promises::of(&RunModel::of(&records)).len();
+    let promises = promises::judge_all(&RunModel::from_records(&records)).len();
     let counts = serde_json::json!([2 + promises, 0, 2, promises]);
     assert_eq!((&seen["problems"], &seen["counts"]), (&serde_json::json!([]), &counts));
     let cases = seen["cases"].as_array().unwrap().iter().filter(|case| case["classname"] == "gauntlet.cordum");

@@ -47,8 +47,8 @@ pub fn graded(one: &Try, run: &RunModel, is_ended_early: bool, took: Duration) -
                 let error = run.errors.first().map(|error| format!("error: {}", error.message.replace('\n', " ")));
                 (Grade::Unclear, error.unwrap_or_else(|| "it ended without a verdict".to_owned()))
             }
-            (Some(outcome), Target::Healthy) => of_healthy(run, outcome),
-            (Some(outcome), target) => of_mutant(target, run, outcome, is_ended_early),
+            (Some(outcome), Target::Healthy) => grade_healthy(run, outcome),
+            (Some(outcome), target) => grade_mutant(target, run, outcome, is_ended_early),
         };
         let mutant = one.target.mutant_name().map(str::to_owned);
         let run = run.header.as_ref().map(|header| header.run.to_string());
@@ -66,7 +66,7 @@ fn deciding<'a>(run: &'a RunModel, scenario: &str) -> Option<&'a ScenarioOutcome
     run.outcomes.iter().rfind(|it| it.scenario.starts_with(startup::SCENARIO)).or(Some(outcome))
 }
 
-fn of_healthy(run: &RunModel, outcome: &ScenarioOutcome) -> (Grade, String) {
+fn grade_healthy(run: &RunModel, outcome: &ScenarioOutcome) -> (Grade, String) {
     match outcome.verdict {
         Verdict::Passed(_) => (Grade::Passed, String::new()),
         Verdict::Skipped { .. } => (Grade::Skipped, outcome.reasons(run).join("; ")),
@@ -75,7 +75,7 @@ fn of_healthy(run: &RunModel, outcome: &ScenarioOutcome) -> (Grade, String) {
     }
 }
 
-fn of_mutant(target: &Target, run: &RunModel, outcome: &ScenarioOutcome, is_ended_early: bool) -> (Grade, String) {
+fn grade_mutant(target: &Target, run: &RunModel, outcome: &ScenarioOutcome, is_ended_early: bool) -> (Grade, String) {
     let expected = || broken(outcome).filter(move |result| target.expects(&result.check));
     let is_undecided = |result: &CheckResult| result.outcome == Outcome::Unknown && target.expects(&result.check);
     let by_expected = || (Grade::Killed, format!("by {}", names(expected())));
@@ -129,7 +129,7 @@ mod tests {
         Try { effort: Effort::Faults, overlay: "production".to_owned(), scenarios: vec!["a.b".to_owned()], target }
     }
 
-    fn of_promise(promise: Option<&str>) -> Target {
+    fn target_with_promise(promise: Option<&str>) -> Target {
         let promises = promise.map(str::to_owned).into_iter().collect();
         Target::Mutant { mutant: mutant("a.b", promise, None), promises }
     }
@@ -138,7 +138,7 @@ mod tests {
         let scenario = "a.b".to_owned();
         let rerun = String::new();
         let event = Event::ScenarioFinished { scenario, verdict, observations, took_ms: 1, rerun, diagnostics: None };
-        RunModel::of(&[Record::new(0, event)])
+        RunModel::from_records(&[Record::new(0, event)])
     }
 
     fn result_of(one: &Try, run: &RunModel, is_ended_early: bool) -> (Grade, String) {
@@ -156,19 +156,24 @@ mod tests {
             finished(verdict, observations)
         };
         for (outcome, target, grade, why) in [
-            (Some(Outcome::Broken), of_promise(None), Grade::Killed, "by takeover"),
-            (Some(Outcome::Broken), of_promise(Some("p")), Grade::Killed, "by takeover"),
-            (Some(Outcome::Broken), of_promise(Some("q")), Grade::KilledByAnother, "by takeover, and not for `q`"),
-            (Some(Outcome::Held), of_promise(None), Grade::Survived, ""),
+            (Some(Outcome::Broken), target_with_promise(None), Grade::Killed, "by takeover"),
+            (Some(Outcome::Broken), target_with_promise(Some("p")), Grade::Killed, "by takeover"),
+            (
+                Some(Outcome::Broken),
+                target_with_promise(Some("q")),
+                Grade::KilledByAnother,
+                "by takeover, and not for `q`",
+            ),
+            (Some(Outcome::Held), target_with_promise(None), Grade::Survived, ""),
             (Some(Outcome::Held), Target::Healthy, Grade::Passed, ""),
             (Some(Outcome::Broken), Target::Healthy, Grade::FalseAlarm, "by takeover"),
-            (None, of_promise(None), Grade::Unclear, "inconclusive: lost the cluster"),
+            (None, target_with_promise(None), Grade::Unclear, "inconclusive: lost the cluster"),
         ] {
             assert_eq!(result_of(&one(target), &run(outcome), false), (grade, why.to_owned()));
         }
         let message = "no overlay".to_owned();
         let hints = vec!["name one".to_owned()];
-        let run = RunModel::of(&[Record::new(0, Event::Error { stage: Stage::Start, message, hints })]);
+        let run = RunModel::from_records(&[Record::new(0, Event::Error { stage: Stage::Start, message, hints })]);
         assert_eq!(result_of(&one(Target::Healthy), &run, false), (Grade::Unclear, "error: no overlay".to_owned()));
     }
 
@@ -180,13 +185,13 @@ mod tests {
         ];
         let run = finished(Verdict::Failed, Observations { checks, ..Observations::default() });
         let expected = (Grade::Unclear, "`p` is unknown; failed by rejoin".to_owned());
-        assert_eq!(result_of(&one(of_promise(Some("p"))), &run, false), expected);
+        assert_eq!(result_of(&one(target_with_promise(Some("p"))), &run, false), expected);
     }
 
     #[test]
     fn a_run_that_was_ended_early_counts_where_the_fault_and_its_control_are_proven() {
         let shown = || Proof::Shown(gauntlet_core::Finding::quote("seen"));
-        let missing = || Proof::not_looked_at();
+        let missing = || Proof::unchecked();
         for (effect, control, grade) in [
             (shown(), shown(), Grade::Killed),
             (missing(), shown(), Grade::Unclear),
@@ -197,8 +202,8 @@ mod tests {
             let checks = vec![Check::new("a.b", "takeover", "p").broken(AsExpected)];
             let run =
                 finished(Verdict::error("interrupted"), Observations { faults, checks, ..Observations::default() });
-            assert_eq!(result_of(&one(of_promise(Some("p"))), &run, true).0, grade);
-            assert_eq!(result_of(&one(of_promise(Some("p"))), &run, false).0, Grade::Unclear);
+            assert_eq!(result_of(&one(target_with_promise(Some("p"))), &run, true).0, grade);
+            assert_eq!(result_of(&one(target_with_promise(Some("p"))), &run, false).0, Grade::Unclear);
         }
     }
 
@@ -209,7 +214,7 @@ mod tests {
         let injecting = Event::FaultInjecting { scenario: scenario(), fault: fault(), description: "".into() };
         let proven = |proof| Event::FaultProven { scenario: scenario(), fault: fault(), proof };
         let shown = Proof::Shown(gauntlet_core::Finding::quote("seen"));
-        let missing = Proof::not_looked_at();
+        let missing = Proof::unchecked();
         let checked = |check: Check| Event::Checked { scenario: scenario(), result: check.broken(AsExpected) };
         let check = Check::new("a.b", "takeover", "p");
         let other = Check::new("a.b", "takeover", "q");
@@ -223,7 +228,7 @@ mod tests {
             (vec![checked(check.when(Situation::NoFault))], true),
         ] {
             let records: Vec<Record> = events.into_iter().map(|event| Record::new(0, event)).collect();
-            assert_eq!(is_decided(&one(of_promise(Some("p"))), &records), expected, "{records:?}");
+            assert_eq!(is_decided(&one(target_with_promise(Some("p"))), &records), expected, "{records:?}");
             assert!(!is_decided(&one(Target::Healthy), &records));
         }
     }

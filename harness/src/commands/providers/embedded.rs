@@ -7,7 +7,7 @@ use gauntlet_cluster::{Provider, host};
 use gauntlet_core::Error;
 use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_engine::plan;
-use gauntlet_provider_embedded::{Embedded, Policy, Wanted};
+use gauntlet_provider_embedded::{Embedded, Policy, RequiredImages};
 use std::collections::BTreeSet;
 
 #[async_trait]
@@ -29,7 +29,7 @@ impl CommandLineProvider for Embedded {
         for version in run.scenarios.iter().map(|planned| planned.kubernetes).collect::<BTreeSet<_>>() {
             self.control_plane.programs(version).await?;
         }
-        let mut wanted = Wanted::default();
+        let mut wanted = RequiredImages::default();
         let mut objects = Vec::new();
         for system in std::iter::once(run.system).chain(run.system.previous.as_deref()) {
             let adapted = self.adapt(system.all_objects().await?, &system.contract.images);

@@ -59,7 +59,7 @@ pub fn from_arguments(details: &Details<'_>) -> Result<Kind, Error> {
         // A unique tag, so that concurrent runs do not remove each other's image; not `latest`, which nodes would pull.
         None => Agent::Built {
             name: format!("{}:{}", without_tag(AGENT_IMAGE), uuid::Uuid::new_v4().simple()),
-            base: arguments.agent_base.clone().unwrap_or_else(base::of_this_machine),
+            base: arguments.agent_base.clone().unwrap_or_else(base::for_this_machine),
         },
     };
     let image = match (&arguments.node_image, arguments.kubernetes.first()) {

@@ -67,7 +67,7 @@ impl CommandLineProvider for Kubeconfig {
         }
         let plan = plan(self, run, &objects);
         procedures(run).try_for_each(|procedure| check_confined(procedure, &plan.namespaces, run.system))?;
-        consent::ask(plan, run.arguments.cluster.yes)
+        consent::confirm(plan, run.arguments.cluster.yes)
     }
 
     /// Skips runs that are alive on this machine. Only the user can know whether runs on other machines are alive.
@@ -80,7 +80,7 @@ impl CommandLineProvider for Kubeconfig {
             ownership::runs(&access).await?.into_iter().filter(|run| !alive.contains(run)).collect();
         if !dead.is_empty() {
             let context = &self.context;
-            consent::ask(
+            consent::confirm(
                 format!("all objects of these runs in context {context} will be deleted: {}\n", dead.join(", ")),
                 yes,
             )?;

@@ -21,7 +21,7 @@ fn nodes_that_are_not_ready_hold_the_run_up_and_a_killed_run_is_cleaned_up() {
     let there = cluster.names("nodes").len();
     // A run that logs each joining node is still waiting.
     for joined in there..10 {
-        machine.await_that(&format!("{joined} nodes are seen"), || is_logged(joined));
+        machine.wait_until(&format!("{joined} nodes are seen"), || is_logged(joined));
         assert!(!machine.was_called("kind load"), "nodes are missing, yet it went on: {:?}", machine.calls());
         cluster.join(&format!("late-{joined}"));
     }
@@ -47,7 +47,7 @@ fn clean_terminates_kind_create_of_a_killed_run() {
     let cleaned = machine.clean();
     assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
     assert!(began.elapsed() < SHOWS_WITHIN);
-    machine.await_that("kind to exit", || !creating.exists());
+    machine.wait_until("kind to exit", || !creating.exists());
     machine.assert_nothing_is_left();
 }
 
@@ -61,7 +61,7 @@ fn an_interrupt_cancels_kind_create_at_once() {
     assert_eq!(run.wait().expect("the run ends").code(), Some(130));
     // The fake program hangs for ten minutes.
     assert!(began.elapsed() < SHOWS_WITHIN, "{:?}", began.elapsed());
-    machine.await_that("kind to exit", || !creating.exists());
+    machine.wait_until("kind to exit", || !creating.exists());
     machine.assert_nothing_is_left();
 }
 
@@ -73,7 +73,7 @@ fn late_nodes_are_removed_after_an_interrupt() {
         machine.await_creating();
         interrupt(&run);
         assert_eq!(run.wait().expect("the run ends").code(), Some(130), "{late}");
-        machine.await_that("the engine to make a node", || machine.place.path("fake/made").exists());
+        machine.wait_until("the engine to make a node", || machine.place.path("fake/made").exists());
         machine.assert_nothing_is_left();
     }
 }
@@ -83,7 +83,7 @@ fn late_nodes_are_removed_after_kind_fails() {
     let ended = machine.run(&[], &[("FAKE_LATE", "fails")]);
     assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);
     assert!(ended.stdout.contains("no luck with another node"), "{}", ended.stdout);
-    machine.await_that("the engine to make a node", || machine.place.path("fake/made").exists());
+    machine.wait_until("the engine to make a node", || machine.place.path("fake/made").exists());
     machine.assert_nothing_is_left();
 }
 
@@ -95,7 +95,7 @@ fn clean_removes_late_nodes_of_a_killed_run() {
     run.wait().expect("the run ends");
     let cleaned = machine.clean();
     assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
-    machine.await_that("the engine to make a node", || machine.place.path("fake/made").exists());
+    machine.wait_until("the engine to make a node", || machine.place.path("fake/made").exists());
     machine.assert_nothing_is_left();
 }
 

@@ -122,10 +122,10 @@ impl Machine {
     }
 
     pub fn await_call(&self, beginning: &str) {
-        self.await_that(&format!("a call of `{beginning}`"), || self.was_called(beginning));
+        self.wait_until(&format!("a call of `{beginning}`"), || self.was_called(beginning));
     }
 
-    pub fn await_that(&self, what: &str, holds: impl Fn() -> bool) {
+    pub fn wait_until(&self, what: &str, holds: impl Fn() -> bool) {
         let until = Instant::now() + SHOWS_WITHIN;
         while !holds() {
             assert!(Instant::now() < until, "waited for {what}; calls:\n{}", self.calls().join("\n"));
@@ -138,7 +138,7 @@ impl Machine {
     pub fn await_creating(&self) -> PathBuf {
         let file = self.place.path("fake/creating");
         let process = || std::fs::read_to_string(&file).unwrap_or_default().trim().to_owned();
-        self.await_that("kind to create", || !process().is_empty());
+        self.wait_until("kind to create", || !process().is_empty());
         Path::new("/proc").join(process())
     }
 

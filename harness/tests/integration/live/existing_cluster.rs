@@ -74,7 +74,7 @@ fn orphans_of_a_killed_run_are_found_by_label() {
 
 fn other_users_do_not_list_running_clusters_as_dead() {
     let cluster = Elsewhere::start();
-    let user = OrdinaryUser::at_home_in(&cluster.place.path("home")).expect("a home");
+    let user = OrdinaryUser::with_home(&cluster.place.path("home")).expect("a home");
     let mut list = user.command(env!("CARGO_BIN_EXE_gauntlet").as_ref()).expect("a copy of the program");
     list.args(["cluster", "list"]).env("GAUNTLET_STATE_DIR", cluster.place.path("state"));
     let listed = support::ended(list.output().expect("the program starts"));

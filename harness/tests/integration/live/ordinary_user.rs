@@ -43,7 +43,7 @@ fn passed(user: &OrdinaryUser, arguments: &[&str]) -> Ended {
 fn an_ordinary_user_gets_a_verdict() {
     releases::install_for_ordinary_users();
     let place = Place::new();
-    let user = OrdinaryUser::at_home_in(&place.path("home")).expect("a home");
+    let user = OrdinaryUser::with_home(&place.path("home")).expect("a home");
     std::fs::write(user.home().join("pod.yaml"), POD).expect("the manifest can be written");
     passed(&user, &["pod.yaml", "--smoke", "--nodes", "1"]);
 }
@@ -54,7 +54,7 @@ fn an_ordinary_user_gets_the_verdicts_of_demanding_scenarios() {
     // Only root can install the system's programs. This run installs them.
     let prepared = place.gauntlet(&["run", "cordum", "--only", "deployment.ready"]);
     assert_eq!(prepared.code, 0, "{}{}", prepared.stdout, prepared.stderr);
-    let user = OrdinaryUser::at_home_in(&place.path("home")).expect("a home");
+    let user = OrdinaryUser::with_home(&place.path("home")).expect("a home");
     let ended = passed(&user, &["cordum", "--exact", "--only", &DEMANDING.join(",")]);
     assert!(ended.stdout.contains(&format!("{} passed", DEMANDING.len())), "{}", ended.stdout);
 }

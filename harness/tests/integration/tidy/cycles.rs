@@ -19,7 +19,7 @@ struct Crate(BTreeMap<ItemPath, Vec<String>>);
 
 impl Crate {
     /// The crate with these files, named from its folder `src`.
-    fn of(files: impl IntoIterator<Item = (String, String)>) -> Self {
+    fn from_files(files: impl IntoIterator<Item = (String, String)>) -> Self {
         let is_test = |name: &String| name == "tests" || name == "testing" || name.ends_with("_tests");
         let modules = files.into_iter().map(|(file, text)| {
             let mut module: ItemPath = file.trim_end_matches(".rs").split('/').map(str::to_owned).collect();
@@ -30,7 +30,7 @@ impl Crate {
     }
 
     fn read(folder: &Path) -> Self {
-        Self::of(rust_files(folder).into_iter().map(|file| {
+        Self::from_files(rust_files(folder).into_iter().map(|file| {
             (file.strip_prefix(folder).unwrap().display().to_string(), std::fs::read_to_string(&file).unwrap())
         }))
     }
@@ -226,7 +226,7 @@ fn a_planted_cycle_is_found() {
         ("#[cfg(test)]\nmod tests {\n    use crate::a::A;\n}", vec![]),
     ] {
         let files = others.into_iter().chain([("b/x.rs", code)]).map(|(file, text)| (file.to_owned(), text.to_owned()));
-        assert_eq!(Crate::of(files).cycles(), expected, "{code}");
+        assert_eq!(Crate::from_files(files).cycles(), expected, "{code}");
     }
 }
 

@@ -53,7 +53,7 @@ pub fn incomplete(
 }
 
 /// Bytes that files take in a volume in memory.
-pub fn taken(entries: &[Entry]) -> u64 {
+pub fn used_bytes(entries: &[Entry]) -> u64 {
     entries.iter().filter(|entry| !entry.folder).map(|entry| entry.size.div_ceil(PAGE) * PAGE).sum()
 }
 
@@ -162,7 +162,7 @@ mod tests {
     #[test]
     fn files_take_whole_pages_and_folders_none() {
         let folder = Entry { folder: true, ..entry("f", 5000) };
-        assert_eq!(taken(&[folder, entry("f/a", 1), entry("f/b", 4096), entry("f/c", 4097)]), 4 * 4096);
+        assert_eq!(used_bytes(&[folder, entry("f/a", 1), entry("f/b", 4096), entry("f/c", 4097)]), 4 * 4096);
         assert_eq!(too_small(8 * 4096), 4 * 4096);
         assert_eq!(too_small(4096), 4096);
     }

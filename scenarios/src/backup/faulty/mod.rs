@@ -58,7 +58,7 @@ impl BackupFaulty {
         let mut trials = Vec::new();
         for (target, outages) in targets(ctx.deployment()) {
             let dataset = TestDataset::open(&side_by_side, target.store, "tool").await?;
-            let outages = outages.choose(Members::of(&side_by_side, target.store)?).await?;
+            let outages = outages.choose(Members::new(&side_by_side, target.store)?).await?;
             trials.push(BackupTrial::new(&side_by_side, target, dataset, outages));
         }
         // Backups of different stores are independent, so they run concurrently and their retries overlap.
@@ -73,7 +73,7 @@ impl BackupFaulty {
 /// The backups of stores that Gauntlet can fill, read and disrupt.
 fn targets(deployment: Deployment<'_>) -> Vec<(Target<'_>, &dyn PartialOutages)> {
     let targets = Target::all(deployment).filter_map(|target| {
-        let data = driver::of(target.store).test_data();
+        let data = driver::for_store(target.store).test_data();
         Some((target, data.partial_outages().filter(|_| data.obstacle(target.store).is_none())?))
     });
     targets.collect()

@@ -68,7 +68,7 @@ pub async fn job(ctx: &ScenarioContext, target: Target<'_>, name: &str, room: Vo
     // Gauntlet's two containers come first.
     for index in 0..2 {
         let container = &mut job["spec"]["template"]["spec"]["initContainers"][index];
-        *container = limit_range::obeyed_by_container(ctx.access(), target.namespace(), container.take()).await?;
+        *container = limit_range::fit_container(ctx.access(), target.namespace(), container.take()).await?;
     }
     Ok(job)
 }

@@ -133,7 +133,7 @@ impl<'a> BackupTrial<'a> {
         jobs::delete(self.ctx.access(), self.target.namespace(), &name).await?;
         Ok(left.map_err(Finding::quote).and_then(|volumes| {
             let entries = volumes.last().map_or(&[][..], Vec::as_slice);
-            self.time(ended.as_ref(), entries).map(|_| checks::taken(entries))
+            self.time(ended.as_ref(), entries).map(|_| checks::used_bytes(entries))
         }))
     }
 

@@ -129,7 +129,7 @@ async fn run(ctx: &ScenarioContext, workload: &WorkloadEntry) -> Result<(), Erro
     let name = workload.name.as_str();
     let cron_job = jobs::cron_job(ctx.access(), namespace, name).await?;
     let cron_job = cron_job.ok_or_else(|| Error::harness(format!("there is no CronJob {namespace}/{name}")))?;
-    match Trial::of(ctx, workload, cron_job) {
+    match Trial::new(ctx, workload, cron_job) {
         Err(why) => ctx.inapplicable(why),
         Ok(trial) => {
             let begun = Instant::now();
@@ -156,10 +156,10 @@ struct Trial<'a> {
 
 impl<'a> Trial<'a> {
     /// The error is the reason why the CronJob is not tried.
-    fn of(ctx: &'a ScenarioContext, workload: &'a WorkloadEntry, cron_job: CronJob) -> Result<Self, Finding> {
+    fn new(ctx: &'a ScenarioContext, workload: &'a WorkloadEntry, cron_job: CronJob) -> Result<Self, Finding> {
         let deployment = ctx.deployment();
         let rendered = Manifest::rendered(ctx.deployed_objects());
-        let manifests = Manifests::of(&rendered);
+        let manifests = Manifests::new(&rendered);
         let name = || workload.name.value.clone();
         let deployed = |of: &WorkloadEntry| {
             let place = (of.kind.as_str(), of.namespace.as_str(), of.name.as_str());
@@ -173,8 +173,9 @@ impl<'a> Trial<'a> {
         if job.all_containers().any(|it| images::is_substitute(it, &deployment.contract.images)) {
             return Err(DumpByStandIn { cron_job: name() }.into());
         }
-        let script = Script::of(&manifests, job);
-        let stores: Vec<_> = deployment.stores().filter(|it| script.runs_any(driver::of(it).dump_commands())).collect();
+        let script = Script::from_job(&manifests, job);
+        let stores: Vec<_> =
+            deployment.stores().filter(|it| script.runs_any(driver::for_store(it).dump_commands())).collect();
         let image = |of: &WorkloadEntry| {
             let main = deployed(of)?.containers().find(|it| it["name"] == of.main_container());
             Some(without_tag(main.or(deployed(of)?.containers().next())?["image"].as_str()?))

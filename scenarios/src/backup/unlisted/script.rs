@@ -12,7 +12,7 @@ pub struct Script {
 }
 
 impl Script {
-    pub fn of(manifests: &Manifests<'_>, job: &Workload<'_>) -> Self {
+    pub fn from_job(manifests: &Manifests<'_>, job: &Workload<'_>) -> Self {
         let mut text = without_comments(&job.commands());
         let mut files = mounted_files(manifests, job);
         // One script may call another, and a ConfigMap may also hold those of other jobs.
@@ -56,7 +56,7 @@ fn mounted_files<'a>(manifests: &Manifests<'a>, job: &Workload<'a>) -> Vec<(&'a 
     let mut files = Vec::new();
     for source in volumes.map(|volume| &volume["configMap"]) {
         let maps =
-            manifests.of_kind("ConfigMap").filter(|it| it.namespace() == job.namespace && source["name"] == it.name());
+            manifests.by_kind("ConfigMap").filter(|it| it.namespace() == job.namespace && source["name"] == it.name());
         for (key, text) in maps.filter_map(|map| map.object["data"].as_object()).flatten() {
             let path =
                 list(source, "items").find(|it| it["key"] == *key).and_then(|it| it["path"].as_str()).unwrap_or(key);
@@ -92,7 +92,7 @@ mod tests {
             let job = json!({"apiVersion": "batch/v1", "kind": "CronJob", "metadata": {"name": "j"},
                 "spec": {"jobTemplate": {"spec": {"template": {"spec": spec}}}}});
             let all = Manifest::rendered(&[job, map.clone()]);
-            let script = Script::of(&Manifests::of(&all), &Workload::from_manifest(&all[0]).unwrap());
+            let script = Script::from_job(&Manifests::new(&all), &Workload::from_manifest(&all[0]).unwrap());
             assert_eq!(script.runs_any(&["pg_dump"]), expected, "{command}");
         }
     }

@@ -24,13 +24,13 @@ pub struct Instance {
 
 impl Instance {
     /// The deployment's Traefik, or else one with the namespace and labels of the Helm chart.
-    pub fn of(manifests: &Manifests<'_>) -> Self {
-        let found = manifests.workloads.iter().find_map(Self::of_workload);
+    pub fn from_manifests(manifests: &Manifests<'_>) -> Self {
+        let found = manifests.workloads.iter().find_map(Self::from_workload);
         let labels = [("app.kubernetes.io/name".to_owned(), "traefik".to_owned())].into();
         found.unwrap_or_else(|| Self { namespace: "traefik".to_owned(), labels, ..Self::default() })
     }
 
-    fn of_workload(workload: &Workload<'_>) -> Option<Self> {
+    fn from_workload(workload: &Workload<'_>) -> Option<Self> {
         let image = |container: &Value| container["image"].as_str().unwrap_or_default().to_owned();
         let is_it = |container: &&Value| program(&image(container)) == "traefik";
         let container = workload.containers().find(is_it)?;
@@ -87,7 +87,7 @@ mod tests {
         let objects = [
             json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {"template": template}}),
         ];
-        Instance::of(&Manifests::of(&Manifest::rendered(&objects)))
+        Instance::from_manifests(&Manifests::new(&Manifest::rendered(&objects)))
     }
 
     #[test]

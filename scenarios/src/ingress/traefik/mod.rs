@@ -16,7 +16,7 @@ use super::results::qualified;
 use super::settings::{answers_preflights, limits};
 use super::table::{Owner, Route, subject};
 use super::{cors, rate::Limit};
-use crate::workload::component_pod::PodIdentity;
+use crate::clients::component_pod::PodIdentity;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::event::Phase;
@@ -76,9 +76,9 @@ fn promised<'a>(deployment: Deployment<'a>, kind: &str, object: Option<(&str, &s
 pub async fn judge(ctx: &ScenarioContext) -> Result<bool, Error> {
     let rendered = ctx.rendered_objects().await?;
     let objects = Manifest::rendered(rendered);
-    let manifests = Manifests::of(&objects);
+    let manifests = Manifests::new(&objects);
     let pods = ctx.view().snapshot().pods;
-    let instance = Instance::of(&manifests);
+    let instance = Instance::from_manifests(&manifests);
     let table = table::read(&manifests, &instance, &|namespace, selector| is_running(&pods, namespace, selector));
     let routes = table.requested();
     remark_on_untested(ctx, &table.rules);
@@ -127,10 +127,10 @@ fn remark_on_untested(ctx: &ScenarioContext, rules: &[Rule]) {
 
 /// A check of an IngressRoute, under the promise that the contract has for it.
 fn check(ctx: &ScenarioContext, route: Owner<'_>, subject: &Subject, name: CheckKind) -> Check {
-    of_object(ctx, (ROUTE, route), subject, name, expectation::INGRESS_ROUTES)
+    object_check(ctx, (ROUTE, route), subject, name, expectation::INGRESS_ROUTES)
 }
 
-fn of_object(
+fn object_check(
     ctx: &ScenarioContext,
     (kind, object): (&str, (&str, &str)),
     subject: &Subject,
@@ -199,10 +199,10 @@ impl IngressRoute<'_> {
         let entries = promised(self.ctx.deployment(), MIDDLEWARE, Some((namespace, name)));
         let entries = entries.into_iter().flat_map(|it| [&it.has, &it.exactly]);
         let promised = entries.map(|fields| &fields["spec"]).find(|spec| spec.is_object()).unwrap_or(&Value::Null);
-        let deployed = self.manifests.of_kind(MIDDLEWARE).find(|it| (it.namespace(), it.name()) == (namespace, name));
+        let deployed = self.manifests.by_kind(MIDDLEWARE).find(|it| (it.namespace(), it.name()) == (namespace, name));
         let deployed = deployed.map_or(&Value::Null, |it| &it.object["spec"]);
         let check = |check: CheckKind| {
-            of_object(self.ctx, (MIDDLEWARE, (namespace, name)), &self.subject, check, expectation::INGRESS_SETTINGS)
+            object_check(self.ctx, (MIDDLEWARE, (namespace, name)), &self.subject, check, expectation::INGRESS_SETTINGS)
         };
         let wanted = meant::cors(promised, deployed);
         let preflights = cors::preflights(&wanted);

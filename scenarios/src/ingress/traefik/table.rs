@@ -80,7 +80,7 @@ struct Reader<'a> {
 /// Builds the table. `is_running` returns whether a running pod in a namespace matches a Service's selector.
 pub fn read(manifests: &Manifests<'_>, instance: &Instance, is_running: &dyn Fn(&str, &Value) -> bool) -> Table {
     let mut reader = Reader { manifests, instance, is_running, table: Table::default(), unimplemented: vec![] };
-    for route in manifests.of_kind("IngressRoute") {
+    for route in manifests.by_kind("IngressRoute") {
         for (at, rule) in list(&route.object["spec"], "routes").enumerate() {
             reader.rule(route, at, rule);
         }
@@ -187,7 +187,7 @@ impl Reader<'_> {
         let name = reference["name"].as_str().unwrap_or_default();
         let namespace = self.namespace(from, reference)?;
         let is_it = |it: &&Manifest| (it.namespace(), it.name()) == (namespace, name) && self.instance.knows(it);
-        let found = self.manifests.of_kind("Middleware").find(is_it).filter(|_| depth < MAX_DEPTH);
+        let found = self.manifests.by_kind("Middleware").find(is_it).filter(|_| depth < MAX_DEPTH);
         let found =
             found.ok_or_else(|| RuleStatus::Refused(format!("there is no Middleware {name} in {namespace}")))?;
         if let Some(chain) = found.object["spec"].get("chain") {
@@ -256,7 +256,7 @@ impl Reader<'_> {
 
     fn traefik_service(&mut self, namespace: &str, name: &str, depth: u8) -> Result<(String, String), RuleStatus> {
         let is_it = |it: &&Manifest| (it.namespace(), it.name()) == (namespace, name) && self.instance.knows(it);
-        let found = self.manifests.of_kind("TraefikService").find(is_it).filter(|_| depth < MAX_DEPTH);
+        let found = self.manifests.by_kind("TraefikService").find(is_it).filter(|_| depth < MAX_DEPTH);
         let found =
             found.ok_or_else(|| RuleStatus::Refused(format!("there is no TraefikService {name} in {namespace}")))?;
         let spec = &found.object["spec"];
@@ -362,7 +362,7 @@ mod tests {
         ];
         let manifests = Manifest::rendered(&objects);
         let instance = Instance { crosses_namespaces, ..Instance::default() };
-        let table = read(&Manifests::of(&manifests), &instance, &|_, _| false);
+        let table = read(&Manifests::new(&manifests), &instance, &|_, _| false);
         (table.rules[0].status.clone(), table.settings())
     }
 
@@ -395,7 +395,7 @@ mod tests {
             json!({"kind": "IngressRoute", "metadata": {"name": "shop"}, "spec": {"routes": [route]}}),
         ];
         let manifests = Manifest::rendered(&objects);
-        let table = read(&Manifests::of(&manifests), &Instance::default(), &|_, _| is_running);
+        let table = read(&Manifests::new(&manifests), &Instance::default(), &|_, _| is_running);
         (table.rules[0].status.clone(), table.settings())
     }
 
@@ -440,7 +440,7 @@ mod tests {
             json!({"kind": "IngressRoute", "metadata": {"name": "shop", "namespace": namespace}, "spec": {"routes": [rule]}})
         };
         let manifests = Manifest::rendered(&[route("a"), route("b")]);
-        let table = read(&Manifests::of(&manifests), &Instance::default(), &|_, _| false);
+        let table = read(&Manifests::new(&manifests), &Instance::default(), &|_, _| false);
         let requested = table.requested();
         for namespace in ["a", "b"] {
             let rules = &requested[&(namespace, "shop")];

@@ -41,7 +41,7 @@ pub(super) fn effect(validation: &mut Validation<'_>, procedure: &Procedure) {
         Effect::Drained | Effect::Reloaded(_) => None,
     };
     for name in procedure.expect.workloads() {
-        validation.known("workload", name, &known);
+        validation.require_known("workload", name, &known);
         let found = workloads.iter().find(|workload| workload.name.value == name.value).map(|workload| workload.kind);
         if let Some(wanted) = wanted
             && let Some(found) = found

@@ -116,7 +116,7 @@ struct Live<'a> {
 }
 
 impl<'a> Live<'a> {
-    async fn of(ctx: &ScenarioContext, deployed: &'a Value) -> Result<Self, Error> {
+    async fn new(ctx: &ScenarioContext, deployed: &'a Value) -> Result<Self, Error> {
         let api = apply::api_of(ctx.access(), deployed).await?;
         let api = api.ok_or_else(|| Error::harness(format!("the cluster has no kind {}", deployed["kind"])))?;
         Ok(Self { api, deployed })
@@ -152,8 +152,8 @@ impl<'a> Release<'a> {
                 .hint("correct `canaries` in the contract; a Rollout with a `workloadRef` is not supported")
         })?;
         let routes = |it: &&Value| ["IngressRoute", "TraefikService", "Service"].iter().any(|kind| it["kind"] == *kind);
-        let routing = try_join_all(ctx.deployed_objects().iter().filter(routes).map(|it| Live::of(ctx, it))).await?;
-        Ok(Self { ctx, canary, rollout: Live::of(ctx, rollout).await?, routing, shares: Mutex::default() })
+        let routing = try_join_all(ctx.deployed_objects().iter().filter(routes).map(|it| Live::new(ctx, it))).await?;
+        Ok(Self { ctx, canary, rollout: Live::new(ctx, rollout).await?, routing, shares: Mutex::default() })
     }
 
     /// Whether the Rollout has a status, or ReplicaSets: a controller that fails on it may write none.

@@ -1,7 +1,7 @@
 //! Canary releases of Argo Rollouts behind Traefik.
 
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::reference::{Only, Ref};
+use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::yaml::Located;
@@ -24,7 +24,7 @@ pub struct Canary {
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 impl Entry for Canary {
@@ -35,7 +35,7 @@ impl Entry for Canary {
         Some(&self.promise)
     }
 
-    fn overlays(&self) -> &Only {
+    fn overlays(&self) -> &OverlayFilter {
         &self.overlays
     }
 

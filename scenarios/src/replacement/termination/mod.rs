@@ -9,9 +9,9 @@ mod requests;
 
 pub use requests::FailedWhileTerminating;
 
-use crate::workload::allowance::{self, Server};
-use crate::workload::clients::SERVICES;
-use crate::workload::{Fleet, Load, checks, now_us};
+use crate::clients::allowance::{self, Server};
+use crate::clients::client::SERVICES;
+use crate::clients::{Fleet, Load, checks, now_us};
 use futures::StreamExt;
 use gauntlet_cluster::images::is_substitute;
 use gauntlet_cluster::ready::{is_ready, port_of};
@@ -46,7 +46,7 @@ pub async fn observed(ctx: &ScenarioContext, restart: impl Future<Output = Resul
     let mut changes = pod_changes(ctx.access());
     let follow = async {
         while let Some(pod) = changes.next().await {
-            sender.send_modify(|seen| seen.see(pod, now_us()));
+            sender.send_modify(|seen| seen.observe(pod, now_us()));
         }
     };
     let before = ctx.view().snapshot();
@@ -71,9 +71,12 @@ struct Member<'a> {
 
 impl<'a> Member<'a> {
     /// `None` unless several replicas of a real program serve the endpoint, and no request to it may fail.
-    fn of(ctx: &ScenarioContext, service: &'a Endpoint, snapshot: &Snapshot) -> Option<Self> {
+    fn for_endpoint(ctx: &ScenarioContext, service: &'a Endpoint, snapshot: &Snapshot) -> Option<Self> {
         let allowed = allowance::errors_at_most(ctx, service, &Situation::Restarted);
-        if service.replicas < 2 || allowed != Some(Percent(0.0)) || Server::of(ctx, service) != Server::Program {
+        if service.replicas < 2
+            || allowed != Some(Percent(0.0))
+            || Server::for_endpoint(ctx, service) != Server::Program
+        {
             return None;
         }
         let members = endpoint::members(ctx.deployed_objects(), std::slice::from_ref(service)).pop()?;
@@ -101,20 +104,21 @@ async fn check_requests(
     terminations: &watch::Receiver<Terminations>,
     restart: impl Future<Output = Result<(), Error>>,
 ) -> Result<(), Error> {
-    let members: Vec<Member<'_>> = ctx.endpoints.iter().filter_map(|it| Member::of(ctx, it, before)).collect();
+    let members: Vec<Member<'_>> =
+        ctx.endpoints.iter().filter_map(|it| Member::for_endpoint(ctx, it, before)).collect();
     if members.is_empty() {
         return restart.await;
     }
-    let asking = ctx.asking(members.iter().map(|member| member.direct.clone()).collect());
-    let fleet = Fleet::start(&asking, "pods", Load { until_failure: true, ..Load::SERVICES }).await?;
+    let probing = ctx.with_endpoints(members.iter().map(|member| member.direct.clone()).collect());
+    let fleet = Fleet::start(&probing, "pods", Load { until_failure: true, ..Load::SERVICES }).await?;
     restart.await?;
     let histories = fleet.finish_without_series().await?;
     for Member { service, pod, direct } in members {
-        let Some(begun_us) = terminations.borrow().of(&pod).map(|it| it.begun_us) else { continue };
+        let Some(begun_us) = terminations.borrow().for_pod(&pod).map(|it| it.begun_us) else { continue };
         let check = ctx.check(SERVES_WHILE_TERMINATING, allowance::promise(ctx, service, &Situation::Restarted));
         let check = check.about(Subject::client(&service.name)).when(Situation::Restarted);
-        let all = histories.of(SERVICES).into_iter().flat_map(|it| &it.attempts);
-        let is_its = checks::is_of(&direct);
+        let all = histories.get(SERVICES).into_iter().flat_map(|it| &it.attempts);
+        let is_its = checks::is_request_to(&direct);
         let attempts: Vec<&Attempt> = all.filter(|it| is_its(it)).collect();
         let result = requests::judge(&check, &pod.name_any(), &attempts, begun_us);
         ctx.record(match checks::why_late(attempts, &direct).filter(|_| result.is_broken()) {
@@ -130,7 +134,7 @@ async fn check_ends(ctx: &ScenarioContext, before: &Snapshot, mut terminations: 
     let is_real = |container: &Container| !is_substitute(&json!(container), &ctx.deployment().contract.images);
     let has_program = |pod: &Pod| pod.spec.iter().flat_map(|spec| &spec.containers).any(is_real);
     let of = |workload: &WorkloadRef, seen: &Terminations| -> Vec<Termination> {
-        workload.pods(before).filter(|pod| has_program(pod)).filter_map(|pod| seen.of(pod).cloned()).collect()
+        workload.pods(before).filter(|pod| has_program(pod)).filter_map(|pod| seen.for_pod(pod).cloned()).collect()
     };
     let workloads: Vec<&WorkloadRef> = ctx.workloads.iter().filter(|it| it.is_serving()).collect();
     let are_decided = |seen: &Terminations| {

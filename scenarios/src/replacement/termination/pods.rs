@@ -40,7 +40,7 @@ pub struct Termination {
 }
 
 impl Terminations {
-    pub fn see(&mut self, pod: Pod, at_us: u64) {
+    pub fn observe(&mut self, pod: Pod, at_us: u64) {
         let Some(uid) = pod.uid() else { return };
         let Some(deadline) = &pod.metadata.deletion_timestamp else { return };
         let deadline = deadline.0.as_second();
@@ -55,7 +55,7 @@ impl Terminations {
         self.0.insert(uid, Termination { begun_us: at_us.min(latest_us), grace_seconds, deadline, pod });
     }
 
-    pub fn of(&self, pod: &Pod) -> Option<&Termination> {
+    pub fn for_pod(&self, pod: &Pod) -> Option<&Termination> {
         self.0.get(pod.metadata.uid.as_ref()?)
     }
 }
@@ -117,8 +117,8 @@ mod tests {
             (runs.clone(), true, Outcome::NotJudged),
         ] {
             let mut seen = Terminations::default();
-            seen.see(pod(30, &runs), 13_000_000);
-            seen.see(pod(0, &state), 41_000_000);
+            seen.observe(pod(30, &runs), 13_000_000);
+            seen.observe(pod(0, &state), 41_000_000);
             let pods: Vec<Termination> = seen.0.into_values().collect();
             assert_eq!(pods[0].begun_us, 11_000_000);
             assert_eq!(judge(&Check::new("s", "c", "p"), &pods, |_| counts).unwrap().outcome, expected, "{state}");

@@ -96,8 +96,8 @@ async fn look_at(ctx: &ScenarioContext, promised: &AccountAccess) -> Result<Chec
     }
     let known = ctx.deployment().contract.prerequisites.namespaces.iter().map(|known| known.as_str());
     let others: Vec<&str> = known.chain([OF_CLUSTER]).filter(|other| *other != namespace).collect();
-    let questions = permissions::questions(promised, &others);
-    let answers = reviews::answers(ctx.access(), &User::account(namespace, name), questions).await?;
+    let probes = permissions::access_probes(promised, &others);
+    let answers = reviews::answers(ctx.access(), &User::account(namespace, name), probes).await?;
     Ok(permissions::judge(&check, &answers))
 }
 

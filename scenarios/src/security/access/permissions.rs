@@ -94,21 +94,21 @@ impl Request {
 
 /// A request, and whether the contract says that it is allowed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Question {
+pub struct AccessProbe {
     pub request: Request,
     pub is_promised: bool,
 }
 
-/// The API server's answer to a [`Question`].
+/// The API server's answer to an [`AccessProbe`].
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Answer {
-    pub question: Question,
+pub struct AccessResult {
+    pub probe: AccessProbe,
     pub is_allowed: bool,
 }
 
 /// Every promised request, and a long list of requests that must otherwise be denied: in the account's namespace, in
 /// each of `others`, and cluster-wide.
-pub fn questions(access: &AccountAccess, others: &[&str]) -> Vec<Question> {
+pub fn access_probes(access: &AccountAccess, others: &[&str]) -> Vec<AccessProbe> {
     let mut requests = promised(access);
     let places = others.iter().copied().chain([access.namespace.as_str(), ""]);
     for namespace in places {
@@ -118,8 +118,8 @@ pub fn questions(access: &AccountAccess, others: &[&str]) -> Vec<Question> {
         }
     }
     requests.extend(ESCALATIONS.iter().map(|(verb, resource)| Request::new(verb, resource, "")));
-    let question = |request| Question { is_promised: is_promised(access, &request), request };
-    requests.into_iter().map(question).collect()
+    let probe = |request| AccessProbe { is_promised: is_promised(access, &request), request };
+    requests.into_iter().map(probe).collect()
 }
 
 fn promised(access: &AccountAccess) -> BTreeSet<Request> {
@@ -156,9 +156,9 @@ struct Verbs<'a> {
 
 /// Whether the account has exactly the promised permissions. A cluster-wide excess is not reported again for each
 /// namespace.
-pub fn judge(check: &Check, answers: &[Answer]) -> CheckResult {
+pub fn judge(check: &Check, answers: &[AccessResult]) -> CheckResult {
     let mut verbs: BTreeMap<(&str, &str, &str), (String, Verbs<'_>)> = BTreeMap::new();
-    for Answer { question: Question { request, is_promised }, is_allowed } in answers {
+    for AccessResult { probe: AccessProbe { request, is_promised }, is_allowed } in answers {
         let key = (request.resource.as_str(), request.name.as_str(), request.namespace.as_str());
         let (_, verbs) = verbs.entry(key).or_insert_with(|| (request.place(), Verbs::default()));
         verbs.promised.extend(is_promised.then_some(request.verb.as_str()));
@@ -205,11 +205,11 @@ mod tests {
 
     /// The differences reported for an account, given its promise and a predicate on verb, resource and namespace.
     fn reported(may: &str, is_allowed: impl Fn(&str, &str, &str) -> bool) -> Vec<String> {
-        let answer = |question: Question| {
-            let Request { verb, resource, namespace, .. } = &question.request;
-            Answer { is_allowed: is_allowed(verb, resource, namespace), question }
+        let answer = |probe: AccessProbe| {
+            let Request { verb, resource, namespace, .. } = &probe.request;
+            AccessResult { is_allowed: is_allowed(verb, resource, namespace), probe }
         };
-        let answers: Vec<Answer> = questions(&access(may), &["bank"]).into_iter().map(answer).collect();
+        let answers: Vec<AccessResult> = access_probes(&access(may), &["bank"]).into_iter().map(answer).collect();
         let result = judge(&Check::new("s", "permissions", "p"), &answers);
         let Some(Compared { differences, .. }) = result.finding.read() else { panic!("{result:?}") };
         assert_eq!(result.outcome == Outcome::Held, differences.is_empty());

@@ -2,7 +2,7 @@
 //!
 //! A review covers all authorizers, roles and bindings. A list of rules would miss decisions made elsewhere.
 
-use super::permissions::{Answer, Question, Request};
+use super::permissions::{AccessProbe, AccessResult, Request};
 use futures::{StreamExt, TryStreamExt};
 use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_core::Error;
@@ -54,11 +54,11 @@ pub async fn is_allowed(access: &Access, user: &User, request: &Request) -> Resu
 ///
 /// # Errors
 /// As [`is_allowed`].
-pub async fn answers(access: &Access, user: &User, questions: Vec<Question>) -> Result<Vec<Answer>, Error> {
-    futures::stream::iter(questions)
-        .map(async |question| {
-            let is_allowed = is_allowed(access, user, &question.request).await?;
-            Ok::<_, Error>(Answer { question, is_allowed })
+pub async fn answers(access: &Access, user: &User, probes: Vec<AccessProbe>) -> Result<Vec<AccessResult>, Error> {
+    futures::stream::iter(probes)
+        .map(async |probe| {
+            let is_allowed = is_allowed(access, user, &probe.request).await?;
+            Ok::<_, Error>(AccessResult { probe, is_allowed })
         })
         .buffered(AT_ONCE)
         .try_collect()

@@ -1,7 +1,7 @@
 //! The complete Kubernetes API permissions of service accounts.
 
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::reference::{Only, Ref};
+use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::yaml::Located;
 use serde::Deserialize;
@@ -21,7 +21,7 @@ pub struct AccountAccess {
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// Each of the verbs on each of the resources, in the namespace of the account.
@@ -48,7 +48,7 @@ impl Entry for AccountAccess {
         Some(&self.promise)
     }
 
-    fn overlays(&self) -> &Only {
+    fn overlays(&self) -> &OverlayFilter {
         &self.overlays
     }
 

@@ -42,7 +42,7 @@ pub(super) struct IdlePod<'a> {
 
 impl<'a> IdlePod<'a> {
     /// Describes the pod; `None` if the workload is not deployed.
-    pub(super) fn of(ctx: &'a ScenarioContext, workload: &WorkloadEntry) -> Option<Self> {
+    pub(super) fn for_workload(ctx: &'a ScenarioContext, workload: &WorkloadEntry) -> Option<Self> {
         let name = workload.name.value.as_str();
         let namespace = workload.namespace.value.as_str();
         let all = Manifest::rendered(ctx.deployed_objects());

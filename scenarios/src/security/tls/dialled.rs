@@ -18,7 +18,7 @@ const ROUTE_SCHEMES: [&str; 3] = ["nats", "nats-route", "tls"];
 pub(super) fn names(objects: &[Value], pod: &Pod, port: u16) -> Vec<String> {
     let all = Manifest::rendered(objects);
     let pod = Manifest { object: json!(pod), file: String::new() };
-    let manifests = Manifests::of(&all);
+    let manifests = Manifests::new(&all);
     let Some(server) = Workload::from_pod(&pod) else { return vec![] };
     let mut names = Vec::new();
     for client in
@@ -41,14 +41,14 @@ pub(super) fn names(objects: &[Value], pod: &Pod, port: u16) -> Vec<String> {
 pub(super) fn routes(objects: &[Value], pod: &Pod, port: u16) -> BTreeSet<String> {
     let all = Manifest::rendered(objects);
     let pod = Manifest { object: json!(pod), file: String::new() };
-    let manifests = Manifests::of(&all);
+    let manifests = Manifests::new(&all);
     let Some(server) = Workload::from_pod(&pod) else { return BTreeSet::new() };
     let needs = server.needs();
     let commands = server.commands();
     let is_used = |map: &&Manifest| {
         map.namespace() == server.namespace && needs.iter().any(|it| (it.kind, it.name) == ("ConfigMap", map.name()))
     };
-    let maps = manifests.of_kind("ConfigMap").filter(is_used).filter_map(|map| map.object["data"].as_object());
+    let maps = manifests.by_kind("ConfigMap").filter(is_used).filter_map(|map| map.object["data"].as_object());
     let texts = maps.flat_map(|data| data.values().filter_map(Value::as_str)).chain([commands.as_str()]);
     let lines: Vec<&str> = texts.flat_map(str::lines).filter(|line| !line.trim_start().starts_with('#')).collect();
     if accepts_any_peer(&lines) {

@@ -1,6 +1,6 @@
 //! Turns the replies of a store with mutual TLS into check results.
 
-use super::{Asked, Served};
+use super::{Exchange, Served};
 use crate::certificate_names::{NameNotCovered, NamesNotCovered};
 use gauntlet_cluster::mutual_tls::{Credentials, Reply};
 use gauntlet_core::finding::AsExpected;
@@ -21,22 +21,22 @@ findings! {
 const SECONDS_PER_DAY: u64 = 86_400;
 
 /// Any client served without a certificate of the right authority breaks the promise, regardless of other results.
-pub(super) fn clients(check: &Check, asked: &[Asked]) -> CheckResult {
-    judge(check, asked, |credentials| credentials != Credentials::Expired)
+pub(super) fn clients(check: &Check, exchanges: &[Exchange]) -> CheckResult {
+    judge(check, exchanges, |credentials| credentials != Credentials::Expired)
 }
 
 /// Like `clients`, for clients with an expired certificate.
-pub(super) fn expired(check: &Check, asked: &[Asked]) -> CheckResult {
-    judge(check, asked, |credentials| credentials == Credentials::Expired)
+pub(super) fn expired(check: &Check, exchanges: &[Exchange]) -> CheckResult {
+    judge(check, exchanges, |credentials| credentials == Credentials::Expired)
 }
 
 /// Certificates have to cover every name by which clients know their pods.
-pub(super) fn names(check: &Check, asked: &[Asked]) -> CheckResult {
+pub(super) fn names(check: &Check, exchanges: &[Exchange]) -> CheckResult {
     let mut certificates = Vec::new();
     let mut unseen = BTreeMap::new();
     let mut covered = 0;
-    for one in asked {
-        let Some(name) = &one.question.name else { continue };
+    for one in exchanges {
+        let Some(name) = &one.probe.name else { continue };
         let why = match &one.reply {
             Ok(Reply::Answered) => {
                 covered += 1;
@@ -93,24 +93,24 @@ enum Difference {
 
 /// What a reply shows about a property.
 #[derive(Debug, PartialEq, Eq)]
-enum Seen {
+enum ReplyMeaning {
     AsPromised,
     Different(Difference),
     /// No conclusion, with the error if there was one.
     Nothing(Option<String>),
 }
 
-fn judge(check: &Check, asked: &[Asked], concerns: impl Fn(Credentials) -> bool) -> CheckResult {
+fn judge(check: &Check, exchanges: &[Exchange], concerns: impl Fn(Credentials) -> bool) -> CheckResult {
     let mut properties = BTreeSet::new();
     let mut unseen = BTreeMap::new();
     // Each difference, with the pods that show it.
     let mut found: BTreeMap<(String, Difference), Vec<String>> = BTreeMap::new();
-    for one in asked.iter().filter(|one| one.question.name.is_none() && concerns(one.question.credentials)) {
+    for one in exchanges.iter().filter(|one| one.probe.name.is_none() && concerns(one.probe.credentials)) {
         let property = property(one);
-        match seen(one, serves_right_certificate(one, asked)) {
-            Seen::AsPromised => {}
-            Seen::Different(what) => found.entry((property.clone(), what)).or_default().push(one.pod.clone()),
-            Seen::Nothing(why) => {
+        match seen(one, serves_right_certificate(one, exchanges)) {
+            ReplyMeaning::AsPromised => {}
+            ReplyMeaning::Different(what) => found.entry((property.clone(), what)).or_default().push(one.pod.clone()),
+            ReplyMeaning::Nothing(why) => {
                 unseen.insert(format!("{property} of {}", one.pod), why);
                 continue;
             }
@@ -138,41 +138,41 @@ fn conclude(
 }
 
 /// Whether the same port of the same pod answers the right certificate.
-fn serves_right_certificate(one: &Asked, asked: &[Asked]) -> bool {
-    asked.iter().any(|other| {
-        (&other.pod, other.question.port) == (&one.pod, one.question.port)
-            && other.question.credentials == Credentials::RightCertificate
-            && other.question.name.is_none()
+fn serves_right_certificate(one: &Exchange, exchanges: &[Exchange]) -> bool {
+    exchanges.iter().any(|other| {
+        (&other.pod, other.probe.port) == (&one.pod, one.probe.port)
+            && other.probe.credentials == Credentials::RightCertificate
+            && other.probe.name.is_none()
             && other.reply == Ok(Reply::Answered)
     })
 }
 
 /// Refusals count only where the right certificate gets an answer.
-fn seen(one: &Asked, serves_right_certificate: bool) -> Seen {
-    let is_control = one.question.credentials == Credentials::RightCertificate;
+fn seen(one: &Exchange, serves_right_certificate: bool) -> ReplyMeaning {
+    let is_control = one.probe.credentials == Credentials::RightCertificate;
     match &one.reply {
-        Ok(Reply::Answered) if is_control => Seen::AsPromised,
-        Ok(Reply::Answered) => Seen::Different(Difference::Served),
-        Ok(Reply::ServerNotTrusted(why)) if is_control => Seen::Different(Difference::NotTrusted(why.clone())),
-        Ok(Reply::Refused(_) | Reply::Silent) if !one.question.is_promised => Seen::AsPromised,
-        Ok(Reply::Refused(_)) if !is_control && serves_right_certificate => Seen::AsPromised,
-        Ok(Reply::Refused(why) | Reply::ServerNotTrusted(why)) | Err(why) => Seen::Nothing(Some(why.clone())),
-        Ok(Reply::Silent | Reply::NameNotCovered { .. }) => Seen::Nothing(None),
+        Ok(Reply::Answered) if is_control => ReplyMeaning::AsPromised,
+        Ok(Reply::Answered) => ReplyMeaning::Different(Difference::Served),
+        Ok(Reply::ServerNotTrusted(why)) if is_control => ReplyMeaning::Different(Difference::NotTrusted(why.clone())),
+        Ok(Reply::Refused(_) | Reply::Silent) if !one.probe.is_promised => ReplyMeaning::AsPromised,
+        Ok(Reply::Refused(_)) if !is_control && serves_right_certificate => ReplyMeaning::AsPromised,
+        Ok(Reply::Refused(why) | Reply::ServerNotTrusted(why)) | Err(why) => ReplyMeaning::Nothing(Some(why.clone())),
+        Ok(Reply::Silent | Reply::NameNotCovered { .. }) => ReplyMeaning::Nothing(None),
     }
 }
 
 /// The name of the property that a probe tests.
-fn property(one: &Asked) -> String {
-    let who = match one.question.credentials {
+fn property(one: &Exchange) -> String {
+    let who = match one.probe.credentials {
         // Such a port may well serve HTTP, for metrics.
-        Credentials::PlainText if !one.question.is_promised => "the store's own protocol without TLS",
+        Credentials::PlainText if !one.probe.is_promised => "the store's own protocol without TLS",
         Credentials::PlainText => "clients without TLS",
         Credentials::NoCertificate => "clients without a certificate",
         Credentials::OtherAuthority => "clients with a certificate of another authority",
         Credentials::Expired => "clients with an expired certificate",
         Credentials::RightCertificate => "the server's certificate",
     };
-    format!("{who} on port {}", one.question.port)
+    format!("{who} on port {}", one.probe.port)
 }
 
 fn describe(property: String, difference: Difference, pods: Vec<String>) -> PropertyDifference {
@@ -187,7 +187,7 @@ fn describe(property: String, difference: Difference, pods: Vec<String>) -> Prop
 
 #[cfg(test)]
 mod tests {
-    use super::super::questions::Question;
+    use super::super::probes::Probe;
     use super::*;
     use crate::security::tls::MUTUAL_TLS;
     use crate::stores::redis;
@@ -199,9 +199,9 @@ mod tests {
         Check::new("security.tls", MUTUAL_TLS, "p")
     }
 
-    fn asked(pod: &str, credentials: Credentials, reply: Result<Reply, String>) -> Asked {
-        let question = Question { port: 1, protocol: redis::tls::CLIENTS, credentials, is_promised: true, name: None };
-        Asked { pod: pod.to_owned(), question, reply }
+    fn exchange(pod: &str, credentials: Credentials, reply: Result<Reply, String>) -> Exchange {
+        let probe = Probe { port: 1, protocol: redis::tls::CLIENTS, credentials, is_promised: true, name: None };
+        Exchange { pod: pod.to_owned(), probe, reply }
     }
 
     fn refused() -> Result<Reply, String> {
@@ -239,12 +239,12 @@ mod tests {
             ([refused(), refused(), Err("forbidden".to_owned()), served(), refused()], Outcome::Unknown),
         ] {
             let credentials = [PlainText, NoCertificate, OtherAuthority, RightCertificate, PlainText];
-            let mut all: Vec<Asked> = credentials
+            let mut all: Vec<Exchange> = credentials
                 .into_iter()
                 .zip(replies)
-                .map(|(credentials, reply)| asked("a", credentials, reply))
+                .map(|(credentials, reply)| exchange("a", credentials, reply))
                 .collect();
-            (all[4].question.port, all[4].question.is_promised) = (2, false);
+            (all[4].probe.port, all[4].probe.is_promised) = (2, false);
             assert_eq!(clients(&check(), &all).outcome, outcome, "{all:?}");
         }
         assert_eq!(clients(&check(), &[]).outcome, Outcome::Unknown);
@@ -259,12 +259,12 @@ mod tests {
             (refused(), Err("the pod is not ready".to_owned()), served(), Outcome::Unknown),
         ] {
             let all = [
-                asked("a", Expired, first),
-                asked("a", RightCertificate, served()),
-                asked("b", Expired, second),
-                asked("b", RightCertificate, control),
+                exchange("a", Expired, first),
+                exchange("a", RightCertificate, served()),
+                exchange("b", Expired, second),
+                exchange("b", RightCertificate, control),
                 // A different check covers this one.
-                asked("b", PlainText, served()),
+                exchange("b", PlainText, served()),
             ];
             assert_eq!(expired(&check(), &all).outcome, outcome, "{all:?}");
         }
@@ -291,7 +291,7 @@ mod tests {
 
     #[test]
     fn pods_that_serve_the_wrong_clients_are_named() {
-        let all = ["a", "b", "c"].map(|pod| asked(pod, PlainText, if pod == "a" { refused() } else { served() }));
+        let all = ["a", "b", "c"].map(|pod| exchange(pod, PlainText, if pod == "a" { refused() } else { served() }));
         let Some(Compared { differences, .. }) = clients(&check(), &all).finding.read() else {
             panic!("no differences")
         };
@@ -303,9 +303,9 @@ mod tests {
     #[test]
     fn certificates_that_lack_a_name_are_reported_with_their_names() {
         let named = |reply| {
-            let mut asked = asked("nats-1", RightCertificate, reply);
-            asked.question.name = Some("nats-1.shop.svc".to_owned());
-            asked
+            let mut named = exchange("nats-1", RightCertificate, reply);
+            named.probe.name = Some("nats-1.shop.svc".to_owned());
+            named
         };
         let lacking = || Ok(Reply::NameNotCovered { presented: vec!["DnsName(\"redis\")".to_owned()] });
         for (replies, outcome) in [
@@ -317,7 +317,7 @@ mod tests {
             (vec![served(), silent()], Outcome::Unknown),
             (vec![], Outcome::Unknown),
         ] {
-            let all: Vec<Asked> = replies.into_iter().map(named).collect();
+            let all: Vec<Exchange> = replies.into_iter().map(named).collect();
             assert_eq!(super::names(&check(), &all).outcome, outcome, "{all:?}");
         }
         let result = super::names(&check(), &[named(lacking())]);

@@ -5,10 +5,10 @@ mod survivors;
 
 pub use survivors::LOST_QUORUM;
 
+use crate::clients::{Histories, Load, now_us};
 use crate::driver::Members;
 use crate::driver::checks::SURVIVORS_KEEP_RUNNING;
 use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
-use crate::workload::{Histories, Load, now_us};
 use gauntlet_chaos::traffic::CutTraffic;
 use gauntlet_cluster::traffic::Party;
 use gauntlet_core::checks::REFUSALS_NEEDED;
@@ -131,7 +131,7 @@ pub struct Consensus<'a, V> {
 
 impl<'a, V: Voters> Consensus<'a, V> {
     pub fn new(members: Members<'a>, voters: V, load: Load, choose: fn(Members<'_>, &str) -> Vec<Loss>) -> Self {
-        Self { members, voters, load, choose, losses: vec![], survivors: Survivors::of(members, &[]), windows: vec![] }
+        Self { members, voters, load, choose, losses: vec![], survivors: Survivors::new(members, &[]), windows: vec![] }
     }
 
     fn check_survivors(&self, loss: &Loss) {
@@ -170,9 +170,9 @@ impl<V: Voters> Experiment for Consensus<'_, V> {
 
     async fn faults(&mut self, on: &Stage<'_>, step: usize) -> Result<Faults, Error> {
         let loss = &self.losses[step];
-        self.survivors = Survivors::of(self.members, loss.killed());
+        self.survivors = Survivors::new(self.members, loss.killed());
         if matches!(loss, Loss::Quorum(_) | Loss::FromPeers(_)) {
-            on.ctx.note(format!("the next fault lasts {}", HumanDuration(self.survivors.patience())));
+            on.ctx.note(format!("the next fault lasts {}", HumanDuration(self.survivors.liveness_timeout())));
         }
         let party = |pod: &String| Party::pod(self.members.namespace(), pod);
         let cut = |pod, others| experiment::faults([CutTraffic::between(vec![party(pod)], others)]);

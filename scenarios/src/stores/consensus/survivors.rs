@@ -1,8 +1,8 @@
 //! The members that no fault was injected into must keep running, also when their probes depend on a quorum.
 
+use crate::clients::now_us;
 use crate::driver::Members;
 use crate::running::{self, Instance, Restarted, Running};
-use crate::workload::now_us;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::{Check, Finding};
@@ -29,7 +29,7 @@ pub struct Survivors<'a> {
 }
 
 impl<'a> Survivors<'a> {
-    pub fn of(members: Members<'a>, lost: &[String]) -> Self {
+    pub fn new(members: Members<'a>, lost: &[String]) -> Self {
         let pods = members.names().into_iter().filter(|pod| !lost.contains(pod)).collect();
         let mut survivors = Self { members, pods, before: Running::default() };
         survivors.before = survivors.running(&members.ctx.view().snapshot());
@@ -40,13 +40,13 @@ impl<'a> Survivors<'a> {
         let container = self.members.workload.main_container();
         let instances = ready::pods_of(self.members.workload, snapshot).into_iter().filter_map(|pod| {
             let status = pod.status.as_ref()?.container_statuses.as_ref()?.iter().find(|it| it.name == container)?;
-            Some((pod.name_any(), Instance::of(status)))
+            Some((pod.name_any(), Instance::from_status(status)))
         });
         instances.filter(|(pod, _)| self.pods.contains(pod)).collect()
     }
 
     /// How long a server must be without quorum for a liveness probe that depends on quorum to kill it.
-    pub fn patience(&self) -> Duration {
+    pub fn liveness_timeout(&self) -> Duration {
         let pods = self.members.pods();
         let name = self.members.workload.main_container();
         let containers = pods.iter().flat_map(|pod| &pod.spec).flat_map(|spec| &spec.containers);
@@ -63,7 +63,7 @@ impl<'a> Survivors<'a> {
             if pods.is_empty() { Err("the survivors are still running".to_owned()) } else { Ok(pods) }
         };
         let what = "the liveness probes' failure threshold to pass";
-        if let Ok(pods) = ctx.view().until(what, self.patience(), ctx.progress(), restarted).await {
+        if let Ok(pods) = ctx.view().until(what, self.liveness_timeout(), ctx.progress(), restarted).await {
             ctx.suspect(format!("restarted, though no fault was injected there: {}", pods.join(", ")));
         }
     }

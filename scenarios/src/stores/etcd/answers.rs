@@ -44,7 +44,7 @@ impl EtcdStatus {
     }
 
     /// The status of the control plane's members. Their nodes take the place of pods.
-    pub fn of_nodes(answers: impl Iterator<Item = (String, Result<Option<EtcdMember>, Error>)>) -> Self {
+    pub fn from_nodes(answers: impl Iterator<Item = (String, Result<Option<EtcdMember>, Error>)>) -> Self {
         let member = |(endpoint, answer): (String, Result<Option<EtcdMember>, Error>)| match answer {
             Ok(Some(it)) => {
                 let [cluster, id, leader] = [it.cluster, it.id, it.leader].map(|id| id.to_string());
@@ -164,7 +164,7 @@ mod tests {
         let status = |revisions: [Option<u64>; 3]| {
             let member = |id, revision| EtcdMember { cluster: 9, id, leader: 1, revision };
             let answers = (1..).zip(revisions).map(|(id, it)| (format!("node-{id}"), Ok(it.map(|it| member(id, it)))));
-            EtcdStatus::of_nodes(answers)
+            EtcdStatus::from_nodes(answers)
         };
         let catch_up = CatchUp::default();
         for (revisions, expected) in [

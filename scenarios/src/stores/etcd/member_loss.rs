@@ -4,12 +4,12 @@
 
 use super::Etcd;
 use super::answers::{CatchUp, EtcdStatus};
+use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
+use crate::clients::{Histories, Load, now_us};
 use crate::driver::checks::{MEMBERS_AGREE, MEMBERS_CATCH_UP, NoStore, NoWorkload};
 use crate::driver::{self, Members};
 use crate::experiment::{self, Stage};
 use crate::stores::consensus::{Consensus, Limits, Loss, Voters, Window};
-use crate::workload::checks::{self, SERVED_AFTER_FAULT, Served};
-use crate::workload::{Histories, Load, now_us};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::checks::load::{READS_NEED_QUORUM, WRITES_NEED_QUORUM};
 use gauntlet_core::contract::Deployment;
@@ -32,7 +32,7 @@ findings! {
 }
 
 /// Successful operations per client that show that it is working.
-const AT_WORK: u64 = 50;
+const MIN_SUCCESSES: u64 = 50;
 
 /// Where a cluster has just started, its members find each other within seconds.
 const AGREE_WITHIN: Duration = Duration::from_secs(60);
@@ -63,7 +63,7 @@ struct Terms<'a> {
 }
 
 impl<'a> Terms<'a> {
-    fn of(deployment: Deployment<'a>, store: &'a Store) -> Result<Self, Finding> {
+    fn new(deployment: Deployment<'a>, store: &'a Store) -> Result<Self, Finding> {
         let name = &store.name.value;
         let workload = deployment.workload(&store.workload.value);
         let workload = workload.ok_or_else(|| Finding::from(NoWorkload { store: name.clone() }))?;
@@ -108,7 +108,7 @@ impl Scenario for MemberLoss {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let plans = driver::each::<Etcd>(deployment).map(|(store, _)| {
-            let plan = Terms::of(deployment, store)
+            let plan = Terms::new(deployment, store)
                 .map_or_else(Plan::impossible, |terms| Plan::new(move |ctx| run(ctx, terms)));
             let objective = deployment.consensus(&store.name.value).map(|objective| &objective.promise);
             plan.about(Subject::store(&store.name.value)).judges(driver::promises(store)).judges(objective)
@@ -119,12 +119,12 @@ impl Scenario for MemberLoss {
 
 async fn run(ctx: &ScenarioContext, terms: Terms<'_>) -> Result<(), Error> {
     let losses = |members: Members<'_>, leader: &str| vec![Loss::Member(leader.to_owned()), Loss::quorum(members)];
-    experiment::run(ctx, Consensus::new(Members::of(ctx, terms.store)?, terms, Load::every_ms(20), losses)).await
+    experiment::run(ctx, Consensus::new(Members::new(ctx, terms.store)?, terms, Load::every_ms(20), losses)).await
 }
 
 impl Terms<'_> {
-    async fn ask(&self, on: &Stage<'_>) -> Result<EtcdStatus, String> {
-        EtcdStatus::parse(&on.fleet.ask(self.name(), "peers").await?)
+    async fn query_status(&self, on: &Stage<'_>) -> Result<EtcdStatus, String> {
+        EtcdStatus::parse(&on.fleet.query_client(self.name(), "peers").await?)
     }
 }
 
@@ -132,7 +132,7 @@ impl Voters for Terms<'_> {
     fn limits(&self) -> Limits {
         let resume = self.resumes_within;
         let restore = self.restored_within;
-        Limits { resume, restore, margin: resume.max(RESUMES_WITHIN), successes: AT_WORK }
+        Limits { resume, restore, margin: resume.max(RESUMES_WITHIN), successes: MIN_SUCCESSES }
     }
 
     fn check(&self, ctx: &ScenarioContext, kind: CheckKind) -> Check {
@@ -141,7 +141,7 @@ impl Voters for Terms<'_> {
 
     /// Split members would serve clients too, each with different data.
     async fn leader(&self, on: &Stage<'_>) -> Result<Option<String>, Error> {
-        let look = async || self.ask(on).await?.leader(self.members);
+        let look = async || self.query_status(on).await?.leader(self.members);
         let agreed = on.ctx.poll_until("all members to follow one leader", AGREE_WITHIN, look).await;
         let check = self.check(on.ctx, MEMBERS_AGREE).when(Situation::NoFault);
         on.ctx.record(match &agreed {
@@ -156,7 +156,7 @@ impl Voters for Terms<'_> {
         let started = Instant::now();
         let within = self.whole_within;
         let catch_up = CatchUp::default();
-        let look = async || catch_up.check(&self.ask(on).await?, self.members);
+        let look = async || catch_up.check(&self.query_status(on).await?, self.members);
         let caught_up = ctx.poll_until("all members to catch up", within, look).await;
         let check = self.check(ctx, MEMBERS_CATCH_UP).when(situation.clone());
         let is_whole = caught_up.is_ok();
@@ -221,7 +221,7 @@ mod tests {
         ] {
             let contract = contract(kind, members, objectives);
             let deployment = contract.deployment(None).unwrap();
-            let found = driver::each::<Etcd>(deployment).find_map(|(store, _)| Terms::of(deployment, store).ok());
+            let found = driver::each::<Etcd>(deployment).find_map(|(store, _)| Terms::new(deployment, store).ok());
             assert_eq!(found.map(|it| (it.resumes_within.as_secs(), it.promise)), expected, "{kind} {members:?}");
         }
     }

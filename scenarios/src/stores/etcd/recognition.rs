@@ -1,10 +1,11 @@
 //! Recognises etcd in manifests.
 
-use crate::driver::recognition::{Signs, voting};
+use crate::driver::recognition::{ServerSignature, voting};
 use gauntlet_core::contract::candidate::Candidate;
 use gauntlet_core::manifests::container::Container;
 
-const SIGNS: Signs = Signs { programs: &["etcd"], names: &["etcd"], probes: &["etcdctl"], port: 2379 };
+const SIGNS: ServerSignature =
+    ServerSignature { programs: &["etcd"], names: &["etcd"], probes: &["etcdctl"], port: 2379 };
 
 pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     // The same program can forward requests to an etcd elsewhere.

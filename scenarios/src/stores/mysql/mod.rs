@@ -14,7 +14,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::StatusQuery;
 use gauntlet_core::contract::store::{Store, StoreKind};
-use gauntlet_core::manifests::container::{Container, Given};
+use gauntlet_core::manifests::container::{ConfigValue, Container};
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
 use serde_json::json;
@@ -79,7 +79,7 @@ impl Driver for Mysql {
         }
     }
 
-    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
         vec![("MYSQL_PWD", recognition::password(server, &self.user))]
     }
 

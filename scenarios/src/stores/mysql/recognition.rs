@@ -1,11 +1,11 @@
 //! Recognises MySQL and MariaDB in manifests, and finds their login.
 
-use crate::driver::recognition::{Signs, UNKNOWN_PRIMARY, no_password, setting};
+use crate::driver::recognition::{ServerSignature, UNKNOWN_PRIMARY, no_password, setting};
 use gauntlet_core::contract::candidate::Candidate;
-use gauntlet_core::manifests::container::{Container, Given};
+use gauntlet_core::manifests::container::{ConfigValue, Container};
 use serde_json::json;
 
-const SIGNS: Signs = Signs {
+const SIGNS: ServerSignature = ServerSignature {
     programs: &["mysqld", "mariadbd"],
     names: &["mysql", "mariadb", "percona"],
     probes: &["mysqladmin", "mariadb-admin"],
@@ -32,7 +32,7 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     Some(candidate)
 }
 
-pub fn password(server: &Container<'_>, user: &str) -> Option<Given> {
+pub fn password(server: &Container<'_>, user: &str) -> Option<ConfigValue> {
     match user {
         "root" => server.variable(&["MARIADB_ROOT_PASSWORD", "MYSQL_ROOT_PASSWORD"]),
         _ => server.variable(&["MARIADB_PASSWORD", "MYSQL_PASSWORD"]),

@@ -9,7 +9,7 @@ use gauntlet_core::checks::input::Model;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::manifests::container::{Container, Given};
+use gauntlet_core::manifests::container::{ConfigValue, Container};
 use serde_json::json;
 use std::time::Duration;
 
@@ -59,7 +59,7 @@ impl Driver for JetStream {
         }
     }
 
-    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
         recognition::login(server)
     }
 

@@ -2,11 +2,11 @@
 
 use super::JetStream;
 use super::voters::Peers;
+use crate::clients::Load;
 use crate::driver::checks::NoFailover;
 use crate::driver::{self, Members};
 use crate::experiment;
 use crate::stores::consensus::{Consensus, Loss};
-use crate::workload::Load;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::traffic::CutTraffic;
 use gauntlet_core::contract::Deployment;
@@ -87,7 +87,7 @@ impl Scenario for Losses {
                     Plan::impossible(StreamsNotOnEveryServer)
                 }
                 _ => Plan::new(move |ctx| async move {
-                    let members = Members::of(ctx, store)?;
+                    let members = Members::new(ctx, store)?;
                     let peers = Peers { members, jetstream, objective };
                     experiment::run(ctx, Consensus::new(members, peers, self.load, self.choose)).await
                 }),

@@ -1,18 +1,19 @@
 //! Recognises NATS with JetStream in manifests, and finds its login.
 
 use super::DEFAULT_SYNC_INTERVAL;
-use crate::driver::recognition::{Signs, voting};
+use crate::driver::recognition::{ServerSignature, voting};
 use gauntlet_core::contract::candidate::Candidate;
-use gauntlet_core::manifests::container::{Container, Given};
+use gauntlet_core::manifests::container::{ConfigValue, Container};
 use gauntlet_core::manifests::settings::Settings;
 use serde_json::json;
 
-const SIGNS: Signs = Signs { programs: &["nats-server"], names: &["nats"], probes: &[], port: 4222 };
+const SIGNS: ServerSignature =
+    ServerSignature { programs: &["nats-server"], names: &["nats"], probes: &[], port: 4222 };
 
 /// Without JetStream, NATS stores nothing.
 pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     let mut candidate = voting(server, SIGNS.candidate(server)?);
-    let settings = Settings::of(server.manifests, server.workload);
+    let settings = Settings::from_workload(server.manifests, server.workload);
     let servers = server.workload.replicas();
     let interval = settings.sync_interval().unwrap_or(DEFAULT_SYNC_INTERVAL);
     candidate.kind = json!({"nats-jetstream":
@@ -30,7 +31,7 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
 }
 
 /// A user of one of several accounts may be that of the system account, which has no JetStream, and is not used.
-pub fn login(server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+pub fn login(server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
     let option =
         |names: [&str; 2]| names.iter().find_map(|it| server.option(it)).filter(|_| !server.mentions("accounts"));
     vec![

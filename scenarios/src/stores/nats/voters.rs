@@ -4,11 +4,11 @@
 use super::JetStream;
 use super::peers::{self, CaughtUp, NatsStatus};
 use crate::certificate_names::{NAMES_COVERED, NamesNotCovered};
+use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
+use crate::clients::{Client, Histories, now_us};
 use crate::driver::{Members, NO_LOSS};
 use crate::experiment::Stage;
 use crate::stores::consensus::{LOST_QUORUM, Limits, Loss, Voters, Window};
-use crate::workload::checks::{self, SERVED_AFTER_FAULT, Served};
-use crate::workload::{Client, Histories, now_us};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_core::checks::load::NOTHING_ACKNOWLEDGED;
 use gauntlet_core::contract::objective::Consensus;
@@ -127,18 +127,18 @@ impl<'a> Peers<'a> {
     fn pinned(&self, histories: &Histories) -> Vec<&'a str> {
         let store = self.members.store;
         let names = store.endpoints.iter().map(|endpoint| Client::Pinned(store, endpoint).name());
-        names.filter(|name| histories.load.pinned && histories.of(name).is_some()).collect()
+        names.filter(|name| histories.load.pinned && histories.get(name).is_some()).collect()
     }
 
-    async fn ask(&self, on: &Stage<'_>) -> Result<NatsStatus, String> {
-        NatsStatus::parse(&on.fleet.ask(self.name(), "peers").await?)
+    async fn query_status(&self, on: &Stage<'_>) -> Result<NatsStatus, String> {
+        NatsStatus::parse(&on.fleet.query_client(self.name(), "peers").await?)
     }
 
     /// Queries every member until all have reported their names. Returns `None` and records a broken check if a member's
     /// certificate lacks the name that clients use.
     async fn pods_by_server(&self, on: &Stage<'_>) -> Result<Option<BTreeMap<String, String>>, Error> {
         let look = async || {
-            let answer = self.ask(on).await?;
+            let answer = self.query_status(on).await?;
             let certificates = answer.not_covered();
             // Retrying cannot fix a certificate.
             if certificates.is_empty() { named(&answer, &self.members.names()).map(Ok) } else { Ok(Err(certificates)) }
@@ -175,7 +175,7 @@ impl<'a> Peers<'a> {
         let streams: Vec<&str> = self.jetstream.streams.iter().map(String::as_str).chain([own.as_str()]).collect();
         let caught_up = Mutex::new(CaughtUp::default());
         let look = async || {
-            let mut answer = self.ask(on).await?;
+            let mut answer = self.query_status(on).await?;
             caught_up.lock().unwrap_or_else(PoisonError::into_inner).apply(&mut answer);
             let lacking = answer.not_current(&streams);
             if lacking.is_empty() { Ok(answer) } else { Err(lacking.join("; ")) }

@@ -3,16 +3,16 @@
 //! come back as a replica.
 
 use super::Postgres;
-use super::roles::{self, Disorder, State};
+use super::roles::{self, State, TopologyProblem};
 use super::servers::{Answers, Servers};
+use crate::clients::checks::{self, Allowance, SERVED_AFTER_FAULT, Served};
+use crate::clients::{Histories, Load};
 use crate::driver::checks::{
     NoFailover, NoMemberAnswered, ONE_PRIMARY, Primaries, REPLICA_TAKEOVER, REPLICAS_IN_SYNC, TakenOver,
 };
 use crate::driver::{self, Members};
 use crate::experiment::{self, Stage};
-use crate::stores::failover::{AT_WORK, Failover, Loss, Roles};
-use crate::workload::checks::{self, Allowance, SERVED_AFTER_FAULT, Served};
-use crate::workload::{Histories, Load};
+use crate::stores::failover::{Failover, Loss, MIN_SUCCESSES, Roles};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_core::contract::Deployment;
@@ -141,7 +141,7 @@ impl Scenario for PostgresFailover {
 }
 
 async fn run(ctx: &ScenarioContext, terms: Terms<'_>, loss: Loss) -> Result<(), Error> {
-    let members = Members::of(ctx, terms.store)?;
+    let members = Members::new(ctx, terms.store)?;
     let servers = Servers(members);
     let answers = Answers::default();
     let Some(primary) = await_primary(ctx, &servers, &terms).await else { return Ok(()) };
@@ -175,8 +175,8 @@ async fn await_primary(ctx: &ScenarioContext, members: &Servers<'_>, terms: &Ter
     let subject = Subject::store(&terms.store.name.value);
     let check = |name| ctx.check(name, terms.promise).about(subject).when(Situation::NoFault);
     ctx.record(match &late.last_seen {
-        Disorder::Primaries(pods) => check(ONE_PRIMARY).broken(Primaries { members: pods.clone() }),
-        Disorder::Other(_) => check(REPLICAS_IN_SYNC).broken(late.finding(None)),
+        TopologyProblem::Primaries(pods) => check(ONE_PRIMARY).broken(Primaries { members: pods.clone() }),
+        TopologyProblem::Other(_) => check(REPLICAS_IN_SYNC).broken(late.finding(None)),
     });
     None
 }
@@ -232,7 +232,7 @@ impl Roles for Watched<'_> {
             },
             Err(late) => check.broken(late.finding(Some(within))).at(deadline_ms),
         });
-        on.fleet.await_service(AT_WORK, within).await?;
+        on.fleet.await_service(MIN_SUCCESSES, within).await?;
         Ok(is_replaced)
     }
 
@@ -264,7 +264,7 @@ impl Watched<'_> {
     /// Checks for split brain: two primaries accept different writes, and one's will be discarded.
     fn check_one_primary(&self, ctx: &ScenarioContext, check: &Check) {
         let check = check.named(ONE_PRIMARY).about(Subject::store(&self.terms.store.name.value));
-        let members = self.answers.read(roles::at_once);
+        let members = self.answers.read(roles::concurrent_primaries);
         let is_seen = self.answers.read(|seen| seen.iter().any(|seen| seen.state.is_primary));
         ctx.record(match is_seen {
             _ if !members.is_empty() => check.broken(Primaries { members }),

@@ -26,7 +26,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::StatusQuery;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::dataset::damage::Damage;
-use gauntlet_core::manifests::container::{Container, Given};
+use gauntlet_core::manifests::container::{ConfigValue, Container};
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
 use serde_json::json;
@@ -97,7 +97,7 @@ impl Driver for Postgres {
         }
     }
 
-    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
         vec![("PGPASSWORD", recognition::password(server))]
     }
 

@@ -15,7 +15,7 @@ const PRIMARY_ROLES: [&str; 3] = ["master", "primary", "leader"];
 const SCOPES: [&str; 2] = ["PATRONI_SCOPE", "SCOPE"];
 
 /// Whether Patroni decides which of the pods is the primary.
-pub fn decides(workload: &Workload<'_>, container: &Value) -> bool {
+pub fn elects_primary(workload: &Workload<'_>, container: &Value) -> bool {
     let name = program(container);
     let is_called = || workload.commands().contains("patroni");
     workload.replicas() > 1 && (name == "patroni" || name.starts_with("spilo") || is_called())
@@ -24,7 +24,7 @@ pub fn decides(workload: &Workload<'_>, container: &Value) -> bool {
 /// The `host:port` that leads to the primary: a PgBouncer in front of it, if one serves the servers' port, or else a
 /// Service. `None` if neither can be determined from the manifests.
 pub fn endpoint(manifests: &Manifests<'_>, workload: &Workload<'_>, container: &Value, port: u16) -> Option<String> {
-    let mut services = manifests.of_kind("Service").filter(|service| service.namespace() == workload.namespace);
+    let mut services = manifests.by_kind("Service").filter(|service| service.namespace() == workload.namespace);
     let primary = services.find(|service| is_of_primary(service, workload, container))?;
     let poolers = manifests.workloads.iter().filter(|other| {
         other.containers().any(is_pooler)
@@ -44,7 +44,7 @@ pub fn is_pooler(container: &Value) -> bool {
 /// Whether a workload's settings mention this host.
 fn names(manifests: &Manifests<'_>, workload: &Workload<'_>, host: &str) -> bool {
     let is_part = |c: char| !c.is_ascii_alphanumeric() && c != '-';
-    Settings::of(manifests, workload).text.split(is_part).any(|word| word == host)
+    Settings::from_workload(manifests, workload).text.split(is_part).any(|word| word == host)
 }
 
 fn is_of_primary(service: &Manifest, workload: &Workload<'_>, container: &Value) -> bool {

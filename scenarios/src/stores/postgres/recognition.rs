@@ -1,13 +1,13 @@
 //! Recognises PostgreSQL in manifests, and finds its login.
 
 use super::patroni;
-use crate::driver::recognition::{self, Signs, UNKNOWN_PRIMARY, no_password, setting};
+use crate::driver::recognition::{self, ServerSignature, UNKNOWN_PRIMARY, no_password, setting};
 use gauntlet_core::contract::candidate::Candidate;
-use gauntlet_core::manifests::container::{Container, Given};
+use gauntlet_core::manifests::container::{ConfigValue, Container};
 use gauntlet_core::manifests::settings::Settings;
 use serde_json::json;
 
-const SIGNS: Signs = Signs {
+const SIGNS: ServerSignature = ServerSignature {
     programs: &["postgres", "postmaster"],
     names: &["postgres", "postgresql", "patroni", "spilo", "timescaledb"],
     probes: &["pg_isready"],
@@ -33,18 +33,18 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
         candidate.doubt = Some(no_password(PASSWORDS[0]));
     }
     if workload.replicas() > 1 {
-        let primary =
-            patroni::endpoint(manifests, workload, spec, candidate.port).filter(|_| patroni::decides(workload, spec));
+        let primary = patroni::endpoint(manifests, workload, spec, candidate.port)
+            .filter(|_| patroni::elects_primary(workload, spec));
         candidate.obstacle = primary.is_none().then(|| UNKNOWN_PRIMARY.to_owned());
         candidate.inferred.is_named |= primary.is_some();
         candidate.endpoints = Vec::from_iter(primary);
-        let may_lose = !Settings::of(manifests, workload).has("synchronous.mode: true");
+        let may_lose = !Settings::from_workload(manifests, workload).has("synchronous.mode: true");
         // Longer than Patroni's default 30 s lease plus its next check.
         candidate.redundancy = Some(recognition::failover(json!({"atMost": "60s"}), may_lose.into(), "2m"));
     }
     Some(candidate)
 }
 
-pub fn password(server: &Container<'_>) -> Option<Given> {
+pub fn password(server: &Container<'_>) -> Option<ConfigValue> {
     server.variable(PASSWORDS)
 }

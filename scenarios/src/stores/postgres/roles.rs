@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 /// The query whose output [`State::parse`] reads.
-pub const QUESTION: &str = "SELECT pg_is_in_recovery(), pg_postmaster_start_time(), \
+pub const STATE_QUERY: &str = "SELECT pg_is_in_recovery(), pg_postmaster_start_time(), \
      coalesce((SELECT status FROM pg_stat_wal_receiver LIMIT 1), ''), \
      (SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND sync_state IN ('sync', 'quorum')), \
      current_setting('synchronous_commit')";
@@ -28,7 +28,7 @@ impl State {
     /// Reads a line of `psql --tuples-only --no-align`.
     ///
     /// # Errors
-    /// The line is not a result of [`QUESTION`].
+    /// The line is not a result of [`STATE_QUERY`].
     pub fn parse(line: &str) -> Result<Self, String> {
         let fields: Vec<&str> = line.trim().split('|').collect();
         let [recovers @ ("t" | "f"), started, receiver, confirming, commit] = fields[..] else {
@@ -51,13 +51,13 @@ impl State {
 
 /// Why the servers are not one primary with its replicas.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Disorder {
+pub enum TopologyProblem {
     /// Several servers accept writes independently.
     Primaries(Vec<String>),
     Other(String),
 }
 
-impl fmt::Display for Disorder {
+impl fmt::Display for TopologyProblem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Primaries(pods) => write!(f, "{} are all primaries", pods.join(", ")),
@@ -70,23 +70,24 @@ impl fmt::Display for Disorder {
 ///
 /// # Errors
 /// Why that is not the case.
-pub fn primary(states: &[(String, Result<State, String>)]) -> Result<String, Disorder> {
+pub fn primary(states: &[(String, Result<State, String>)]) -> Result<String, TopologyProblem> {
     let is_primary = |(_, state): &&(String, Result<State, String>)| state.as_ref().is_ok_and(|it| it.is_primary);
     let primaries: Vec<String> = states.iter().filter(is_primary).map(|(pod, _)| pod.clone()).collect();
     if primaries.len() > 1 {
-        return Err(Disorder::Primaries(primaries));
+        return Err(TopologyProblem::Primaries(primaries));
     }
     let idle = states.iter().find_map(|(pod, state)| match state {
         Err(why) => Some(format!("{pod} does not answer: {why}")),
         Ok(state) => (!state.is_primary && !state.is_streaming).then(|| format!("{pod} is not replicating")),
     });
-    let primary = primaries.into_iter().next().ok_or_else(|| Disorder::Other("there is no primary".to_owned()))?;
-    idle.map_or(Ok(primary), |why| Err(Disorder::Other(why)))
+    let primary =
+        primaries.into_iter().next().ok_or_else(|| TopologyProblem::Other("there is no primary".to_owned()))?;
+    idle.map_or(Ok(primary), |why| Err(TopologyProblem::Other(why)))
 }
 
 /// One response of a server. Times are in microseconds since 1970, by the harness's clock.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Seen {
+pub struct RoleSample {
     pub pod: String,
     pub asked_us: u64,
     pub answered_us: u64,
@@ -94,17 +95,17 @@ pub struct Seen {
 }
 
 /// The first server seen as primary in place of the lost one, and when.
-pub fn successor(seen: &[Seen], lost: &str, since_us: u64) -> Option<(String, u64)> {
-    let takes_over = |seen: &&Seen| seen.state.is_primary && seen.pod != lost && seen.asked_us >= since_us;
+pub fn successor(seen: &[RoleSample], lost: &str, since_us: u64) -> Option<(String, u64)> {
+    let takes_over = |seen: &&RoleSample| seen.state.is_primary && seen.pod != lost && seen.asked_us >= since_us;
     let first = seen.iter().filter(takes_over).min_by_key(|seen| seen.answered_us)?;
     Some((first.pod.clone(), first.answered_us))
 }
 
 /// Servers that were certainly primaries at the same time. A server that reports being primary twice without a restart
 /// was one throughout, from its first response until the last query was sent.
-pub fn at_once(seen: &[Seen]) -> Vec<String> {
+pub fn concurrent_primaries(seen: &[RoleSample]) -> Vec<String> {
     let mut times: BTreeMap<(&str, &str), (u64, u64)> = BTreeMap::new();
-    for Seen { pod, asked_us, answered_us, state } in seen.iter().filter(|seen| seen.state.is_primary) {
+    for RoleSample { pod, asked_us, answered_us, state } in seen.iter().filter(|seen| seen.state.is_primary) {
         let (from, to) = times.entry((pod, &state.started)).or_insert((*answered_us, *asked_us));
         (*from, *to) = ((*from).min(*answered_us), (*to).max(*asked_us));
     }
@@ -127,8 +128,8 @@ mod tests {
         State { is_primary, started, is_streaming: !is_primary, confirming: u32::from(is_primary), waits: true }
     }
 
-    fn seen(pod: &str, started: &str, (asked_us, answered_us): (u64, u64), is_primary: bool) -> Seen {
-        Seen { pod: pod.to_owned(), asked_us, answered_us, state: state(is_primary, started) }
+    fn seen(pod: &str, started: &str, (asked_us, answered_us): (u64, u64), is_primary: bool) -> RoleSample {
+        RoleSample { pod: pod.to_owned(), asked_us, answered_us, state: state(is_primary, started) }
     }
 
     #[test]
@@ -149,10 +150,10 @@ mod tests {
         let copy = Ok(state(false, "a"));
         let alone = Ok(State { is_streaming: false, ..state(false, "a") });
         let down = Err("it is down".to_owned());
-        let other = |why: &str| Err(Disorder::Other(why.to_owned()));
+        let other = |why: &str| Err(TopologyProblem::Other(why.to_owned()));
         for (states, expected) in [
             ([&copy, &lead, &copy], Ok("1".to_owned())),
-            ([&copy, &lead, &lead], Err(Disorder::Primaries(vec!["1".to_owned(), "2".to_owned()]))),
+            ([&copy, &lead, &lead], Err(TopologyProblem::Primaries(vec!["1".to_owned(), "2".to_owned()]))),
             ([&copy, &lead, &alone], other("2 is not replicating")),
             ([&copy, &lead, &down], other("2 does not answer: it is down")),
             ([&copy, &copy, &copy], other("there is no primary")),
@@ -180,7 +181,7 @@ mod tests {
     fn two_primaries_are_reported_only_if_their_times_certainly_overlap() {
         let both = |a: [(u64, u64); 2], b: [(u64, u64); 2], restarted: bool| {
             let last = if restarted { "2" } else { "1" };
-            at_once(&[
+            concurrent_primaries(&[
                 seen("a", "1", a[0], true),
                 seen("a", last, a[1], true),
                 seen("b", "1", b[0], true),
@@ -191,6 +192,6 @@ mod tests {
         assert!(both([(0, 1), (20, 21)], [(22, 23), (30, 31)], false).is_empty(), "one after the other");
         assert!(both([(0, 1), (40, 41)], [(10, 11), (30, 31)], true).is_empty(), "it started again in between");
         // Both answers may have come before the other one took over.
-        assert!(at_once(&[seen("a", "1", (0, 20), true), seen("b", "1", (5, 25), true)]).is_empty());
+        assert!(concurrent_primaries(&[seen("a", "1", (0, 20), true), seen("b", "1", (5, 25), true)]).is_empty());
     }
 }

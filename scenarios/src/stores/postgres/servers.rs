@@ -1,6 +1,6 @@
 //! Queries each PostgreSQL server directly, since a Service or proxy in front of them reaches only one.
 
-use super::roles::{QUESTION, Seen, State};
+use super::roles::{RoleSample, STATE_QUERY, State};
 use crate::driver::Members;
 use futures::future::join_all;
 use gauntlet_engine::bus::now_us;
@@ -12,22 +12,22 @@ use std::time::Duration;
 const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 
 /// The interval between queries to the same server.
-const ASKED_EVERY: Duration = Duration::from_secs(1);
+const QUERY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The superuser login that works in the PostgreSQL, Patroni and Spilo images.
 const PSQL: [&str; 5] = ["psql", "-U", "postgres", "-d", "postgres"];
 
 /// The servers' responses, in order of arrival.
 #[derive(Default)]
-pub struct Answers(Mutex<Vec<Seen>>);
+pub struct Answers(Mutex<Vec<RoleSample>>);
 
 impl Answers {
     /// Applies `read` to all responses so far.
-    pub fn read<T>(&self, read: impl FnOnce(&[Seen]) -> T) -> T {
+    pub fn read<T>(&self, read: impl FnOnce(&[RoleSample]) -> T) -> T {
         read(&self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    fn add(&self, seen: Seen) {
+    fn add(&self, seen: RoleSample) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).push(seen);
     }
 }
@@ -44,7 +44,7 @@ impl Servers<'_> {
     pub async fn state(&self, pod: &str) -> Result<State, String> {
         let own: Vec<&str> = self.0.store.cli.iter().map(String::as_str).collect();
         let cli = if own.is_empty() { &PSQL[..] } else { &own[..] };
-        let command = [cli, &["-XAtqc", QUESTION]].concat();
+        let command = [cli, &["-XAtqc", STATE_QUERY]].concat();
         State::parse(&self.0.query(pod, &command, ANSWERS_WITHIN).await?)
     }
 
@@ -65,9 +65,9 @@ impl Servers<'_> {
         loop {
             let asked_us = now_us();
             if let Ok(state) = self.state(pod).await {
-                answers.add(Seen { pod: pod.to_owned(), asked_us, answered_us: now_us(), state });
+                answers.add(RoleSample { pod: pod.to_owned(), asked_us, answered_us: now_us(), state });
             }
-            tokio::time::sleep(ASKED_EVERY).await;
+            tokio::time::sleep(QUERY_INTERVAL).await;
         }
     }
 }

@@ -16,7 +16,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::objective::Drain;
 use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
-use gauntlet_core::manifests::container::{Container, Given};
+use gauntlet_core::manifests::container::{ConfigValue, Container};
 use serde_json::json;
 use std::time::Duration;
 
@@ -69,7 +69,7 @@ impl Driver for Cluster {
         spec
     }
 
-    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
         recognition::login(server)
     }
 
@@ -119,7 +119,7 @@ impl Driver for Cluster {
     }
 
     fn settings<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
-        let mut all = settings::of_log(self.append_only, store);
+        let mut all = settings::append_only_settings(self.append_only, store);
         all.push(settings::node_timeout(self.node_timeout_ms, deployment, store));
         all
     }
@@ -180,7 +180,7 @@ impl Driver for Single {
         client(connection)
     }
 
-    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
         recognition::login(server)
     }
 
@@ -216,7 +216,7 @@ impl Driver for Single {
     }
 
     fn settings<'a>(&self, _: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
-        settings::of_log(self.append_only, store)
+        settings::append_only_settings(self.append_only, store)
     }
 
     fn mutual_tls(&self, _: &Store) -> Option<MutualTls> {
@@ -257,7 +257,7 @@ impl Driver for Sentinel {
         ClientSpec { settings: Some(json!({"prefix": connection.pod, "wait_replicas": self.replicas})), ..spec }
     }
 
-    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
         recognition::login(server)
     }
 
@@ -302,7 +302,7 @@ impl Driver for Sentinel {
     }
 
     fn settings<'a>(&self, _: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
-        settings::of_log(self.append_only, store)
+        settings::append_only_settings(self.append_only, store)
     }
 }
 

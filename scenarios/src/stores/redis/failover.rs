@@ -5,12 +5,12 @@
 use super::live::Nodes;
 use super::topology::{self, Node, Topology};
 use super::{Cluster, Sentinel, replication, sentinel, settings};
+use crate::clients::checks::{self, Allowance, Served};
+use crate::clients::{Histories, Load};
 use crate::driver::checks::{NoCli, NoFailover, NoMemberAnswered, REPLICA_TAKEOVER, TakenOver};
 use crate::driver::{self, Members};
 use crate::experiment::{self, Stage};
-use crate::stores::failover::{AT_WORK, Failover, Loss, Roles};
-use crate::workload::checks::{self, Allowance, Served};
-use crate::workload::{Histories, Load};
+use crate::stores::failover::{Failover, Loss, MIN_SUCCESSES, Roles};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::checks::kinds::SLOTS_SERVED;
 use gauntlet_core::contract::Deployment;
@@ -49,11 +49,11 @@ impl Scenario for RedisFailover {
         let plans = deployment.stores().filter_map(|store| {
             let name = store.name.as_str();
             let objective = deployment.failover(&store.name.value)?;
-            let plan = match driver::of_kind::<Cluster>(store) {
+            let plan = match driver::downcast::<Cluster>(store) {
                 Some(cluster) if store.is_inferred() && cluster.replicas_per_primary == 0 => return None,
                 Some(cluster) => Plan::new(move |ctx| run(ctx, store, cluster, objective)),
                 None => {
-                    let kind = driver::of_kind::<Sentinel>(store)?;
+                    let kind = driver::downcast::<Sentinel>(store)?;
                     Plan::new(move |ctx| sentinel::run(ctx, store, kind, objective))
                 }
             };
@@ -65,7 +65,7 @@ impl Scenario for RedisFailover {
 }
 
 async fn run(ctx: &ScenarioContext, store: &Store, cluster: &Cluster, objective: &Objective) -> Result<(), Error> {
-    let members = Members::of(ctx, store)?;
+    let members = Members::new(ctx, store)?;
     let nodes = Nodes(members);
     if !replication::check(&nodes, cluster.replicas_per_primary, &objective.promise).await {
         return Ok(());
@@ -101,7 +101,7 @@ impl Roles for Shard<'_> {
     /// The old primary's return is checked even if no successor was seen.
     async fn check_takeover(&self, on: &Stage<'_>, check: &Check, began_us: u64) -> Result<bool, Error> {
         let successor = await_successor(on.ctx, &self.nodes, self.victim, self.budget).await;
-        on.fleet.await_service(AT_WORK, self.budget).await?;
+        on.fleet.await_service(MIN_SUCCESSES, self.budget).await?;
         let views = settled_views(on.ctx, &self.nodes, self.victim).await;
         check_takeover(on.ctx, check, successor, &views, began_us / 1000 + millis(self.budget));
         Ok(true)

@@ -1,6 +1,6 @@
 //! Queries each node of a Redis Cluster individually, since each has only its own view of the cluster.
 
-use super::topology::{Node, Topology, prevailing};
+use super::topology::{Node, Topology, majority_view};
 use crate::driver::Members;
 use futures::future::join_all;
 use gauntlet_core::Error;
@@ -21,15 +21,15 @@ impl Nodes<'_> {
     ///
     /// # Errors
     /// The node does not respond.
-    pub async fn ask(&self, pod: &str, question: &[&str]) -> Result<String, String> {
+    pub async fn query(&self, pod: &str, question: &[&str]) -> Result<String, String> {
         self.0.query(pod, &self.command(question), ANSWERS_WITHIN).await
     }
 
-    /// Runs a command that changes state on one node, without retries. The output is as for [`Nodes::ask`].
+    /// Runs a command that changes state on one node, without retries. The output is as for [`Nodes::query`].
     ///
     /// # Errors
     /// The node does not respond; the command may have been executed.
-    pub async fn tell(&self, pod: &str, order: &[&str]) -> Result<String, String> {
+    pub async fn execute(&self, pod: &str, order: &[&str]) -> Result<String, String> {
         self.0.execute(pod, &self.command(order), ANSWERS_WITHIN).await
     }
 
@@ -40,7 +40,7 @@ impl Nodes<'_> {
     /// The pods whose servers say that they are primaries; `None` if no server reports its role.
     pub async fn primaries(&self) -> Option<Vec<String>> {
         let pods = self.0.names();
-        let answers = join_all(pods.iter().map(async |pod| self.ask(pod, &["INFO", "replication"]).await)).await;
+        let answers = join_all(pods.iter().map(async |pod| self.query(pod, &["INFO", "replication"]).await)).await;
         let says = |answer: &Result<String, String>, text: &str| answer.as_ref().is_ok_and(|it| it.contains(text));
         let primaries = pods.into_iter().zip(&answers).filter(|(_, it)| says(it, "role:master")).map(|(pod, _)| pod);
         answers.iter().any(|it| says(it, "role:")).then(|| primaries.collect())
@@ -55,7 +55,7 @@ impl Nodes<'_> {
 
     /// The views of those of these pods that answer.
     pub async fn views_of(&self, pods: &[String]) -> Vec<Topology> {
-        let answers = join_all(pods.iter().map(async |name| self.ask(name, &["CLUSTER", "NODES"]).await)).await;
+        let answers = join_all(pods.iter().map(async |name| self.query(name, &["CLUSTER", "NODES"]).await)).await;
         answers.into_iter().filter_map(|answer| Topology::parse(&answer.ok()?).ok()).collect()
     }
 
@@ -65,7 +65,7 @@ impl Nodes<'_> {
     /// No node answers.
     pub async fn topology(&self) -> Result<Topology, Error> {
         let views = self.views(None).await;
-        prevailing(&views).cloned().ok_or_else(|| Error::harness("no node of the Redis Cluster answers"))
+        majority_view(&views).cloned().ok_or_else(|| Error::harness("no node of the Redis Cluster answers"))
     }
 
     /// The pod of a node, found by its address.
@@ -88,7 +88,7 @@ impl Nodes<'_> {
     /// # Errors
     /// The node did not return the value.
     pub async fn setting(&self, pod: &str, name: &str) -> Result<String, Error> {
-        let answer = self.ask(pod, &["CONFIG", "GET", name]).await;
+        let answer = self.query(pod, &["CONFIG", "GET", name]).await;
         let answer = answer.map_err(|why| Error::harness(format!("cannot read the configuration of {pod}: {why}")))?;
         let value = value_of(&answer, name).map(str::to_owned);
         value.ok_or_else(|| Error::harness(format!("{pod} did not return its {name}: {}", answer.trim())))
@@ -106,7 +106,7 @@ impl Nodes<'_> {
 
     /// Why a node is not a replica in sync; `None` if it is one.
     pub async fn not_in_sync(&self, pod: &str) -> Option<String> {
-        let answer = match self.ask(pod, &["INFO", "replication"]).await {
+        let answer = match self.query(pod, &["INFO", "replication"]).await {
             Ok(answer) => answer,
             Err(why) => return Some(format!("{pod} does not answer: {why}")),
         };

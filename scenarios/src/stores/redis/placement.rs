@@ -6,9 +6,9 @@
 use super::live::Nodes;
 use super::replication;
 use super::topology::{Node, Topology};
+use crate::clients::now_us;
 use crate::driver;
 use crate::driver::checks::NoMemberAnswered;
-use crate::workload::now_us;
 use async_trait::async_trait;
 use gauntlet_core::checks::kinds::SLOTS_SERVED;
 use gauntlet_core::finding::AsExpected;
@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// On fewer nodes, one has most primaries wherever they are placed.
-const FEWEST_NODES: usize = 3;
+const MIN_NODES: usize = 3;
 
 /// A Redis Cluster for which the contract promises a failover, as it was before a fault.
 pub struct PlacedCluster<'a> {
@@ -38,7 +38,7 @@ impl<'a> PlacedCluster<'a> {
         let ctx = members.0.ctx;
         let store = members.0.store;
         let Some(objective) = ctx.deployment().failover(&store.name.value) else { return Ok(None) };
-        if ctx.cluster().workers().len() < FEWEST_NODES
+        if ctx.cluster().workers().len() < MIN_NODES
             || !replication::check(&members, replicas_per_primary, &objective.promise).await
         {
             return Ok(None);

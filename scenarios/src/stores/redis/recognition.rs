@@ -1,21 +1,21 @@
 //! Recognises the three kinds of Redis in manifests, and finds their passwords.
 
 use super::settings::NODE_TIMEOUT_MS;
-use crate::driver::recognition::{Signs, UNKNOWN_PRIMARY, failover, members, no_password};
+use crate::driver::recognition::{ServerSignature, UNKNOWN_PRIMARY, failover, members, no_password};
 use gauntlet_core::contract::candidate::Candidate;
-use gauntlet_core::manifests::container::{Container, Given};
+use gauntlet_core::manifests::container::{ConfigValue, Container};
 use gauntlet_core::manifests::settings::Settings;
 use gauntlet_core::manifests::workload::container_ports;
 use serde_json::json;
 
-const SERVER: Signs = Signs {
+const SERVER: ServerSignature = ServerSignature {
     programs: &["redis-server", "valkey-server", "keydb-server"],
     names: &["redis", "redis-cluster", "valkey"],
     probes: &["redis-cli", "valkey-cli"],
     port: 6379,
 };
 
-const SENTINEL: Signs = Signs {
+const SENTINEL: ServerSignature = ServerSignature {
     programs: &["redis-sentinel", "valkey-sentinel", "redis-server", "valkey-server"],
     names: &["sentinel", "redis-sentinel", "valkey-sentinel"],
     probes: &[],
@@ -24,7 +24,7 @@ const SENTINEL: Signs = Signs {
 
 pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     let mut candidate = SERVER.candidate(server).filter(|_| !is_sentinel(server))?;
-    let settings = Settings::of(server.manifests, server.workload);
+    let settings = Settings::from_workload(server.manifests, server.workload);
     let directive = |name| settings.directive(name).map(str::to_owned).or_else(|| server.option(name)?.text);
     let is = |name, value: &str| directive(name).as_deref() == Some(value);
     let append_only = is("appendonly", "yes") && !is("appendfsync", "no");
@@ -58,7 +58,7 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
 fn as_cluster(server: &Container<'_>, candidate: &mut Candidate, append_only: bool, timeout_ms: u64) {
     let Container { manifests, workload, .. } = *server;
     let jobs = manifests.workloads.iter().filter(|job| job.kind == "Job" && job.namespace == workload.namespace);
-    let mut jobs = jobs.map(|job| (job.name, Settings::of(manifests, job)));
+    let mut jobs = jobs.map(|job| (job.name, Settings::from_workload(manifests, job)));
     let job = jobs.find(|(_, it)| it.text.contains("cluster create") && it.text.contains(workload.name));
     let stated = job.as_ref().and_then(|(_, it)| it.word_after("cluster-replicas")?.parse::<u16>().ok());
     let pods = workload.replicas();
@@ -108,18 +108,19 @@ fn sentinel_of<'a>(server: &Container<'a>) -> Option<Container<'a>> {
         let has_server =
             || Container::all(manifests, other).any(|it| !is_sentinel(&it) && SERVER.candidate(&it).is_some());
         let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '-';
-        let names_it = || Settings::of(manifests, other).text.split(is_separator).any(|word| hosts.contains(&word));
+        let names_it =
+            || Settings::from_workload(manifests, other).text.split(is_separator).any(|word| hosts.contains(&word));
         other.namespace == workload.namespace && other.is_serving() && !has_server() && names_it()
     });
     [workload].into_iter().chain(others).flat_map(|it| Container::all(manifests, it)).find(is_sentinel)
 }
 
-fn password(server: &Container<'_>) -> Option<Given> {
+fn password(server: &Container<'_>) -> Option<ConfigValue> {
     let of_variable = || server.variable(&["REDIS_PASSWORD", "VALKEY_PASSWORD", "REDISCLI_AUTH", "AUTH"]);
     server.option("requirepass").or_else(of_variable).filter(|it| it.text.as_deref() != Some(""))
 }
 
-pub fn login(server: &Container<'_>) -> Vec<(&'static str, Option<Given>)> {
+pub fn login(server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
     let of_sentinel = sentinel_of(server)
         .and_then(|it| it.variable(&["REDIS_SENTINEL_PASSWORD", "SENTINELAUTH"]).or_else(|| password(&it)));
     vec![("REDIS_PASSWORD", password(server)), ("REDIS_SENTINEL_PASSWORD", of_sentinel)]

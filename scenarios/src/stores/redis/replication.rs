@@ -65,7 +65,7 @@ impl fmt::Display for Problem {
 
 async fn look(nodes: &Nodes<'_>, per_primary: u32) -> Result<(), Problem> {
     let views = nodes.views(None).await;
-    let view = topology::prevailing(&views).ok_or(Problem::Hidden(Finding::from(NoMemberAnswered)))?;
+    let view = topology::majority_view(&views).ok_or(Problem::Hidden(Finding::from(NoMemberAnswered)))?;
     for pod in replicas(view, |node| nodes.pod_of(node))? {
         if let Some(why) = nodes.not_in_sync(&pod).await {
             return Err(Problem::Behind(why));

@@ -2,12 +2,12 @@
 
 use super::Sentinel;
 use super::live::Nodes;
+use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
+use crate::clients::{Histories, Load};
 use crate::driver::checks::{NoMemberAnswered, ONE_PRIMARY, Primaries, REPLICA_TAKEOVER, REPLICAS_IN_SYNC, TakenOver};
 use crate::driver::{self, Members};
 use crate::experiment::{self, Stage};
-use crate::stores::failover::{AT_WORK, Failover, Loss, Roles};
-use crate::workload::checks::{self, SERVED_AFTER_FAULT, Served};
-use crate::workload::{Histories, Load};
+use crate::stores::failover::{Failover, Loss, MIN_SUCCESSES, Roles};
 use gauntlet_core::contract::objective::Failover as Objective;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::finding::AsExpected;
@@ -23,7 +23,7 @@ const IN_SYNC_WITHIN: Duration = Duration::from_secs(60);
 const PROMOTED_WITHIN: Duration = Duration::from_secs(30);
 
 pub async fn run(ctx: &ScenarioContext, store: &Store, kind: &Sentinel, objective: &Objective) -> Result<(), Error> {
-    let members = Members::of(ctx, store)?;
+    let members = Members::new(ctx, store)?;
     let nodes = Nodes(members);
     let Some(primary) = await_primary(&nodes, &objective.promise).await else { return Ok(()) };
     let within = kind.down_after.map_or(objective.budget.at_most.0, |down_after| down_after + PROMOTED_WITHIN);
@@ -86,7 +86,7 @@ impl Roles for Watched<'_> {
             Err(late) => check.broken(late.finding(None)),
         });
         if is_replaced {
-            on.fleet.await_service(AT_WORK, self.within).await?;
+            on.fleet.await_service(MIN_SUCCESSES, self.within).await?;
         }
         Ok(is_replaced)
     }
@@ -100,7 +100,7 @@ impl Roles for Watched<'_> {
         let client = store.name.as_str();
         let served = Served { client, groups: None, window, limit: self.within, metric: Some(names::FAILOVER_TIME) };
         checks::served(ctx, histories, check.named(SERVED_AFTER_FAULT).about(Subject::client(client)), served);
-        match driver::of(store).allowance(ctx.deployment(), store) {
+        match driver::for_store(store).allowance(ctx.deployment(), store) {
             Some((allowance, promise)) => checks::rows(ctx, histories, store, allowance, promise),
             None => checks::loss_not_judged(ctx, store),
         }

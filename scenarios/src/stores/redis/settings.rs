@@ -21,7 +21,7 @@ check_kinds! {
 pub const NODE_TIMEOUT_MS: u64 = 15_000;
 
 /// The settings of the append-only file. A Redis with `appendOnly: false` may still write one.
-pub fn of_log(append_only: bool, store: &Store) -> Vec<Setting<'_>> {
+pub fn append_only_settings(append_only: bool, store: &Store) -> Vec<Setting<'_>> {
     let file = Setting::new(APPEND_ONLY_FILE, "appendonly", "yes", "no", store.durability());
     let sync = Setting::new(SYNC_INTERVAL, "appendfsync", "everysec", "everysec", store.durability());
     if append_only {
@@ -43,7 +43,7 @@ pub fn node_timeout<'a>(ms: u64, deployment: Deployment<'a>, store: &'a Store) -
 pub async fn check(nodes: &Nodes<'_>) -> Result<(), Error> {
     let Members { ctx, store, workload } = nodes.0;
     let pods = nodes.0.names();
-    for setting in driver::of(store).settings(ctx.deployment(), store) {
+    for setting in driver::for_store(store).settings(ctx.deployment(), store) {
         let Some(promise) = setting.promise else { continue };
         let values = join_all(pods.iter().map(async |pod| nodes.setting(pod, setting.name).await)).await;
         let values: Vec<String> = values.into_iter().collect::<Result<_, Error>>()?;
@@ -82,8 +82,8 @@ mod tests {
     fn one_node_with_another_value_breaks_the_promise() {
         let contract = crate::systems::load("cordum").unwrap().contract;
         let deployment = contract.deployment(None).unwrap();
-        let settings =
-            driver::of(deployment.store("redis").unwrap()).settings(deployment, deployment.store("redis").unwrap());
+        let settings = driver::for_store(deployment.store("redis").unwrap())
+            .settings(deployment, deployment.store("redis").unwrap());
         let timeout = settings.iter().find(|setting| setting.name == "cluster-node-timeout").unwrap();
         let pods = ["redis-0", "redis-1"].map(str::to_owned);
         for (values, expected) in [(["5000", "5000"], Outcome::Held), (["5000", "10000"], Outcome::Broken)] {

@@ -46,7 +46,7 @@ impl TestData for Cluster {
         let nodes = Nodes(agent.members());
         for node in nodes.topology().await.map_err(|error| error.message)?.primaries() {
             let pod = nodes.existing_pod_of(node).map_err(|error| error.message)?;
-            let answer = nodes.tell(&pod, &["FLUSHALL"]).await.unwrap_or_else(|why| why);
+            let answer = nodes.execute(&pod, &["FLUSHALL"]).await.unwrap_or_else(|why| why);
             if answer.trim() != "OK" {
                 return Err(format!("{pod} does not flush: {}", answer.trim()));
             }

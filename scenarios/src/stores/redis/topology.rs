@@ -115,7 +115,7 @@ pub fn all_served(views: &[Topology]) -> bool {
 }
 
 /// The view that most nodes share, by the roles, slots and health of the nodes in it. A single node may lag behind.
-pub fn prevailing(views: &[Topology]) -> Option<&Topology> {
+pub fn majority_view(views: &[Topology]) -> Option<&Topology> {
     let is_in = |node: &Node, view: &Topology| {
         view.node(&node.id).is_some_and(|other| {
             (&other.primary, &other.slots, other.is_failing) == (&node.primary, &node.slots, node.is_failing)
@@ -146,9 +146,9 @@ mod tests {
     #[test]
     fn the_view_of_a_node_that_lags_behind_is_outvoted() {
         let views = [view(&[A, B, C, D]), view(&[A, B_LOST, C, D_PROMOTED]), view(&[D_PROMOTED, C, B_LOST, A])];
-        assert_eq!(prevailing(&views), Some(&views[1]));
-        assert_eq!(prevailing(&views[..1]), Some(&views[0]));
-        assert_eq!(prevailing(&[]), None);
+        assert_eq!(majority_view(&views), Some(&views[1]));
+        assert_eq!(majority_view(&views[..1]), Some(&views[0]));
+        assert_eq!(majority_view(&[]), None);
     }
 
     #[test]

@@ -45,21 +45,21 @@ fn object(validation: &mut Validation<'_>, cause: &Cause) {
     let contract = validation.contract;
     if cause.kind.runs_pods() {
         let names: Vec<&str> = contract.workloads.iter().map(|workload| workload.name.as_str()).collect();
-        validation.known("workload", &cause.name, &names);
+        validation.require_known("workload", &cause.name, &names);
     } else if cause.kind == CauseKind::Service {
         let services: Vec<&str> =
             contract.workloads.iter().filter_map(|workload| workload.service.as_deref()).collect();
-        validation.known("Service of a workload", &cause.name, &services);
+        validation.require_known("Service of a workload", &cause.name, &services);
     } else if cause.kind == CauseKind::Ingress {
         let ingresses: Vec<&str> = contract.ingresses.iter().map(|ingress| ingress.name.as_str()).collect();
-        validation.known("Ingress", &cause.name, &ingresses);
+        validation.require_known("Ingress", &cause.name, &ingresses);
     }
 }
 
 fn restarted(validation: &mut Validation<'_>, cause: &Cause) {
     let Some(restarts) = &cause.restarts else { return };
     let names: Vec<&str> = validation.contract.workloads.iter().map(|workload| workload.name.as_str()).collect();
-    validation.known("workload", restarts, &names);
+    validation.require_known("workload", restarts, &names);
     let hint = "name a Deployment, a DaemonSet or a Job";
     let started = workload(validation, restarts);
     if started.is_some_and(|workload| workload.namespace.value != cause.namespace.value) {
@@ -129,7 +129,7 @@ fn named(validation: &mut Validation<'_>, seen: &Sign) {
     match seen {
         Sign::Log(line) => {
             let names: Vec<&str> = contract.workloads.iter().map(|workload| workload.name.as_str()).collect();
-            validation.known("workload", &line.workload, &names);
+            validation.require_known("workload", &line.workload, &names);
             if line.has.is_empty() {
                 validation.add(&line.workload, "`has` must not be empty");
             }
@@ -139,11 +139,11 @@ fn named(validation: &mut Validation<'_>, seen: &Sign) {
         }
         Sign::RouteSilent(ingress) | Sign::RouteStatus(RouteStatus { ingress, .. }) => {
             let ingresses: Vec<&str> = contract.ingresses.iter().map(|ingress| ingress.name.as_str()).collect();
-            validation.known("Ingress", ingress, &ingresses);
+            validation.require_known("Ingress", ingress, &ingresses);
         }
         Sign::JobsWait(pipeline) => {
             let pipelines: Vec<&str> = contract.pipelines.iter().map(|pipeline| pipeline.name.as_str()).collect();
-            validation.known("pipeline", pipeline, &pipelines);
+            validation.require_known("pipeline", pipeline, &pipelines);
             let mut with_key = contract.pipelines.iter().filter(|it| it.key.is_some());
             if with_key.any(|it| it.name.value == pipeline.value) {
                 validation.add(pipeline, "this pipeline requires a key, but `jobs-wait` submits jobs without one");

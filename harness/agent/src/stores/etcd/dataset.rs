@@ -8,7 +8,7 @@ use gauntlet_core::dataset::revisions::{OWN, RevisedKey, RevisionsDump};
 use tokio_util::sync::CancellationToken;
 
 use crate::dataset::bytes::{self, Summary};
-use crate::stores::etcd::link::{EtcdClient, KeyValue};
+use crate::stores::etcd::link::{EtcdLink, KeyValue};
 use crate::{lifecycle, output};
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
@@ -22,9 +22,9 @@ const KEYS: u32 = 60;
 /// A temporary key for the write probe.
 const PROBE: &str = "gauntlet-probe";
 
-async fn connect() -> Result<EtcdClient> {
-    let client = EtcdClient::from_env(ANSWERS_WITHIN)?;
-    lifecycle::reach("etcd", REACHED_WITHIN, &CancellationToken::new(), || client.list(PROBE)).await?;
+async fn connect() -> Result<EtcdLink> {
+    let client = EtcdLink::from_env(ANSWERS_WITHIN)?;
+    lifecycle::retry_until_reached("etcd", REACHED_WITHIN, &CancellationToken::new(), || client.list(PROBE)).await?;
     Ok(client)
 }
 
@@ -39,7 +39,7 @@ pub async fn fill(cycle: u32) -> Result<()> {
             (format!("{OWN}of-cycle-{cycle}/{number}"), 1),
         ] {
             for write in 0..writes {
-                let value = bytes::of(&format!("{key}/{cycle}/{write}"), 300);
+                let value = bytes::generate(&format!("{key}/{cycle}/{write}"), 300);
                 client.put_any(&key, &value).await.context("the test dataset cannot be written")?;
             }
         }

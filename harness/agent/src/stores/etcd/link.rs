@@ -122,13 +122,13 @@ impl Pair {
 
 /// A client of all members.
 #[derive(Clone, Debug)]
-pub struct EtcdClient {
+pub struct EtcdLink {
     http: Client,
     /// `http://HOST:PORT` of each member.
     endpoints: Vec<String>,
 }
 
-impl EtcdClient {
+impl EtcdLink {
     /// Takes the members from `ETCD_ENDPOINTS`. A request may take up to `timeout`.
     ///
     /// # Errors

@@ -1,13 +1,13 @@
 //! The client of etcd, and its test dataset.
 
+mod client;
 mod dataset;
 pub mod link;
-mod workload;
 
 use anyhow::Result;
 use clap::Subcommand;
 
-pub(super) use workload::EtcdWorkload as Workload;
+pub(super) use client::EtcdClient as Client;
 
 #[derive(Subcommand)]
 pub enum Command {

@@ -26,7 +26,7 @@ const ROWS: u32 = 200;
 async fn connect() -> Result<Conn> {
     let server = Server::from_env(CONNECTS_WITHIN)?;
     let mut connection =
-        lifecycle::reach("MySQL", REACHED_WITHIN, &CancellationToken::new(), || server.connect()).await?;
+        lifecycle::retry_until_reached("MySQL", REACHED_WITHIN, &CancellationToken::new(), || server.connect()).await?;
     connection.query_drop("SET NAMES utf8mb4, time_zone = '+00:00', foreign_key_checks = 0").await?;
     Ok(connection)
 }

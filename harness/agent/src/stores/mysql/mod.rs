@@ -1,13 +1,13 @@
 //! The client of MySQL and MariaDB, and its test dataset.
 
+mod client;
 mod dataset;
 mod link;
-mod workload;
 
 use anyhow::Result;
 use clap::Subcommand;
 
-pub(super) use workload::MysqlWorkload as Workload;
+pub(super) use client::MysqlClient as Client;
 
 #[derive(Subcommand)]
 pub enum Command {

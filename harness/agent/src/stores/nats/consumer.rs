@@ -19,7 +19,7 @@ use gauntlet_histories::history::{Observation, Operation, OperationGroup, Reply}
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use crate::workload::recorder::{Completion, Recorder};
+use crate::client::recorder::{Completion, Recorder};
 
 /// Messages per fetch. They are acknowledged concurrently.
 const BATCH_SIZE: usize = 32;

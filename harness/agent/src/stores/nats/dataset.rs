@@ -43,7 +43,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 pub async fn connect() -> Result<(NatsSettings, jetstream::Context)> {
     let settings = NatsSettings::from_env(env)?;
     let never = CancellationToken::new();
-    let client = lifecycle::reach("NATS", REACHED_WITHIN, &never, || settings.connect("dataset")).await?;
+    let client = lifecycle::retry_until_reached("NATS", REACHED_WITHIN, &never, || settings.connect("dataset")).await?;
     Ok((settings, jetstream::ContextBuilder::new().timeout(REQUEST_TIMEOUT).ack_timeout(REQUEST_TIMEOUT).build(client)))
 }
 
@@ -77,7 +77,7 @@ async fn publish(js: &jetstream::Context, stream: &str, subject: &str, cycle: u3
     headers.insert(async_nats::header::NATS_MESSAGE_ID, format!("kept:{name}"));
     headers.append("Gauntlet-Twice", "one");
     headers.append("Gauntlet-Twice", name.as_str());
-    let payload = bytes::of(&name, if number == 0 { 0 } else { 512 });
+    let payload = bytes::generate(&name, if number == 0 { 0 } else { 512 });
     let sent = js.publish_with_headers(subject.to_owned(), headers, payload.into()).await;
     let acknowledged = sent.with_context(|| format!("publishing to {subject} failed"))?.await;
     let acknowledged = acknowledged.with_context(|| format!("a message to {subject} was not acknowledged"))?;

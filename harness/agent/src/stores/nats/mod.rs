@@ -1,16 +1,16 @@
 //! The client of JetStream, and its test dataset.
 
+mod client;
 mod consumer;
 mod dataset;
 mod dump;
 pub mod link;
 mod peers;
-mod workload;
 
 use anyhow::Result;
 use clap::Subcommand;
 
-pub(super) use workload::NatsWorkload as Workload;
+pub(super) use client::NatsClient as Client;
 
 #[derive(Subcommand)]
 pub enum Command {

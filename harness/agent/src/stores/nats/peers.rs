@@ -22,7 +22,7 @@ const NAMED_WITHIN: Duration = Duration::from_secs(5);
 ///
 /// # Errors
 /// The streams cannot be listed.
-pub async fn ask(settings: &NatsSettings, js: &jetstream::Context) -> Result<Value> {
+pub async fn query(settings: &NatsSettings, js: &jetstream::Context) -> Result<Value> {
     let servers = join_all(settings.servers.iter().map(|server| member(settings, server))).await;
     let names: Vec<String> = js.stream_names().try_collect().await.context("the streams cannot be listed")?;
     let streams = join_all(names.iter().map(async |name| match stream(js, name).await {

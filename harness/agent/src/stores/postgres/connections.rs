@@ -27,7 +27,8 @@ const OTHERS: &str = "SELECT count(*) FROM pg_stat_activity
 pub async fn open(needed: u32) -> Result<Finding> {
     let settings = link::settings(CONNECTS_WITHIN)?;
     let connect = async || link::connect(&settings).await.map_err(with_cause);
-    let first = lifecycle::reach("PostgreSQL", REACHED_WITHIN, &CancellationToken::new(), connect).await?;
+    let first =
+        lifecycle::retry_until_reached("PostgreSQL", REACHED_WITHIN, &CancellationToken::new(), connect).await?;
     let others = others(&first).await?;
     let mut own = vec![first];
     loop {

@@ -38,7 +38,7 @@ const WIPE: &str = include_str!("wipe.sql");
 pub async fn connect() -> Result<Client> {
     let settings = link::settings(CONNECTS_WITHIN)?;
     let connect = async || link::connect(&settings).await.map_err(with_cause);
-    lifecycle::reach("PostgreSQL", REACHED_WITHIN, &CancellationToken::new(), connect).await
+    lifecycle::retry_until_reached("PostgreSQL", REACHED_WITHIN, &CancellationToken::new(), connect).await
 }
 
 /// Runs a statement and returns its rows.

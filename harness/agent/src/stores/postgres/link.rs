@@ -29,7 +29,7 @@ pub fn settings(connect_timeout: Duration) -> Result<Config> {
 ///
 /// # Errors
 /// A variable is not set, or the result is not a PostgreSQL URL.
-pub fn of_system(place: &str) -> Result<Config> {
+pub fn system_database_config(place: &str) -> Result<Config> {
     let url = if place.contains("://") { filled(place, required)? } else { required(place)? };
     url.parse().with_context(|| format!("{place} is not a PostgreSQL URL"))
 }

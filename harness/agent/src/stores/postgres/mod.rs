@@ -1,17 +1,17 @@
 //! The client of PostgreSQL, and its test dataset.
 
+mod client;
 mod connections;
 mod dataset;
 mod dump;
 pub mod link;
-mod workload;
 
 use crate::output;
 use anyhow::Result;
 use clap::Subcommand;
 use std::time::Duration;
 
-pub(super) use workload::PostgresWorkload as Workload;
+pub(super) use client::PostgresClient as Client;
 
 #[derive(Subcommand)]
 pub enum Command {

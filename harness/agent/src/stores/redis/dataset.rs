@@ -113,12 +113,12 @@ fn command(name: &str, key: &str) -> Cmd {
 }
 
 fn value(key: &str, cycle: u32, part: u32) -> Vec<u8> {
-    bytes::of(&format!("{key}/{cycle}/{part}"), 64)
+    bytes::generate(&format!("{key}/{cycle}/{part}"), 64)
 }
 
 fn string(key: &str, cycle: u32) -> KeyCommands {
     let mut set = command("SET", key);
-    set.arg(bytes::of(&format!("{key}/{cycle}"), 512));
+    set.arg(bytes::generate(&format!("{key}/{cycle}"), 512));
     vec![set]
 }
 

@@ -34,7 +34,7 @@ pub struct RedisSettings {
     pub url: String,
     /// `host:port` of cluster nodes; empty for a single server.
     pub cluster: Vec<String>,
-    /// `host:port` of Sentinels, which name the server for the workload.
+    /// `host:port` of Sentinels, which name the server for the client.
     pub sentinels: Vec<String>,
     pub sentinel_password: Option<Secret>,
     pub password: Option<Secret>,

@@ -1,5 +1,6 @@
 //! The client of a Redis or a Redis Cluster, and its test dataset.
 
+mod client;
 mod cluster_view;
 mod dataset;
 mod dump;
@@ -8,7 +9,6 @@ mod probe;
 mod read_back;
 mod router;
 mod sentinel;
-mod workload;
 
 use crate::output;
 use anyhow::Result;
@@ -16,7 +16,7 @@ use clap::Subcommand;
 use gauntlet_core::dataset::keys::OWN;
 use std::time::Duration;
 
-pub(super) use workload::RedisWorkload as Workload;
+pub(super) use client::RedisClient as Client;
 
 #[derive(Subcommand)]
 pub enum Command {

@@ -10,7 +10,7 @@ use redis::{FromRedisValue, Value};
 use tokio::time::Instant;
 
 use super::router::Router;
-use crate::workload::recorder::Recorder;
+use crate::client::recorder::Recorder;
 
 /// Number of keys per pipeline.
 const BATCH: usize = 200;

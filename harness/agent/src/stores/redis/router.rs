@@ -1,6 +1,6 @@
 //! The slot map of a Redis Cluster, kept current as nodes fail and return.
 //!
-//! The workload does its own routing over plain connections of the redis crate. It must know whether each attempt
+//! The client does its own routing over plain connections of the redis crate. It must know whether each attempt
 //! reached a node, and must send `WAIT` on the connection that wrote. A cluster client that retries and redirects
 //! internally guarantees neither.
 
@@ -149,7 +149,7 @@ impl Router {
     pub async fn watched(&self) -> Result<Vec<Watched>> {
         let mut asked = Vec::new();
         for address in &self.settings.sentinels {
-            asked.push(tokio::time::timeout(self.timeouts.response, sentinel::ask(&self.settings, address)));
+            asked.push(tokio::time::timeout(self.timeouts.response, sentinel::query(&self.settings, address)));
         }
         let answers = join_all(asked).await.into_iter().map(|answer| answer.context("it does not answer").flatten());
         let (views, errors): (Vec<_>, Vec<_>) = answers.partition(Result::is_ok);

@@ -16,7 +16,7 @@ pub struct Watched {
 
 /// # Errors
 /// It does not answer, or does not watch exactly one primary.
-pub async fn ask(settings: &RedisSettings, sentinel: &str) -> Result<Watched> {
+pub async fn query(settings: &RedisSettings, sentinel: &str) -> Result<Watched> {
     // Sentinels often have no password when their servers have one, and then refuse any.
     let anonymous = RedisSettings { password: None, ..settings.clone() };
     let mut connection = anonymous.client(anonymous.node(sentinel)?)?.get_multiplexed_async_connection().await?;

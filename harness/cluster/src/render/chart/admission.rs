@@ -33,7 +33,10 @@ pub(super) async fn admitted(
         let kind = resolve(&kinds, &object).ok();
         let is_namespaced = kind.as_ref().is_some_and(|(_, it)| it.scope == Scope::Namespaced);
         let namespace = object["metadata"]["namespace"].as_str().unwrap_or(chart.namespace());
-        if access.is_shared && is_namespaced && !ownership::is_of(access, run, namespace).await.with_context(doing)? {
+        if access.is_shared
+            && is_namespaced
+            && !ownership::is_owned_by_run(access, run, namespace).await.with_context(doing)?
+        {
             return Err(refused("whose namespace is not this run's"));
         }
         let is_confirmed = chart.objects.iter().chain(&chart.later_hooks).any(|it| name_of(it) == name_of(&object));

@@ -15,7 +15,7 @@ use std::{fs, io};
 const DEPTH: u8 = 8;
 
 /// The archive of a chart in a folder, a file or a repository. `version` is for the last.
-pub(super) async fn of(chart: &Path, version: Option<&str>) -> Result<Vec<u8>, Error> {
+pub(super) async fn load(chart: &Path, version: Option<&str>) -> Result<Vec<u8>, Error> {
     if chart.is_dir() {
         return packed(chart, DEPTH).await;
     }

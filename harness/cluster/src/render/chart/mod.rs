@@ -16,7 +16,7 @@ use crate::render::limits::LIMITS;
 use crate::render::{self, Rendered, Renderer};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::namespace::placed;
+use gauntlet_core::manifests::namespace::with_default_namespace;
 use gauntlet_core::{Error, yaml};
 use serde_json::Value;
 use std::ffi::OsString;
@@ -79,7 +79,11 @@ impl Package {
     /// These objects as `helm install --namespace` places them.
     fn placed(&self, objects: Vec<Value>) -> Vec<Value> {
         let all = Manifest::rendered(&[self.definitions.clone(), objects].concat());
-        placed(all, self.namespace.as_deref()).into_iter().skip(self.definitions.len()).map(|it| it.object).collect()
+        with_default_namespace(all, self.namespace.as_deref())
+            .into_iter()
+            .skip(self.definitions.len())
+            .map(|it| it.object)
+            .collect()
     }
 
     /// The last arguments of a command that renders. The files that they name are written into `folder`.
@@ -160,7 +164,7 @@ pub async fn render(chart: &Path, settings: &Settings, namespace: Option<&str>) 
     let shown = chart.display().to_string();
     let failed = |error: Error| error.doing(format!("{shown} does not render"));
     let values = settings.values.iter().map(|file| values_in(file)).collect::<Result<Vec<String>, Error>>()?;
-    let archive = archive::of(chart, settings.version.as_deref()).await.map_err(failed)?;
+    let archive = archive::load(chart, settings.version.as_deref()).await.map_err(failed)?;
     let version = render::find_helm().await.map_err(|why| failed(Error::input(why)))?;
     let folder = scratch()?;
     let file = folder.path().join("chart.tgz");

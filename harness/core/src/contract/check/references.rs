@@ -89,7 +89,7 @@ fn overlays(validation: &mut Validation<'_>) {
     }
     let known: Vec<&str> = c.overlays.keys().map(String::as_str).collect();
     for name in c.migrations.iter().flat_map(|migration| [&migration.from, &migration.to]) {
-        validation.known("overlay", name, &known);
+        validation.require_known("overlay", name, &known);
     }
     for workload in &c.workloads {
         for overlay in workload.replicas_in.keys().filter(|name| !c.overlays.contains_key(*name)) {
@@ -134,25 +134,25 @@ fn promises(validation: &mut Validation<'_>) {
         .chain(c.objectives.control_plane.iter().flat_map(|x| std::iter::once(&x.promise).chain(&x.restore_promise)))
         .chain(c.objectives.jobs.iter().map(|x| &x.promise));
     for reference in optional.chain(required) {
-        validation.known("promise", reference, &known);
+        validation.require_known("promise", reference, &known);
     }
     let expected = expectation::ALL.map(|expected| expected.id);
     let mut taken = BTreeSet::new();
     for id in c.promises.iter().flat_map(|promise| &promise.expectations) {
-        validation.known("expectation", id, &expected);
+        validation.require_known("expectation", id, &expected);
         if !taken.insert(id.as_str()) {
             validation.add(id, format!("another promise has the expectation `{}` already", id.value));
         }
     }
     for id in &c.disabled {
-        validation.known("expectation", id, &expected);
+        validation.require_known("expectation", id, &expected);
         if c.promise_of(id) != id.as_str() {
             validation.add(id, format!("`{}` is promised by `{}`", id.value, c.promise_of(id)));
         }
     }
     let any: Vec<&str> = known.iter().copied().chain(expected).collect();
     for entry in &c.accepted {
-        validation.known("promise or expectation", &entry.promise, &any);
+        validation.require_known("promise or expectation", &entry.promise, &any);
         let id = entry.promise.as_str();
         let promise = c.promise_of(&entry.promise);
         if promise != id {
@@ -168,7 +168,7 @@ fn programs(validation: &mut Validation<'_>) {
     let images = c.images.iter().map(|image| image.name.as_str());
     let known: Vec<&str> = images.chain(c.prerequisites.crds.iter().map(|file| file.from.as_str())).collect();
     for program in c.promises.iter().filter_map(|promise| promise.enforced_by.as_ref()) {
-        validation.known("image or custom resource's program", program, &known);
+        validation.require_known("image or custom resource's program", program, &known);
     }
 }
 
@@ -183,11 +183,11 @@ fn namespaces_and_prerequisites(validation: &mut Validation<'_>) {
     }
     let authorities = names(p.authorities.iter().map(|a| &a.name));
     for certificate in &p.certificates {
-        validation.known("authority", &certificate.authority, &authorities);
+        validation.require_known("authority", &certificate.authority, &authorities);
     }
     let contexts = names(c.security.iter().map(|s| &s.name));
     for context in c.workloads.iter().filter_map(|w| w.security.as_ref()) {
-        validation.known("security context", context, &contexts);
+        validation.require_known("security context", context, &contexts);
     }
 }
 
@@ -206,18 +206,18 @@ fn workloads(validation: &mut Validation<'_>) {
         .chain(c.pipelines.iter().flat_map(|x| std::iter::once(&x.workload).chain(&x.workers)))
         .chain(c.steady_state.completed_jobs.iter());
     for reference in references {
-        validation.known("workload", reference, &known);
+        validation.require_known("workload", reference, &known);
     }
     let peers = c.network.iter().flat_map(|network| &network.peers).map(|peer| peer.name.value.as_str());
     let parties: Vec<&str> = known.iter().copied().chain(peers).chain(BUILTIN_PEERS).collect();
     for from in c.monitoring.iter().filter_map(|monitoring| monitoring.from.as_ref()) {
-        validation.known("workload or peer", from, &parties);
+        validation.require_known("workload or peer", from, &parties);
     }
     for party in c.network.iter().flat_map(|x| x.restricted_ingress.iter().chain(&x.restricted_egress)) {
-        validation.known("workload or peer", party, &parties);
+        validation.require_known("workload or peer", party, &parties);
     }
     for party in c.network.iter().flat_map(|n| n.rules()).flat_map(|rule| rule.from.iter().chain(&rule.to)) {
-        validation.known("workload or peer", party, &parties);
+        validation.require_known("workload or peer", party, &parties);
     }
 }
 
@@ -226,7 +226,7 @@ fn scrape_targets(validation: &mut Validation<'_>) {
     let known: Vec<&str> = monitoring.targets.iter().map(|target| target.name.as_str()).collect();
     for alert in &monitoring.alerts {
         let Some(target) = &alert.target else { continue };
-        validation.known("scrape target", target, &known);
+        validation.require_known("scrape target", target, &known);
         if !alert.is_about_targets() || !alert.fires_when.is_empty() || !alert.silent_when.is_empty() {
             validation.add(target, "`target` needs an expression on `up`, and neither `firesWhen` nor `silentWhen`");
         }
@@ -238,13 +238,13 @@ fn stores(validation: &mut Validation<'_>) {
     let known = names(c.stores.iter().map(|s| &s.name));
     let named = (c.objectives.failover.iter().map(|f| &f.store)).chain(c.objectives.consensus.iter().map(|x| &x.store));
     for reference in named {
-        validation.known("store", reference, &known);
+        validation.require_known("store", reference, &known);
     }
     let served: Vec<&str> = known.iter().copied().chain(names(c.pipelines.iter().map(|p| &p.name))).collect();
     let windows = (c.objectives.drain.iter().flat_map(|d| &d.unavailable_at_most))
         .chain(c.objectives.consensus.iter().flat_map(|x| &x.unavailable_at_most));
     for window in windows {
-        validation.known("store or pipeline", &window.of, &served);
+        validation.require_known("store or pipeline", &window.of, &served);
     }
 }
 
@@ -253,24 +253,24 @@ fn secrets(validation: &mut Validation<'_>) {
     let tokens = names(c.tokens.iter().map(|x| &x.name));
     let of_pipelines = c.pipelines.iter().filter_map(|x| x.token.as_ref());
     for reference in c.endpoints.iter().filter_map(|x| x.token.as_ref()).chain(of_pipelines) {
-        validation.known("token", reference, &tokens);
+        validation.require_known("token", reference, &tokens);
     }
     let tls = names(c.prerequisites.certificates.iter().map(|x| &x.secret));
     for reference in c.stores.iter().filter_map(|s| s.client_tls.as_ref()) {
-        validation.known("certificate's secret", reference, &tls);
+        validation.require_known("certificate's secret", reference, &tls);
     }
     for reference in c.ingresses.iter().filter_map(|i| i.tls.as_ref()) {
-        validation.known("certificate's secret", reference, &tls);
+        validation.require_known("certificate's secret", reference, &tls);
     }
     let secrets = names(c.prerequisites.secrets.iter().map(|x| &x.name));
     let used = (c.stores.iter().filter_map(|s| s.password.as_ref()))
         .chain(c.pipelines.iter().filter_map(|p| p.key.as_ref()))
         .chain(c.tokens.iter().filter_map(|t| t.secret.as_ref()));
     for used in used.filter(|used| !used.in_manifests) {
-        validation.known("secret", &used.secret, &secrets);
+        validation.require_known("secret", &used.secret, &secrets);
         if let Some(secret) = c.prerequisites.secrets.iter().find(|s| s.name.value == used.secret.value) {
             let keys: Vec<&str> = secret.values.keys().map(String::as_str).collect();
-            validation.known(&format!("key of the secret `{}`", secret.name.value), &used.key, &keys);
+            validation.require_known(&format!("key of the secret `{}`", secret.name.value), &used.key, &keys);
         }
     }
 }

@@ -158,7 +158,7 @@ impl Cache {
     }
 
     fn name_file(&self, name: &str) -> PathBuf {
-        self.folder.join("names").join(digest::of(name.as_bytes()).trim_start_matches("sha256:"))
+        self.folder.join("names").join(digest::sha256(name.as_bytes()).trim_start_matches("sha256:"))
     }
 
     /// Removes incomplete layers, and those that were used longest ago until the rest has at most `limit` bytes. Leased

@@ -14,7 +14,7 @@ use oci_client::manifest::OciImageIndex;
 use serde::Deserialize;
 use tokio::io::{AsyncReadExt, BufReader};
 
-use super::{Blob, Content, Offer, Source, offer, read, resolve};
+use super::{AvailableImage, Blob, Content, Source, offer, read, resolve};
 use crate::compression::decompressed;
 use crate::{Failure, Origin, digest};
 
@@ -63,20 +63,20 @@ impl Archive {
         let scratch = scratch.to_owned();
         let files = move || match own.is_dir() {
             true => Ok(Files::Folder(own)),
-            false => Files::of_tar(uncompressed(File::open(own)?, &scratch, limit)?),
+            false => Files::from_tar(uncompressed(File::open(own)?, &scratch, limit)?),
         };
         let files = tokio::task::spawn_blocking(files).await.map_err(io::Error::other).and_then(|files| files);
         let doing = format!("cannot read the image archive {}", path.display());
         let files = files.map_err(Failure::unusable(&doing))?;
-        Self::of(Origin::Archive(path.to_owned()), files).await.map_err(Failure::unusable(&doing))
+        Self::from_files(Origin::Archive(path.to_owned()), files).await.map_err(Failure::unusable(&doing))
     }
 
     /// Reads the file that an engine has written.
     pub async fn saved(origin: Origin, file: File) -> Result<Self, Failure> {
-        Self::of(origin, Files::of_tar(file).map_err(Failure::unusable("cannot read the saved image"))?).await
+        Self::from_files(origin, Files::from_tar(file).map_err(Failure::unusable("cannot read the saved image"))?).await
     }
 
-    async fn of(origin: Origin, files: Files) -> Result<Self, Failure> {
+    async fn from_files(origin: Origin, files: Files) -> Result<Self, Failure> {
         let mut archive = Self { origin, files, images: vec![] };
         if archive.files.open("index.json").is_ok() {
             let index = serde_json::from_slice::<OciImageIndex>(&read(&archive, "index.json").await?);
@@ -120,7 +120,7 @@ impl Archive {
         self.listed(wanted).is_some()
     }
 
-    pub async fn find(&self, wanted: &Reference) -> Option<Result<Offer, Failure>> {
+    pub async fn find(&self, wanted: &Reference) -> Option<Result<AvailableImage, Failure>> {
         Some(self.offer(self.listed(wanted)?).await)
     }
 
@@ -135,18 +135,18 @@ impl Archive {
     }
 
     /// The first image, of which an archive always has one.
-    pub async fn first(&self) -> Result<Offer, Failure> {
+    pub async fn first(&self) -> Result<AvailableImage, Failure> {
         self.offer(&self.images[0]).await
     }
 
-    async fn offer(&self, image: &Listed) -> Result<Offer, Failure> {
+    async fn offer(&self, image: &Listed) -> Result<AvailableImage, Failure> {
         match &image.parts {
             Parts::Manifest(digest) => resolve(self, self.origin.clone(), self.manifest(digest).await?).await,
             Parts::Saved(saved) => {
                 let config = read(self, &saved.config).await?;
                 let blob = |path: &String| Ok(Blob { location: path.clone(), size: self.content(path)?.1 });
                 let blobs = saved.layers.iter().flatten().map(blob).collect::<Result<_, Failure>>()?;
-                offer(digest::of(&config), self.origin.clone(), &config, blobs)
+                offer(digest::sha256(&config), self.origin.clone(), &config, blobs)
             }
         }
     }
@@ -178,7 +178,7 @@ impl Source for Archive {
 }
 
 impl Files {
-    fn of_tar(mut file: File) -> io::Result<Self> {
+    fn from_tar(mut file: File) -> io::Result<Self> {
         file.rewind()?;
         let mut places = HashMap::new();
         let mut links = Vec::new();

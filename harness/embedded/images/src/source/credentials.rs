@@ -24,7 +24,7 @@ pub struct Logins {
 
 /// `secrets` are the contents of Secrets of the types `dockerconfigjson` and `dockercfg`.
 pub async fn logins(host: &str, secrets: &[String]) -> Logins {
-    let mut all: Vec<RegistryAuth> = secrets.iter().flat_map(|secret| of_secret(host, secret)).collect();
+    let mut all: Vec<RegistryAuth> = secrets.iter().flat_map(|secret| secret_logins(host, secret)).collect();
     let server = if host == DEFAULT_LOGIN.0 { DEFAULT_LOGIN.1 } else { host }.to_owned();
     let read = tokio::task::spawn_blocking(move || {
         docker_credential::get_credential(&server)
@@ -51,7 +51,7 @@ pub async fn logins(host: &str, secrets: &[String]) -> Logins {
 }
 
 /// Only the logins in a Secret are read, as by a kubelet: one that names a helper must not start a program.
-fn of_secret(host: &str, secret: &str) -> Vec<RegistryAuth> {
+fn secret_logins(host: &str, secret: &str) -> Vec<RegistryAuth> {
     let Ok(config) = serde_json::from_str::<Value>(secret) else { return vec![] };
     let entries = config.get("auths").unwrap_or(&config).as_object().into_iter().flatten();
     let read = |(_, entry): (&String, &Value)| {
@@ -92,7 +92,7 @@ mod tests {
             (json!({"credsStore": "true", "credHelpers": {"eu.shop.example": "true"}}), false),
         ] {
             let expected = Vec::from_iter(is_found.then(|| RegistryAuth::Basic("me".to_owned(), "secret".to_owned())));
-            assert!(of_secret("eu.shop.example", &secret.to_string()) == expected, "{secret}");
+            assert!(secret_logins("eu.shop.example", &secret.to_string()) == expected, "{secret}");
         }
     }
 }

@@ -48,7 +48,7 @@ pub struct Blob {
 }
 
 impl Blob {
-    fn of(descriptor: &OciDescriptor) -> Result<Self, Failure> {
+    fn from_descriptor(descriptor: &OciDescriptor) -> Result<Self, Failure> {
         digest::digits(&descriptor.digest)?;
         let size = u64::try_from(descriptor.size).map_err(Failure::unusable("a blob has a negative size"))?;
         Ok(Self { location: descriptor.digest.clone(), size })
@@ -60,21 +60,21 @@ impl Blob {
 }
 
 /// An image that a source has, with a blob for each of its layers.
-pub struct Offer {
+pub struct AvailableImage {
     pub image: Image,
     pub blobs: Vec<Blob>,
 }
 
 /// Follows a manifest or an index to the image for this machine.
-async fn resolve(source: &dyn Source, origin: Origin, mut document: Vec<u8>) -> Result<Offer, Failure> {
-    let top = digest::of(&document);
+async fn resolve(source: &dyn Source, origin: Origin, mut document: Vec<u8>) -> Result<AvailableImage, Failure> {
+    let top = digest::sha256(&document);
     for _ in 0..=MOST_INDEXES {
         match serde_json::from_slice(&document)
             .map_err(Failure::unusable("its manifest is not an OCI or Docker one"))?
         {
             OciManifest::Image(manifest) => {
                 let config = read(source, &manifest.config.digest).await?;
-                let blobs = manifest.layers.iter().map(Blob::of).collect::<Result<_, _>>()?;
+                let blobs = manifest.layers.iter().map(Blob::from_descriptor).collect::<Result<_, _>>()?;
                 return offer(top, origin, &config, blobs);
             }
             OciManifest::ImageIndex(index) => document = source.manifest(for_this_machine(&index.manifests)?).await?,
@@ -93,12 +93,12 @@ async fn read(source: &dyn Source, location: &str) -> Result<Vec<u8>, Failure> {
         return Err(Failure::unusable(doing())(format!("it is larger than {LARGEST_DOCUMENT} bytes")));
     }
     if location.starts_with("sha256:") {
-        digest::check(location, &digest::of(&bytes)).map_err(Failure::unusable(doing()))?;
+        digest::check(location, &digest::sha256(&bytes)).map_err(Failure::unusable(doing()))?;
     }
     Ok(bytes)
 }
 
-fn offer(digest: String, origin: Origin, config: &[u8], blobs: Vec<Blob>) -> Result<Offer, Failure> {
+fn offer(digest: String, origin: Origin, config: &[u8], blobs: Vec<Blob>) -> Result<AvailableImage, Failure> {
     let file: ConfigFile = serde_json::from_slice(config).map_err(Failure::unusable("its configuration is invalid"))?;
     if !is_this_machine(&file.os, &file.architecture) {
         return Err(other_platform(&format!("{}/{}", file.os, file.architecture)));
@@ -113,7 +113,7 @@ fn offer(digest: String, origin: Origin, config: &[u8], blobs: Vec<Blob>) -> Res
         return Err(Failure::Unusable(why));
     }
     layers.iter().try_for_each(|layer| digest::digits(layer).map(drop))?;
-    Ok(Offer { image: Image { digest, origin, layers, config: file.config.unwrap_or_default() }, blobs })
+    Ok(AvailableImage { image: Image { digest, origin, layers, config: file.config.unwrap_or_default() }, blobs })
 }
 
 /// The digest of the entry for this machine's platform. One without a variant runs on every processor of its kind.

@@ -16,7 +16,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_util::io::StreamReader;
 
-use super::{Content, Offer, Source, credentials, resolve};
+use super::{AvailableImage, Content, Source, credentials, resolve};
 use crate::{Failure, Origin, Settings};
 
 /// The time for a name to be resolved and a connection to be accepted. A machine without a network may not report that.
@@ -58,7 +58,7 @@ pub async fn find(
     reference: &Reference,
     settings: &Settings,
     secrets: &[String],
-) -> Result<(Repository, Offer), Failure> {
+) -> Result<(Repository, AvailableImage), Failure> {
     let host = reference.registry();
     let is_plain = settings.insecure.iter().any(|insecure| insecure == host);
     reach(reference.resolve_registry(), is_plain).await?;

@@ -71,7 +71,7 @@ impl Answers {
     }
 
     /// The answer to a client at this address, and its TTL.
-    pub fn give(&self, client: IpAddr, name: &str, kind: RecordType) -> (Answer, Duration) {
+    pub fn lookup(&self, client: IpAddr, name: &str, kind: RecordType) -> (Answer, Duration) {
         let mut right = zone::resolve(self.store.as_ref(), name, kind);
         self.look_outside(client, name, kind, &mut right);
         if !right.exists && kind == RecordType::A {
@@ -160,12 +160,12 @@ mod tests {
     fn a_pod_gets_a_cached_nxdomain_for_a_new_service_until_the_cache_is_flushed() {
         for (lasts, is_late) in [(Duration::from_secs(30), true), (Duration::ZERO, false)] {
             let (store, answers) = answers(lasts);
-            let ask = || answers.give("10.244.1.2".parse().unwrap(), NAME, RecordType::A).0.exists;
+            let ask = || answers.lookup("10.244.1.2".parse().unwrap(), NAME, RecordType::A).0.exists;
             assert!(!ask());
             let service = json!({"metadata": {"name": "db"}, "spec": {"clusterIP": "10.96.0.20"}});
             store.add(&SERVICES, "ns", service);
             assert_eq!(ask(), !is_late);
-            let met: Vec<String> = answers.met.of("ns", "web").into_iter().map(|delay| delay.of).collect();
+            let met: Vec<String> = answers.met.for_pod("ns", "web").into_iter().map(|delay| delay.of).collect();
             assert_eq!(met, if is_late { vec![NAME.to_owned()] } else { vec![] });
             answers.cache.flush();
             assert!(ask());

@@ -102,7 +102,7 @@ impl Handler {
         let asked = info.query.original().name();
         let name = asked.to_lowercase().to_ascii();
         let client = request.src().ip();
-        let (answer, lasts) = self.answers.give(client, name.trim_end_matches('.'), info.query.query_type());
+        let (answer, lasts) = self.answers.lookup(client, name.trim_end_matches('.'), info.query.query_type());
         let ttl = u32::try_from(lasts.as_secs()).unwrap_or(TTL);
         // The queried name is repeated as it was spelled: some clients check.
         let spelled = |record: &zone::Record| {

@@ -154,7 +154,7 @@ fn reverse(store: &Store, reversed: &str) -> Option<Vec<Data>> {
     }
     let mut names = BTreeSet::new();
     for service in &services {
-        let named = Named::of(store, service.clone());
+        let named = Named::from_service(store, service.clone());
         let owner = name_of(object::namespace(service), object::name(service));
         let hosts = named.endpoints().into_iter().filter(|endpoint| endpoint.address == address);
         names.extend(hosts.map(|endpoint| Data::Ptr(format!("{}.{owner}", endpoint.host))));
@@ -188,10 +188,10 @@ struct Endpoint {
 
 impl Named {
     fn find(store: &Store, ns: &str, service: &str) -> Option<Self> {
-        Some(Self::of(store, store.get(&SERVICES, ns, service)?))
+        Some(Self::from_service(store, store.get(&SERVICES, ns, service)?))
     }
 
-    fn of(store: &Store, service: object::Object) -> Self {
+    fn from_service(store: &Store, service: object::Object) -> Self {
         let slices = store.list(&ENDPOINT_SLICES, Some(object::namespace(&service)));
         Self { service, slices }
     }

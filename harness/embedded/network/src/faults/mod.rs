@@ -113,7 +113,7 @@ impl Faults {
         let (delayed, dropped) = active.detour.as_ref().map_or((0, 0), Detour::counts);
         let table = nft::table(name);
         let command = ["list", "counters", "table", "ip", &table].map(str::to_owned).to_vec();
-        let answer = tables::ask(namespace, "read the counters of a fault with `nft`", command).await?;
+        let answer = tables::query_json(namespace, "read the counters of a fault with `nft`", command).await?;
         let counted = rules::read_counters(&answer);
         Ok(Counters { delayed, dropped: counted.dropped + dropped, ..counted })
     }

@@ -20,7 +20,7 @@ pub fn compile(cluster: &Cluster) -> Rules {
             rules.always.extend([(node, pod.address), (pod.address, node)]);
         }
         for direction in [Direction::Ingress, Direction::Egress] {
-            let Some(place) = chains.of(pod, direction) else { continue };
+            let Some(place) = chains.pod_chain(pod, direction) else { continue };
             match direction {
                 Direction::Ingress => rules.ingress.insert(pod.address, place),
                 Direction::Egress => rules.egress.insert(pod.address, place),
@@ -46,7 +46,7 @@ type Restriction = (Direction, Vec<usize>, Vec<Option<u16>>);
 
 impl Chains<'_> {
     /// The chain of a pod; `None` when no policy restricts it in this direction.
-    fn of(&mut self, pod: &Pod, direction: Direction) -> Option<usize> {
+    fn pod_chain(&mut self, pod: &Pod, direction: Direction) -> Option<usize> {
         let policies = &self.cluster.policies;
         let selecting: Vec<usize> = (0..policies.len())
             .filter(|at| rules_of(&policies[*at], direction).is_some() && selects(&policies[*at], pod))
@@ -118,11 +118,17 @@ fn own_ports<'a>(policies: impl Iterator<Item = &'a Policy>, pod: &Pod) -> Vec<O
 
 fn allows(candidates: Candidates<'_>, policy: &Policy, direction: Direction, pod: &Pod) -> Vec<Allow> {
     let rules = rules_of(policy, direction).unwrap_or_default();
-    rules.iter().flat_map(|rule| of_rule(candidates, policy, rule, direction, pod)).collect()
+    rules.iter().flat_map(|rule| compile_rule(candidates, policy, rule, direction, pod)).collect()
 }
 
 /// The allowances of one rule for a pod: none, one, or several if a named port resolves to different numbers.
-fn of_rule(candidates: Candidates<'_>, policy: &Policy, rule: &Rule, direction: Direction, pod: &Pod) -> Vec<Allow> {
+fn compile_rule(
+    candidates: Candidates<'_>,
+    policy: &Policy,
+    rule: &Rule,
+    direction: Direction,
+    pod: &Pod,
+) -> Vec<Allow> {
     let peers = rule.peers.as_ref().map(|peers| addresses(candidates, policy, peers));
     let allow = |peers: Option<Addresses>, ports: Option<BTreeSet<PortRange>>| Allow {
         policy: format!("{}/{}", policy.namespace, policy.name),

@@ -94,7 +94,7 @@ pub(crate) async fn run(store: Arc<Store>, network: Network<'_>, delays: Delays,
             known.membership = Some(wanted);
         }
         let now = Instant::now();
-        outdated |= newcomers.take_in(known.pods.starts(), now);
+        outdated |= newcomers.update(known.pods.starts(), now);
         note_delays(&known.pods, &newcomers, network.met_delays);
         let mut wait = newcomers.next_within(now);
         if outdated {
@@ -127,7 +127,7 @@ pub(crate) async fn run(store: Arc<Store>, network: Network<'_>, delays: Delays,
 /// Records the admission delays of the pods that have just started.
 fn note_delays(pods: &AttachedPods, newcomers: &Newcomers, met: &MetDelays) {
     for pod in pods.all() {
-        if let Some(delay) = newcomers.drawn(pod.address) {
+        if let Some(delay) = newcomers.drawn_delay(pod.address) {
             met.note(&pod.namespace, &pod.name, Delay::new(DelayKind::PolicyAdmission, &pod.name, delay));
         }
     }
@@ -158,7 +158,7 @@ impl Known {
         let namespaces = any(NAMESPACES, "/metadata/labels");
         if policies {
             self.cluster.policies =
-                store.list(&NETWORK_POLICIES, None).into_iter().map(|policy| Policy::of(&policy)).collect();
+                store.list(&NETWORK_POLICIES, None).into_iter().map(|policy| Policy::from_object(&policy)).collect();
         }
         if namespaces {
             let labels =
@@ -167,7 +167,7 @@ impl Known {
         }
         let mut pods = false;
         for change in changes.iter().filter(|change| change.resource == PODS) {
-            pods |= self.pods.take_in(change);
+            pods |= self.pods.apply_change(change);
         }
         policies || namespaces || pods
     }
@@ -208,7 +208,7 @@ impl Default for Coverage {
 
 impl Coverage {
     /// Marks the rules as outdated because pods were attached or detached. Returns the new version.
-    pub fn outdate(&self) -> u64 {
+    pub fn invalidate(&self) -> u64 {
         let mut now = 0;
         self.membership.send_modify(|count| {
             *count += 1;
@@ -220,7 +220,7 @@ impl Coverage {
     /// Waits until the loaded rules cover all current pods. Also waits before enforcement has started, but not after it
     /// has stopped.
     pub async fn await_current(&self) -> Result<()> {
-        let wanted = self.outdate();
+        let wanted = self.invalidate();
         let mut rules = self.rules.subscribe();
         let covered = rules.wait_for(|rules| rules.ended || rules.membership >= wanted);
         match timeout(COVERED_WITHIN, covered).await {

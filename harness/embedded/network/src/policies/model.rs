@@ -91,7 +91,7 @@ pub enum PortNumber {
 
 impl Protocol {
     /// The protocol of a port; `None` for an unknown one.
-    pub fn of(port: &Value) -> Option<Self> {
+    pub fn from_port(port: &Value) -> Option<Self> {
         match str_at(port, "/protocol") {
             "TCP" | "" => Some(Self::Tcp),
             "UDP" => Some(Self::Udp),
@@ -112,11 +112,11 @@ impl Protocol {
 
 impl Pod {
     /// A pod object that is attached to the network.
-    pub fn of(pod: &Value, address: Ipv4Addr, node: Option<Ipv4Addr>) -> Self {
+    pub fn from_object(pod: &Value, address: Ipv4Addr, node: Option<Ipv4Addr>) -> Self {
         // The ports of sidecars count like those of regular containers.
         let sidecars = list_at(pod, "/spec/initContainers").iter().filter(|c| str_at(c, "/restartPolicy") == "Always");
         let containers = list_at(pod, "/spec/containers").iter().chain(sidecars);
-        let ports = containers.flat_map(|container| list_at(container, "/ports")).filter_map(NamedPort::of);
+        let ports = containers.flat_map(|container| list_at(container, "/ports")).filter_map(NamedPort::from_json);
         Self {
             namespace: object::namespace(pod).to_owned(),
             name: object::name(pod).to_owned(),
@@ -134,15 +134,15 @@ impl Pod {
 }
 
 impl NamedPort {
-    fn of(port: &Value) -> Option<Self> {
+    fn from_json(port: &Value) -> Option<Self> {
         let name = Some(str_at(port, "/name")).filter(|name| !name.is_empty())?;
         let number = int_at(port, "/containerPort").and_then(|number| u16::try_from(number).ok())?;
-        Some(Self { name: name.to_owned(), protocol: Protocol::of(port)?, number })
+        Some(Self { name: name.to_owned(), protocol: Protocol::from_port(port)?, number })
     }
 }
 
 impl Policy {
-    pub fn of(policy: &Value) -> Self {
+    pub fn from_object(policy: &Value) -> Self {
         let types: Vec<&str> = list_at(policy, "/spec/policyTypes").iter().filter_map(Value::as_str).collect();
         let egress = list_at(policy, "/spec/egress");
         let restricts = |direction: &str| match types.as_slice() {
@@ -150,7 +150,7 @@ impl Policy {
             types => types.contains(&direction),
         };
         let rules = |pointer: &str, peers: &str| {
-            list_at(policy, pointer).iter().map(|rule| Rule::of(rule, peers)).collect::<Vec<_>>()
+            list_at(policy, pointer).iter().map(|rule| Rule::from_json(rule, peers)).collect::<Vec<_>>()
         };
         Self {
             namespace: object::namespace(policy).to_owned(),
@@ -164,20 +164,20 @@ impl Policy {
 }
 
 impl Rule {
-    fn of(rule: &Value, peers: &str) -> Self {
+    fn from_json(rule: &Value, peers: &str) -> Self {
         let all_if_empty = |list: &'_ [Value]| !list.is_empty();
         let peers = list_at(rule, peers);
         let ports = list_at(rule, "/ports");
         Self {
-            peers: all_if_empty(peers).then(|| peers.iter().filter_map(Peer::of).collect()),
-            ports: all_if_empty(ports).then(|| ports.iter().filter_map(Port::of).collect()),
+            peers: all_if_empty(peers).then(|| peers.iter().filter_map(Peer::from_json).collect()),
+            ports: all_if_empty(ports).then(|| ports.iter().filter_map(Port::from_json).collect()),
         }
     }
 }
 
 impl Peer {
     /// `None` for an IPv6 block: the cluster has no IPv6 addresses.
-    fn of(peer: &Value) -> Option<Self> {
+    fn from_json(peer: &Value) -> Option<Self> {
         if let Some(block) = peer.get("ipBlock") {
             let all = Addresses::block(str_at(block, "/cidr"))?;
             let except = list_at(block, "/except").iter().filter_map(|cidr| Addresses::block(cidr.as_str()?));
@@ -192,7 +192,7 @@ impl Peer {
 }
 
 impl Port {
-    fn of(port: &Value) -> Option<Self> {
+    fn from_json(port: &Value) -> Option<Self> {
         let number = match port.get("port") {
             None | Some(Value::Null) => PortNumber::Any,
             Some(Value::String(name)) => PortNumber::Named(name.clone()),
@@ -202,6 +202,6 @@ impl Port {
                 PortNumber::Range(first, last)
             }
         };
-        Some(Self { protocol: Protocol::of(port)?, number })
+        Some(Self { protocol: Protocol::from_port(port)?, number })
     }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use embedded_apimachinery::delays::Draw;
+use embedded_apimachinery::delays::DelaySampler;
 use tokio::time::Instant;
 
 /// The minimum delay; no policy agent is faster.
@@ -15,7 +15,7 @@ const SHORTEST: Duration = Duration::from_millis(50);
 pub(super) struct Newcomers {
     /// The longest time from a pod's start until it is a peer; zero makes pods peers before they start.
     longest: Duration,
-    draw: Draw,
+    draw: DelaySampler,
     /// How many pods of each template have started: names of pods are random, and their number is not.
     started: BTreeMap<String, u32>,
     /// When each pod that has started is a peer.
@@ -26,7 +26,7 @@ pub(super) struct Newcomers {
 }
 
 impl Newcomers {
-    pub fn new(longest: Duration, draw: Draw) -> Self {
+    pub fn new(longest: Duration, draw: DelaySampler) -> Self {
         Self {
             longest,
             draw,
@@ -39,7 +39,7 @@ impl Newcomers {
 
     /// Updates the state from all attached pods: for each, the name of its template, its address, and whether it has
     /// started. Returns whether the set of newcomers changed.
-    pub fn take_in<'a>(&mut self, pods: impl Iterator<Item = (&'a str, Ipv4Addr, bool)>, now: Instant) -> bool {
+    pub fn update<'a>(&mut self, pods: impl Iterator<Item = (&'a str, Ipv4Addr, bool)>, now: Instant) -> bool {
         if self.longest.is_zero() {
             return false;
         }
@@ -67,11 +67,11 @@ impl Newcomers {
     fn delay(&mut self, template: &str) -> Duration {
         let number = self.started.entry(template.to_owned()).or_default();
         *number += 1;
-        self.draw.evenly(&format!("peer {template} {number}"), SHORTEST.min(self.longest), self.longest)
+        self.draw.uniform(&format!("peer {template} {number}"), SHORTEST.min(self.longest), self.longest)
     }
 
     /// The delay of the pod at this address, if it started in the last update.
-    pub fn drawn(&self, address: Ipv4Addr) -> Option<Duration> {
+    pub fn drawn_delay(&self, address: Ipv4Addr) -> Option<Duration> {
         self.drawn.get(&address).copied()
     }
 
@@ -95,7 +95,7 @@ mod tests {
     const POD: Ipv4Addr = Ipv4Addr::new(10, 244, 1, 2);
 
     fn newcomers(longest: Duration) -> Newcomers {
-        Newcomers::new(longest, Draw { seed: 1 })
+        Newcomers::new(longest, DelaySampler { seed: 1 })
     }
 
     #[test]
@@ -125,19 +125,19 @@ mod tests {
             (late * 2, true, false, false, Duration::MAX),
         ] {
             let now = start + after;
-            assert_eq!(newcomers.take_in([("web-", POD, has_started)].into_iter(), now), has_changed, "{after:?}");
+            assert_eq!(newcomers.update([("web-", POD, has_started)].into_iter(), now), has_changed, "{after:?}");
             assert_eq!(newcomers.addresses().contains(&POD), is_new, "{after:?}");
             assert_eq!(newcomers.next_within(now), next, "{after:?}");
-            assert_eq!(newcomers.drawn(POD), (after == late).then_some(delay), "{after:?}");
+            assert_eq!(newcomers.drawn_delay(POD), (after == late).then_some(delay), "{after:?}");
         }
-        assert!(!newcomers.take_in(std::iter::empty(), start + late * 3));
-        assert!(newcomers.take_in([("other", POD, true)].into_iter(), start + late * 3), "the address has a new owner");
+        assert!(!newcomers.update(std::iter::empty(), start + late * 3));
+        assert!(newcomers.update([("other", POD, true)].into_iter(), start + late * 3), "the address has a new owner");
     }
 
     #[test]
     fn without_a_delay_there_are_no_newcomers() {
         let mut newcomers = newcomers(Duration::ZERO);
-        assert!(!newcomers.take_in([("web-", POD, false)].into_iter(), Instant::now()));
+        assert!(!newcomers.update([("web-", POD, false)].into_iter(), Instant::now()));
         assert!(newcomers.addresses().is_empty());
         assert_eq!(newcomers.next_within(Instant::now()), Duration::MAX);
     }

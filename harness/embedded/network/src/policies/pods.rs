@@ -45,7 +45,7 @@ impl AttachedPods {
     }
 
     /// Applies the change of a pod's object. Returns whether an attached pod changed in a way that policies see.
-    pub fn take_in(&mut self, change: &Change) -> bool {
+    pub fn apply_change(&mut self, change: &Change) -> bool {
         if let Some(before) = &change.before {
             self.objects.remove(object::uid(before));
         }
@@ -53,7 +53,7 @@ impl AttachedPods {
         let uid = object::uid(object);
         self.objects.insert(uid.to_owned(), object.clone());
         let Some(pod) = self.attached.get_mut(uid) else { return false };
-        let now = Pod::of(object, pod.address, pod.node);
+        let now = Pod::from_object(object, pod.address, pod.node);
         let changed = **pod != now;
         if changed {
             *pod = Arc::new(now);
@@ -68,8 +68,8 @@ impl AttachedPods {
         for (uid, address) in attached {
             let pod = before.remove(&uid).filter(|pod| pod.address == address).or_else(|| {
                 changed = true;
-                let node = NodeIndex::of_pod(address).map(NodeIndex::address);
-                Some(Arc::new(Pod::of(self.objects.get(&uid)?, address, node)))
+                let node = NodeIndex::from_pod_address(address).map(NodeIndex::address);
+                Some(Arc::new(Pod::from_object(self.objects.get(&uid)?, address, node)))
             });
             self.attached.extend(pod.map(|pod| (uid, pod)));
         }
@@ -111,11 +111,11 @@ mod tests {
         let mut pods = AttachedPods::default();
         let web = json!({"app": "web"});
         let db = json!({"app": "db"});
-        assert!(!pods.take_in(&change(None, pod("u", web.clone(), "Pending"))), "it is not attached yet");
+        assert!(!pods.apply_change(&change(None, pod("u", web.clone(), "Pending"))), "it is not attached yet");
         assert!(pods.set_attached(vec![("u".into(), ADDRESS)]));
         assert!(!pods.set_attached(vec![("u".into(), ADDRESS)]));
-        assert!(!pods.take_in(&change(pod("u", web.clone(), "Pending"), pod("u", web.clone(), "Running"))));
-        assert!(pods.take_in(&change(pod("u", web, "Running"), pod("u", db, "Running"))));
+        assert!(!pods.apply_change(&change(pod("u", web.clone(), "Pending"), pod("u", web.clone(), "Running"))));
+        assert!(pods.apply_change(&change(pod("u", web, "Running"), pod("u", db, "Running"))));
         assert_eq!(attached(&pods), [(ADDRESS, Some("db"))]);
     }
 
@@ -138,9 +138,9 @@ mod tests {
     #[test]
     fn a_pod_without_object_keeps_its_identity_until_it_is_detached() {
         let mut pods = AttachedPods::default();
-        pods.take_in(&change(None, pod("u", json!({"app": "web"}), "Running")));
+        pods.apply_change(&change(None, pod("u", json!({"app": "web"}), "Running")));
         pods.set_attached(vec![("u".into(), ADDRESS)]);
-        assert!(!pods.take_in(&change(pod("u", json!({"app": "web"}), "Running"), None)));
+        assert!(!pods.apply_change(&change(pod("u", json!({"app": "web"}), "Running"), None)));
         assert_eq!(attached(&pods), [(ADDRESS, Some("web"))]);
         assert!(pods.set_attached(Vec::new()));
         assert_eq!(attached(&pods), []);

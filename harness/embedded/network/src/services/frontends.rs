@@ -42,12 +42,12 @@ pub fn compile(services: &[Object], slices: &[Object]) -> Vec<Frontend> {
     }
     let frontends = services.iter().flat_map(|service| {
         let slices = by_service.get(&(object::namespace(service), object::name(service)));
-        of_service(service, slices.map_or(&[], Vec::as_slice))
+        service_frontends(service, slices.map_or(&[], Vec::as_slice))
     });
     frontends.collect()
 }
 
-fn of_service(service: &Value, slices: &[&Value]) -> Vec<Frontend> {
+fn service_frontends(service: &Value, slices: &[&Value]) -> Vec<Frontend> {
     let cluster_ips = cluster_ips(service);
     let ports = if cluster_ips.is_empty() { &[] } else { list_at(service, "/spec/ports") };
     let frontend = |port: &Value| {

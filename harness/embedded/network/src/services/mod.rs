@@ -56,7 +56,7 @@ pub async fn run(store: Arc<Store>, namespace: NetNs, delays: Delays, late: Late
         let changed = async {
             watcher.next().await;
             pending_since.get_or_insert_with(SystemTime::now);
-            let latency = delays.draw.mostly_short(&format!("Service rules {update}"), shortest, delays.sync_latency);
+            let latency = delays.draw.skewed_short(&format!("Service rules {update}"), shortest, delays.sync_latency);
             tokio::time::sleep_until(next.max(Instant::now() + latency)).await;
         };
         tokio::select! {

@@ -36,7 +36,7 @@ pub fn table(frontends: &[Frontend]) -> Table {
     table.set("cluster-ips", "ipv4_addr", cluster_ips);
     let hairpins = open.iter().flat_map(|(f, _)| &f.backends).filter_map(|backend| {
         let ip = backend.address;
-        Some((format!("{ip} . {ip}"), NodeIndex::of_pod(ip)?.address().to_string()))
+        Some((format!("{ip} . {ip}"), NodeIndex::from_pod_address(ip)?.address().to_string()))
     });
     table.map("hairpins", "ipv4_addr . ipv4_addr : ipv4_addr", hairpins);
     table

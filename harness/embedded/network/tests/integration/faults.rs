@@ -8,7 +8,7 @@ use embedded_network::PodAttachment;
 use embedded_traffic::{Effect, Party, TrafficFault};
 
 use crate::cluster::{Cluster, node};
-use crate::probe::{Connection, Seen, serve, tcp, udp};
+use crate::probe::{Connection, ProbeResult, serve, tcp, udp};
 
 const SOON: Duration = Duration::from_secs(10);
 const NEVER: Duration = Duration::from_millis(400);
@@ -42,11 +42,11 @@ async fn a_cut_affects_only_the_named_parties_until_it_is_healed() {
     cluster.network.disturb("one", cut(pod("a"), pod("b"))).await.unwrap();
     assert_eq!(cluster.network.counters("one").await.unwrap().dropped, 0);
     assert!(!established.works(NEVER).await, "an established connection still works");
-    assert_eq!(tcp(&a, at(&b, 80), NEVER).await, Seen::Timeout);
-    assert_eq!(tcp(&b, at(&a, 80), NEVER).await, Seen::Timeout);
-    assert_eq!(udp(&a, at(&b, 53), NEVER).await, Seen::Timeout);
+    assert_eq!(tcp(&a, at(&b, 80), NEVER).await, ProbeResult::Timeout);
+    assert_eq!(tcp(&b, at(&a, 80), NEVER).await, ProbeResult::Timeout);
+    assert_eq!(udp(&a, at(&b, 53), NEVER).await, ProbeResult::Timeout);
     for target in [&a, &b] {
-        assert_eq!(tcp(&client, at(target, 80), SOON).await, Seen::Open);
+        assert_eq!(tcp(&client, at(target, 80), SOON).await, ProbeResult::Open);
         // As probes do.
         assert!(cluster.network.connect(at(target, 80)).await.is_ok());
     }
@@ -54,7 +54,7 @@ async fn a_cut_affects_only_the_named_parties_until_it_is_healed() {
     assert!(counters.dropped >= 3 && counters.seen == counters.dropped, "{counters:?}");
     cluster.network.restore("one").await.unwrap();
     cluster.network.restore("one").await.unwrap();
-    assert_eq!(tcp(&a, at(&b, 80), SOON).await, Seen::Open);
+    assert_eq!(tcp(&a, at(&b, 80), SOON).await, ProbeResult::Open);
     assert!(established.works(SOON).await, "the retransmission did not arrive");
     assert!(cluster.network.counters("one").await.is_err());
     cluster.stop().await;
@@ -71,7 +71,7 @@ async fn a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it() {
     let web = SocketAddr::from((service, 80));
     let until_open = async |from: &PodAttachment| {
         let begun = Instant::now();
-        while tcp(from, web, NEVER).await != Seen::Open {
+        while tcp(from, web, NEVER).await != ProbeResult::Open {
             assert!(begun.elapsed() < SOON, "the Service has no reachable endpoint");
         }
     };
@@ -99,18 +99,18 @@ async fn a_cut_may_be_one_way_and_of_some_ports_only() {
     let at = |pod: &PodAttachment, port: u16| SocketAddr::from((pod.address, port));
     let one_way = TrafficFault { both_ways: false, ports: vec![80], ..cut(pod("a"), pod("b")) };
     cluster.network.disturb("f", one_way).await.unwrap();
-    assert_eq!(tcp(&a, at(&b, 80), NEVER).await, Seen::Timeout);
-    assert_eq!(tcp(&a, at(&b, 81), SOON).await, Seen::Open);
-    assert_eq!(tcp(&b, at(&a, 80), SOON).await, Seen::Open);
+    assert_eq!(tcp(&a, at(&b, 80), NEVER).await, ProbeResult::Timeout);
+    assert_eq!(tcp(&a, at(&b, 81), SOON).await, ProbeResult::Open);
+    assert_eq!(tcp(&b, at(&a, 80), SOON).await, ProbeResult::Open);
     let both = TrafficFault { ports: vec![80], ..cut(pod("a"), pod("b")) };
     cluster.network.disturb("f", both).await.unwrap();
-    assert_eq!(tcp(&a, at(&b, 80), NEVER).await, Seen::Timeout);
-    assert_eq!(tcp(&b, at(&a, 80), NEVER).await, Seen::Timeout);
-    assert_eq!(tcp(&b, at(&a, 81), SOON).await, Seen::Open);
+    assert_eq!(tcp(&a, at(&b, 80), NEVER).await, ProbeResult::Timeout);
+    assert_eq!(tcp(&b, at(&a, 80), NEVER).await, ProbeResult::Timeout);
+    assert_eq!(tcp(&b, at(&a, 81), SOON).await, ProbeResult::Open);
     // Without ports, answers of what is cut one way do not arrive either, but datagrams the other way do.
     let all = TrafficFault { both_ways: false, ..cut(pod("a"), pod("b")) };
     cluster.network.disturb("f", all).await.unwrap();
-    assert_eq!(tcp(&b, at(&a, 81), NEVER).await, Seen::Timeout);
+    assert_eq!(tcp(&b, at(&a, 81), NEVER).await, ProbeResult::Timeout);
     cluster.stop().await;
 }
 
@@ -121,15 +121,15 @@ async fn nodes_are_cut_with_their_pods_and_only_then_with_probes() {
     let at = |pod: &PodAttachment| SocketAddr::from((pod.address, 80));
     let nodes = cut(Party::node("node-1"), Party::node("node-2"));
     cluster.network.disturb("nodes", nodes).await.unwrap();
-    assert_eq!(tcp(&a, at(&b), NEVER).await, Seen::Timeout);
-    assert_eq!(tcp(&client, at(&a), SOON).await, Seen::Open);
+    assert_eq!(tcp(&a, at(&b), NEVER).await, ProbeResult::Timeout);
+    assert_eq!(tcp(&client, at(&a), SOON).await, ProbeResult::Open);
     for pod in [&a, &b] {
         assert!(cluster.network.connect(at(pod)).await.is_ok(), "the node's own probes are cut");
     }
     cluster.network.restore("nodes").await.unwrap();
     // 0.0.0.0/0 does not include nodes.
     cluster.network.disturb("all", cut(pod("b"), Party::address("0.0.0.0/0"))).await.unwrap();
-    assert_eq!(tcp(&a, at(&b), NEVER).await, Seen::Timeout);
+    assert_eq!(tcp(&a, at(&b), NEVER).await, ProbeResult::Timeout);
     assert!(cluster.network.connect(at(&b)).await.is_ok());
     cluster.network.disturb("all", cut(pod("b"), Party::node("node-2"))).await.unwrap();
     assert!(tokio::time::timeout(NEVER, cluster.network.connect(at(&b))).await.is_err(), "its node was named");
@@ -146,8 +146,8 @@ async fn a_cut_follows_a_pod_that_comes_back_with_another_address() {
     let again = serde_json::json!({"metadata": {"namespace": "ns", "name": "a", "uid": "a2"}});
     let again = cluster.attach_as(again, node(1)).await.unwrap();
     serve(&again, &[80], &[]).await;
-    assert_eq!(tcp(&again, (b.address, 80).into(), NEVER).await, Seen::Timeout);
-    assert_eq!(tcp(&client, (again.address, 80).into(), SOON).await, Seen::Open);
+    assert_eq!(tcp(&again, (b.address, 80).into(), NEVER).await, ProbeResult::Timeout);
+    assert_eq!(tcp(&client, (again.address, 80).into(), SOON).await, ProbeResult::Open);
     let unknown = cluster.network.disturb("g", cut(pod("missing"), pod("b"))).await.unwrap_err();
     assert!(unknown.to_string().contains("ns/missing is not on the network"), "{unknown}");
     cluster.stop().await;
@@ -208,9 +208,9 @@ async fn a_delay_affects_only_the_named_parties_until_it_is_healed() {
     let untouched = round_trip(&mut other).await;
     assert!(untouched < LATE, "{untouched:?}");
     let start = Instant::now();
-    assert_eq!(tcp(&a, (b.address, 81).into(), SOON).await, Seen::Open);
+    assert_eq!(tcp(&a, (b.address, 81).into(), SOON).await, ProbeResult::Open);
     assert!(start.elapsed() >= LATE * 2);
-    assert_eq!(udp(&a, (b.address, 53).into(), SOON).await, Seen::Open);
+    assert_eq!(udp(&a, (b.address, 53).into(), SOON).await, ProbeResult::Open);
     let counters = cluster.network.counters("late").await.unwrap();
     assert!(counters.delayed > 0 && counters.dropped == 0, "{counters:?}");
     // One way: replies are not delayed.
@@ -250,18 +250,18 @@ async fn delayed_packets_are_filtered_like_others() {
         embedded_network::netns::NetNs::open(&b.netns).unwrap().listen(([0, 0, 0, 0], 53).into()).await.unwrap();
     tokio::spawn(async move { while tcp_53.accept().await.is_ok() {} });
     // Behind a Service too, whose rules follow it a moment later.
-    while tcp(&a, (service, 80).into(), Duration::from_secs(1)).await != Seen::Open {}
+    while tcp(&a, (service, 80).into(), Duration::from_secs(1)).await != ProbeResult::Open {}
     cluster.network.disturb("cut", cut(pod("a"), pod("b"))).await.unwrap();
-    assert_eq!(tcp(&a, (b.address, 80).into(), NEVER).await, Seen::Timeout);
+    assert_eq!(tcp(&a, (b.address, 80).into(), NEVER).await, ProbeResult::Timeout);
     cluster.network.restore("cut").await.unwrap();
-    assert_eq!(tcp(&a, (b.address, 80).into(), SOON).await, Seen::Open);
+    assert_eq!(tcp(&a, (b.address, 80).into(), SOON).await, ProbeResult::Open);
     let deny = serde_json::json!({"metadata": {"name": "deny", "namespace": "ns"},
         "spec": {"podSelector": {}, "policyTypes": ["Ingress"]}});
     cluster.make(&NETWORK_POLICIES, "ns", deny);
     // Policies follow the API a moment later.
-    while tcp(&a, (b.address, 80).into(), NEVER).await != Seen::Timeout {}
+    while tcp(&a, (b.address, 80).into(), NEVER).await != ProbeResult::Timeout {}
     cluster.network.restore("late").await.unwrap();
-    assert_eq!(tcp(&a, (b.address, 80).into(), NEVER).await, Seen::Timeout);
+    assert_eq!(tcp(&a, (b.address, 80).into(), NEVER).await, ProbeResult::Timeout);
     cluster.stop().await;
 }
 

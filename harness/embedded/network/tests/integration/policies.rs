@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
 use crate::cluster::{Cluster, node};
-use crate::probe::{Connection, Seen, serve, tcp, udp};
+use crate::probe::{Connection, ProbeResult, serve, tcp, udp};
 use crate::support::{World, naive, random};
 
 /// Timeouts: long for allowed connections, since the machine may be busy, and short for denied ones.
@@ -59,7 +59,7 @@ impl Cell {
             _ => udp(&self.from, self.to, within).await,
         };
         // Some ports have no listener: a refusal shows that the packet arrived.
-        let passed = seen != Seen::Timeout;
+        let passed = seen != ProbeResult::Timeout;
         let text =
             || format!("{} to {} {}: {seen:?}, allowed: {}", self.from.address, self.to, self.protocol, self.allowed);
         (passed != self.allowed).then(text)
@@ -164,14 +164,14 @@ async fn a_pod_that_starts_is_never_briefly_open() {
         assert_eq!(knock.await.unwrap(), Ok(()));
     }
     cluster.lift("ns", "deny");
-    assert_eq!(tcp(&client, (Ipv4Addr::new(10, 244, 2, 2), 80).into(), ALLOWED).await, Seen::Open);
+    assert_eq!(tcp(&client, (Ipv4Addr::new(10, 244, 2, 2), 80).into(), ALLOWED).await, ProbeResult::Open);
     cluster.stop().await;
 }
 
 /// Waits until a stream of datagrams is answered or not answered any more.
 async fn until_answered(from: &PodAttachment, to: SocketAddr, answered: bool) {
     let start = Instant::now();
-    while (udp(from, to, Duration::from_millis(20)).await == Seen::Open) != answered {
+    while (udp(from, to, Duration::from_millis(20)).await == ProbeResult::Open) != answered {
         assert!(start.elapsed() < ALLOWED, "still not answered={answered}");
     }
 }
@@ -235,16 +235,16 @@ async fn a_new_pod_is_refused_until_it_is_known_as_a_peer() {
     cluster.restrict(policy("web", web));
     cluster.settled("last").await;
     // As long as the API knows of no container that has started.
-    assert_eq!(tcp(&client, (server.address, 80).into(), ALLOWED).await, Seen::Refused);
-    assert_eq!(tcp(&client, (server.address, 81).into(), DENIED).await, Seen::Timeout);
+    assert_eq!(tcp(&client, (server.address, 80).into(), ALLOWED).await, ProbeResult::Refused);
+    assert_eq!(tcp(&client, (server.address, 81).into(), DENIED).await, ProbeResult::Timeout);
     let running = json!({"containerStatuses": [{"state": {"running": {}}}]});
     cluster.store.edit(&embedded_apimachinery::resource::PODS, "ns", "client", |pod| pod["status"] = running);
     let started = Instant::now();
-    while tcp(&client, (server.address, 80).into(), ALLOWED).await != Seen::Open {
+    while tcp(&client, (server.address, 80).into(), ALLOWED).await != ProbeResult::Open {
         assert!(started.elapsed() < ALLOWED, "it is still refused");
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
-    assert_eq!(tcp(&client, (server.address, 81).into(), DENIED).await, Seen::Timeout);
+    assert_eq!(tcp(&client, (server.address, 81).into(), DENIED).await, ProbeResult::Timeout);
     cluster.stop().await;
 }
 
@@ -273,16 +273,16 @@ async fn policies_see_the_pods_behind_services_and_dns_as_a_pod() {
     ));
     cluster.settled("a").await;
     // Over TCP: a listener that is open shows that DNS was reached.
-    assert_eq!(tcp(&client, (DNS_SERVICE, 80).into(), ALLOWED).await, Seen::Open);
-    assert_eq!(tcp(&client, (server.address, 53).into(), DENIED).await, Seen::Timeout);
-    assert_eq!(tcp(&client, (OUTSIDE, 80).into(), DENIED).await, Seen::Timeout);
+    assert_eq!(tcp(&client, (DNS_SERVICE, 80).into(), ALLOWED).await, ProbeResult::Open);
+    assert_eq!(tcp(&client, (server.address, 53).into(), DENIED).await, ProbeResult::Timeout);
+    assert_eq!(tcp(&client, (OUTSIDE, 80).into(), DENIED).await, ProbeResult::Timeout);
     cluster.lift("ns", "egress");
     cluster.restrict(policy("egress", spec(json!([{"to": [{"ipBlock": {"cidr": "192.0.2.0/24"}}]}]))));
     cluster.settled("b").await;
-    assert_eq!(tcp(&client, (DNS_SERVICE, 80).into(), DENIED).await, Seen::Timeout);
-    assert_eq!(tcp(&client, (OUTSIDE, 443).into(), ALLOWED).await, Seen::Open);
-    assert_eq!(udp(&client, (OUTSIDE, 53).into(), ALLOWED).await, Seen::Open);
-    assert_eq!(tcp(&client, (METADATA, 80).into(), DENIED).await, Seen::Timeout);
+    assert_eq!(tcp(&client, (DNS_SERVICE, 80).into(), DENIED).await, ProbeResult::Timeout);
+    assert_eq!(tcp(&client, (OUTSIDE, 443).into(), ALLOWED).await, ProbeResult::Open);
+    assert_eq!(udp(&client, (OUTSIDE, 53).into(), ALLOWED).await, ProbeResult::Open);
+    assert_eq!(tcp(&client, (METADATA, 80).into(), DENIED).await, ProbeResult::Timeout);
     // The client is one of the Service's endpoints: it reaches itself regardless of policies, but not the other one.
     // The timeout is longer, since some of these connections must open also on a busy machine.
     let mut own = JoinSet::new();
@@ -291,7 +291,7 @@ async fn policies_see_the_pods_behind_services_and_dns_as_a_pod() {
         own.spawn(async move { tcp(&client, (web, 80).into(), DENIED * 5).await });
     }
     let seen = own.join_all().await;
-    assert!(seen.contains(&Seen::Open) && seen.contains(&Seen::Timeout), "{seen:?}");
+    assert!(seen.contains(&ProbeResult::Open) && seen.contains(&ProbeResult::Timeout), "{seen:?}");
     cluster.stop().await;
 }
 

@@ -10,7 +10,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Seen {
+pub enum ProbeResult {
     Open,
     Refused,
     Timeout,
@@ -42,20 +42,20 @@ pub async fn serve(pod: &PodAttachment, tcp: &[u16], udp: &[u16]) {
 }
 
 /// Opens a new TCP connection.
-pub async fn tcp(from: &PodAttachment, to: SocketAddr, within: Duration) -> Seen {
+pub async fn tcp(from: &PodAttachment, to: SocketAddr, within: Duration) -> ProbeResult {
     let namespace = NetNs::open(&from.netns).unwrap();
     let talk = async {
         match namespace.connect(to).await {
-            Ok(_) => Seen::Open,
-            Err(error) if error.source.kind() == ErrorKind::ConnectionRefused => Seen::Refused,
+            Ok(_) => ProbeResult::Open,
+            Err(error) if error.source.kind() == ErrorKind::ConnectionRefused => ProbeResult::Refused,
             Err(error) => panic!("{to}: {error}"),
         }
     };
-    timeout(within, talk).await.unwrap_or(Seen::Timeout)
+    timeout(within, talk).await.unwrap_or(ProbeResult::Timeout)
 }
 
 /// A datagram and its answer, repeated since datagrams may be lost.
-pub async fn udp(from: &PodAttachment, to: SocketAddr, within: Duration) -> Seen {
+pub async fn udp(from: &PodAttachment, to: SocketAddr, within: Duration) -> ProbeResult {
     let namespace = NetNs::open(&from.netns).unwrap();
     let socket = namespace.bind_udp((Ipv4Addr::UNSPECIFIED, 0).into()).await.unwrap();
     socket.connect(to).await.unwrap();
@@ -67,14 +67,14 @@ pub async fn udp(from: &PodAttachment, to: SocketAddr, within: Duration) -> Seen
                 Err(error) => Ok(Err(error)),
             };
             match answer {
-                Ok(Ok(_)) => return Seen::Open,
-                Ok(Err(error)) if error.kind() == ErrorKind::ConnectionRefused => return Seen::Refused,
+                Ok(Ok(_)) => return ProbeResult::Open,
+                Ok(Err(error)) if error.kind() == ErrorKind::ConnectionRefused => return ProbeResult::Refused,
                 Ok(Err(error)) => panic!("{to}: {error}"),
                 Err(_) => {}
             }
         }
     };
-    timeout(within, talk).await.unwrap_or(Seen::Timeout)
+    timeout(within, talk).await.unwrap_or(ProbeResult::Timeout)
 }
 
 /// An established connection to an echo server.

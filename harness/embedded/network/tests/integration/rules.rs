@@ -18,13 +18,13 @@ fn compiled(world: &World) -> Rules {
 fn compiled_with(world: &World, newcomers: &[Ipv4Addr]) -> Rules {
     let node = |pod: &PodSpec| Some(Ipv4Addr::new(10, 200, 0, pod.node));
     compile(&Cluster {
-        pods: world.pods.iter().map(|pod| Arc::new(Pod::of(&pod.object(), pod.address, node(pod)))).collect(),
+        pods: world.pods.iter().map(|pod| Arc::new(Pod::from_object(&pod.object(), pod.address, node(pod)))).collect(),
         namespaces: world
             .namespaces
             .iter()
             .map(|(name, labels)| (name.clone(), serde_json::from_value(labels.clone()).unwrap()))
             .collect(),
-        policies: world.policies.iter().map(Policy::of).collect(),
+        policies: world.policies.iter().map(Policy::from_object).collect(),
         newcomers: newcomers.iter().copied().collect(),
     })
 }

@@ -22,7 +22,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(100);
 pub fn downloading(node: &Node, pod: &Value, container: &Value, slot: &mut Slot, now: Instant) -> Option<Instant> {
     let image = object::str_at(container, "/image");
     if mistake(image).is_some()
-        || !matches!(node.machine.catalogue.ask(image, || pull_secrets(node, pod)), Lookup::Pulling)
+        || !matches!(node.machine.catalogue.find_or_pull(image, || pull_secrets(node, pod)), Lookup::Pulling)
     {
         return None;
     }
@@ -53,7 +53,7 @@ pub fn awaited(node: &Node, pod: &Value, container: &Value, slot: &mut Slot, now
     let is_pulled = object::str_at(container, "/imagePullPolicy") != "Never";
     let recipe = node.machine.catalogue.find(image).filter(|recipe| is_pulled && !recipe.is_on_nodes);
     let there =
-        recipe.filter(|_| mistake(image).is_none()).and_then(|_| node.machine.pulls.ask(&node.name, image, now));
+        recipe.filter(|_| mistake(image).is_none()).and_then(|_| node.machine.pulls.request(&node.name, image, now));
     if there.is_some() {
         note_pulling(node, pod, image, slot, now);
     }
@@ -82,7 +82,7 @@ pub fn pull(node: &Node, pod: &Value, container: &Value, slot: &mut Slot) -> Res
         event("Warning", "Failed", "Error: InvalidImageName".into());
         return Err(NotStarted { reason: "InvalidImageName", message });
     }
-    let lookup = node.machine.catalogue.ask(image, || pull_secrets(node, pod));
+    let lookup = node.machine.catalogue.find_or_pull(image, || pull_secrets(node, pod));
     let waited = slot.pulls_since.take();
     if let Lookup::Found(found) = lookup {
         if policy == "Always" && waited.is_none() {

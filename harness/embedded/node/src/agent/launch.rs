@@ -118,7 +118,7 @@ fn assemble(
 ) -> Result<ContainerConfig, String> {
     let lookup = NamespaceLookup { store: node.machine.store.as_ref(), namespace: object::namespace(pod) };
     let variables = env::resolve(pod, container, &sandbox.facts, &lookup)?;
-    let accounts = image.real.as_ref().map_or_else(Accounts::of_machine, |real| real.accounts.clone());
+    let accounts = image.real.as_ref().map_or_else(Accounts::debian_defaults, |real| real.accounts.clone());
     let mut user = ids::check(security::user(pod, container, &image.user, &accounts)?)?;
     // As containerd does since CVE-2023-25173.
     if image.real.is_some() && !user.additional_gids.contains(&user.gid) {
@@ -216,13 +216,13 @@ fn all_mounts(
     let mut all = Vec::new();
     let additions = image.real.is_none().then(|| busybox::additions(object::str_at(container, "/image"), may_set_node));
     for recipe in std::iter::once(image).chain(&additions) {
-        let programs = mounts::of_image(&directory.join("programs"), recipe);
+        let programs = mounts::for_image(&directory.join("programs"), recipe);
         all.extend(programs.map_err(|error| format!("writing the image's programs: {error}"))?);
     }
     // A volume hides what the image has there.
     let volumes = object::list_at(container, "/volumeMounts").iter().map(|mount| object::str_at(mount, "/mountPath"));
     all.retain(|mount| !volumes.clone().any(|path| mount.target.starts_with(path)));
-    let own = mounts::of_pod(&directory.join("etc"), pod, sandbox.attachment.address, container);
+    let own = mounts::for_pod(&directory.join("etc"), pod, sandbox.attachment.address, container);
     all.extend(own.map_err(|error| format!("writing the pod's files: {error}"))?);
     let source = termination_path(node, object::uid(pod), &slot.name, slot.restarts);
     let made = source.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(&source, ""));
@@ -233,7 +233,7 @@ fn all_mounts(
         path => path,
     };
     all.push(Mount { target: target.into(), kind: MountKind::Bind { source }, read_only: false });
-    all.extend(mounts::of_volumes(container, &sandbox.volumes, |text| env::expand(text, known))?);
+    all.extend(mounts::for_volumes(container, &sandbox.volumes, |text| env::expand(text, known))?);
     Ok(all)
 }
 

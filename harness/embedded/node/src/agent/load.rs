@@ -46,7 +46,7 @@ impl NodeAgent {
     }
 
     /// Removes a simulated load. Succeeds if there is none with this id.
-    pub fn unload(&self, id: &str) {
+    pub fn remove_load(&self, id: &str) {
         self.loads.lock().remove(id);
         self.measure_now.notify_one();
     }

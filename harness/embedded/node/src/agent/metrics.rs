@@ -17,7 +17,7 @@ use crate::runtime::Usage;
 
 /// The latest measurement.
 #[derive(Clone, Default)]
-pub struct Measured {
+pub struct LatestMetrics {
     /// `PodMetrics` objects.
     pub pods: Vec<Value>,
     /// `NodeMetrics` objects.
@@ -53,7 +53,7 @@ struct Rate {
 
 impl Rate {
     /// The rate since the previous sample, or since the container's start.
-    fn of(now: Sample, before: Option<Sample>, since: DateTime<Utc>) -> Option<Self> {
+    fn from_samples(now: Sample, before: Option<Sample>, since: DateTime<Utc>) -> Option<Self> {
         let before = before.unwrap_or(Sample { usage: Usage::default(), at: since });
         let window = (now.at - before.at).to_std().ok().filter(|window| *window >= SHORTEST)?;
         let used = now.usage.cpu.saturating_sub(before.usage.cpu);
@@ -70,7 +70,7 @@ impl Rate {
 }
 
 impl NodeAgent {
-    pub fn metrics(&self) -> Measured {
+    pub fn metrics(&self) -> LatestMetrics {
         self.measured.lock().clone()
     }
 
@@ -98,7 +98,8 @@ impl NodeAgent {
         for (key, node, containers) in self.running() {
             let Some(pod) = self.machine.store.get(&PODS, &key.namespace, &key.name) else { continue };
             let rate = |running: &Running| {
-                let rate = Rate::of(*samples.get(&running.id)?, before.get(&running.id).copied(), running.since)?;
+                let rate =
+                    Rate::from_samples(*samples.get(&running.id)?, before.get(&running.id).copied(), running.since)?;
                 let cpu = self.simulated(&pod, &running.name, "cpu").map_or(rate.cpu, |milli| milli * 1_000_000);
                 let memory = self.simulated(&pod, &running.name, "memory");
                 let memory = memory.and_then(|milli| u64::try_from(milli / 1000).ok()).unwrap_or(rate.memory);
@@ -117,7 +118,7 @@ impl NodeAgent {
         let nodes = nodes.into_iter().filter_map(|(name, rate)| {
             Some(object("NodeMetrics", &*self.machine.store.get(&NODES, "", &name)?, "usage", rate.json(), at))
         });
-        *self.measured.lock() = Measured { pods, nodes: nodes.collect() };
+        *self.measured.lock() = LatestMetrics { pods, nodes: nodes.collect() };
         samples
     }
 
@@ -162,8 +163,8 @@ mod tests {
         };
         let text = |rate: Option<Rate>| rate.map(|rate| rate.json().to_string());
         let half = Some(r#"{"cpu":"500000000n","memory":"2Ki"}"#.to_owned());
-        assert_eq!(text(Rate::of(sample(30, 15), Some(sample(10, 5)), at(0))), half);
-        assert_eq!(text(Rate::of(sample(10, 5), None, at(0))), half);
-        assert_eq!(text(Rate::of(sample(0, 0), None, at(0))), None);
+        assert_eq!(text(Rate::from_samples(sample(30, 15), Some(sample(10, 5)), at(0))), half);
+        assert_eq!(text(Rate::from_samples(sample(10, 5), None, at(0))), half);
+        assert_eq!(text(Rate::from_samples(sample(0, 0), None, at(0))), None);
     }
 }

@@ -58,7 +58,7 @@ use tokio_util::task::TaskTracker;
 use context::{Machine, Node};
 use load::Load;
 use message::Message;
-use metrics::Measured;
+use metrics::LatestMetrics;
 use power::Phase;
 use references::References;
 use slot::Directory;
@@ -74,7 +74,7 @@ pub struct NodeAgent {
     /// Simulated loads, by the ids that callers chose.
     loads: Arc<Mutex<HashMap<String, Load>>>,
     measure_now: Arc<Notify>,
-    measured: Arc<Mutex<Measured>>,
+    measured: Arc<Mutex<LatestMetrics>>,
 }
 
 /// A pod that has a worker.
@@ -130,16 +130,16 @@ impl NodeAgent {
     /// Kills a container's process and keeps it from being restarted. Done when the process is dead.
     pub async fn hold(&self, namespace: &str, pod: &str, container: &str) -> Result<(), String> {
         let message = |done| Message::Hold { container: container.to_owned(), done };
-        self.ask(namespace, pod, message).await
+        self.request(namespace, pod, message).await
     }
 
     /// Lets a held container be restarted, at once.
     pub async fn release(&self, namespace: &str, pod: &str, container: &str) -> Result<(), String> {
         let message = |done| Message::Release { container: container.to_owned(), done };
-        self.ask(namespace, pod, message).await
+        self.request(namespace, pod, message).await
     }
 
-    async fn ask(
+    async fn request(
         &self,
         namespace: &str,
         pod: &str,
@@ -169,7 +169,7 @@ impl NodeAgent {
                 self.deliver(pod);
             } else {
                 let uid = object::uid(change.object());
-                self.remove(&ObjectKey::of(change.object()), uid);
+                self.remove(&ObjectKey::from_object(change.object()), uid);
                 self.machine.attached.note_gone(|gone| gone == uid);
             }
         }
@@ -180,7 +180,7 @@ impl NodeAgent {
         let mut watcher = self.machine.store.watch(&[CONFIG_MAPS, SECRETS, PERSISTENT_VOLUME_CLAIMS]);
         loop {
             let change = watcher.next().await;
-            let ObjectKey { namespace, name } = ObjectKey::of(change.object());
+            let ObjectKey { namespace, name } = ObjectKey::from_object(change.object());
             let reference = (change.resource, name);
             let concerned = |(key, entry): &(&ObjectKey, &Entry)| {
                 key.namespace == namespace && entry.references.contain(&reference)
@@ -209,12 +209,12 @@ impl NodeAgent {
 
     fn deliver_to(&self, pods: &mut HashMap<ObjectKey, Entry>, pod: Object) {
         let Some(node) = self.nodes.get(object::str_at(&pod, "/spec/nodeName")) else { return };
-        let key = ObjectKey::of(&pod);
+        let key = ObjectKey::from_object(&pod);
         if let Some(entry) = pods.get_mut(&key) {
             if entry.uid == object::uid(&pod) {
                 // After creation, only ephemeral containers can add references.
                 if !object::list_at(&pod, "/spec/ephemeralContainers").is_empty() {
-                    entry.references = References::of(&pod);
+                    entry.references = References::from_pod(&pod);
                 }
                 let _ = entry.inbox.send(Message::Pod(pod));
                 return;
@@ -231,7 +231,7 @@ impl NodeAgent {
         let entry = Entry {
             uid,
             node: node.name.clone(),
-            references: References::of(&pod),
+            references: References::from_pod(&pod),
             inbox: inbox.clone(),
             directory: directory.clone(),
         };
@@ -251,7 +251,7 @@ impl NodeAgent {
 
     /// The state of a pod's containers.
     fn directory(&self, pod: &serde_json::Value) -> Result<Directory, Status> {
-        let entry = self.pods.lock().get(&ObjectKey::of(pod)).map(|entry| entry.directory.clone());
+        let entry = self.pods.lock().get(&ObjectKey::from_object(pod)).map(|entry| entry.directory.clone());
         entry.ok_or_else(|| Status::not_found(&PODS, object::name(pod)))
     }
 }

@@ -18,7 +18,11 @@ pub const CLUSTER_DNS: &str = "10.96.0.10";
 const CLUSTER_DOMAIN: &str = "cluster.local";
 
 /// The mounts of `volumeMounts`, in order. The error is the text of `CreateContainerConfigError`.
-pub fn of_volumes(container: &Value, volumes: &Volumes, expand: impl Fn(&str) -> String) -> Result<Vec<Mount>, String> {
+pub fn for_volumes(
+    container: &Value,
+    volumes: &Volumes,
+    expand: impl Fn(&str) -> String,
+) -> Result<Vec<Mount>, String> {
     let mut mounts = Vec::new();
     for (index, mount) in object::list_at(container, "/volumeMounts").iter().enumerate() {
         let name = object::str_at(mount, "/name");
@@ -45,7 +49,7 @@ pub fn of_volumes(container: &Value, volumes: &Volumes, expand: impl Fn(&str) ->
 }
 
 /// The files of an image's recipe; its scripts are written below `directory`.
-pub fn of_image(directory: &Path, recipe: &ImageSpec) -> io::Result<Vec<Mount>> {
+pub fn for_image(directory: &Path, recipe: &ImageSpec) -> io::Result<Vec<Mount>> {
     let mount =
         |target: &Path, source| Mount { target: target.to_owned(), kind: MountKind::Bind { source }, read_only: true };
     let mut mounts: Vec<Mount> = recipe.files.iter().map(|file| mount(&file.container, file.host.clone())).collect();
@@ -62,7 +66,7 @@ pub fn of_image(directory: &Path, recipe: &ImageSpec) -> io::Result<Vec<Mount>> 
 }
 
 /// `/etc/hosts`, `/etc/hostname` and `/etc/resolv.conf`, written below `directory`, unless a volume is mounted there.
-pub fn of_pod(directory: &Path, pod: &Value, address: IpAddr, container: &Value) -> io::Result<Vec<Mount>> {
+pub fn for_pod(directory: &Path, pod: &Value, address: IpAddr, container: &Value) -> io::Result<Vec<Mount>> {
     fs::create_dir_all(directory)?;
     let files = [("hosts", hosts(pod, address)), ("hostname", hostname(pod) + "\n"), ("resolv.conf", resolver(pod))];
     let mut mounts = Vec::new();

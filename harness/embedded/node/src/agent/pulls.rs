@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-use embedded_apimachinery::delays::{Draw, MetDelays};
+use embedded_apimachinery::delays::{DelaySampler, MetDelays};
 use parking_lot::Mutex;
 
 /// The shortest pull that was measured: an image of 5 MB from a local registry.
@@ -15,7 +15,7 @@ const SHORTEST: Duration = Duration::from_millis(900);
 pub struct Pulls {
     /// The longest pull time; with zero all images are present on all nodes.
     longest: Duration,
-    draw: Draw,
+    draw: DelaySampler,
     /// Records the pods that waited.
     pub met: MetDelays,
     /// When each pull finishes, by node and image.
@@ -23,19 +23,19 @@ pub struct Pulls {
 }
 
 impl Pulls {
-    pub fn new(longest: Duration, draw: Draw, met: MetDelays) -> Self {
+    pub fn new(longest: Duration, draw: DelaySampler, met: MetDelays) -> Self {
         Self { longest, draw, met, there: Mutex::default() }
     }
 
     /// Requests an image at this time. Returns when its pull finishes; `None` if it is present.
-    pub fn ask(&self, node: &str, image: &str, now: Instant) -> Option<Instant> {
+    pub fn request(&self, node: &str, image: &str, now: Instant) -> Option<Instant> {
         if self.longest.is_zero() {
             return None;
         }
         let mut there = self.there.lock();
         let from = there.entry((node.to_owned(), image.to_owned())).or_insert_with(|| {
             let label = format!("pull {image} {node}");
-            now + self.draw.mostly_short(&label, SHORTEST.min(self.longest), self.longest)
+            now + self.draw.skewed_short(&label, SHORTEST.min(self.longest), self.longest)
         });
         Some(*from).filter(|from| now < *from)
     }
@@ -49,13 +49,13 @@ mod tests {
     fn only_the_first_containers_of_a_node_wait_for_an_image() {
         let longest = Duration::from_secs(4);
         let now = Instant::now();
-        let pulls = Pulls::new(longest, Draw { seed: 1 }, MetDelays::default());
-        let there = pulls.ask("a", "redis:7", now).unwrap();
+        let pulls = Pulls::new(longest, DelaySampler { seed: 1 }, MetDelays::default());
+        let there = pulls.request("a", "redis:7", now).unwrap();
         assert!((SHORTEST..=longest).contains(&(there - now)));
         let later = now + Duration::from_millis(1);
-        assert_eq!(pulls.ask("a", "redis:7", later), Some(there));
-        assert_eq!(pulls.ask("a", "redis:7", there), None);
-        assert!(pulls.ask("b", "redis:7", there).is_some());
-        assert_eq!(Pulls::default().ask("a", "redis:7", now), None);
+        assert_eq!(pulls.request("a", "redis:7", later), Some(there));
+        assert_eq!(pulls.request("a", "redis:7", there), None);
+        assert!(pulls.request("b", "redis:7", there).is_some());
+        assert_eq!(Pulls::default().request("a", "redis:7", now), None);
     }
 }

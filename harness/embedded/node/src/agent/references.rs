@@ -19,7 +19,7 @@ const CACHED_WITHIN: Duration = Duration::from_secs(5);
 pub struct References(HashSet<(GroupResource, String)>);
 
 impl References {
-    pub fn of(pod: &Value) -> Self {
+    pub fn from_pod(pod: &Value) -> Self {
         let mut all: HashSet<_> = claim_names(pod).into_iter().map(|name| (PERSISTENT_VOLUME_CLAIMS, name)).collect();
         let mut add = |source: &Value, places: [(GroupResource, &str); 2]| {
             let names = places.map(|(resource, pointer)| (resource, str_at(source, pointer).to_owned()));
@@ -69,7 +69,7 @@ mod tests {
     #[test]
     fn every_way_to_name_a_source_is_found() {
         let of = |spec: Value| {
-            let References(all) = References::of(&json!({"metadata": {"name": "p"}, "spec": spec}));
+            let References(all) = References::from_pod(&json!({"metadata": {"name": "p"}, "spec": spec}));
             all.into_iter().collect::<Vec<_>>()
         };
         for (volume, expected) in [

@@ -113,7 +113,7 @@ mod tests {
 
     #[test]
     fn only_users_that_every_image_has_bring_a_group() {
-        let machine = Accounts::of_machine();
+        let machine = Accounts::debian_defaults();
         assert_eq!(machine.user("1").map(|user| user.gid), Some(1));
         for uid in ["100", "101", "999", "1000"] {
             assert_eq!(machine.user(uid), None, "{uid}");

@@ -131,7 +131,7 @@ impl Slot {
     }
 
     /// Whether the containers after this one may start.
-    pub fn lets_pass(&self) -> bool {
+    pub fn unblocks_next(&self) -> bool {
         match self.role {
             Role::Init => !self.must_rerun && matches!(&self.state, State::Terminated(ended) if ended.exit_code == 0),
             Role::Sidecar => self.running().is_some() && self.started,
@@ -155,7 +155,7 @@ impl Slot {
 }
 
 /// The slots of a pod, in the order in which they start.
-pub fn of_pod(pod: &Value) -> Vec<Slot> {
+pub fn pod_slots(pod: &Value) -> Vec<Slot> {
     let init = object::list_at(pod, "/spec/initContainers");
     let has_init = !init.is_empty();
     let role = |container: &Value| match object::str_at(container, "/restartPolicy") {
@@ -190,7 +190,7 @@ pub fn after_reboot(slots: &mut [Slot], pod_policy: &str, now: DateTime<Utc>) {
     // A pod that keeps running starts over with its init containers (`computePodActions`, pkg/kubelet/kuberuntime).
     let goes_on = |slot: &Slot| slot.ended().is_none_or(|ended| slot.restarts_after(ended, pod_policy));
     if slots.iter().any(|slot| slot.role == Role::Main && goes_on(slot)) {
-        let done = |slot: &&mut Slot| slot.role == Role::Init && slot.lets_pass();
+        let done = |slot: &&mut Slot| slot.role == Role::Init && slot.unblocks_next();
         slots.iter_mut().filter(done).for_each(|slot| slot.must_rerun = true);
     }
 }

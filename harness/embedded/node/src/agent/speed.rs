@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use embedded_apimachinery::delays::Draw;
+use embedded_apimachinery::delays::DelaySampler;
 
 /// A kubelet checks at this interval whether the volumes of a new pod are mounted, and every pod has one for its
 /// service account
@@ -15,13 +15,13 @@ const SHORTEST: Duration = Duration::from_millis(300);
 pub struct Speeds {
     /// The start delay of the slowest node; with zero all pods start at once.
     pub longest: Duration,
-    pub draw: Draw,
+    pub draw: DelaySampler,
 }
 
 impl Speeds {
     /// The time from a pod's arrival on this node until its network and volumes are set up.
     pub fn start_delay(&self, node: &str) -> Duration {
-        self.draw.evenly(&format!("start {node}"), SHORTEST.min(self.longest), self.longest)
+        self.draw.uniform(&format!("start {node}"), SHORTEST.min(self.longest), self.longest)
     }
 }
 
@@ -31,7 +31,7 @@ mod tests {
 
     #[test]
     fn each_node_keeps_a_speed_of_its_own() {
-        let speeds = Speeds { longest: Duration::from_secs(1), draw: Draw { seed: 1 } };
+        let speeds = Speeds { longest: Duration::from_secs(1), draw: DelaySampler { seed: 1 } };
         let [a, b, a_again] = ["a", "b", "a"].map(|node| speeds.start_delay(node));
         assert!([a, b].iter().all(|delay| (SHORTEST..=speeds.longest).contains(delay)), "{a:?} {b:?}");
         assert_ne!(a, b);

@@ -17,7 +17,7 @@ use crate::probe::ProbeTarget;
 
 /// A container gets this long after its `preStop` hook, even if that used the grace period up
 /// (`minimumGracePeriodInSeconds`, pkg/kubelet/kuberuntime).
-const LEAST_GRACE: Duration = Duration::from_secs(2);
+const MIN_GRACE: Duration = Duration::from_secs(2);
 
 impl Worker {
     /// Terminates one container, with its `preStop` hook, in the background; its exit is reported like any other.
@@ -37,7 +37,7 @@ impl Worker {
             let begun = Instant::now();
             let _ = tokio::time::timeout(grace, pre_stop).await;
             let _ = runtime.signal(&running.id, signal).await;
-            let left = grace.saturating_sub(begun.elapsed()).max(LEAST_GRACE.min(grace));
+            let left = grace.saturating_sub(begun.elapsed()).max(MIN_GRACE.min(grace));
             if tokio::time::timeout(left, exit.wait_for(Option::is_some)).await.is_err() {
                 let _ = runtime.signal(&running.id, nix::libc::SIGKILL).await;
             }
@@ -109,7 +109,7 @@ impl Worker {
             tokio::select! {
                 () = &mut hooks, if !signalled => {
                     signalled = true;
-                    least = Some((Instant::now() + LEAST_GRACE).min(begun + LEAST_GRACE.max(self.kill_time(begun) - begun)));
+                    least = Some((Instant::now() + MIN_GRACE).min(begun + MIN_GRACE.max(self.kill_time(begun) - begun)));
                     self.signal(&left, |slot| slot.stop_signal).await;
                 }
                 message = self.inbox.recv() => match message {

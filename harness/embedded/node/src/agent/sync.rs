@@ -127,7 +127,7 @@ impl Worker {
             return Err(Next::At(self.due_at));
         }
         let uid = object::uid(&self.pod).to_owned();
-        References::of(&self.pod).await_cached(&self.node.machine, object::namespace(&self.pod)).await;
+        References::from_pod(&self.pod).await_cached(&self.node.machine, object::namespace(&self.pod)).await;
         if volumes::await_binding(self.node.machine.store.as_ref(), &self.pod) {
             self.publish();
             // A change of the claim triggers another sync.
@@ -178,7 +178,7 @@ impl Worker {
         let machine = &self.node.machine;
         let store = machine.store.as_ref();
         let wanted = attached::exclusive(store, &self.pod, &machine.host_paths);
-        let host = |name: &str| Host::of(store.get(&NODES, "", name).as_deref());
+        let host = |name: &str| Host::from_node(store.get(&NODES, "", name).as_deref());
         let attached = machine.attached.attach(&self.pod, &wanted, host, Instant::now(), &self.outbox);
         attached.map_err(|InUse { news, until }| {
             if let Some(text) = news {
@@ -217,7 +217,7 @@ impl Worker {
         let mut due = Vec::new();
         for slot in self.slots.iter().filter(|slot| matches!(slot.role, Role::Init | Role::Sidecar)) {
             due.push(slot.name.clone());
-            if !(slot.lets_pass() || slot.role == Role::Sidecar && self.main_has_run()) {
+            if !(slot.unblocks_next() || slot.role == Role::Sidecar && self.main_has_run()) {
                 let ephemeral = self.slots.iter().filter(|slot| slot.role == Role::Ephemeral);
                 return due.into_iter().chain(ephemeral.map(|slot| slot.name.clone())).collect();
             }

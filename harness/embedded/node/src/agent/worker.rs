@@ -94,7 +94,7 @@ impl Worker {
         directory: Directory,
     ) -> Self {
         let started = timestamp::parse(object::str_at(&pod, "/status/startTime"));
-        let mut slots = slot::of_pod(&pod);
+        let mut slots = slot::pod_slots(&pod);
         let mut known = std::mem::take(&mut *directory.lock());
         let rebooted = !known.is_empty();
         if rebooted {

@@ -28,13 +28,13 @@ pub struct Account<'a> {
 
 impl Accounts {
     /// Those of the topmost layer that has each file. An image need not have them.
-    pub fn of_layers(layers: &[PathBuf]) -> Self {
+    pub fn from_layers(layers: &[PathBuf]) -> Self {
         let topmost = |file| layers.iter().rev().find_map(|layer| read(layer, file)).unwrap_or_default();
         Self { passwd: topmost("etc/passwd"), group: topmost("etc/group") }
     }
 
     /// The users that all Debian images have. Others differ between machines, and pods must not depend on that.
-    pub fn of_machine() -> Self {
+    pub fn debian_defaults() -> Self {
         let all = read(Path::new("/"), "etc/passwd").unwrap_or_default();
         let common = all.lines().filter(|line| account(line).is_some_and(|user| is_everywhere(user.uid)));
         Self { passwd: common.collect::<Vec<_>>().join("\n"), group: String::new() }
@@ -99,7 +99,7 @@ mod tests {
         std::fs::write(layers[0].join("etc/passwd"), "old:x:5:5::/:/bin/sh").unwrap();
         std::fs::write(layers[1].join("etc/passwd"), "app:x:7:8::/home/app:/bin/sh").unwrap();
         std::os::unix::fs::symlink("/etc/services", layers[1].join("etc/group")).unwrap();
-        let accounts = Accounts::of_layers(&layers);
+        let accounts = Accounts::from_layers(&layers);
         assert_eq!(accounts.user("app"), Some(Account { name: "app", uid: 7, gid: 8, home: "/home/app" }));
         assert_eq!((accounts.user("5"), accounts.group.as_str()), (None, ""));
     }

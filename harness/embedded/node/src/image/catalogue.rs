@@ -83,7 +83,7 @@ impl Catalogue {
     }
 
     /// Like [`Self::find`], and starts a pull if that is needed. `secrets` gives the pull secrets of the pod.
-    pub fn ask(&self, image: &str, secrets: impl FnOnce() -> Vec<String>) -> Lookup {
+    pub fn find_or_pull(&self, image: &str, secrets: impl FnOnce() -> Vec<String>) -> Lookup {
         if let Some(found) = self.find(image) {
             let is_tool = self.packaged.iter().any(|recipe| Arc::ptr_eq(recipe, &found))
                 && !self.known.lock().contains_key(image);
@@ -109,7 +109,7 @@ impl Catalogue {
     pub fn answered(&self, (name, pulled): Answer) {
         let real = pulled.clone().ok();
         let lookup = match (pulled, recipe_of(&self.packaged, &name)) {
-            (Ok(image), _) => Lookup::Found(Arc::new(ImageSpec::of_image(image, &self.cache))),
+            (Ok(image), _) => Lookup::Found(Arc::new(ImageSpec::from_image(image, &self.cache))),
             (Err(Failure::Unavailable(_)), Some(recipe)) => Lookup::Found(recipe),
             (Err(failure), _) => Lookup::Failed { message: failure.to_string(), at: Instant::now() },
         };
@@ -144,10 +144,13 @@ mod tests {
             ("redis:8", Failure::Unusable(String::new()), false),
             ("shop/web:1", Failure::Unavailable(String::new()), false),
         ] {
-            assert!([(); 2].iter().all(|()| matches!(catalogue.ask(name, Vec::new), Lookup::Pulling)), "{name}");
+            assert!(
+                [(); 2].iter().all(|()| matches!(catalogue.find_or_pull(name, Vec::new), Lookup::Pulling)),
+                "{name}"
+            );
             assert_eq!((requests.try_recv().unwrap().name.as_str(), requests.is_empty()), (name, true));
             catalogue.answered((name.to_owned(), Err(failure)));
-            assert_eq!(matches!(catalogue.ask(name, Vec::new), Lookup::Found(_)), is_found, "{name}");
+            assert_eq!(matches!(catalogue.find_or_pull(name, Vec::new), Lookup::Found(_)), is_found, "{name}");
         }
         catalogue.answered(("postgres:16".to_owned(), Err(Failure::Unavailable(String::new()))));
         assert_eq!(Vec::from_iter(catalogue.late().into_keys()), ["redis:7"], "the other was known from the start");

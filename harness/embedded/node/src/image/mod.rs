@@ -74,7 +74,7 @@ pub struct RecipeFile {
 
 impl ImageSpec {
     /// A pulled image, whose layers are in the cache at `folder`.
-    fn of_image(Image { digest, layers, config, .. }: Image, folder: &Path) -> Self {
+    fn from_image(Image { digest, layers, config, .. }: Image, folder: &Path) -> Self {
         let layers: Vec<PathBuf> = layers.iter().map(|layer| cache::layer_in(folder, layer)).collect();
         let mut volumes: Vec<PathBuf> = config.volumes.into_iter().flatten().map(PathBuf::from).collect();
         volumes.sort();
@@ -83,7 +83,7 @@ impl ImageSpec {
         Self {
             real: Some(RealImage {
                 digest,
-                accounts: Accounts::of_layers(&layers),
+                accounts: Accounts::from_layers(&layers),
                 layers,
                 volumes,
                 stop_signal: config.stop_signal,

@@ -91,7 +91,7 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    async fn ask(handler: Value, exit_codes: &[i32]) -> Outcome {
+    async fn run_probe(handler: Value, exit_codes: &[i32]) -> Outcome {
         let target = ProbeTarget::new([127, 0, 0, 1].into(), "c", &json!({}));
         check(&handler, &target, &Loopback, &Scripted::new(exit_codes)).await
     }
@@ -106,7 +106,7 @@ mod tests {
             let server = Server::answering(format!("HTTP/1.1 {status}\r\ncontent-length: 0\r\n\r\n")).await;
             let headers = json!([{"name": "X-Probe", "value": "yes"}]);
             let get = json!({"httpGet": {"port": server.port, "path": "/health?a=b", "httpHeaders": headers}});
-            assert_eq!(ask(get, &[]).await, expected);
+            assert_eq!(run_probe(get, &[]).await, expected);
             let request = server.request.await.unwrap().to_ascii_lowercase();
             assert!(request.starts_with("get /health?a=b http/1.1\r\n"), "{request}");
             assert!(request.contains("x-probe: yes\r\n") && request.contains("user-agent: kube-probe/"), "{request}");
@@ -117,12 +117,14 @@ mod tests {
     async fn closed_port_fails_every_probe_type() {
         let port = Server::closed_port().await;
         let refused = format!("dial tcp 127.0.0.1:{port}: connect: connection refused");
-        assert_eq!(ask(json!({"tcpSocket": {"port": port}}), &[]).await, Outcome::Failure(refused.clone()));
+        assert_eq!(run_probe(json!({"tcpSocket": {"port": port}}), &[]).await, Outcome::Failure(refused.clone()));
         assert_eq!(
-            ask(json!({"httpGet": {"port": port, "path": "/x"}}), &[]).await,
+            run_probe(json!({"httpGet": {"port": port, "path": "/x"}}), &[]).await,
             Outcome::Failure(format!("Get \"http://127.0.0.1:{port}/x\": {refused}"))
         );
-        let Outcome::Failure(grpc) = ask(json!({"grpc": {"port": port}}), &[]).await else { panic!("no failure") };
+        let Outcome::Failure(grpc) = run_probe(json!({"grpc": {"port": port}}), &[]).await else {
+            panic!("no failure")
+        };
         assert!(grpc.starts_with("error: health rpc probe failed: rpc error: code = Unavailable"), "{grpc}");
     }
 
@@ -130,14 +132,14 @@ mod tests {
     async fn timeout_is_a_failure() {
         let server = Server::silent().await;
         let get = json!({"httpGet": {"port": server.port}, "timeoutSeconds": 1});
-        let Outcome::Failure(why) = ask(get, &[]).await else { panic!("no failure") };
+        let Outcome::Failure(why) = run_probe(get, &[]).await else { panic!("no failure") };
         assert!(why.ends_with("context deadline exceeded (Client.Timeout exceeded while awaiting headers)"), "{why}");
     }
 
     #[tokio::test]
     async fn open_ports_pass() {
         let server = Server::silent().await;
-        assert_eq!(ask(json!({"tcpSocket": {"port": server.port}}), &[]).await, Outcome::Success);
+        assert_eq!(run_probe(json!({"tcpSocket": {"port": server.port}}), &[]).await, Outcome::Success);
     }
 
     #[tokio::test]
@@ -150,19 +152,19 @@ mod tests {
         let incoming = tonic::transport::server::TcpIncoming::from(listener);
         tokio::spawn(tonic::transport::Server::builder().add_service(service).serve_with_incoming(incoming));
         let grpc = |service: &str| json!({"grpc": {"port": port, "service": service}, "timeoutSeconds": 5});
-        assert_eq!(ask(grpc("well"), &[]).await, Outcome::Success);
+        assert_eq!(run_probe(grpc("well"), &[]).await, Outcome::Success);
         let ill = "service unhealthy (responded with \"NOT_SERVING\")";
-        assert_eq!(ask(grpc("ill"), &[]).await, Outcome::Failure(ill.into()));
-        let Outcome::Failure(unknown) = ask(grpc("unknown"), &[]).await else { panic!("no failure") };
+        assert_eq!(run_probe(grpc("ill"), &[]).await, Outcome::Failure(ill.into()));
+        let Outcome::Failure(unknown) = run_probe(grpc("unknown"), &[]).await else { panic!("no failure") };
         assert!(unknown.contains("code = NotFound"), "{unknown}");
     }
 
     #[tokio::test]
     async fn commands_are_judged_by_their_exit_code() {
         let command = || json!({"exec": {"command": ["x"]}, "timeoutSeconds": 1});
-        assert_eq!(ask(command(), &[0]).await, Outcome::Success);
-        assert_eq!(ask(command(), &[3]).await, Outcome::Failure("exit 3".into()));
-        assert!(matches!(ask(command(), &[]).await, Outcome::Errored(_)));
+        assert_eq!(run_probe(command(), &[0]).await, Outcome::Success);
+        assert_eq!(run_probe(command(), &[3]).await, Outcome::Failure("exit 3".into()));
+        assert!(matches!(run_probe(command(), &[]).await, Outcome::Errored(_)));
     }
 
     #[test]

@@ -20,7 +20,7 @@ pub fn check<'a>(action: &'a Value, to: Address, network: &'a dyn Dialer, limit:
                 let why = format!("connection error: desc = \"transport: Error while dialing: {why}\"");
                 Status::new(Code::Unavailable, why)
             })?;
-            ask(stream, &to, str_at(action, "/service")).await
+            request_health(stream, &to, str_at(action, "/service")).await
         };
         match within(limit, attempt).await {
             None => {
@@ -36,7 +36,7 @@ pub fn check<'a>(action: &'a Value, to: Address, network: &'a dyn Dialer, limit:
     })
 }
 
-async fn ask(stream: TcpStream, to: &Address, service: &str) -> Result<ServingStatus, Status> {
+async fn request_health(stream: TcpStream, to: &Address, service: &str) -> Result<ServingStatus, Status> {
     let unavailable = |error: &dyn std::fmt::Display| Status::new(Code::Unavailable, error.to_string());
     let endpoint = Endpoint::from_shared(format!("http://{to}")).map_err(|error| unavailable(&error))?;
     // The connection is made already: it is handed over once, and never made again.

@@ -43,8 +43,8 @@ impl Streams {
     }
 
     /// Wraps an output stream so that attached clients also receive it.
-    pub fn shown<R>(self: &Arc<Self>, inner: R, wrap: fn(Bytes) -> ExecOutput) -> Shown<R> {
-        Shown { inner, wrap, streams: self.clone() }
+    pub fn shown<R>(self: &Arc<Self>, inner: R, wrap: fn(Bytes) -> ExecOutput) -> TeeReader<R> {
+        TeeReader { inner, wrap, streams: self.clone() }
     }
 
     fn show(&self, piece: ExecOutput) {
@@ -118,13 +118,13 @@ impl Streams {
 }
 
 /// Output that is copied to attached clients on its way to the log.
-pub struct Shown<R> {
+pub struct TeeReader<R> {
     inner: R,
     wrap: fn(Bytes) -> ExecOutput,
     streams: Arc<Streams>,
 }
 
-impl<R: AsyncRead + Unpin> AsyncRead for Shown<R> {
+impl<R: AsyncRead + Unpin> AsyncRead for TeeReader<R> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,

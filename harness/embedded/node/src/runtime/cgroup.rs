@@ -74,7 +74,7 @@ impl Cgroups {
 
     /// The resource usage of a cgroup. `None` if it no longer exists.
     pub fn usage(&self, name: &str) -> Option<Usage> {
-        usage::of_cgroup(self.directories(name))
+        usage::read_cgroup(self.directories(name))
     }
 
     /// Freezes every process of a cgroup; blocks until they are frozen. Frozen processes can still be killed.

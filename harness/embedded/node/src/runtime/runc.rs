@@ -196,7 +196,7 @@ impl Runc {
             stdin = Some(pipe::Sender::from_owned_fd(write_end).map_err(io())?);
         }
         let observed = match observer {
-            Some(observer) => Some((syncs::ask(bundle).map_err(io())?, observer.clone())),
+            Some(observer) => Some((syncs::enable(bundle).map_err(io())?, observer.clone())),
             None => None,
         };
         let status = command.spawn().map_err(io())?.wait().await.map_err(io())?;
@@ -340,7 +340,7 @@ impl ContainerRuntime for Runc {
         let (output, streams) =
             copied.map_err(RuntimeError::io(format!("reading the output of container {}", config.id)))?;
         let handle = handle_of(pid).map_err(RuntimeError::io(format!("watching process {pid}")))?;
-        let processes = standstill::Container::of(pid).ok();
+        let processes = standstill::Container::from_pid(pid).ok();
         let exit = self.wait(config, pid, output);
         let config = Arc::new(config.clone());
         let handle = Arc::new(handle);
@@ -383,7 +383,7 @@ impl ContainerRuntime for Runc {
                 running.into_iter().filter_map(used).collect()
             }
             None => {
-                let processes = usage::of_processes();
+                let processes = usage::by_mount_namespace();
                 let used = |(id, _, container): (String, _, Option<standstill::Container>)| {
                     Some((id, *processes.get(container?.namespace())?))
                 };
@@ -398,7 +398,7 @@ impl ContainerRuntime for Runc {
     }
 
     async fn thaw(&self, id: &str) -> Result<(), RuntimeError> {
-        self.with_processes(id, "thawing", Cgroups::thaw, standstill::Container::go_on).await
+        self.with_processes(id, "thawing", Cgroups::thaw, standstill::Container::resume).await
     }
 
     async fn remove(&self, id: &str) -> Result<(), RuntimeError> {

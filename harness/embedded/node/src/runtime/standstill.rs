@@ -22,7 +22,7 @@ pub struct Container(PathBuf);
 
 impl Container {
     /// The mount namespace of the container with this PID.
-    pub fn of(pid: i32) -> io::Result<Self> {
+    pub fn from_pid(pid: i32) -> io::Result<Self> {
         fs::read_link(format!("/proc/{pid}/ns/mnt")).map(Self)
     }
 
@@ -51,7 +51,7 @@ impl Container {
     }
 
     /// Sends SIGCONT to every process.
-    pub fn go_on(&self) -> io::Result<()> {
+    pub fn resume(&self) -> io::Result<()> {
         self.members().into_iter().for_each(|pid| signal(pid, Signal::SIGCONT));
         Ok(())
     }
@@ -59,7 +59,7 @@ impl Container {
     fn members(&self) -> BTreeSet<i32> {
         let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
         let pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok());
-        pids.filter(|pid| Self::of(*pid).is_ok_and(|other| other == *self)).collect()
+        pids.filter(|pid| Self::from_pid(*pid).is_ok_and(|other| other == *self)).collect()
     }
 }
 

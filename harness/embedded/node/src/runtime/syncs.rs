@@ -18,7 +18,7 @@ use super::config::SyncObserver;
 use super::renames::{self, Name};
 use super::socket::RuntimeSocket;
 use super::spec;
-use super::write_through::Awaited;
+use super::write_through::PendingOpens;
 
 /// `SECCOMP_USER_NOTIF_FLAG_CONTINUE`: the kernel does what the process has asked for.
 const CONTINUE: u32 = 1;
@@ -33,7 +33,7 @@ nix::ioctl_readwrite!(receive_call, b'!', 0, seccomp_notif);
 nix::ioctl_readwrite!(answer_call, b'!', 1, seccomp_notif_resp);
 
 /// Enables sync notifications in a container's bundle, and returns the socket that will receive the listener.
-pub fn ask(bundle: &Path) -> io::Result<RuntimeSocket> {
+pub fn enable(bundle: &Path) -> io::Result<RuntimeSocket> {
     let socket = RuntimeSocket::bind(bundle, "syncs")?;
     let path = bundle.join("config.json");
     let mut config: Value = serde_json::from_slice(&fs::read(&path)?)?;
@@ -58,7 +58,7 @@ enum Synced {
 /// Reports a container's syncs to `observer` until its last process exits.
 pub fn follow(calls: OwnedFd, observer: Arc<dyn SyncObserver>) -> io::Result<()> {
     let serve = move || {
-        let mut awaited = Awaited::default();
+        let mut awaited = PendingOpens::default();
         loop {
             let timeout = if awaited.is_empty() { PollTimeout::NONE } else { LOOKS_EVERY_MS.into() };
             let events = wait(&calls, timeout);
@@ -72,7 +72,7 @@ pub fn follow(calls: OwnedFd, observer: Arc<dyn SyncObserver>) -> io::Result<()>
 }
 
 /// Answers all pending calls. Calls that sync everything share one notification.
-fn answer_all(calls: &OwnedFd, observer: &dyn SyncObserver, awaited: &mut Awaited) {
+fn answer_all(calls: &OwnedFd, observer: &dyn SyncObserver, awaited: &mut PendingOpens) {
     let mut waiting = Vec::new();
     while wait(calls, PollTimeout::ZERO).is_some_and(|events| events.contains(PollFlags::POLLIN)) {
         // The caller may have died meanwhile.
@@ -140,7 +140,7 @@ fn synced(number: c_long, arguments: [u64; 6]) -> Synced {
     }
 }
 
-fn notify(what: Synced, process: u32, observer: &dyn SyncObserver, awaited: &mut Awaited) {
+fn notify(what: Synced, process: u32, observer: &dyn SyncObserver, awaited: &mut PendingOpens) {
     let notified = match what {
         Synced::Nothing => Ok(()),
         Synced::WrittenThrough(name) => awaited.add(process, name),

@@ -20,7 +20,7 @@ pub struct Usage {
 }
 
 /// Reads usage from a cgroup's directories, one per hierarchy. `None` if the cgroup no longer exists.
-pub fn of_cgroup(directories: impl Iterator<Item = PathBuf>) -> Option<Usage> {
+pub fn read_cgroup(directories: impl Iterator<Item = PathBuf>) -> Option<Usage> {
     let directories: Vec<PathBuf> = directories.collect();
     let number = |file: &str| {
         let text = directories.iter().find_map(|directory| fs::read_to_string(directory.join(file)).ok())?;
@@ -42,7 +42,7 @@ fn entry(file: &Path, key: &str) -> Option<u64> {
 
 /// Sums the usage of all host processes by mount namespace. Exited processes count only through their parents' child
 /// CPU time.
-pub fn of_processes() -> HashMap<PathBuf, Usage> {
+pub fn by_mount_namespace() -> HashMap<PathBuf, Usage> {
     let unit = |variable| sysconf(variable).ok().flatten().and_then(|value| u64::try_from(value).ok()).unwrap_or(1);
     let ticks = unit(SysconfVar::CLK_TCK);
     let page = unit(SysconfVar::PAGE_SIZE);
@@ -82,7 +82,7 @@ mod tests {
     fn cgroup(files: &[(&str, &str)]) -> Option<Usage> {
         let directory = tempfile::tempdir().unwrap();
         files.iter().for_each(|(name, text)| fs::write(directory.path().join(name), text).unwrap());
-        of_cgroup([directory.path().to_owned()].into_iter())
+        read_cgroup([directory.path().to_owned()].into_iter())
     }
 
     #[test]
@@ -101,6 +101,6 @@ mod tests {
         assert_eq!(time(stat), Some(127));
         assert_eq!(pages("900 50 20 1 0 60 0"), Some(30));
         let own = fs::read_link("/proc/self/ns/mnt").unwrap();
-        assert!(of_processes()[&own].memory > 0);
+        assert!(by_mount_namespace()[&own].memory > 0);
     }
 }

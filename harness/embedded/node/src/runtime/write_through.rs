@@ -15,7 +15,7 @@ const APPEARS_WITHIN: Duration = Duration::from_secs(5);
 
 /// The files that one container is about to open.
 #[derive(Debug, Default)]
-pub struct Awaited(Vec<Opening>);
+pub struct PendingOpens(Vec<Opening>);
 
 #[derive(Debug)]
 struct Opening {
@@ -24,7 +24,7 @@ struct Opening {
     since: Instant,
 }
 
-impl Awaited {
+impl PendingOpens {
     /// # Errors
     /// The memory or the files of the process cannot be read, or it has exited.
     pub fn add(&mut self, process: u32, name: Name) -> io::Result<()> {
@@ -63,7 +63,7 @@ mod tests {
     #[test]
     fn a_file_is_found_once_it_exists() {
         let dir = tempfile::tempdir().unwrap();
-        let mut awaited = Awaited::default();
+        let mut awaited = PendingOpens::default();
         let path = dir.path().join("object");
         let text = CString::new(path.as_os_str().as_bytes()).unwrap();
         awaited.add(std::process::id(), Name::at(0, text.as_ptr() as u64)).unwrap();

@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_several_terminal_sizes_the_last_counts() {
+    fn the_last_of_several_terminal_sizes_counts() {
         assert_eq!(terminal_size(b"{\"Width\":1,\"Height\":2}\n{\"Width\":80,\"Height\":24}\n"), Some((80, 24)));
         assert_eq!(terminal_size(b"{\"Width\":70000,\"Height\":2}"), None);
     }

@@ -13,7 +13,7 @@ use std::sync::PoisonError;
 pub struct PodAddresses(Vec<PodAddress>);
 
 impl PodAddresses {
-    pub fn see(&mut self, snapshot: &Snapshot, since_us: u64) {
+    pub fn observe(&mut self, snapshot: &Snapshot, since_us: u64) {
         let has_name = |pod: &Pod| pod.spec.as_ref().is_some_and(|spec| spec.subdomain.is_some());
         for pod in snapshot.pods.iter().filter(|pod| has_name(pod)) {
             let address = pod.status.as_ref().and_then(|status| status.pod_ip.clone()).filter(|_| is_ready(pod));
@@ -45,7 +45,7 @@ mod tests {
             let status = json!({"podIP": ip, "conditions": [{"type": "Ready", "status": ready}]});
             let spec = json!({"containers": [], "subdomain": "db"});
             let pod = serde_json::from_value(json!({"metadata": {"name": "db-0"}, "spec": spec, "status": status}));
-            addresses.see(&Snapshot { pods: vec![Arc::new(pod.unwrap())], ..Snapshot::default() }, at_us);
+            addresses.observe(&Snapshot { pods: vec![Arc::new(pod.unwrap())], ..Snapshot::default() }, at_us);
         }
         let seen: Vec<_> = addresses.0.iter().map(|it| (it.since_us, it.address.as_deref())).collect();
         assert_eq!(seen, [(0, Some("a")), (2, None), (3, Some("b"))]);

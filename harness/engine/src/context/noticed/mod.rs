@@ -58,7 +58,7 @@ impl ScenarioContext {
     pub(crate) fn begin(&mut self) {
         let snapshot = self.view().snapshot();
         self.begun = ready::now();
-        self.ready_pods = self.workloads.iter().map(|workload| ReadyPods::of(workload, &snapshot)).collect();
+        self.ready_pods = self.workloads.iter().map(|workload| ReadyPods::from_snapshot(workload, &snapshot)).collect();
     }
 
     /// Records each workload with a container that was OOM-killed since the scenario began. No fault causes that.

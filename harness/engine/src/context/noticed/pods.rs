@@ -18,7 +18,7 @@ const REVISIONS: [&str; 2] = ["pod-template-hash", "controller-revision-hash"];
 pub struct ReadyPods(BTreeMap<String, Arc<Pod>>);
 
 impl ReadyPods {
-    pub fn of(workload: &WorkloadRef, snapshot: &Snapshot) -> Self {
+    pub fn from_snapshot(workload: &WorkloadRef, snapshot: &Snapshot) -> Self {
         let ready = workload.pods(snapshot).filter(|pod| is_ready(pod));
         Self(ready.filter_map(|pod| Some((pod.uid()?, Arc::clone(pod)))).collect())
     }
@@ -125,7 +125,7 @@ mod tests {
         let workload = WorkloadRef::new("StatefulSet", "shop", "db");
         let early = "2026-01-01T00:00:00Z";
         let late = "2026-01-01T00:00:20Z";
-        let first = ReadyPods::of(&workload, &snapshot(&[pod("a", "1", "True", early)], false));
+        let first = ReadyPods::from_snapshot(&workload, &snapshot(&[pod("a", "1", "True", early)], false));
         let mut evicted = pod("a", "1", "False", late);
         evicted["status"]["phase"] = "Failed".into();
         for (now, closed, unready, moved) in [

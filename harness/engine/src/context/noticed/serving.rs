@@ -16,7 +16,7 @@ use std::sync::PoisonError;
 pub struct ServingPods(BTreeMap<String, Vec<(u64, usize)>>);
 
 impl ServingPods {
-    pub fn see(&mut self, endpoints: &[Endpoint], snapshot: &Snapshot, at_us: u64) {
+    pub fn observe(&mut self, endpoints: &[Endpoint], snapshot: &Snapshot, at_us: u64) {
         for endpoint in endpoints {
             let serving = snapshot.pods.iter().filter(|pod| is_of(endpoint, pod) && serves(pod)).count();
             let moments = self.0.entry(endpoint.name.clone()).or_default();
@@ -83,7 +83,7 @@ mod tests {
         let mut serving = ServingPods::default();
         for (second, moment) in (0..).zip(moments) {
             let snapshot = Snapshot { pods: moment.chars().map(pod).collect(), ..Snapshot::default() };
-            serving.see(std::slice::from_ref(&endpoint), &snapshot, second);
+            serving.observe(std::slice::from_ref(&endpoint), &snapshot, second);
         }
         serving
             .longest_without("web", TimeWindow { from_us: window.0, to_us: window.1 })

@@ -188,7 +188,7 @@ mod tests {
         let pods = vec![std::sync::Arc::new(serde_json::from_value(pod).unwrap())];
         let snapshot = Snapshot { pods, ..Snapshot::default() };
         let workloads = [WorkloadRef::new("Pod", "shop", "web")];
-        let was_ready = [ReadyPods::of(&workloads[0], &snapshot)];
+        let was_ready = [ReadyPods::from_snapshot(&workloads[0], &snapshot)];
         for (reason, message, ready, expected) in [
             ("Unhealthy", "Readiness probe failed: refused", &[][..], 0),
             ("Unhealthy", "Startup probe failed: refused", &[], 0),

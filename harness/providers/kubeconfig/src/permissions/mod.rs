@@ -66,7 +66,7 @@ pub async fn check(access: &Access, objects: &[&Value], capabilities: &BTreeSet<
     let mut always = table::always();
     always.extend(for_objects(&kinds, objects));
     let capabilities: BTreeMap<Capability, BTreeSet<Need>> =
-        capabilities.iter().map(|capability| (*capability, table::of(*capability))).collect();
+        capabilities.iter().map(|capability| (*capability, table::for_capability(*capability))).collect();
     let asked: BTreeSet<Need> = capabilities.values().flatten().chain(&always).cloned().collect();
     let denied: BTreeSet<Need> = futures::stream::iter(asked)
         .map(async |need| Ok::<_, Error>((!is_allowed(access, &need).await?).then_some(need)))
@@ -131,11 +131,11 @@ fn for_objects(kinds: &Discovery, objects: &[&Value]) -> BTreeSet<Need> {
         let group = kinds.get(group.as_str().unwrap_or_default());
         group.is_some_and(|group| group.recommended_kind(kind.as_str().unwrap_or_default()).is_some())
     };
-    owned.chain(definitions.iter().flat_map(|definition| of_definition(is_served(definition)))).collect()
+    owned.chain(definitions.iter().flat_map(|definition| crd_needs(is_served(definition)))).collect()
 }
 
 /// The permissions for a CRD: one that is already served is left unchanged; a new one is created and awaited.
-fn of_definition(is_served: bool) -> Vec<Need> {
+fn crd_needs(is_served: bool) -> Vec<Need> {
     let verbs: &[&'static str] = if is_served { &["get"] } else { &table::OWNED };
     let verbs = verbs.iter().chain(&["watch"]);
     verbs.map(|verb| Need::new(verb, "apiextensions.k8s.io", "customresourcedefinitions", "")).collect()
@@ -174,7 +174,8 @@ mod tests {
     use serde_json::json;
 
     fn judged(denied: &[(&'static str, &str, &'static str)]) -> Result<Denials, Error> {
-        let capabilities = [DrainNodes, EnterPods].map(|capability| (capability, table::of(capability))).into();
+        let capabilities =
+            [DrainNodes, EnterPods].map(|capability| (capability, table::for_capability(capability))).into();
         let denied: BTreeSet<Need> =
             denied.iter().map(|(verb, resource, subresource)| Need::new(verb, "", resource, subresource)).collect();
         judge(&table::always(), &capabilities, &denied)
@@ -218,7 +219,7 @@ mod tests {
 
     #[test]
     fn a_served_crd_needs_only_read_access() {
-        let verbs = |is_served| of_definition(is_served).iter().map(|need| need.verb).collect::<Vec<&str>>();
+        let verbs = |is_served| crd_needs(is_served).iter().map(|need| need.verb).collect::<Vec<&str>>();
         assert_eq!(verbs(true), ["get", "watch"]);
         assert_eq!(verbs(false), ["get", "list", "create", "patch", "delete", "watch"]);
     }

@@ -87,7 +87,7 @@ pub fn always() -> BTreeSet<Need> {
 }
 
 /// The extra permissions that a capability needs. Capabilities that do not use the Kubernetes API need none.
-pub fn of(capability: Capability) -> BTreeSet<Need> {
+pub fn for_capability(capability: Capability) -> BTreeSet<Need> {
     each(match capability {
         Capability::DrainNodes => DRAINS,
         Capability::HoldContainer | Capability::ShapeNetwork => AGENTS,
@@ -124,7 +124,7 @@ mod tests {
     fn verbs_are_those_of_the_api() {
         const VERBS: [&str; 6] = ["get", "list", "watch", "create", "patch", "delete"];
         let capabilities = [DrainNodes, HoldContainer, ShapeNetwork, EnterPods, RestoreData, ReviewAccess, MakeVolumes];
-        for need in capabilities.into_iter().flat_map(of).chain(always()) {
+        for need in capabilities.into_iter().flat_map(for_capability).chain(always()) {
             assert!(VERBS.contains(&need.verb), "{need}");
         }
     }
@@ -145,7 +145,7 @@ mod tests {
             (MakeVolumes, "patch", "", "persistentvolumes", ""),
         ] {
             let need = Need::new(verb, group, resource, subresource);
-            assert!(of(capability).contains(&need), "{capability} takes {need}");
+            assert!(for_capability(capability).contains(&need), "{capability} takes {need}");
             assert!(!always().contains(&need), "{need} is not asked of every run");
         }
     }

@@ -70,7 +70,7 @@ pub struct Image {
 }
 
 impl Image {
-    pub fn of(layers: &[Layer], config: Value) -> Self {
+    pub fn from_layers(layers: &[Layer], config: Value) -> Self {
         let compressed = |layer: &Layer| {
             let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::none());
             encoder.write_all(&layer.0).and_then(|()| encoder.finish()).unwrap()
@@ -87,8 +87,8 @@ impl Image {
     }
 
     /// One that cannot run, with a layer of this many KiB that no image of another `name` has.
-    pub fn of_data(name: &str, kibibytes: usize) -> Self {
-        Self::of(&[Layer::default().file(name, &vec![7; kibibytes << 10])], json!({}))
+    pub fn with_data(name: &str, kibibytes: usize) -> Self {
+        Self::from_layers(&[Layer::default().file(name, &vec![7; kibibytes << 10])], json!({}))
     }
 
     pub fn digest(&self) -> String {

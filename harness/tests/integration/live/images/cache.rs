@@ -9,7 +9,7 @@ use std::process::Stdio;
 fn two_runs_pull_at_once_and_a_third_needs_no_registry() {
     let place = Place::new();
     let registry = Registry::start(&place, |_| {});
-    registry.push("1", &Image::of_data("web", 8 << 10));
+    registry.push("1", &Image::with_data("web", 8 << 10));
     let objects = only_getting(&format!("{}/shop/web:1", registry.host));
     let runs = [(); 2].map(|()| {
         let mut command = start(&place, &objects, &["--pull", "always", "--insecure-registry", &registry.host]);
@@ -27,7 +27,7 @@ fn the_cache_keeps_its_limit_and_can_be_emptied() {
     live_test::require_root();
     let place = Place::new();
     for (name, expected) in [("a", 1), ("b", 2), ("c", 2)] {
-        Image::of_data(name, 900).save("shop/web:1", &place.path(name));
+        Image::with_data(name, 900).save("shop/web:1", &place.path(name));
         let mut command = start(&place, &only_getting("shop/web:1"), &["--image-archive", name]);
         assert_says(&ended(command.env("GAUNTLET_IMAGE_CACHE_MIB", "2").output().unwrap()), 3, &["from the archive"]);
         assert_eq!(layers(&place), expected, "after {name}");

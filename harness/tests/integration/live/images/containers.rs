@@ -33,7 +33,8 @@ fn judge(folder: &Path, mut gauntlet: Command, memory_limit: Option<&str>) {
     let upper = upper.file("changed", b"upper").file("start", SCRIPT.as_bytes()).file("srv/index.html", b"");
     let config = json!({"Entrypoint": ["sh", "/start"], "Cmd": ["argument"], "User": "app", "WorkingDir": "/srv",
         "Env": ["FROM_IMAGE=image", "OVERRIDDEN=image"], "Volumes": {"/data": {}}});
-    let image = Image::of(&[lower, upper.entry("shared", b"", directory).entry("data", b"", directory)], config);
+    let image =
+        Image::from_layers(&[lower, upper.entry("shared", b"", directory).entry("data", b"", directory)], config);
     image.save("shop/web:1", &folder.join("layout"));
     let mut container = json!({"image": "shop/web:1", "env": [{"name": "OVERRIDDEN", "value": "pod"}],
         "readinessProbe": {"httpGet": {"port": 8080}, "periodSeconds": 1}, "securityContext": {"readOnlyRootFilesystem": true}});
@@ -56,7 +57,7 @@ fn a_container_is_what_its_image_says() {
 fn an_ordinary_user_runs_an_image() {
     releases::install_for_ordinary_users();
     let place = Place::new();
-    let user = OrdinaryUser::at_home_in(&place.path("home")).unwrap();
+    let user = OrdinaryUser::with_home(&place.path("home")).unwrap();
     let mut command = user.command(env!("CARGO_BIN_EXE_gauntlet").as_ref()).unwrap();
     command.env("GAUNTLET_STATE_DIR", user.home().join("state"));
     judge(user.home(), command, None);

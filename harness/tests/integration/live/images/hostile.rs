@@ -26,7 +26,7 @@ fn a_hostile_layer_is_invalid_input_and_touches_nothing() {
         (empty().entry("huge", b"", |header| header.set_size(1 << 50)), "larger than"),
         (empty().entry("short", b"", |header| header.set_size(4096)), "wrong size"),
     ] {
-        Image::of(&[layer], json!({})).save("shop/web:1", &place.path("layout"));
+        Image::from_layers(&[layer], json!({})).save("shop/web:1", &place.path("layout"));
         assert_says(&run(&place, &only_getting("shop/web:1"), &["--image-archive", "layout"]), 2, &[says]);
         assert_eq!((layers(&place), outside.path().read_dir().unwrap().count()), (0, 1), "{says}");
     }
@@ -35,10 +35,10 @@ fn a_hostile_layer_is_invalid_input_and_touches_nothing() {
 fn a_layer_with_other_content_than_its_digest_is_refused() {
     live_test::require_root();
     let place = Place::new();
-    let image = Image::of_data("web", 1);
+    let image = Image::with_data("web", 1);
     image.save("shop/web:1", &place.path("layout"));
     let blob = place.path("layout/blobs").join(digest(&image.blobs[1]).replace(':', "/"));
-    std::fs::write(blob, &Image::of_data("bad", 1).blobs[1]).unwrap();
+    std::fs::write(blob, &Image::with_data("bad", 1).blobs[1]).unwrap();
     assert_says(&run(&place, &only_getting("shop/web:1"), &["--image-archive", "layout"]), 2, &["wrong digest"]);
     assert_eq!(layers(&place), 0);
 }

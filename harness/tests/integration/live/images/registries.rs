@@ -17,7 +17,7 @@ const BASIC: &str = "YW5uOmNvcnJlY3QtaG9yc2UtNDE=";
 /// A registry with the image `shop/web:1`.
 fn filled(place: &Place) -> (Registry, Image) {
     let registry = Registry::start(place, |_| {});
-    let image = Image::of_data("web", 256);
+    let image = Image::with_data("web", 256);
     registry.push("1", &image);
     (registry, image)
 }
@@ -35,7 +35,7 @@ fn configure_docker(place: &Place, config: serde_json::Value) {
 fn an_image_is_pulled_by_tag_by_digest_for_this_platform_and_from_a_mirror() {
     let place = Place::new();
     let (registry, image) = filled(&place);
-    let other = Image::of_data("other", 1);
+    let other = Image::with_data("other", 1);
     let host = &registry.host;
     let pulled = format!("{} from the registry {}", image.digest(), registry.host);
     assert_says(&pull(&place, host, ":1"), 3, &[&pulled]);

@@ -10,7 +10,8 @@ use std::io::Write;
 fn with_script(script: &str) -> Place {
     live_test::require_root();
     let place = Place::new();
-    Image::of(&[Layer::busybox()], json!({"Cmd": ["sh", "-ec", script]})).save("shop/web:1", &place.path("layout"));
+    Image::from_layers(&[Layer::busybox()], json!({"Cmd": ["sh", "-ec", script]}))
+        .save("shop/web:1", &place.path("layout"));
     place
 }
 

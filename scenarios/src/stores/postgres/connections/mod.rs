@@ -5,9 +5,9 @@ mod needed;
 mod section;
 
 use super::Postgres;
+use crate::clients::Client;
+use crate::clients::tool::ToolPod;
 use crate::driver;
-use crate::workload::Client;
-use crate::workload::tool::Tool;
 use gauntlet_core::checks::findings::OpenConnections;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
@@ -73,8 +73,8 @@ async fn run(ctx: &ScenarioContext, entry: &Connections, store: &Store) -> Resul
             return Ok(());
         }
     };
-    let client = Tool::client(ctx, &Client::Store(store)).await?;
-    let output = client.ask(&["store", "postgres", "connections", "--needed", &needed], OPENED_WITHIN).await;
+    let client = ToolPod::client(ctx, &Client::Store(store)).await?;
+    let output = client.exec_read_only(&["store", "postgres", "connections", "--needed", &needed], OPENED_WITHIN).await;
     let finding = output.and_then(|output| serde_json::from_str::<Finding>(&output).map_err(|error| error.to_string()));
     let finding =
         finding.map_err(|why| Error::harness(format!("cannot count the connections that {name} has: {why}")))?;

@@ -23,11 +23,14 @@ findings! {
 /// The manifests lack a workload, or the variable that sets a pool's size.
 pub fn needed(objects: &[Value], deployment: Deployment<'_>, connections: &Connections) -> Result<u32, Finding> {
     let manifests = Manifest::rendered(objects);
-    let manifests = Manifests::of(&manifests);
-    connections.pools.iter().try_fold(0, |sum, pool| Ok(of_pool(&manifests, deployment, pool)?.saturating_add(sum)))
+    let manifests = Manifests::new(&manifests);
+    connections
+        .pools
+        .iter()
+        .try_fold(0, |sum, pool| Ok(pool_connections(&manifests, deployment, pool)?.saturating_add(sum)))
 }
 
-fn of_pool(manifests: &Manifests<'_>, deployment: Deployment<'_>, pool: &Pool) -> Result<u32, Finding> {
+fn pool_connections(manifests: &Manifests<'_>, deployment: Deployment<'_>, pool: &Pool) -> Result<u32, Finding> {
     let name = pool.workload.as_str();
     let promised = deployment.workload(name);
     let is_it = |workload: &&Workload<'_>| {
@@ -53,7 +56,7 @@ fn of_pool(manifests: &Manifests<'_>, deployment: Deployment<'_>, pool: &Pool) -
 
 /// Pods of a workload at its autoscaler's maximum, with those that a rollout adds.
 fn pods_at_most(manifests: &Manifests<'_>, workload: &Workload<'_>) -> u32 {
-    let scaler = manifests.of_kind("HorizontalPodAutoscaler").find(|scaler| workload.is_scaled_by(scaler));
+    let scaler = manifests.by_kind("HorizontalPodAutoscaler").find(|scaler| workload.is_scaled_by(scaler));
     let replicas = scaler.and_then(|scaler| scaler.object["spec"]["maxReplicas"].as_u64());
     let replicas = replicas.unwrap_or_else(|| workload.stated_replicas());
     let surge = workload.rollout_limits(replicas).map_or(0, |limits| limits.surge);
@@ -92,7 +95,7 @@ mod tests {
             (json!({"rollingUpdate": {"maxSurge": "100%"}}), 3, 6),
         ] {
             let manifests = Manifest::rendered(&objects(&container, &strategy, most));
-            let manifests = Manifests::of(&manifests);
+            let manifests = Manifests::new(&manifests);
             assert_eq!(pods_at_most(&manifests, &manifests.workloads[0]), pods, "{strategy}");
         }
     }
@@ -113,7 +116,7 @@ mod tests {
             (json!({"env": [{"name": "OTHER", "value": "3"}]}), None),
         ] {
             let manifests = Manifest::rendered(&objects(&container, &json!(null), 1));
-            let manifests = Manifests::of(&manifests);
+            let manifests = Manifests::new(&manifests);
             assert_eq!(variable_of(&manifests, &manifests.workloads[0], "POOL").as_deref(), size, "{container}");
         }
     }

@@ -1,7 +1,7 @@
 //! The connection pools that pods keep to a database.
 
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::reference::{Only, Ref};
+use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
 use serde::Deserialize;
 
@@ -17,7 +17,7 @@ pub struct Connections {
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
-    pub overlays: Only,
+    pub overlays: OverlayFilter,
 }
 
 /// A pool of connections in each pod of a workload.
@@ -48,7 +48,7 @@ impl Entry for Connections {
         Some(&self.promise)
     }
 
-    fn overlays(&self) -> &Only {
+    fn overlays(&self) -> &OverlayFilter {
         &self.overlays
     }
 

@@ -59,7 +59,7 @@ impl Common {
         let drain = millis("DRAIN_MS", 2000)?;
         let last_client = LastClient::default();
         let stop = lifecycle::drained_of_clients(&shutdown, drain, last_client.clone());
-        let leaving = lifecycle::leaving(&shutdown, drain);
+        let leaving = lifecycle::closing_token(&shutdown, drain);
         Ok(Self {
             instance: env("HOSTNAME").unwrap_or_else(|| format!("process-{}", std::process::id())),
             shutdown,
@@ -98,7 +98,7 @@ impl Common {
     pub async fn redis_as(&self, name: &'static str) -> Result<(Link, RedisSettings)> {
         let settings = RedisSettings::from_env(env)?;
         let timeouts = Timeouts { connect: REDIS_CONNECT, response: REDIS_ANSWER };
-        let link = lifecycle::reach(name, self.startup, &self.shutdown, || async {
+        let link = lifecycle::retry_until_reached(name, self.startup, &self.shutdown, || async {
             let mut link = settings.connect(timeouts).await?;
             probe_redis(&mut link).await?;
             Ok::<_, anyhow::Error>(link)
@@ -118,7 +118,7 @@ impl Common {
     /// Timeout or invalid settings.
     pub async fn jetstream(&self, name: &str) -> Result<jetstream::Context> {
         let settings = NatsSettings::from_env(env)?;
-        let js = lifecycle::reach("nats", self.startup, &self.shutdown, || async {
+        let js = lifecycle::retry_until_reached("nats", self.startup, &self.shutdown, || async {
             let client = settings.connect(name).await?;
             let js = jetstream::ContextBuilder::new().timeout(NATS_ANSWER).ack_timeout(NATS_ANSWER).build(client);
             for (stream, subject) in [JOBS, SYS] {

@@ -1,4 +1,4 @@
-//! The stand-ins and the pipeline workload together, on real servers: an accepted job ends, once, whatever fails.
+//! The stand-ins and the pipeline client together, on real servers: an accepted job ends, once, whatever fails.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use tempfile::TempDir;
 use test_servers::agent::Agent;
 use test_servers::nats::Nats;
 use test_servers::redis::{Cluster, Single};
-use test_servers::{Process, await_that, free_port, require, strings};
+use test_servers::{Process, free_port, require, strings, wait_until};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_cordum-standins");
 const AGENT: Agent = Agent(PROGRAM);
@@ -69,21 +69,21 @@ fn every_accepted_job_ends_once_though_redis_nats_and_a_scheduler_die() {
     let mut redis = Cluster::start(3, 1, true);
     let mut nats = Nats::cluster(3);
     let mut cordum = Cordum::start([redis.env(), nats.env()].concat());
-    let workload = AGENT.workload("pipeline", &cordum.env, json!({"pipeline": cordum.pipeline(), "pause_ms": 10}));
-    workload.await_ok(50, Duration::from_secs(30));
+    let client = AGENT.client("pipeline", &cordum.env, json!({"pipeline": cordum.pipeline(), "pause_ms": 10}));
+    client.await_ok(50, Duration::from_secs(30));
 
     let primary = (0..6).find(|node| redis.is_primary(*node)).unwrap();
     redis.kill(primary);
-    workload.await_ok(50, Duration::from_secs(40));
+    client.await_ok(50, Duration::from_secs(40));
     cordum.schedulers.remove(0).kill();
     let leader = nats.leader_of("CORDUM_JOBS");
     nats.kill(leader);
-    workload.await_ok(50, Duration::from_secs(40));
+    client.await_ok(50, Duration::from_secs(40));
     nats.restart(leader);
     // An end counts once a replica has it, so the shard that failed over needs one again.
     redis.restart(primary);
 
-    let history = workload.verified_history();
+    let history = client.verified_history();
     let report = jobs::check(&history, 150);
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
 }
@@ -93,12 +93,12 @@ fn frozen_redis_primary_delays_jobs_and_loses_none() {
     let redis = Cluster::start(3, 1, true);
     let nats = Nats::single();
     let cordum = Cordum::start([redis.env(), nats.env()].concat());
-    let workload = AGENT.workload("pipeline", &cordum.env, json!({"pipeline": cordum.pipeline(), "pause_ms": 10}));
-    workload.await_ok(50, Duration::from_secs(30));
+    let client = AGENT.client("pipeline", &cordum.env, json!({"pipeline": cordum.pipeline(), "pause_ms": 10}));
+    client.await_ok(50, Duration::from_secs(30));
     let primary = (0..6).find(|node| redis.is_primary(*node)).unwrap();
     redis.nodes[primary].process.freeze();
     // Long enough for the failover, which clients see as a shard that answers again.
-    await_that("the frozen primary's replica took over", Duration::from_secs(20), || {
+    wait_until("the frozen primary's replica took over", Duration::from_secs(20), || {
         let other = (primary + 1) % 6;
         let nodes = redis.cli(other, &["CLUSTER", "NODES"]);
         if nodes.contains("master,fail ") && redis.cli(other, &["CLUSTER", "INFO"]).contains("cluster_state:ok") {
@@ -107,9 +107,9 @@ fn frozen_redis_primary_delays_jobs_and_loses_none() {
             Err(nodes)
         }
     });
-    workload.await_ok(100, Duration::from_secs(30));
+    client.await_ok(100, Duration::from_secs(30));
     redis.nodes[primary].process.thaw();
-    let report = jobs::check(&workload.verified_history(), 150);
+    let report = jobs::check(&client.verified_history(), 150);
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
 }
 
@@ -118,10 +118,10 @@ fn base_overlay_works_and_a_job_deleted_from_redis_is_found_lost() {
     let redis = Single::start();
     let nats = Nats::single();
     let cordum = Cordum::start([redis.env(), nats.env()].concat());
-    let workload =
-        AGENT.workload("pipeline", &cordum.env, json!({"pipeline": cordum.pipeline(), "verify_timeout_ms": 8000}));
-    workload.await_ok(50, Duration::from_secs(30));
-    let report = jobs::check(&workload.verified_history(), 50);
+    let client =
+        AGENT.client("pipeline", &cordum.env, json!({"pipeline": cordum.pipeline(), "verify_timeout_ms": 8000}));
+    client.await_ok(50, Duration::from_secs(30));
+    let report = jobs::check(&client.verified_history(), 50);
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
 
     let key = || {
@@ -130,7 +130,7 @@ fn base_overlay_works_and_a_job_deleted_from_redis_is_found_lost() {
     };
     let victim = key().expect("jobs were done, so there are keys");
     assert_eq!(redis.cli(&["DEL", &victim]).trim(), "1");
-    let report = jobs::check(&workload.verified_history(), 50);
+    let report = jobs::check(&client.verified_history(), 50);
     assert_eq!(report.accepted.lost, 1, "{report:?}");
 }
 
@@ -151,12 +151,12 @@ fn every_service_answers_on_its_ports_and_ends_on_term() {
 
     // Through the dashboard, so that the proxy and the key that it adds are on the way.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    let ended = await_that("a job handed to the dashboard ends", Duration::from_secs(20), || {
+    let ended = wait_until("a job handed to the dashboard ends", Duration::from_secs(20), || {
         runtime.block_on(job_through(dashboard)).map_err(|error| error.to_string())
     });
     assert_eq!(ended, "SUCCEEDED");
     let metric = |port: u16, wanted: &str| {
-        await_that(wanted, Duration::from_secs(10), || {
+        wait_until(wanted, Duration::from_secs(10), || {
             let text = test_servers::http_get(port, "/metrics").map_err(|error| error.to_string())?;
             if text.contains(wanted) { Ok(()) } else { Err(text) }
         });
@@ -171,7 +171,7 @@ fn every_service_answers_on_its_ports_and_ends_on_term() {
         assert!(test_servers::http_get(port, "/health").unwrap().starts_with("HTTP/1.0 200"), "port {port}");
     }
     for port in [cordum.ports["gateway GRPC_ADDR"], cordum.ports["kernel GRPC_ADDR"], context] {
-        await_that("the gRPC port is open", Duration::from_secs(20), || {
+        wait_until("the gRPC port is open", Duration::from_secs(20), || {
             std::net::TcpStream::connect(("127.0.0.1", port)).map_err(|error| error.to_string())
         });
         assert!(test_servers::grpc_serving(port), "gRPC on port {port}");
@@ -222,7 +222,7 @@ fn job_that_policy_forbids_is_refused_and_a_stranger_is_not_let_in() {
         runtime.block_on(async { request.send().await.map(|answer| answer.status().as_u16()) })
     };
     // The gateway answers 503 until the safety kernel listens.
-    await_that("a job is accepted", Duration::from_secs(20), || match post("a-key", "job.fine") {
+    wait_until("a job is accepted", Duration::from_secs(20), || match post("a-key", "job.fine") {
         Ok(202) => Ok(()),
         other => Err(format!("{other:?}")),
     });
@@ -235,7 +235,7 @@ fn gateway_without_key_ends_at_once_and_says_why() {
     let folder = tempfile::tempdir().unwrap();
     let env = [("API_KEY".to_owned(), String::new())];
     let mut gateway = Process::start("gateway", folder.path(), PROGRAM, &strings(&["standin", "gateway"]), &env);
-    await_that("the gateway complains", Duration::from_secs(5), || {
+    wait_until("the gateway complains", Duration::from_secs(5), || {
         let log = gateway.log();
         if log.contains("API_KEY is not set") { Ok(()) } else { Err(log) }
     });
@@ -266,7 +266,7 @@ fn dashboard_starts_where_there_are_no_certificate_authorities() {
     let env = env.map(|(name, value)| (name.to_owned(), value));
     let arguments = strings(&["standin", "dashboard"]);
     let mut dashboard = Process::start("dashboard", folder.path(), PROGRAM, &arguments, &env);
-    await_that("the dashboard listens", Duration::from_secs(10), || {
+    wait_until("the dashboard listens", Duration::from_secs(10), || {
         dashboard.assert_running();
         std::net::TcpStream::connect(("127.0.0.1", port)).map(drop).map_err(|error| error.to_string())
     });

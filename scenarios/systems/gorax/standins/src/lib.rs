@@ -65,7 +65,7 @@ pub fn run_worker() -> ExitCode {
 fn executions() -> Result<Jobs> {
     settings::required("JWT_SECRET")?;
     settings::required("ENCRYPTION_KEY")?;
-    Jobs::of("DATABASE_URL", TABLES)
+    Jobs::new("DATABASE_URL", TABLES)
 }
 
 /// `worker-concurrency` in the mounted ConfigMap, or the guide's default.

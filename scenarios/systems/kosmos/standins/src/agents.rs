@@ -35,7 +35,7 @@ const PORTS: [u16; 1] = [8000];
 /// Runs Zeus until TERM. The exit code is 1 if a setting is missing.
 pub fn run_zeus() -> ExitCode {
     lifecycle::run_program(ZEUS, "info", async {
-        let tasks = Jobs::of(DATABASE, TABLES)?;
+        let tasks = Jobs::new(DATABASE, TABLES)?;
         let own = jobs::api("/api/v1/tasks", tasks.clone(), Events::default()).merge(jobs::metrics(PENDING, tasks));
         let router = listener::router().merge(own);
         listener::serve_until(&lifecycle::shutdown_on_signal()?, &PORTS, router).await.map(|()| ExitCode::SUCCESS)
@@ -45,7 +45,7 @@ pub fn run_zeus() -> ExitCode {
 /// Runs an agent until TERM. The exit code is 1 if a setting is missing or invalid.
 pub fn run_agent() -> ExitCode {
     lifecycle::run_program(AGENT, "info", async {
-        let tasks = Jobs::of(DATABASE, TABLES)?;
+        let tasks = Jobs::new(DATABASE, TABLES)?;
         let shutdown = lifecycle::shutdown_on_signal()?;
         tokio::spawn(Worker::from_env(Pace::default())?.run(tasks.clone(), shutdown.clone()));
         let router = listener::router().merge(jobs::metrics(PENDING, tasks));

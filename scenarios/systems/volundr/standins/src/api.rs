@@ -36,11 +36,11 @@ pub fn run_api() -> ExitCode {
         settings::required("ANTHROPIC_API_KEY")?;
         let events = Events::from_env("EVENTS_URL")?;
         let shutdown = lifecycle::shutdown_on_signal()?;
-        tokio::spawn(Worker::from_env(Pace::default())?.run(Jobs::of(DATABASE, TABLES)?, shutdown.clone()));
+        tokio::spawn(Worker::from_env(Pace::default())?.run(Jobs::new(DATABASE, TABLES)?, shutdown.clone()));
         let general = listener::router_with(events.clone());
         let watched = events.clone();
         let health = move || std::future::ready(Json(json!({"delivering": watched.is_delivering()})));
-        let router = jobs::api(SESSIONS, Jobs::of(DATABASE, TABLES)?, events)
+        let router = jobs::api(SESSIONS, Jobs::new(DATABASE, TABLES)?, events)
             .route(SESSIONS, get_service(general.clone()))
             .route(&format!("{SESSIONS}/stream"), get_service(general.clone()))
             .route("/api/v1/volundr/events/health", get(health));

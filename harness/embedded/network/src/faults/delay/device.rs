@@ -31,7 +31,7 @@ pub fn mark(number: u16) -> u32 {
 
 impl Device {
     /// Creates the interface in the namespace of the calling thread, and routes packets with its mark to it.
-    pub fn make(number: u16) -> Result<Self> {
+    pub fn create(number: u16) -> Result<Self> {
         let doing = || format!("create an interface for delayed packets ({CONTROL})");
         let file = OpenOptions::new().read(true).write(true).custom_flags(libc::O_NONBLOCK).open(CONTROL);
         let file = file.doing(doing)?;

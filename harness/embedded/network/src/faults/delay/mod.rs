@@ -59,7 +59,7 @@ struct Counts {
 impl Detour {
     /// `number` must not belong to another detour of the namespace, including a recently closed one.
     pub async fn open(namespace: &NetNs, number: u16, wait: Wait) -> Result<Self> {
-        let device = namespace.run(move || Device::make(number)).await?;
+        let device = namespace.run(move || Device::create(number)).await?;
         let device = watched(device).map_err(io::Error::from).doing(|| "watch the interface of a delay")?;
         let counts = Arc::<Counts>::default();
         let closing = CancellationToken::new();

@@ -16,7 +16,7 @@ pub(super) fn conditions(pod: &Value, slots: &[Slot], facts: &PodFacts, phase: P
     let incomplete: Vec<&Slot> = slots
         .iter()
         .filter(|slot| matches!(slot.role, Role::Init | Role::Sidecar))
-        .filter(|slot| !(slot.lets_pass() || slot.role == Role::Sidecar && slot.succeeded() && ended.is_some()))
+        .filter(|slot| !(slot.unblocks_next() || slot.role == Role::Sidecar && slot.succeeded() && ended.is_some()))
         .collect();
     let unready: Vec<&Slot> =
         slots.iter().filter(|slot| matches!(slot.role, Role::Main | Role::Sidecar) && !slot.ready).collect();

@@ -15,7 +15,7 @@ pub(super) fn status(pod: &Value, slot: &Slot) -> Value {
         "state": state(&slot.state),
         "lastState": slot.last.as_ref().map_or_else(|| json!({}), terminated),
         "ready": match slot.role {
-            Role::Init => slot.lets_pass(),
+            Role::Init => slot.unblocks_next(),
             _ => slot.ready,
         },
         "restartCount": slot.restarts,

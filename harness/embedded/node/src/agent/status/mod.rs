@@ -60,7 +60,7 @@ pub fn phase(pod: &Value, slots: &[Slot], facts: &PodFacts) -> Phase {
     }
     let never_ran = |slot: &Slot| slot.running().is_none() && slot.ended().is_none();
     if !facts.stopped_for_good {
-        if !was_initialised(slots) && slots.iter().any(|slot| slot.role == Role::Init && !slot.lets_pass()) {
+        if !was_initialised(slots) && slots.iter().any(|slot| slot.role == Role::Init && !slot.unblocks_next()) {
             return Phase::Pending;
         }
         if of_role(Role::Main).any(never_ran) {

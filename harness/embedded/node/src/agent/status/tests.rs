@@ -45,7 +45,7 @@ fn running() -> State {
 
 /// A pod whose init and main container are in these states.
 fn slots(pod: &Value, init: Option<State>, main: Option<State>) -> Vec<Slot> {
-    let mut slots = slot::of_pod(pod);
+    let mut slots = slot::pod_slots(pod);
     for (slot, state) in slots.iter_mut().zip([init, main]) {
         if let Some(state) = state {
             slot.ready = matches!(state, State::Running(_));

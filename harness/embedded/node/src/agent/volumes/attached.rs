@@ -70,7 +70,7 @@ pub(in crate::agent) enum Host {
 
 impl Host {
     /// `node` is `None` for one that was deleted.
-    pub(in crate::agent) fn of(node: Option<&Value>) -> Self {
+    pub(in crate::agent) fn from_node(node: Option<&Value>) -> Self {
         let is_declared =
             |node: &Value| list_at(node, "/spec/taints").iter().any(|taint| taint["key"] == OUT_OF_SERVICE);
         match node {
@@ -293,7 +293,7 @@ mod tests {
             (Some(node("Unknown", "node.kubernetes.io/unreachable")), Host::Unready),
             (Some(node("True", OUT_OF_SERVICE)), Host::Ready),
         ] {
-            assert_eq!(Host::of(node.as_ref()), expected, "{node:?}");
+            assert_eq!(Host::from_node(node.as_ref()), expected, "{node:?}");
         }
     }
 

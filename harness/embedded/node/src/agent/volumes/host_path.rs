@@ -51,12 +51,12 @@ pub struct HostPaths {
 
 impl HostPaths {
     /// Nodes share the files of the machine.
-    pub fn of_machine(provisioned: PathBuf) -> Self {
+    pub fn shared_with_machine(provisioned: PathBuf) -> Self {
         Self { disks: None, provisioned }
     }
 
     /// Creates a root directory for each node below `disks`.
-    pub fn of_nodes<'a>(
+    pub fn per_node<'a>(
         disks: PathBuf,
         nodes: impl IntoIterator<Item = &'a str>,
         provisioned: PathBuf,
@@ -150,7 +150,7 @@ mod tests {
     #[test]
     fn nodes_have_directories_of_their_own() {
         let dir = tempfile::tempdir().unwrap();
-        let paths = HostPaths::of_nodes(dir.path().to_owned(), ["a", "b"], "/volumes".into()).unwrap();
+        let paths = HostPaths::per_node(dir.path().to_owned(), ["a", "b"], "/volumes".into()).unwrap();
         paths.open("a", &json!({"path": "/data/x"})).unwrap();
         assert!(dir.path().join("a/data/x").is_dir() && !dir.path().join("b/data").exists());
         for path in ["/var/log", "/var/lib/kubelet/pods"] {

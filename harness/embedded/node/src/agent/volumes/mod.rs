@@ -77,7 +77,7 @@ pub struct Failure {
 }
 
 impl Failure {
-    fn of(volume: &str, why: impl std::fmt::Display) -> Self {
+    fn new(volume: &str, why: impl std::fmt::Display) -> Self {
         Self { message: format!("MountVolume.SetUp failed for volume \"{volume}\" : {why}") }
     }
 }
@@ -110,7 +110,7 @@ impl Volumes {
         for volume in object::list_at(sources.pod, "/spec/volumes") {
             let name = object::str_at(volume, "/name");
             if !self.mounted.contains_key(name) {
-                let mounted = self.mount_one(name, volume, store, sources).map_err(|why| Failure::of(name, why))?;
+                let mounted = self.mount_one(name, volume, store, sources).map_err(|why| Failure::new(name, why))?;
                 self.mounted.insert(name.to_owned(), mounted);
             }
         }
@@ -125,8 +125,8 @@ impl Volumes {
             if !self.mounted.contains_key(name) {
                 continue;
             }
-            if let Some(Ok(payload)) = payload::of_volume(volume, sources) {
-                self.write_payload(name, payload).map_err(|why| Failure::of(name, why))?;
+            if let Some(Ok(payload)) = payload::for_volume(volume, sources) {
+                self.write_payload(name, payload).map_err(|why| Failure::new(name, why))?;
             }
         }
         Ok(())
@@ -189,7 +189,7 @@ impl Volumes {
         store: &Store,
         sources: &Sources<'_>,
     ) -> Result<Volume, String> {
-        if let Some(payload) = payload::of_volume(volume, sources) {
+        if let Some(payload) = payload::for_volume(volume, sources) {
             let path = self.write_payload(name, payload?).map_err(|error| error.to_string())?;
             for inner in mounted_within(name, sources.pod) {
                 fs::create_dir_all(path.join(&inner))
@@ -287,7 +287,7 @@ impl Volumes {
     }
 
     fn give(&self, path: &Path) -> io::Result<()> {
-        self.fs_group.map_or(Ok(()), |group| ownership::give(path, group, false))
+        self.fs_group.map_or(Ok(()), |group| ownership::set_group(path, group, false))
     }
 }
 

@@ -14,7 +14,7 @@ const DIRECTORY: u32 = 0o2110;
 /// Sets the group of a file or directory to `group`; a directory gets the setgid bit, so new entries inherit it.
 ///
 /// Its path must be one that no pod can change.
-pub fn give(path: &Path, group: u32, read_only: bool) -> io::Result<()> {
+pub fn set_group(path: &Path, group: u32, read_only: bool) -> io::Result<()> {
     let metadata = fs::symlink_metadata(path)?;
     if metadata.gid() != group {
         lchown(path, None, Some(group)).map_err(|error| match error.kind() {
@@ -29,12 +29,12 @@ pub fn give(path: &Path, group: u32, read_only: bool) -> io::Result<()> {
     fs::set_permissions(path, fs::Permissions::from_mode(mode & 0o7777))
 }
 
-/// Like [`give`], but recursive. No pod may have had access to `path` yet: it could plant symlinks there.
-pub fn give_all(path: &Path, group: u32, read_only: bool) -> io::Result<()> {
-    give(path, group, read_only)?;
+/// Like [`set_group`], but recursive. No pod may have had access to `path` yet: it could plant symlinks there.
+pub fn set_group_recursively(path: &Path, group: u32, read_only: bool) -> io::Result<()> {
+    set_group(path, group, read_only)?;
     if path.is_dir() {
         for entry in fs::read_dir(path)? {
-            give_all(&entry?.path(), group, read_only)?;
+            set_group_recursively(&entry?.path(), group, read_only)?;
         }
     }
     Ok(())

@@ -29,13 +29,13 @@ pub struct Sources<'a> {
 }
 
 /// The files of a volume of one of these kinds; `None` for other kinds.
-pub fn of_volume(volume: &Value, sources: &Sources<'_>) -> Option<Result<Payload, String>> {
+pub fn for_volume(volume: &Value, sources: &Sources<'_>) -> Option<Result<Payload, String>> {
     if let Some(spec) = volume.get("projected") {
         return Some(projected(spec, sources));
     }
     let kind = ["configMap", "secret", "downwardAPI"].into_iter().find(|kind| volume.get(*kind).is_some())?;
     let spec = &volume[kind];
-    Some(of_source(kind, spec, mode_of(spec, "/defaultMode", 0o644), sources))
+    Some(for_source(kind, spec, mode_of(spec, "/defaultMode", 0o644), sources))
 }
 
 fn projected(spec: &Value, sources: &Sources<'_>) -> Result<Payload, String> {
@@ -43,13 +43,13 @@ fn projected(spec: &Value, sources: &Sources<'_>) -> Result<Payload, String> {
     let mut payload = Payload::new();
     for source in object::list_at(spec, "/sources") {
         for (kind, spec) in source.as_object().into_iter().flatten() {
-            payload.extend(of_source(kind, spec, mode, sources)?);
+            payload.extend(for_source(kind, spec, mode, sources)?);
         }
     }
     Ok(payload)
 }
 
-fn of_source(kind: &str, spec: &Value, mode: u32, sources: &Sources<'_>) -> Result<Payload, String> {
+fn for_source(kind: &str, spec: &Value, mode: u32, sources: &Sources<'_>) -> Result<Payload, String> {
     match kind {
         "configMap" => keys(Kind::ConfigMap, object::str_at(spec, "/name"), spec, mode, sources),
         "secret" => {
@@ -145,7 +145,7 @@ mod tests {
         let pod = json!({"metadata": {"namespace": "ns", "labels": {"app": "p"}}});
         let facts = NodeFacts { host_ip: IpAddr::from([1, 1, 1, 1]), pod_ip: None, allocatable: json!({}) };
         let token = |audience: &str, _: i64| Ok(format!("token for {audience}"));
-        of_volume(&volume, &Sources { pod: &pod, facts: &facts, lookup: &Objects, token: &token }).unwrap()
+        for_volume(&volume, &Sources { pod: &pod, facts: &facts, lookup: &Objects, token: &token }).unwrap()
     }
 
     #[test]

@@ -32,8 +32,8 @@ pub fn write(root: &Path, aside: &Path, payload: &Payload, generation: u64, grou
     }
     fs::create_dir_all(root)?;
     if let Some(group) = group {
-        ownership::give_all(aside, group, true)?;
-        ownership::give(root, group, true)?;
+        ownership::set_group_recursively(aside, group, true)?;
+        ownership::set_group(root, group, true)?;
     }
     let directory = format!("..{generation}");
     remove(&root.join(&directory))?;

@@ -57,7 +57,7 @@ pub struct Process {
 
 impl Process {
     /// `pid` must be a child of this process that nothing else waits for.
-    fn of(pid: i32) -> io::Result<Self> {
+    fn from_pid(pid: i32) -> io::Result<Self> {
         let handle = handle_of(pid)?;
         let (exited, exit) = oneshot::channel();
         let wait = move || {
@@ -113,7 +113,7 @@ async fn start(target: ExecTarget, request: Request, stdio: [OwnedFd; 3]) -> io:
     let mut failed = None;
     for line in serde_json::Deserializer::from_slice(&text).into_iter::<Reply>() {
         match line? {
-            Reply::Started(pid) => process = Some(Process::of(pid)?),
+            Reply::Started(pid) => process = Some(Process::from_pid(pid)?),
             Reply::Failed(errno) => failed = Some(io::Error::from_raw_os_error(errno)),
         }
     }

@@ -200,7 +200,7 @@ impl TestNode {
             network: Arc::<FakeNetwork>::clone(&network),
             catalogue: Catalogue::new(Vec::new()).into(),
             directory: directory.path().to_owned(),
-            host_paths: HostPaths::of_nodes(disks.path().to_owned(), [NODE, OTHER_NODE], provisioned.path().to_owned())
+            host_paths: HostPaths::per_node(disks.path().to_owned(), [NODE, OTHER_NODE], provisioned.path().to_owned())
                 .unwrap(),
             synced: Arc::new(SyncedFiles::new(disks.path().join("synced"))),
             attached: AttachedVolumes::default(),
@@ -303,7 +303,7 @@ impl TestNode {
 }
 
 /// `status.containerStatuses[0]` and a pointer below it.
-pub fn of_container<'a>(pod: &'a Value, pointer: &str) -> &'a str {
+pub fn container_status_field<'a>(pod: &'a Value, pointer: &str) -> &'a str {
     object::str_at(&pod["status"]["containerStatuses"][0], pointer)
 }
 

@@ -11,7 +11,7 @@ use embedded_apimachinery::resource::{CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS, PER
 use embedded_node::runtime::session::ExecOptions;
 use serde_json::json;
 
-use fakes::{NODE_ADDRESS, POD_ADDRESS, TestNode, of_container, phase};
+use fakes::{NODE_ADDRESS, POD_ADDRESS, TestNode, container_status_field, phase};
 
 fn address(octets: [u8; 4]) -> String {
     std::net::IpAddr::from(octets).to_string()
@@ -45,14 +45,14 @@ async fn pods_on_the_hosts_network_have_their_nodes_address_and_name() {
 async fn a_container_is_restarted_at_once_and_then_backs_off() {
     let node = TestNode::start();
     node.create(&["exit", "1"], |_| {});
-    let pod = node.pod(|pod| of_container(pod, "/state/waiting/reason") == "CrashLoopBackOff").await;
+    let pod = node.pod(|pod| container_status_field(pod, "/state/waiting/reason") == "CrashLoopBackOff").await;
     let uid = object::uid(&pod);
     assert_eq!(
-        of_container(&pod, "/state/waiting/message"),
+        container_status_field(&pod, "/state/waiting/message"),
         format!("back-off 10s restarting failed container=c pod=p_ns({uid})")
     );
     assert_eq!(object::int_at(&pod, "/status/containerStatuses/0/restartCount"), Some(1));
-    assert_eq!(of_container(&pod, "/lastState/terminated/reason"), "Error");
+    assert_eq!(container_status_field(&pod, "/lastState/terminated/reason"), "Error");
     assert_eq!(phase(&pod), "Running");
 }
 
@@ -61,8 +61,8 @@ async fn a_program_that_cannot_be_started_is_a_run_that_failed() {
     let node = TestNode::start();
     node.create(&["refuse"], |spec| spec["restartPolicy"] = "Never".into());
     let pod = node.pod(|pod| phase(pod) == "Failed").await;
-    assert_eq!(of_container(&pod, "/state/terminated/reason"), "StartError");
-    assert_eq!(of_container(&pod, "/state/terminated/message"), "no such program");
+    assert_eq!(container_status_field(&pod, "/state/terminated/reason"), "StartError");
+    assert_eq!(container_status_field(&pod, "/state/terminated/message"), "no such program");
     assert_eq!(object::int_at(&pod, "/status/containerStatuses/0/state/terminated/exitCode"), Some(128));
     assert!(node.events().contains(&("Failed".into(), "Error: no such program".into())));
 }
@@ -167,7 +167,7 @@ async fn held_containers_stay_down_until_they_are_released() {
     node.create(&["run"], |_| {});
     node.pod(object::pod_is_ready).await;
     node.agent.hold("ns", "p", "c").await.unwrap();
-    let pod = node.pod(|pod| of_container(pod, "/state/terminated/reason") == "Error").await;
+    let pod = node.pod(|pod| container_status_field(pod, "/state/terminated/reason") == "Error").await;
     assert_eq!(object::int_at(&pod, "/status/containerStatuses/0/state/terminated/exitCode"), Some(137));
     // Any change makes the kubelet look at the pod again: it must leave the container alone.
     node.agent.hold("ns", "p", "c").await.unwrap();
@@ -201,8 +201,9 @@ async fn a_container_waits_for_what_its_environment_needs() {
         let from = json!({"configMapKeyRef": {"name": "conf", "key": "a"}});
         spec["containers"][0]["env"] = json!([{"name": "A", "valueFrom": from}]);
     });
-    let pod = node.pod(|pod| of_container(pod, "/state/waiting/reason") == "CreateContainerConfigError").await;
-    assert_eq!(of_container(&pod, "/state/waiting/message"), "configmap \"conf\" not found");
+    let pod =
+        node.pod(|pod| container_status_field(pod, "/state/waiting/reason") == "CreateContainerConfigError").await;
+    assert_eq!(container_status_field(&pod, "/state/waiting/message"), "configmap \"conf\" not found");
     let conf = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "conf"}, "data": {"a": "1"}});
     node.store.add(&CONFIG_MAPS, "ns", conf);
     node.pod(object::pod_is_ready).await;
@@ -218,7 +219,7 @@ async fn a_pod_waits_without_complaint_until_its_claim_is_bound() {
         spec["volumes"] = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]);
         spec["containers"][0]["volumeMounts"] = json!([{"name": "data", "mountPath": "/data"}]);
     });
-    node.pod(|pod| of_container(pod, "/state/waiting/reason") == "ContainerCreating").await;
+    node.pod(|pod| container_status_field(pod, "/state/waiting/reason") == "ContainerCreating").await;
     let path = node.provisioned.path().join("volume");
     std::fs::create_dir(&path).unwrap();
     let volume = json!({"metadata": {"name": "pv"}, "spec": {"hostPath": {"path": path}}});
@@ -237,8 +238,8 @@ async fn a_pod_waits_without_complaint_until_its_claim_is_bound() {
 async fn images_that_are_not_here_fail_as_pulls_fail() {
     let node = TestNode::start();
     node.create(&["run"], |spec| spec["containers"][0]["image"] = "example.invalid/none:1".into());
-    let pod = node.pod(|pod| of_container(pod, "/state/waiting/reason") == "ImagePullBackOff").await;
-    assert!(of_container(&pod, "/state/waiting/message").starts_with("Back-off pulling image"));
+    let pod = node.pod(|pod| container_status_field(pod, "/state/waiting/reason") == "ImagePullBackOff").await;
+    assert!(container_status_field(&pod, "/state/waiting/message").starts_with("Back-off pulling image"));
     assert_eq!(phase(&pod), "Pending");
     assert!(node.runtime.asked().is_empty());
 }
@@ -247,7 +248,7 @@ async fn images_that_are_not_here_fail_as_pulls_fail() {
 async fn a_pull_that_backs_off_is_not_tried_again_because_the_pod_changes() {
     let node = TestNode::start();
     node.create(&["run"], |spec| spec["containers"][0]["image"] = "example.invalid/none:1".into());
-    node.pod(|pod| of_container(pod, "/state/waiting/reason") == "ImagePullBackOff").await;
+    node.pod(|pod| container_status_field(pod, "/state/waiting/reason") == "ImagePullBackOff").await;
     for change in 0..5 {
         node.store.edit(&PODS, "ns", "p", |pod| {
             pod["metadata"]["annotations"]["change"] = change.to_string().into();

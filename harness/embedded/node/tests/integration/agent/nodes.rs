@@ -4,7 +4,7 @@ use embedded_apimachinery::object;
 use embedded_apimachinery::resource::PODS;
 use serde_json::{Value, json};
 
-use super::fakes::{NODE, TestNode, of_container, phase};
+use super::fakes::{NODE, TestNode, container_status_field, phase};
 
 fn restarts(pod: &Value) -> Option<i64> {
     object::int_at(pod, "/status/containerStatuses/0/restartCount")
@@ -54,7 +54,7 @@ async fn pods_of_a_node_that_comes_back_are_started_anew() {
     mark_unready(&node);
     node.agent.return_node(NODE).await.unwrap();
     let pod = node.pod(|pod| object::pod_is_ready(pod) && restarts(pod) == Some(1)).await;
-    assert_eq!(of_container(&pod, "/lastState/terminated/reason"), "Unknown");
+    assert_eq!(container_status_field(&pod, "/lastState/terminated/reason"), "Unknown");
     assert_eq!(object::int_at(&pod, "/status/containerStatuses/0/lastState/terminated/exitCode"), Some(255));
     assert_eq!(object::int_at(&pod, "/status/initContainerStatuses/0/restartCount"), Some(1));
     assert!(volumes.join("data/kept").exists() && volumes.join("conf").exists());
@@ -72,7 +72,7 @@ async fn a_pod_that_never_restarts_has_failed_when_its_node_comes_back() {
     node.agent.stop_node(NODE).await.unwrap();
     node.agent.return_node(NODE).await.unwrap();
     let pod = node.pod(|pod| phase(pod) == "Failed").await;
-    assert_eq!(of_container(&pod, "/state/terminated/reason"), "Unknown");
+    assert_eq!(container_status_field(&pod, "/state/terminated/reason"), "Unknown");
 }
 
 #[tokio::main(flavor = "current_thread")]

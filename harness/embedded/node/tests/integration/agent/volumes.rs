@@ -10,7 +10,7 @@ use embedded_apimachinery::resource::{
 use embedded_node::runtime::MountKind;
 use serde_json::{Value, json};
 
-use super::fakes::{NODE, OTHER_NODE, TestNode, of_container, phase};
+use super::fakes::{NODE, OTHER_NODE, TestNode, container_status_field, phase};
 
 #[tokio::main(flavor = "current_thread")]
 async fn configuration_is_read_only_whatever_its_mount_says() {
@@ -184,7 +184,7 @@ async fn without_power_a_node_loses_what_was_not_synced_since_its_pod_was_ready(
         mount_claim(spec);
         spec["containers"][0]["readinessProbe"] = json!({"tcpSocket": server, "periodSeconds": 1});
     });
-    node.pod(|pod| !of_container(pod, "/state/running/startedAt").is_empty()).await;
+    node.pod(|pod| !container_status_field(pod, "/state/running/startedAt").is_empty()).await;
     std::fs::write(volume.join("settings"), "made at the first start").unwrap();
     let _server = socket.listen(1).unwrap();
     node.pod(object::pod_is_ready).await;

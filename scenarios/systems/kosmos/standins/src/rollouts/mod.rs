@@ -81,7 +81,7 @@ impl Controller {
         let available = own.map(|set| (set.labels()[HASH_LABEL].clone(), available(set))).collect();
         let has_waited = self.paused_since.get(&uid).is_some_and(|since| since.elapsed() >= PAUSE);
         let rollout = json!(rollout);
-        let plan = Plan::of(&rollout, &available, has_waited);
+        let plan = Plan::new(&rollout, &available, has_waited);
         self.route(&rollout["spec"]["strategy"]["canary"], &plan).await?;
         for (hash, replicas) in &plan.replicas {
             let name = format!("{}-{hash}", rollout["metadata"]["name"].as_str().unwrap_or_default());

@@ -24,7 +24,7 @@ pub struct Routing {
 
 impl Plan {
     /// `available` has the available pods of each version. `has_waited` says that the current pause is over.
-    pub fn of(rollout: &Value, available: &BTreeMap<String, u64>, has_waited: bool) -> Self {
+    pub fn new(rollout: &Value, available: &BTreeMap<String, u64>, has_waited: bool) -> Self {
         let spec = &rollout["spec"];
         let status = &rollout["status"];
         let new = hash(&spec["template"]);
@@ -102,7 +102,7 @@ mod tests {
         let mut has_waited = false;
         let mut passed = Vec::new();
         for _ in 0..30 {
-            let plan = Plan::of(&rollout, &available, has_waited);
+            let plan = Plan::new(&rollout, &available, has_waited);
             has_waited = plan.is_paused();
             if let Some(routing) = plan.routing.filter(|_| plan.status["phase"] != "Progressing") {
                 passed.push(format!("{} {}", plan.status["phase"].as_str().unwrap(), routing.weight));

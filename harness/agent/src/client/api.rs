@@ -1,0 +1,311 @@
+//! A session with an HTTP API: sends the templates of a contract, with its credentials, cookies and saved values.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow, bail};
+use gauntlet_core::contract::request::{Part, Request, Response, Values, fill, placeholders};
+use gauntlet_core::words::shortened;
+use gauntlet_histories::history::Outcome;
+use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, COOKIE, HeaderMap, HeaderName};
+use reqwest::redirect::Policy;
+use reqwest::{Client, ClientBuilder, Method, RequestBuilder, Url};
+use tokio_util::sync::CancellationToken;
+
+use super::config::ApiConfig;
+use super::connection::{HTTP1, Tls, innermost};
+use super::recorder::Completion;
+use crate::settings::env;
+use crate::{http_client, lifecycle};
+
+/// How much of a body a message quotes, in characters.
+const QUOTED: usize = 300;
+
+const PATIENCE: Duration = Duration::from_secs(50);
+
+/// Shorter values are no secrets, and replacing them would garble messages.
+const SHORTEST_SECRET: usize = 4;
+
+/// Which connection a request uses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ConnectionMode {
+    Kept,
+    /// It may lead to another pod.
+    New,
+    /// A new one that waits long for its response: a step that prepares may be slow, and may fail if it is repeated.
+    Patient,
+}
+
+/// A request that did not succeed.
+#[derive(Debug)]
+pub struct Failure {
+    /// `None` without a response.
+    pub status: Option<u16>,
+    /// The request and what became of it, without secrets.
+    pub completion: Completion,
+}
+
+impl Failure {
+    pub fn message(&self) -> String {
+        self.completion.error.clone().unwrap_or_default()
+    }
+
+    /// Whether the server may be starting. Otherwise the same request would get the same answer again.
+    fn may_pass(&self) -> bool {
+        self.status.is_none_or(|status| status >= 500 || status == 429)
+    }
+}
+
+pub struct Api {
+    kept: Client,
+    fresh: Client,
+    config: ApiConfig,
+    /// The name that `{client}` stands for.
+    client: String,
+    session: Mutex<Session>,
+    /// Held while the client logs in again.
+    login: tokio::sync::Mutex<()>,
+}
+
+struct Session {
+    /// Secrets, and what steps have saved.
+    values: Values,
+    cookies: BTreeMap<String, String>,
+}
+
+impl Api {
+    /// `connects_within` and `within` limit each request.
+    ///
+    /// # Errors
+    /// The variable of a secret is not set.
+    pub fn new(config: &ApiConfig, connects_within: Duration, within: Duration) -> Result<Self> {
+        let common = |builder: ClientBuilder| {
+            let builder = builder.connect_timeout(connects_within).timeout(within).redirect(Policy::none()).no_proxy();
+            let builder = builder.tls_backend_preconfigured(Tls::new(&[]).with_alpn(&[HTTP1]));
+            // With port 0, the URL's port is used.
+            config.addresses.iter().fold(builder, |builder, (host, ip)| builder.resolve(host, SocketAddr::new(*ip, 0)))
+        };
+        let secret = |(name, variable): (&String, &String)| {
+            Ok((name.clone(), env(variable).with_context(|| format!("the Secret has no value for {{{name}}}"))?))
+        };
+        let values = config.secrets.iter().map(secret).collect::<Result<_>>()?;
+        Ok(Self {
+            kept: http_client::plain(|builder| common(builder).pool_idle_timeout(Duration::from_secs(1)))?,
+            fresh: http_client::plain(|builder| common(builder).pool_max_idle_per_host(0))?,
+            config: config.clone(),
+            client: format!("gauntlet{:08x}", uuid::Uuid::new_v4().as_fields().0),
+            session: Mutex::new(Session { values, cookies: BTreeMap::new() }),
+            login: tokio::sync::Mutex::new(()),
+        })
+    }
+
+    fn session(&self) -> MutexGuard<'_, Session> {
+        self.session.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Sends the steps that prepare, each until it is answered.
+    ///
+    /// # Errors
+    /// A step was refused, or not answered `within` that time.
+    pub async fn prepare(&self, within: Duration, running: &CancellationToken) -> Result<()> {
+        for (step, number) in self.config.prepare.iter().zip(1..) {
+            retry_during_startup(within, running, || self.take(step))
+                .await
+                .with_context(|| format!("step {number} of `prepare`"))?;
+        }
+        Ok(())
+    }
+
+    /// Repeats the steps that log in, unless that is under way. If it fails, the next requests do too, and are recorded.
+    pub async fn log_in(&self) {
+        let Ok(_alone) = self.login.try_lock() else { return };
+        for step in self.config.prepare.iter().filter(|step| step.login) {
+            if let Err(failure) = self.take(step).await {
+                return tracing::warn!("cannot log in again: {}", failure.message());
+            }
+        }
+    }
+
+    async fn take(&self, step: &Request) -> Result<(), Failure> {
+        let none = Values::new();
+        let response = self.exchange(step, &none, ConnectionMode::Patient).await?;
+        if !step.is_success(response.status) {
+            return Err(self.failure(step, &none, &response, ""));
+        }
+        for (name, part) in &step.save {
+            let value = self.part(step, &none, &response, part)?;
+            self.session().values.insert(name.clone(), value);
+        }
+        Ok(())
+    }
+
+    /// Sends a request with these further values. Returns its response, which is a success or says that something is missing.
+    ///
+    /// # Errors
+    /// There is no such response. If the session has ended, the client logs in again for later requests.
+    pub async fn send(&self, request: &Request, own: &Values, over: ConnectionMode) -> Result<Response, Failure> {
+        let response = self.exchange(request, own, over).await?;
+        if request.is_success(response.status) || request.is_missing(response.status) {
+            return Ok(response);
+        }
+        if matches!(response.status, 300..=399 | 401 | 403) {
+            self.log_in().await;
+        }
+        Err(self.failure(request, own, &response, ""))
+    }
+
+    /// Sends a request that writes. Returns the id that the server chose, or else `{id}`.
+    ///
+    /// # Errors
+    /// The write is not acknowledged, or its id is not known.
+    pub async fn write(&self, request: &Request, own: &Values) -> Result<String, Failure> {
+        let response = self.send(request, own, ConnectionMode::Kept).await?;
+        match &request.id {
+            _ if !request.is_success(response.status) => Err(self.failure(request, own, &response, "")),
+            Some(part) => self.part(request, own, &response, part),
+            None => Ok(own.get("id").cloned().unwrap_or_default()),
+        }
+    }
+
+    fn part(&self, request: &Request, own: &Values, response: &Response, part: &Part) -> Result<String, Failure> {
+        let lack = || format!(", which has nothing at `{}`", String::from(part.clone()));
+        part.extract(response).ok_or_else(|| self.failure(request, own, response, &lack()))
+    }
+
+    /// A failure with this response. Only a client error other than a timeout shows that nothing was done.
+    pub fn failure(&self, request: &Request, own: &Values, response: &Response, remark: &str) -> Failure {
+        let location = Part::Header("location".to_owned()).extract(response).filter(|_| response.status / 100 == 3);
+        let body = self.quoted(location.as_ref().unwrap_or(&response.body));
+        let message =
+            format!("{} was answered with {} `{body}`{remark}", self.described(request, own), response.status);
+        let is_refused = (400..500).contains(&response.status) && ![408, 499].contains(&response.status);
+        let outcome = if is_refused { Outcome::Failed } else { Outcome::Unknown };
+        Failure { status: Some(response.status), completion: Completion { outcome, reply: None, error: Some(message) } }
+    }
+
+    /// The start of a text from the server on one line, with placeholders in place of secrets.
+    pub fn quoted(&self, text: &str) -> String {
+        let session = self.session();
+        let secrets = session.values.iter().chain(&session.cookies).filter(|(_, it)| it.len() >= SHORTEST_SECRET);
+        let text = secrets.fold(text.to_owned(), |text, (name, secret)| text.replace(secret, &format!("{{{name}}}")));
+        shortened(&text.split_whitespace().take(QUOTED).collect::<Vec<_>>().join(" "), QUOTED)
+    }
+
+    /// The request with only the placeholders replaced that are no secrets.
+    fn described(&self, request: &Request, own: &Values) -> String {
+        let request = request.filled(&self.with_client(own));
+        let (method, url) = request.target();
+        let body = body(&request);
+        body.map_or(format!("{method} {url}"), |(_, body)| {
+            format!("{method} {url} with `{}`", shortened(&body, QUOTED))
+        })
+    }
+
+    fn with_client(&self, own: &Values) -> Values {
+        own.clone().into_iter().chain([("client".to_owned(), self.client.clone())]).collect()
+    }
+
+    async fn exchange(&self, request: &Request, own: &Values, over: ConnectionMode) -> Result<Response, Failure> {
+        let unanswered = |complete: fn(String) -> Completion, why: String| Failure {
+            status: None,
+            completion: complete(format!("{} got no response: {}", self.described(request, own), self.quoted(&why))),
+        };
+        let built =
+            self.build(request, own, over).map_err(|error| unanswered(Completion::failed, error.to_string()))?;
+        let response = receive(built).await.map_err(|error| match error {
+            _ if error.is_connect() || error.is_builder() => unanswered(Completion::failed, innermost(&error)),
+            _ if error.is_timeout() => unanswered(Completion::unknown, innermost(&error)),
+            _ => unanswered(Completion::cut, innermost(&error)),
+        })?;
+        self.session().cookies.extend(cookies(&response));
+        Ok(response)
+    }
+
+    fn build(&self, request: &Request, own: &Values, over: ConnectionMode) -> Result<RequestBuilder> {
+        let mut values = self.with_client(own);
+        let mut headers = HeaderMap::new();
+        let cookies: Vec<String> = {
+            let session = self.session();
+            values.extend(session.values.clone());
+            session.cookies.iter().map(|(name, value)| format!("{name}={value}")).collect()
+        };
+        let request = request.filled(&values);
+        let has_values = |text: &&String| placeholders(text).all(|it| values.contains_key(&it));
+        let body = body(&request);
+        let implied = body.iter().map(|(kind, _)| (CONTENT_TYPE.to_string(), (*kind).to_owned()));
+        let implied = implied.chain((!cookies.is_empty()).then(|| (COOKIE.to_string(), cookies.join("; "))));
+        let of_all = self.config.headers.iter().filter(|(_, text)| has_values(text));
+        let of_all = of_all.map(|(name, text)| (name.clone(), fill(text, &values)));
+        for (name, text) in implied.chain(of_all).chain(request.headers.clone()) {
+            let invalid = || anyhow!("the header {name} is not valid");
+            headers.insert(name.parse::<HeaderName>().map_err(|_| invalid())?, text.parse().map_err(|_| invalid())?);
+        }
+        let (method, url) = request.target();
+        let client = if over == ConnectionMode::Kept { &self.kept } else { &self.fresh };
+        let mut built = client.request(Method::from_bytes(method.as_bytes())?, url);
+        if over == ConnectionMode::Patient {
+            built = built.timeout(PATIENCE);
+        }
+        let basic = self.config.basic_auth.as_ref().filter(has_values).filter(|_| !headers.contains_key(AUTHORIZATION));
+        if let Some(login) = basic.map(|login| fill(login, &values)) {
+            let (user, password) = login.split_once(':').unwrap_or((&login, ""));
+            built = built.basic_auth(user, Some(password));
+        }
+        Ok(body.into_iter().fold(built.headers(headers), |built, (_, body)| built.body(body)))
+    }
+}
+
+/// Repeats a request while the server may be starting.
+///
+/// # Errors
+/// The request was refused, or not answered `within` that time.
+pub async fn retry_during_startup<T, F: Future<Output = Result<T, Failure>>>(
+    within: Duration,
+    running: &CancellationToken,
+    send: impl Fn() -> F,
+) -> Result<T> {
+    let attempt = || async {
+        match send().await {
+            Err(failure) if failure.may_pass() => Err(failure.message()),
+            ended => Ok(ended),
+        }
+    };
+    match lifecycle::retry_until_reached("the API", within, running, attempt).await? {
+        Ok(answer) => Ok(answer),
+        Err(failure) => bail!(failure.message()),
+    }
+}
+
+/// The values of `{id}` and `{value}`.
+pub fn values(id: &str, value: &str) -> Values {
+    [("id".to_owned(), id.to_owned()), ("value".to_owned(), value.to_owned())].into()
+}
+
+async fn receive(request: RequestBuilder) -> reqwest::Result<Response> {
+    let answer = request.send().await?;
+    let text = |(name, value): (&HeaderName, &reqwest::header::HeaderValue)| {
+        (name.to_string(), String::from_utf8_lossy(value.as_bytes()).into_owned())
+    };
+    let status = answer.status().as_u16();
+    let headers = answer.headers().iter().map(text).collect();
+    Ok(Response { status, headers, body: String::from_utf8_lossy(&answer.bytes().await?).into_owned() })
+}
+
+/// The content type and the content.
+fn body(request: &Request) -> Option<(&'static str, String)> {
+    let form = request.form.as_ref().and_then(|form| {
+        let url = Url::parse_with_params("http://form", form).ok()?;
+        Some(("application/x-www-form-urlencoded", url.query().unwrap_or_default().to_owned()))
+    });
+    let json = request.json.as_ref().map(|json| ("application/json", json.to_string()));
+    json.or(form).or_else(|| Some(("text/plain", request.body.clone()?)))
+}
+
+/// The names and values of the cookies that a response sets. Their paths and lifetimes are ignored.
+fn cookies(response: &Response) -> impl Iterator<Item = (String, String)> {
+    let set = response.headers.iter().filter(|(name, _)| name == "set-cookie");
+    let pairs = set.filter_map(|(_, text)| text.split(';').next()?.split_once('='));
+    pairs.map(|(name, value)| (name.trim().to_owned(), value.trim().to_owned()))
+}

@@ -1,0 +1,166 @@
+//! The configuration of a client.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use gauntlet_core::contract::request::Request;
+use gauntlet_core::manifests::certificate::ServerCertificate;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value};
+
+/// Everything has a default; durations are in milliseconds.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Config {
+    /// The client's name in its history. A suffix is added to distinguish restarts.
+    pub client: String,
+    /// Where the history goes; must be writable.
+    pub history_dir: PathBuf,
+    /// Whether to copy the history to standard output.
+    pub stream: bool,
+    /// The address of the control API.
+    pub control: SocketAddr,
+    /// Whether to start without waiting for the `start` command.
+    pub autostart: bool,
+    /// How long a worker pauses between two operations.
+    pub pause_ms: u64,
+    /// How long one operation may take before its outcome is called unknown.
+    pub op_timeout_ms: u64,
+    /// How long reaching the system at the start may take.
+    pub start_timeout_ms: u64,
+    /// Timeout for reading the final state back. For a stream, it applies to each request; for its consumer, to the
+    /// time without progress.
+    pub verify_timeout_ms: u64,
+    /// Names that are looked up while operations fail.
+    pub names: Vec<String>,
+    /// The settings of a store's client, which its kind defines.
+    pub store: Map<String, Value>,
+    /// The session of a pipeline or of records.
+    pub api: ApiConfig,
+    pub pipeline: PipelineConfig,
+    pub records: Option<RecordsConfig>,
+    pub services: Vec<ServiceConfig>,
+}
+
+/// A Service to send requests to continuously.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct ServiceConfig {
+    /// Names its operations in the history.
+    pub name: String,
+    /// `http://HOST:PORT/PATH`, with one of the schemes of [`SCHEMES`](gauntlet_core::contract::objective::SCHEMES).
+    pub url: String,
+    /// The host's address. If unset, the name is resolved for each connection.
+    pub address: Option<IpAddr>,
+    /// A header of requests over HTTP and its value, such as one with a token.
+    pub header: Option<(String, String)>,
+    /// The certificate that the server must present over TLS.
+    pub certificate: ServerCertificate,
+    /// The HTTP status that counts as success. If unset, every status does.
+    pub expect: Option<u16>,
+    /// If no status is expected, count 500 and above as failures.
+    pub fails_on_server_errors: bool,
+    /// Overrides the pause between operations for this Service's workers.
+    pub pause_ms: Option<u64>,
+    /// A worker stops at its first failure after a success: the address is a pod's, which another pod may get.
+    pub until_failure: bool,
+}
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct PipelineConfig {
+    pub submit: Request,
+    pub status: Request,
+    /// Terminal job states, case-insensitive.
+    pub final_states: Vec<String>,
+    pub workers: u32,
+}
+
+/// What all requests to an HTTP API have in common. The contract's `records` describe the fields.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct ApiConfig {
+    /// The addresses of hosts. Other names are resolved for each connection.
+    pub addresses: BTreeMap<String, IpAddr>,
+    /// The environment variable that has the value of each placeholder.
+    pub secrets: BTreeMap<String, String>,
+    pub headers: BTreeMap<String, String>,
+    pub basic_auth: Option<String>,
+    pub prepare: Vec<Request>,
+}
+
+/// An entry of the contract's `records`.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RecordsConfig {
+    /// Names its operations in the history.
+    pub name: String,
+    pub write: Request,
+    pub read: Request,
+    pub list: Option<Request>,
+    pub visible_within_ms: u64,
+    pub writes_per_second: u32,
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self {
+            client: "client".into(),
+            history_dir: "/history".into(),
+            stream: true,
+            control: SocketAddr::from(([0, 0, 0, 0], 7070)),
+            autostart: false,
+            pause_ms: 20,
+            op_timeout_ms: 1500,
+            start_timeout_ms: 60_000,
+            verify_timeout_ms: 60_000,
+            names: vec![],
+            store: Map::new(),
+            api: ApiConfig::default(),
+            pipeline: PipelineConfig::default(),
+            records: None,
+            services: vec![],
+        }
+    }
+}
+
+impl Default for PipelineConfig {
+    fn default() -> Self {
+        Self {
+            submit: Request::default(),
+            status: Request::default(),
+            final_states: vec!["succeeded".into()],
+            workers: 2,
+        }
+    }
+}
+
+impl Config {
+    /// The settings under `store`.
+    ///
+    /// # Errors
+    /// They are not those of this kind of store.
+    pub fn store<T: DeserializeOwned>(&self) -> Result<T> {
+        serde_json::from_value(self.store.clone().into()).context("`store` is not valid for this kind of store")
+    }
+
+    pub fn pause(&self) -> Duration {
+        Duration::from_millis(self.pause_ms)
+    }
+
+    pub fn op_timeout(&self) -> Duration {
+        Duration::from_millis(self.op_timeout_ms)
+    }
+
+    pub fn start_timeout(&self) -> Duration {
+        Duration::from_millis(self.start_timeout_ms)
+    }
+
+    pub fn verify_timeout(&self) -> Duration {
+        Duration::from_millis(self.verify_timeout_ms)
+    }
+}

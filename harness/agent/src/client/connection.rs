@@ -1,0 +1,261 @@
+//! Connections to Services: URL to address mapping, client TLS, and detection of refused connections.
+
+use std::collections::HashMap;
+use std::error::Error as StdError;
+use std::io::{self, ErrorKind};
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use anyhow::Chain;
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use gauntlet_core::contract::objective::is_over_tls;
+use gauntlet_core::manifests::certificate::ServerCertificate;
+use http::Uri;
+use hyper_util::rt::TokioIo;
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::{Resumption, verify_server_cert_signed_by_trust_anchor, verify_server_name};
+use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::server::ParsedCertificate;
+use rustls::{
+    CertificateError, ClientConfig, DigitallySignedStruct, Error, OtherError, RootCertStore, SignatureScheme,
+    SupportedProtocolVersion,
+};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
+use tokio_util::either::Either;
+use tonic::codegen::Service;
+use tonic::transport::{Channel, Endpoint};
+
+use super::config::ServiceConfig;
+
+/// ALPN protocol ids.
+pub const HTTP1: &str = "http/1.1";
+pub const HTTP2: &str = "h2";
+
+pub type Connection = Either<TcpStream, TlsStream<TcpStream>>;
+
+/// The host of a URL.
+pub fn host(url: &str) -> Option<&str> {
+    authority(url).split(':').next()
+}
+
+/// `HOST:PORT` of a URL, with the address in place of the host where it is known.
+pub fn address_of(url: &str, address: Option<IpAddr>) -> String {
+    let usual = if is_over_tls(url) { "443" } else { "80" };
+    let (host, port) = authority(url).rsplit_once(':').unwrap_or((authority(url), usual));
+    let known = address.zip(port.parse().ok());
+    known.map_or_else(|| format!("{host}:{port}"), |(address, port)| SocketAddr::new(address, port).to_string())
+}
+
+fn authority(url: &str) -> &str {
+    url.split("://").nth(1).unwrap_or(url).split('/').next().unwrap_or_default()
+}
+
+/// The root cause of an error. The outer errors only repeat the address.
+pub fn innermost(error: &dyn StdError) -> String {
+    let mut error = error;
+    while let Some(source) = error.source() {
+        error = source;
+    }
+    error.to_string()
+}
+
+/// Whether the connection was refused.
+pub fn is_refusal<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError + 'static)>) -> bool {
+    causes.any(|cause| cause.downcast_ref::<io::Error>().is_some_and(|it| it.kind() == ErrorKind::ConnectionRefused))
+}
+
+/// Whether an HTTP/2 request definitely was not processed: the server sent GOAWAY with `NO_ERROR` and a last stream id
+/// below the request's (RFC 9113, 8.7), or the connection closed before the request was sent.
+pub fn was_not_processed<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError + 'static)>) -> bool {
+    let went_away = |it: &h2::Error| it.is_go_away() && it.is_remote() && it.reason() == Some(h2::Reason::NO_ERROR);
+    causes.any(|cause| {
+        cause.downcast_ref().is_some_and(went_away) || cause.downcast_ref().is_some_and(hyper::Error::is_canceled)
+    })
+}
+
+/// Like [`innermost`], but returns an error that [`is_refusal`] still recognizes.
+pub fn shortened(error: &(dyn StdError + 'static)) -> anyhow::Error {
+    let text = innermost(error);
+    if is_refusal(Chain::new(error)) {
+        return io::Error::new(ErrorKind::ConnectionRefused, text).into();
+    }
+    anyhow::anyhow!(text)
+}
+
+/// The client TLS configuration for a set of Services.
+#[derive(Clone, Debug)]
+pub struct Tls(ClientConfig);
+
+impl Tls {
+    pub fn new(services: &[ServiceConfig]) -> Self {
+        let of =
+            |service: &ServiceConfig| Some((host(&service.url)?.to_ascii_lowercase(), service.certificate.clone()));
+        // Other entries for the same host may have no certificate requirement.
+        let with_certificate = services.iter().filter(|service| service.certificate != ServerCertificate::Any);
+        let builder = ClientConfig::builder();
+        let algorithms = builder.crypto_provider().signature_verification_algorithms;
+        let verifier = Verifier { by_host: with_certificate.filter_map(of).collect(), algorithms };
+        let mut config = builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier)).with_no_client_auth();
+        // A resumed session presents no certificate.
+        config.resumption = Resumption::disabled();
+        Self(config)
+    }
+
+    /// The configuration with these ALPN protocols, in order of preference.
+    pub fn with_alpn(&self, protocols: &[&str]) -> ClientConfig {
+        let mut config = self.0.clone();
+        config.alpn_protocols = protocols.iter().map(|protocol| protocol.as_bytes().to_vec()).collect();
+        config
+    }
+
+    /// Connects to a Service, over TLS where its URL says so.
+    ///
+    /// # Errors
+    /// The connection fails, or the server presents the wrong certificate.
+    pub async fn connect(&self, service: &ServiceConfig, protocol: &str) -> io::Result<Connection> {
+        let stream = TcpStream::connect(address_of(&service.url, service.address)).await?;
+        stream.set_nodelay(true)?;
+        if !is_over_tls(&service.url) {
+            return Ok(Either::Left(stream));
+        }
+        let name = ServerName::try_from(host(&service.url).unwrap_or_default().to_owned()).map_err(io::Error::other)?;
+        let connector = TlsConnector::from(Arc::new(self.with_alpn(&[protocol])));
+        Ok(Either::Right(connector.connect(name, stream).await?))
+    }
+
+    /// A gRPC channel that connects lazily and reconnects. Requests carry the URL's host even if its address is known,
+    /// since proxies route by it.
+    ///
+    /// # Errors
+    /// The URL is invalid.
+    pub fn channel(&self, service: &ServiceConfig) -> Result<Channel, tonic::transport::Error> {
+        let scheme = if is_over_tls(&service.url) { "https" } else { "http" };
+        let origin = Endpoint::from_shared(format!("{scheme}://{}", authority(&service.url)))?.uri().clone();
+        // The connector handles TLS itself, since tonic's TLS requires a CA.
+        let endpoint = Endpoint::from_shared(format!("http://{}", address_of(&service.url, service.address)))?;
+        let connector = Connector { tls: self.clone(), service: service.clone() };
+        Ok(endpoint.origin(origin).connect_with_connector_lazy(connector))
+    }
+}
+
+/// A client configuration for one TLS version that accepts any certificate.
+pub fn accepting_any(version: &'static SupportedProtocolVersion) -> ClientConfig {
+    let builder = ClientConfig::builder_with_protocol_versions(&[version]);
+    let algorithms = builder.crypto_provider().signature_verification_algorithms;
+    let verifier = Verifier { by_host: HashMap::new(), algorithms };
+    builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier)).with_no_client_auth()
+}
+
+/// Connects for a [`Channel`].
+struct Connector {
+    tls: Tls,
+    service: ServiceConfig,
+}
+
+impl Service<Uri> for Connector {
+    type Response = TokioIo<Connection>;
+    type Error = io::Error;
+    type Future = BoxFuture<'static, io::Result<Self::Response>>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, _: Uri) -> Self::Future {
+        let tls = self.tls.clone();
+        let service = self.service.clone();
+        async move { tls.connect(&service, HTTP2).await.map(TokioIo::new) }.boxed()
+    }
+}
+
+/// Accepts the certificates that the deployment has for a host. The issuer is not verified.
+#[derive(Debug)]
+struct Verifier {
+    /// Keyed by lowercase host. Other hosts may present any certificate.
+    by_host: HashMap<String, ServerCertificate>,
+    algorithms: WebPkiSupportedAlgorithms,
+}
+
+impl Verifier {
+    fn check(
+        &self,
+        shown: &CertificateDer<'_>,
+        expected: &ServerCertificate,
+        name: &ServerName<'_>,
+        now: UnixTime,
+    ) -> Result<(), Error> {
+        if let ServerCertificate::OneOf(known) = expected {
+            let is_it = |pem: &String| CertificateDer::from_pem_slice(pem.as_bytes()).is_ok_and(|it| it == *shown);
+            if !known.iter().any(is_it) {
+                return Err(refusal(
+                    "the certificate is not that of the Secret which the deployment names for this host",
+                ));
+            }
+        }
+        let certificate = ParsedCertificate::try_from(shown)?;
+        verify_server_name(&certificate, name)?;
+        // With no trust anchors this always fails. Only validity period errors matter, and those are checked first.
+        let no_roots = RootCertStore::empty();
+        match verify_server_cert_signed_by_trust_anchor(&certificate, &no_roots, &[], now, self.algorithms.all) {
+            Err(Error::InvalidCertificate(
+                error @ (CertificateError::Expired
+                | CertificateError::ExpiredContext { .. }
+                | CertificateError::NotValidYet
+                | CertificateError::NotValidYetContext { .. }),
+            )) => Err(error.into()),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn refusal(text: &str) -> Error {
+    Error::Other(OtherError(Arc::from(Box::<dyn StdError + Send + Sync>::from(text))))
+}
+
+impl ServerCertVerifier for Verifier {
+    fn verify_server_cert(
+        &self,
+        end_entity: &CertificateDer<'_>,
+        _intermediates: &[CertificateDer<'_>],
+        server_name: &ServerName<'_>,
+        _ocsp_response: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        if let Some(expected) = self.by_host.get(&server_name.to_str().to_ascii_lowercase()) {
+            self.check(end_entity, expected, server_name, now)?;
+        }
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        cert: &CertificateDer<'_>,
+        dss: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        verify_tls12_signature(message, cert, dss, &self.algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        cert: &CertificateDer<'_>,
+        dss: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        verify_tls13_signature(message, cert, dss, &self.algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.algorithms.supported_schemes()
+    }
+}
+
+#[cfg(test)]
+#[path = "connection_tests.rs"]
+mod tests;

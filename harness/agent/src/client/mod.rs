@@ -1,0 +1,133 @@
+//! Clients that use a system from within the cluster and record a history.
+//!
+//! `agent client pipeline|records|services|STORE`. Servers and credentials come from the same environment
+//! variables that the system's services use (`REDIS_URL`, `PGHOST`, `NATS_URL`, …; see [`crate::stores`]).
+//! The configuration is JSON ([`Config`]) from `--config FILE` or `GAUNTLET_CLIENT_CONFIG`. Each
+//! operation is written to the history file before it is sent. Stdout carries a best-effort copy, which may lag or
+//! break.
+//!
+//! A client is `idle`, `running`, `stopped`, `verifying` or `verified`. Control ([`control`]) is HTTP on port 7070:
+//! `POST /start` (responds once the system is reachable), `POST /stop`, `POST /verify` (reads the final state back),
+//! `GET /status`, `GET /history` (JSON lines), `GET /peers` (for stores with voting peers). `agent control COMMAND`
+//! sends the same requests through exec. SIGTERM stops the client, prints a summary and exits with 0.
+
+mod api;
+pub(crate) mod config;
+pub(crate) mod connection;
+mod control;
+mod lookups;
+mod pipeline;
+pub(crate) mod read_back;
+pub(crate) mod recorder;
+mod records;
+mod runner;
+mod services;
+mod store_clients;
+mod streams;
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use async_trait::async_trait;
+use clap::Args;
+use serde_json::Value;
+use tokio::task::JoinSet;
+use tokio_util::sync::CancellationToken;
+
+pub use config::Config;
+pub use control::ControlArgs;
+
+use crate::settings::env;
+use crate::{lifecycle, output};
+use recorder::Recorder;
+use runner::Runner;
+
+/// The workers of a running client. A worker returns an error only if it cannot record any more.
+pub(crate) type Workers = JoinSet<Result<()>>;
+
+/// The client of one store, pipeline, kind of records or set of Services.
+#[async_trait]
+pub(crate) trait Client: Send + Sync {
+    /// Waits up to `timeout` for the system, then starts workers that run until `running` is cancelled.
+    async fn start(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        running: CancellationToken,
+        timeout: Duration,
+    ) -> Result<Workers>;
+
+    /// Reads the final state back into the history. If that fails, the history holds a failed dump.
+    async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()>;
+
+    /// The store's view of its voting peers.
+    async fn peers(&self) -> Result<Value> {
+        bail!("this client uses no store with voting peers")
+    }
+}
+
+/// The clients that are not those of a store.
+pub(crate) const OTHER_KINDS: &[&str] = &["pipeline", "records", "services"];
+
+#[derive(Args)]
+pub struct ClientArgs {
+    /// `pipeline`, `records`, `services`, or the protocol of a store.
+    kind: String,
+    /// A JSON configuration file. Without it, GAUNTLET_CLIENT_CONFIG or the defaults are used.
+    #[arg(long)]
+    config: Option<PathBuf>,
+}
+
+/// Runs a client until TERM.
+///
+/// # Errors
+/// Bad configuration, a port that is taken, or a history that cannot be written.
+pub(crate) async fn run(args: ClientArgs, store_client: fn(&str, &Config) -> Result<Arc<dyn Client>>) -> Result<()> {
+    let config = read_config(args.config)?;
+    let recorder = Arc::new(Recorder::create(&config.history_dir, &config.client, config.stream)?);
+    let client: Arc<dyn Client> = match args.kind.as_str() {
+        "pipeline" => Arc::new(pipeline::PipelineClient::new(&config)?),
+        "records" => Arc::new(records::RecordsClient::new(&config)?),
+        "services" => Arc::new(services::ServicesClient::new(&config)?),
+        store => store_client(store, &config)?,
+    };
+    let shutdown = lifecycle::shutdown_on_signal()?;
+    let runner = Arc::new(Runner::new(client, recorder, &config));
+    if config.autostart {
+        let starting = runner.clone();
+        tokio::spawn(async move {
+            if let Err(error) = starting.start().await {
+                tracing::error!("the client did not start: {error:#}");
+            }
+        });
+    }
+    let served = control::serve(config.control, runner.clone(), shutdown).await;
+    runner.stop().await;
+    // Stdout may be closed. The history file is authoritative.
+    if let Err(error) = output::line(serde_json::json!({"summary": runner.status()})) {
+        tracing::warn!("{error:#}");
+    }
+    served
+}
+
+/// Sends one command to a client and prints the response. The exit code is 0 if the command succeeded.
+///
+/// # Errors
+/// The client does not respond.
+pub async fn send_command(args: ControlArgs) -> Result<ExitCode> {
+    control::send_command(args).await
+}
+
+fn read_config(path: Option<PathBuf>) -> Result<Config> {
+    let (text, origin) = match path {
+        Some(path) => {
+            let text =
+                std::fs::read_to_string(&path).with_context(|| format!("{} could not be read", path.display()))?;
+            (text, path.display().to_string())
+        }
+        None => (env("GAUNTLET_CLIENT_CONFIG").unwrap_or_else(|| "{}".into()), "GAUNTLET_CLIENT_CONFIG".into()),
+    };
+    serde_json::from_str(&text).with_context(|| format!("{origin} is not a valid client configuration"))
+}

@@ -1,0 +1,218 @@
+//! The pipeline client: submits jobs to the gateway and records whether each accepted job completes exactly once.
+
+use async_trait::async_trait;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow, bail};
+use futures::{StreamExt, stream};
+use gauntlet_histories::history::{Dump, JobRun, Observation, Operation, OperationGroup, Outcome, Reply};
+use serde::Deserialize;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use super::api::{Api, ConnectionMode, values};
+use super::config::{Config, PipelineConfig};
+use super::recorder::{Completion, Recorder};
+use super::{Client, Workers};
+use crate::lifecycle;
+
+/// Number of concurrent job lookups.
+const CONCURRENCY: usize = 16;
+
+pub struct PipelineClient {
+    api: Api,
+    pipeline: PipelineConfig,
+    pause: Duration,
+    verify_timeout: Duration,
+}
+
+/// A job's status as the gateway reports it.
+#[derive(Clone)]
+struct JobView {
+    state: String,
+    /// Whether its state is a final one.
+    has_ended: bool,
+    details: Details,
+}
+
+/// What only some gateways report.
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+struct Details {
+    /// How many times the job has completed.
+    ends: Option<u32>,
+    runs: Vec<JobRun>,
+}
+
+impl PipelineClient {
+    /// # Errors
+    /// A secret is missing.
+    pub fn new(config: &Config) -> Result<Self> {
+        Ok(Self {
+            api: Api::new(&config.api, config.op_timeout(), config.op_timeout() * 4)?,
+            pipeline: config.pipeline.clone(),
+            pause: config.pause(),
+            verify_timeout: config.verify_timeout(),
+        })
+    }
+
+    async fn work(self: Arc<Self>, recorder: Arc<Recorder>, process: u32, running: CancellationToken) -> Result<()> {
+        let group = OperationGroup::Service("gateway".to_owned());
+        let mut number = 0_u64;
+        while !running.is_cancelled() {
+            number += 1;
+            // Doubles as the idempotency key, which has no colons.
+            let name = format!("{}-{process}-{number}", recorder.client());
+            let id = recorder.invoke(process, &group, Operation::JobSubmit { name: name.clone() })?;
+            let completion = self.submit(&name).await;
+            recorder.complete(id, completion)?;
+            tokio::time::sleep(self.pause).await;
+        }
+        Ok(())
+    }
+
+    async fn submit(&self, name: &str) -> Completion {
+        let accepted = self.api.write(&self.pipeline.submit, &values(name, name)).await;
+        accepted.map_or_else(|failure| failure.completion, |job| Completion::ok(Reply::JobSubmit { job }))
+    }
+
+    /// Looks up the remaining jobs and returns the last error.
+    async fn look_all_up(&self, left: &mut BTreeMap<String, TrackedJob>, deadline: Instant) -> Option<String> {
+        let jobs: Vec<String> = left.keys().cloned().collect();
+        let mut answers = stream::iter(jobs)
+            .map(async |job| {
+                let view = self.look_up(&job).await;
+                (job, view)
+            })
+            .buffer_unordered(CONCURRENCY);
+        let mut last = None;
+        while let Ok(Some((job, view))) = tokio::time::timeout_at(deadline, answers.next()).await {
+            match (view, left.get_mut(&job)) {
+                (Ok(view), Some(look)) => look.seen = Some(view),
+                (Err(error), _) => last = Some(format!("{error:#}")),
+                (Ok(_), None) => {}
+            }
+        }
+        last
+    }
+
+    async fn look_up(&self, job: &str) -> Result<Option<JobView>> {
+        let status = &self.pipeline.status;
+        let values = values(job, job);
+        let response =
+            self.api.send(status, &values, ConnectionMode::Kept).await.map_err(|it| anyhow!(it.message()))?;
+        if status.is_missing(response.status) {
+            return Ok(None);
+        }
+        let state = status.value.as_ref().and_then(|part| part.extract(&response));
+        let state =
+            state.with_context(|| self.api.failure(status, &values, &response, ", which has no state").message())?;
+        let has_ended = self.pipeline.final_states.iter().any(|it| it.eq_ignore_ascii_case(&state));
+        Ok(Some(JobView { state, has_ended, details: serde_json::from_str(&response.body).unwrap_or_default() }))
+    }
+}
+
+#[async_trait]
+impl Client for PipelineClient {
+    /// Waits until the gateway answers, then starts the workers.
+    async fn start(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        running: CancellationToken,
+        timeout: Duration,
+    ) -> Result<Workers> {
+        let unknown = values(recorder.client(), recorder.client());
+        lifecycle::retry_until_reached("the gateway", timeout, &running, || async {
+            match self.api.send(&self.pipeline.status, &unknown, ConnectionMode::Kept).await {
+                Err(failure) if failure.status.is_none_or(|status| status >= 500) => Err(failure.message()),
+                // A refusal is the gateway's, and the history will show it.
+                _ => Ok(()),
+            }
+        })
+        .await?;
+        let mut workers = Workers::new();
+        for process in 0..self.pipeline.workers {
+            workers.spawn(self.clone().work(recorder.clone(), process, running.clone()));
+        }
+        Ok(workers)
+    }
+
+    /// Polls every job until all have completed.
+    async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
+        let deadline = Instant::now() + self.verify_timeout;
+        let mut left: BTreeMap<String, TrackedJob> = jobs(recorder)?;
+        let mut count = 0;
+        let mut last = String::from("no answer");
+        loop {
+            if let Some(error) = self.look_all_up(&mut left, deadline).await {
+                last = error;
+            }
+            let over = Instant::now() >= deadline;
+            let done = |look: &TrackedJob| look.is_final() || over && look.seen.is_some();
+            let (settled, rest): (BTreeMap<_, _>, _) = left.into_iter().partition(|(_, look)| done(look));
+            left = rest;
+            for (job, look) in settled {
+                recorder.observe(observation(&job, look.seen.flatten()))?;
+                count += 1;
+            }
+            // A submission with an unknown outcome may not have created a job.
+            if left.values().all(|look| look.seen.is_some() && !look.accepted) {
+                return recorder.observe(Observation::DumpComplete { dump: Dump::Jobs, count });
+            }
+            if over {
+                let error = format!("{} jobs could not be looked up; last seen: {last}", left.len());
+                recorder.observe(Observation::DumpFailed { dump: Dump::Jobs, error: error.clone() })?;
+                bail!(error);
+            }
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    }
+}
+
+/// The known state of a job while waiting for it to complete.
+#[derive(Clone)]
+struct TrackedJob {
+    /// Whether the gateway accepted the job.
+    accepted: bool,
+    /// The last response. `Some(None)` means that the gateway does not know the job.
+    seen: Option<Option<JobView>>,
+}
+
+impl TrackedJob {
+    fn is_final(&self) -> bool {
+        matches!(&self.seen, Some(Some(view)) if view.has_ended)
+    }
+}
+
+/// Jobs that were accepted, and those that may have been.
+fn jobs(recorder: &Recorder) -> Result<BTreeMap<String, TrackedJob>> {
+    let history = recorder.history().context("the history cannot be read")?;
+    let mut jobs = BTreeMap::new();
+    for attempt in history.attempts {
+        match (attempt.op, attempt.outcome, attempt.reply) {
+            (_, Outcome::Ok, Some(Reply::JobSubmit { job })) => {
+                jobs.insert(job, TrackedJob { accepted: true, seen: None })
+            }
+            (Operation::JobSubmit { name }, Outcome::Unknown, _) => {
+                jobs.insert(name, TrackedJob { accepted: false, seen: None })
+            }
+            _ => None,
+        };
+    }
+    Ok(jobs)
+}
+
+fn observation(job: &str, view: Option<JobView>) -> Observation {
+    match view {
+        Some(view) => Observation::JobState {
+            job: job.into(),
+            terminal: view.has_ended,
+            state: Some(view.state),
+            ends: view.details.ends.unwrap_or(view.has_ended.into()),
+            runs: view.details.runs,
+        },
+        None => Observation::JobState { job: job.into(), state: None, terminal: false, ends: 0, runs: vec![] },
+    }
+}

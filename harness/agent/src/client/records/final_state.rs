@@ -1,0 +1,205 @@
+//! Reads every record once more after the last write, and lists them.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use futures::{StreamExt, TryStreamExt, stream};
+use gauntlet_core::contract::request::{Request, Values};
+use gauntlet_histories::history::{Attempt, Dump, Observation, Operation, Outcome, Reply};
+use tokio::time::{Instant, sleep, timeout_at};
+use tokio_util::sync::CancellationToken;
+
+use super::RecordsClient;
+use super::record::{Record, values_in};
+use crate::client::api::{ConnectionMode, Failure, retry_during_startup};
+use crate::client::recorder::Recorder;
+
+/// How long a missing record is looked for, beyond `visibleWithin` and after the last one appeared: one that is only late is stale,
+/// not lost.
+pub(super) const LAGS_AT_MOST: Duration = Duration::from_secs(5);
+pub(super) const PAUSE: Duration = Duration::from_millis(250);
+
+const CONCURRENCY: usize = 4;
+const MOST_LISTS: u32 = 4;
+const MOST_PAGES: u32 = 10_000;
+
+/// What a list has.
+#[derive(Default)]
+pub(super) struct Listed {
+    /// How often each value occurs.
+    pub mentions: HashMap<String, u32>,
+    /// The last request with its response.
+    pub last: String,
+}
+
+/// A record whose final state is read.
+struct Pending {
+    record: Record,
+    is_acknowledged: bool,
+    /// The last answer.
+    found: Option<Option<String>>,
+}
+
+impl Pending {
+    /// An acknowledged write, or a refused one whose id the client chose.
+    fn from_attempt(attempt: &Attempt, write: &Request) -> Option<Self> {
+        let Operation::WriteRecord { id, value } = &attempt.op else { return None };
+        let id = match (&attempt.reply, attempt.outcome) {
+            (Some(Reply::WriteRecord { id }), _) => id,
+            (_, Outcome::Failed) if write.id.is_none() => id,
+            _ => return None,
+        };
+        Some(Self {
+            record: Record { id: id.clone(), value: value.clone() },
+            is_acknowledged: attempt.is_ok(),
+            found: None,
+        })
+    }
+
+    fn is_settled(&self) -> bool {
+        self.found.as_ref().is_some_and(|found| !self.is_acknowledged || found.as_ref() == Some(&self.record.value))
+    }
+}
+
+impl RecordsClient {
+    /// # Errors
+    /// Not everything could be read; the history then holds a failed dump.
+    pub(super) async fn read_final_state(&self, recorder: &Recorder) -> Result<()> {
+        let attempts = recorder.history().context("the history cannot be read")?.attempts;
+        // To a client whose session has ended, records may look as if they did not exist.
+        self.api.log_in().await;
+        let mut all: Vec<Pending> =
+            attempts.iter().filter_map(|it| Pending::from_attempt(it, &self.config.write)).collect();
+        let last_error = self.read_all(&mut all).await;
+        let count = all.len();
+        let unread = all.iter().filter(|it| it.found.is_none()).count();
+        for Pending { record, found, .. } in all {
+            let seen = found.map(|value| Observation::Value { key: record.value, value, revision: None });
+            seen.into_iter().try_for_each(|seen| recorder.observe(seen))?;
+        }
+        if unread > 0 {
+            return failed(
+                recorder,
+                Dump::Values,
+                format!("{unread} records could not be read; last seen: {last_error}"),
+            );
+        }
+        recorder.observe(Observation::DumpComplete { dump: Dump::Values, count: count as u64 })?;
+        self.count_listed(recorder, &attempts).await
+    }
+
+    /// Reads until every record is settled, or nothing has changed for long enough. Returns the last error.
+    async fn read_all(&self, all: &mut [Pending]) -> String {
+        let mut changed = Instant::now();
+        let mut last_error = "no response".to_owned();
+        loop {
+            let open: Vec<&mut Pending> = all.iter_mut().filter(|it| !it.is_settled()).collect();
+            let reads: Vec<_> =
+                open.into_iter().map(|it| async { (self.read(&it.record, ConnectionMode::New).await, it) }).collect();
+            let mut reads = stream::iter(reads).buffer_unordered(CONCURRENCY);
+            let mut answered = changed;
+            while let Ok(Some((read, pending))) = timeout_at(answered + self.verify_timeout, reads.next()).await {
+                match read {
+                    Ok(found) => {
+                        answered = Instant::now();
+                        let before = pending.found.replace(found);
+                        changed = if before.is_none() || pending.is_settled() { answered } else { changed };
+                    }
+                    Err(failure) => last_error = failure.message(),
+                }
+            }
+            drop(reads);
+            let is_all_read = all.iter().all(|it| it.found.is_some());
+            let patience = if is_all_read { self.visible_within + LAGS_AT_MOST } else { self.verify_timeout };
+            if all.iter().all(Pending::is_settled) || changed.elapsed() >= patience {
+                return last_error;
+            }
+            sleep(PAUSE).await;
+        }
+    }
+
+    async fn count_listed(&self, recorder: &Recorder, attempts: &[Attempt]) -> Result<()> {
+        let Some(of_one) = self.mentions.get() else { return Ok(()) };
+        let written = attempts.iter().filter_map(|attempt| match &attempt.op {
+            Operation::WriteRecord { id, value } => Some(Record { id: id.clone(), value: value.clone() }),
+            _ => None,
+        });
+        let written: Vec<Record> = written.collect();
+        let listed = match self.settled_list(&written).await {
+            Ok(listed) => listed,
+            Err(error) => return failed(recorder, Dump::List, format!("{error:#}")),
+        };
+        let count = written.len() as u64;
+        for Record { value, .. } in written {
+            let times = listed.mentions.get(&value).map_or(0, |mentions| mentions.div_ceil(*of_one));
+            recorder.observe(Observation::Listed { value, times })?;
+        }
+        recorder.observe(Observation::DumpComplete { dump: Dump::List, count })
+    }
+
+    /// Writes that have timed out may still be stored, and move a record from one page to the next while they are read.
+    async fn settled_list(&self, records: &[Record]) -> Result<Listed> {
+        let never = CancellationToken::new();
+        let list = || retry_during_startup(self.verify_timeout * 4, &never, || self.list(records));
+        let mut listed = list().await?;
+        if !self.config.list.as_ref().is_some_and(|list| list.placeholders().contains("page")) {
+            return Ok(listed);
+        }
+        for _ in 0..MOST_LISTS {
+            let earlier = std::mem::replace(&mut listed, list().await?);
+            if records.iter().all(|it| earlier.mentions.get(&it.value) == listed.mentions.get(&it.value)) {
+                return Ok(listed);
+            }
+        }
+        bail!("the list kept changing while its pages were read")
+    }
+
+    /// Lists at least these records.
+    pub(super) async fn list(&self, records: &[Record]) -> Result<Listed, Failure> {
+        let Some(list) = &self.config.list else { return Ok(Listed::default()) };
+        let placeholders = list.placeholders();
+        if placeholders.contains("value") {
+            return self.search(list, records).await;
+        }
+        let mut listed = Listed::default();
+        let mut previous = None;
+        for page in 1..=if placeholders.contains("page") { MOST_PAGES } else { 1 } {
+            let values: Values = [("page".to_owned(), page.to_string())].into();
+            let response = match self.api.send(list, &values, ConnectionMode::Kept).await {
+                Err(failure) if page > 1 && failure.status == Some(400) => break,
+                answered => answered?,
+            };
+            listed.last = self.api.failure(list, &values, &response, "").message();
+            // The first pages may have only the application's own data, and the last one may be repeated for ever.
+            let has_new = values_in(&response.body).any(|value| !listed.mentions.contains_key(value));
+            if !has_new && (!listed.mentions.is_empty() || previous.as_ref() == Some(&response.body)) {
+                break;
+            }
+            values_in(&response.body).for_each(|value| *listed.mentions.entry(value.to_owned()).or_default() += 1);
+            previous = Some(response.body);
+        }
+        Ok(listed)
+    }
+
+    /// A response may repeat what was searched for, so a search for a value that was never written is subtracted.
+    async fn search(&self, list: &Request, records: &[Record]) -> Result<Listed, Failure> {
+        let (echoes, _) = self.search_one(list, Record::new()).await?;
+        let searches: Vec<_> = records.iter().map(|record| self.search_one(list, record.clone())).collect();
+        let found: Vec<(u32, String)> = stream::iter(searches).buffered(CONCURRENCY).try_collect().await?;
+        let last = found.last().map(|(_, exchange)| exchange.clone()).unwrap_or_default();
+        let listed = records.iter().zip(found).filter(|(_, (mentions, _))| *mentions > echoes);
+        Ok(Listed { mentions: listed.map(|(it, (mentions, _))| (it.value.clone(), mentions - echoes)).collect(), last })
+    }
+
+    async fn search_one(&self, list: &Request, record: Record) -> Result<(u32, String), Failure> {
+        let response = self.api.send(list, &record.values(), ConnectionMode::Kept).await?;
+        let mentions = response.body.matches(&record.value).count() as u32;
+        Ok((mentions, self.api.failure(list, &record.values(), &response, "").message()))
+    }
+}
+
+fn failed(recorder: &Recorder, dump: Dump, error: String) -> Result<()> {
+    recorder.observe(Observation::DumpFailed { dump, error: error.clone() })?;
+    bail!(error)
+}

@@ -1,0 +1,140 @@
+//! The records client: writes unique values through an HTTP API at a steady rate, reads each back over a new connection, and reads
+//! all of them again at the end.
+//!
+//! - `record`: values, ids, and what a response says of a record (pure)
+//! - `trial`: tries the templates before the first operation
+//! - `final_state`: the last reads, and the list
+
+mod final_state;
+mod record;
+#[cfg(test)]
+mod tests;
+mod trial;
+
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use async_trait::async_trait;
+use gauntlet_histories::history::{Operation, OperationGroup, Reply};
+use tokio::task::JoinSet;
+use tokio::time::MissedTickBehavior;
+use tokio_util::sync::CancellationToken;
+
+use super::api::{Api, ConnectionMode, Failure};
+use super::config::{Config, RecordsConfig};
+use super::recorder::{Completion, Recorder};
+use super::{Client, Workers};
+use record::Record;
+
+/// The most writes and reads that wait for a response. Beyond that, turns are skipped.
+const MAX_IN_FLIGHT: usize = 32;
+
+/// The numbers of the two kinds of operations in the history.
+const WRITER: u32 = 0;
+const READER: u32 = 1;
+
+pub struct RecordsClient {
+    api: Api,
+    config: RecordsConfig,
+    visible_within: Duration,
+    verify_timeout: Duration,
+    /// How often the list mentions the value of one record, as the trial has shown.
+    mentions: OnceLock<u32>,
+    /// The last record that has to be visible.
+    last: Mutex<Option<Record>>,
+}
+
+impl RecordsClient {
+    /// # Errors
+    /// The configuration has no `records`, or a secret is missing.
+    pub fn new(config: &Config) -> Result<Self> {
+        let records = config.records.clone().context("the configuration has no `records`")?;
+        Ok(Self {
+            api: Api::new(&config.api, config.op_timeout(), config.op_timeout())?,
+            visible_within: Duration::from_millis(records.visible_within_ms),
+            config: records,
+            verify_timeout: config.verify_timeout(),
+            mentions: OnceLock::new(),
+            last: Mutex::default(),
+        })
+    }
+
+    /// The record with the id under which it is read.
+    async fn write(&self, record: &Record) -> Result<Record, Failure> {
+        Ok(Record { id: self.api.write(&self.config.write, &record.values()).await?, value: record.value.clone() })
+    }
+
+    /// The record's value or what is in its place; `None` if it is missing.
+    async fn read(&self, record: &Record, over: ConnectionMode) -> Result<Option<String>, Failure> {
+        let response = self.api.send(&self.config.read, &record.values(), over).await?;
+        Ok(record.found_in(&self.config.read, &response).map(|found| self.api.quoted(&found)))
+    }
+
+    /// Writes begin at a steady rate, whatever becomes of earlier ones.
+    async fn work(self: Arc<Self>, recorder: Arc<Recorder>, running: CancellationToken) -> Result<()> {
+        let pause = Duration::from_secs(1) / self.config.writes_per_second.max(1);
+        let waiting = self.visible_within.div_duration_f32(pause) as usize;
+        let mut turns = tokio::time::interval(pause);
+        let mut under_way = JoinSet::new();
+        turns.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        while running.run_until_cancelled(turns.tick()).await.is_some() {
+            while let Some(ended) = under_way.try_join_next() {
+                ended??;
+            }
+            if under_way.len() < MAX_IN_FLIGHT + waiting {
+                under_way.spawn(self.clone().write_and_read(recorder.clone()));
+            }
+        }
+        while let Some(ended) = under_way.join_next().await {
+            ended??;
+        }
+        Ok(())
+    }
+
+    /// After a write that is not acknowledged, an earlier record is read: an API must not deny it while it cannot write.
+    async fn write_and_read(self: Arc<Self>, recorder: Arc<Recorder>) -> Result<()> {
+        let record = Record::new();
+        let name = &self.config.name;
+        let operation = Operation::WriteRecord { id: record.id.clone(), value: record.value.clone() };
+        let number = recorder.invoke(WRITER, &OperationGroup::writes(name), operation)?;
+        let last = || self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let record = match self.write(&record).await {
+            Ok(record) => {
+                recorder.complete(number, Completion::ok(Reply::WriteRecord { id: record.id.clone() }))?;
+                tokio::time::sleep(self.visible_within).await;
+                Some(last().insert(record).clone())
+            }
+            Err(failure) => {
+                recorder.complete(number, failure.completion)?;
+                last().clone()
+            }
+        };
+        let Some(record) = record else { return Ok(()) };
+        let operation = Operation::ReadRecord { value: record.value.clone() };
+        let number = recorder.invoke(READER, &OperationGroup::reads(name), operation)?;
+        let read = self.read(&record, ConnectionMode::New).await;
+        recorder
+            .complete(number, read.map_or_else(|it| it.completion, |found| Completion::ok(Reply::ReadRecord { found })))
+    }
+}
+
+#[async_trait]
+impl Client for RecordsClient {
+    async fn start(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        running: CancellationToken,
+        timeout: Duration,
+    ) -> Result<Workers> {
+        self.api.prepare(timeout, &running).await?;
+        self.try_templates(timeout, &running).await?;
+        recorder.expect(OperationGroup::writes(&self.config.name));
+        recorder.expect(OperationGroup::reads(&self.config.name));
+        Ok([self.work(recorder, running)].into_iter().collect())
+    }
+
+    async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
+        self.read_final_state(recorder).await
+    }
+}

@@ -1,0 +1,140 @@
+//! The records client against a small API on loopback, with the checker that judges its history.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use axum::extract::{Path, Query, State};
+use axum::http::{HeaderMap, StatusCode};
+use axum::routing::{get, post};
+use axum::{Json, Router};
+use gauntlet_histories::checkers::records::{self, Report};
+use serde_json::{Value, json};
+use tokio_util::sync::CancellationToken;
+
+use super::RecordsClient;
+use crate::client::recorder::Recorder;
+use crate::client::{Client, Config};
+
+#[derive(Default)]
+struct Notes {
+    texts: Vec<Option<String>>,
+    logins: u32,
+}
+
+type Shared = Arc<Mutex<Notes>>;
+
+async fn log_in(State(notes): State<Shared>, form: String) -> ([(&'static str, &'static str); 1], Json<Value>) {
+    assert_eq!(form, "password=a%26b");
+    let mut notes = notes.lock().unwrap();
+    notes.logins += 1;
+    ([("set-cookie", "session=open; Path=/")], Json(json!({"token": format!("secret-{}", notes.logins)})))
+}
+
+async fn write(State(notes): State<Shared>, headers: HeaderMap, Json(note): Json<Value>) -> (StatusCode, String) {
+    let mut notes = notes.lock().unwrap();
+    let token = headers["x-token"].to_str().unwrap();
+    match note["text"].as_str() {
+        _ if token != format!("secret-{}", notes.logins) || headers["cookie"] != "session=open" => {
+            (StatusCode::UNAUTHORIZED, String::new())
+        }
+        None => (StatusCode::BAD_REQUEST, format!("{token} sent no text")),
+        Some(text) => {
+            notes.texts.push(Some(text.to_owned()));
+            (StatusCode::CREATED, json!({"id": notes.texts.len()}).to_string())
+        }
+    }
+}
+
+async fn read(State(notes): State<Shared>, Path(id): Path<usize>) -> Result<Json<Value>, StatusCode> {
+    let text = notes.lock().unwrap().texts.get(id - 1).cloned().flatten();
+    text.map(|text| Json(json!({"text": text}))).ok_or(StatusCode::NOT_FOUND)
+}
+
+/// Each note has its text twice, and a search is repeated in the response.
+async fn list(State(notes): State<Shared>, Query(query): Query<HashMap<String, String>>) -> Json<Value> {
+    let notes = notes.lock().unwrap();
+    let found = notes.texts.iter().flatten().filter(|text| query.get("text").is_none_or(|wanted| wanted == *text));
+    let page: usize = query.get("page").map_or(1, |page| page.parse().unwrap());
+    Json(
+        json!({"query": query, "notes": found.skip(page * 7 - 7).take(7).map(|text| [text, text]).collect::<Vec<_>>()}),
+    )
+}
+
+/// Runs the client with these changes of its templates. `meanwhile` changes the notes after the tenth.
+async fn run(changes: Value, meanwhile: fn(&mut Notes)) -> anyhow::Result<Report> {
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    let notes = Shared::default();
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
+    let router = Router::new().route("/login", post(log_in)).route("/notes", post(write).get(list));
+    let router = router.route("/notes/{id}", get(read)).with_state(notes.clone());
+    let site = format!("http://web:{}/", listener.local_addr()?.port());
+    let _server = tokio_util::task::AbortOnDropHandle::new(tokio::spawn(async { axum::serve(listener, router).await }));
+    let mut templates = json!({"name": "notes", "writes_per_second": 200, "visible_within_ms": 0,
+        "write": {"post": "SITEnotes", "json": {"text": "{value}"}, "id": "/id"},
+        "read": {"get": "SITEnotes/{id}", "value": "/text"},
+        "list": {"get": "SITEnotes?page={page}"}});
+    templates.as_object_mut().unwrap().extend(changes.as_object().cloned().unwrap_or_default());
+    let login = json!({"post": "SITElogin", "form": {"password": "a&b"}, "save": {"token": "/token"}, "login": true});
+    let api = json!({"addresses": {"web": "127.0.0.1"}, "headers": {"X-Token": "{token}"}, "prepare": [login]});
+    let text = json!({"op_timeout_ms": 30_000, "api": api, "records": templates}).to_string().replace("SITE", &site);
+    let config: Config = serde_json::from_str(&text)?;
+    let folder = tempfile::tempdir()?;
+    let client = Arc::new(RecordsClient::new(&config)?);
+    let running = CancellationToken::new();
+    let recorder = Arc::new(Recorder::create(folder.path(), "c", false)?);
+    let workers = client.clone().start(recorder.clone(), running.clone(), Duration::from_secs(30)).await?;
+    for (count, change) in [(10, meanwhile), (40, |_| {})] {
+        let enough = || async { (notes.lock().unwrap().texts.len() >= count).then_some(()).ok_or("too few notes") };
+        crate::lifecycle::retry_until_reached("notes", Duration::from_secs(60), &running, enough).await?;
+        change(&mut notes.lock().unwrap());
+    }
+    running.cancel();
+    workers.join_all().await.into_iter().collect::<anyhow::Result<()>>()?;
+    client.verify(&recorder).await?;
+    Ok(records::check(&recorder.history()?, 20, false))
+}
+
+fn counts(report: &Report) -> [usize; 3] {
+    [&report.lost, &report.wrong, &report.duplicated].map(|found| found.anomalies.len())
+}
+
+#[tokio::test]
+async fn a_correct_api_is_clean_also_if_its_session_ends() {
+    let report = run(json!({}), |notes| notes.logins += 1).await.unwrap();
+    assert_eq!(
+        (report.conclude(), report.insufficient_list),
+        (gauntlet_histories::checkers::Conclusion::Clean, vec![])
+    );
+}
+
+#[tokio::test]
+async fn lost_wrong_and_duplicated_records_are_found_with_pages_and_with_a_search() {
+    let damage = |notes: &mut Notes| {
+        (notes.texts[2], notes.texts[3]) = (None, Some("other".to_owned()));
+        notes.texts.push(notes.texts[4].clone());
+    };
+    let search = json!({"list": {"get": "SITEnotes?text={value}"}});
+    let (paged, searched) = tokio::join!(run(json!({}), damage), run(search, damage));
+    assert_eq!([counts(&paged.unwrap()), counts(&searched.unwrap())], [[1, 1, 1]; 2]);
+}
+
+#[tokio::test]
+async fn a_template_that_does_not_work_is_named_with_its_request_and_response_and_without_secrets() {
+    let write = |json: Value, id: &str| json!({"write": {"post": "SITEnotes", "json": json, "id": id}});
+    for (changes, expected) in [
+        (
+            write(json!({"txt": "{value}"}), "/id"),
+            ["`write` does not work: POST", r#"{"txt":"gauntlet-"#, "400 `{token} sent"],
+        ),
+        (write(json!({"text": "{value}"}), "/key"), ["`write`", r#"201 `{"id":1}`"#, "nothing at `/key`"]),
+        (
+            json!({"read": {"get": "SITEnotes/{id}", "value": "/txt"}}),
+            ["`read` does not find", "/notes/1", "at `/txt`"],
+        ),
+        (json!({"read": {"get": "SITEnotes?text={value}"}}), ["never written", "?text=gauntlet-", "200"]),
+    ] {
+        let error = format!("{:#}", run(changes, |_| {}).await.unwrap_err());
+        assert!(expected.iter().all(|part| error.contains(part)) && !error.contains("secret-"), "{error}");
+    }
+}

@@ -1,0 +1,72 @@
+//! Tries the templates on one record, so that a mistake in them is not taken for a defect of the system.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail, ensure};
+use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
+
+use super::RecordsClient;
+use super::final_state::{LAGS_AT_MOST, PAUSE};
+use super::record::Record;
+use crate::client::api::{ConnectionMode, retry_during_startup};
+
+impl RecordsClient {
+    /// # Errors
+    /// Names the template that does not work, with its request and the response.
+    pub(super) async fn try_templates(&self, within: Duration, running: &CancellationToken) -> Result<()> {
+        let written = retry_during_startup(within, running, || async { self.write(&Record::new()).await }).await;
+        let record = written.context("`write` does not work")?;
+        self.try_read(&record, within, running).await.context("`read` does not find what `write` has written")?;
+        let never_written = self.try_miss(&record.never_written(), within, running).await;
+        never_written
+            .context("`read` must miss a record that was never written, or a lost one would not be noticed")?;
+        if self.config.list.is_some() {
+            self.try_list(&record, within, running).await.context("`list` does not work")?;
+        }
+        Ok(())
+    }
+
+    /// A record that appears late is the system's defect, which the control finds.
+    async fn try_read(&self, record: &Record, within: Duration, running: &CancellationToken) -> Result<()> {
+        let read = &self.config.read;
+        let values = record.values();
+        let deadline = Instant::now() + self.visible_within + LAGS_AT_MOST;
+        loop {
+            let response =
+                retry_during_startup(within, running, || self.api.send(read, &values, ConnectionMode::New)).await?;
+            if record.found_in(read, &response).as_ref() == Some(&record.value) {
+                return Ok(());
+            }
+            let place = read.value.clone().map_or(String::new(), |part| format!(" at `{}`", String::from(part)));
+            let remark = format!(", which lacks {}{place}", record.value);
+            ensure!(Instant::now() < deadline, self.api.failure(read, &values, &response, &remark).message());
+            sleep(PAUSE).await;
+        }
+    }
+
+    async fn try_miss(&self, record: &Record, within: Duration, running: &CancellationToken) -> Result<()> {
+        let read = &self.config.read;
+        let values = record.values();
+        let answered =
+            retry_during_startup(within, running, || self.api.send(read, &values, ConnectionMode::New)).await;
+        let response = answered.context("if this status means that there is no such record, add it to `missing`")?;
+        if record.found_in(read, &response).is_some() {
+            bail!(self.api.failure(read, &values, &response, "").message());
+        }
+        Ok(())
+    }
+
+    async fn try_list(&self, record: &Record, within: Duration, running: &CancellationToken) -> Result<()> {
+        let deadline = Instant::now() + LAGS_AT_MOST;
+        loop {
+            let listed = retry_during_startup(within, running, || self.list(std::slice::from_ref(record))).await?;
+            if let Some(mentions) = listed.mentions.get(&record.value) {
+                self.mentions.get_or_init(|| *mentions);
+                return Ok(());
+            }
+            ensure!(Instant::now() < deadline, "it lacks {}, and may need {{page}}: {}", record.value, listed.last);
+            sleep(PAUSE).await;
+        }
+    }
+}

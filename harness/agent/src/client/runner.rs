@@ -1,0 +1,162 @@
+//! The phases of a client.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use anyhow::{Result, bail};
+use serde_json::{Value, json};
+use tokio_util::sync::CancellationToken;
+
+use super::config::Config;
+use super::recorder::Recorder;
+use super::{Client, Workers, lookups};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Phase {
+    Idle,
+    Starting,
+    Running,
+    Stopped,
+    Verifying,
+    Verified,
+}
+
+impl Phase {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Idle => "idle",
+            Self::Starting => "starting",
+            Self::Running => "running",
+            Self::Stopped => "stopped",
+            Self::Verifying => "verifying",
+            Self::Verified => "verified",
+        }
+    }
+}
+
+/// One client and its phase.
+pub struct Runner {
+    client: Arc<dyn Client>,
+    recorder: Arc<Recorder>,
+    start_timeout: Duration,
+    names: Vec<String>,
+    state: Mutex<State>,
+    /// Held while workers are started, stopped or waited for.
+    workers: tokio::sync::Mutex<Option<(CancellationToken, Workers)>>,
+}
+
+struct State {
+    phase: Phase,
+    error: Option<String>,
+}
+
+impl Runner {
+    pub fn new(client: Arc<dyn Client>, recorder: Arc<Recorder>, config: &Config) -> Self {
+        Self {
+            client,
+            recorder,
+            start_timeout: config.start_timeout(),
+            names: config.names.clone(),
+            state: Mutex::new(State { phase: Phase::Idle, error: None }),
+            workers: tokio::sync::Mutex::new(None),
+        }
+    }
+
+    /// Connects to the system and starts the workers. Does nothing if they are already running.
+    ///
+    /// # Errors
+    /// The system could not be reached in time.
+    pub async fn start(&self) -> Result<()> {
+        let mut workers = self.workers.lock().await;
+        if workers.is_some() {
+            return Ok(());
+        }
+        self.enter(Phase::Starting, None);
+        let running = CancellationToken::new();
+        let recorder = self.recorder.clone();
+        let started = self.client.clone().start(recorder, running.clone(), self.start_timeout).await;
+        match started {
+            Ok(mut started) => {
+                started.spawn(lookups::watch(self.names.clone(), self.recorder.clone(), running.clone()));
+                *workers = Some((running, started));
+                self.enter(Phase::Running, None);
+                Ok(())
+            }
+            Err(error) => {
+                self.enter(Phase::Idle, Some(format!("{error:#}")));
+                Err(error)
+            }
+        }
+    }
+
+    /// Waits for in-flight operations to finish, and starts no new ones.
+    pub async fn stop(&self) {
+        let mut workers = self.workers.lock().await;
+        let Some((running, mut set)) = workers.take() else { return };
+        running.cancel();
+        let mut worker_error = None;
+        while let Some(ended) = set.join_next().await {
+            match ended {
+                Ok(Ok(())) => {}
+                Ok(Err(error)) => worker_error = Some(format!("a worker ended early: {error:#}")),
+                Err(error) => worker_error = Some(format!("a worker crashed: {error}")),
+            }
+        }
+        self.enter(Phase::Stopped, worker_error);
+    }
+
+    /// Stops, then reads the final state back into the history.
+    ///
+    /// # Errors
+    /// The final state could not be read completely. The history records this too.
+    pub async fn verify(&self) -> Result<()> {
+        self.stop().await;
+        let _alone = self.workers.lock().await;
+        self.enter(Phase::Verifying, self.error());
+        match self.client.verify(&self.recorder).await {
+            Ok(()) => self.enter(Phase::Verified, self.error()),
+            Err(error) => {
+                self.enter(Phase::Stopped, Some(format!("{error:#}")));
+                return Err(error);
+            }
+        }
+        if let Some(error) = self.error() {
+            bail!("the final state was read, but the history is incomplete: {error}");
+        }
+        Ok(())
+    }
+
+    /// The phase, the counters, and the client's own last error.
+    pub fn status(&self) -> Value {
+        let mut status = self.recorder.status();
+        let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        status["phase"] = json!(state.phase.name());
+        status["error"] = json!(state.error);
+        status
+    }
+
+    /// The store's view of its peers.
+    ///
+    /// # Errors
+    /// The store does not respond, or has no voting peers.
+    pub async fn peers(&self) -> Result<Value> {
+        self.client.peers().await
+    }
+
+    /// The whole history, JSON lines.
+    ///
+    /// # Errors
+    /// A file that cannot be read.
+    pub fn history(&self) -> Result<String> {
+        self.recorder.text()
+    }
+
+    fn error(&self) -> Option<String> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner).error.clone()
+    }
+
+    fn enter(&self, phase: Phase, error: Option<String>) {
+        tracing::info!("the client is {}", phase.name());
+        *self.state.lock().unwrap_or_else(PoisonError::into_inner) = State { phase, error };
+    }
+}

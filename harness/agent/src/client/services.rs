@@ -1,0 +1,587 @@
+//! The Services client: sends requests to each Service continuously, using the protocol of its URL: HTTP, HTTP/2,
+//! gRPC, WebSocket, server-sent events, Redis, NATS or a plain TCP connect. Half of the workers reuse their
+//! connections. A request is *ok*, *refused* if its connection was refused, *failed* if it definitely failed for
+//! another reason, and otherwise *unknown*.
+
+use async_trait::async_trait;
+use std::collections::HashMap;
+use std::error::Error as _;
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use anyhow::{Chain, Result};
+use futures::TryFutureExt;
+use gauntlet_histories::history::{Operation, OperationGroup, Reply};
+use reqwest::redirect::Policy;
+use reqwest::{ClientBuilder, StatusCode};
+use tokio::net::TcpStream;
+use tokio::task::{JoinError, JoinSet};
+use tokio::time::{MissedTickBehavior, timeout};
+use tokio_util::sync::CancellationToken;
+use tonic::transport::Channel;
+use tonic::{Code, ConnectError};
+use tonic_health::pb::HealthCheckRequest;
+use tonic_health::pb::health_check_response::ServingStatus;
+use tonic_health::pb::health_client::HealthClient;
+
+use super::config::{Config, ServiceConfig};
+use super::connection::{HTTP1, HTTP2, Tls, address_of, host, innermost, is_refusal, was_not_processed};
+use super::recorder::{Completion, Recorder};
+use super::store_clients::StoreClients;
+use super::streams::{Streams, with_header};
+use super::{Client, Workers};
+use crate::{http_client, lifecycle};
+
+/// Maximum number of in-flight requests per worker.
+const MAX_IN_FLIGHT: usize = 32;
+
+/// NetworkPolicies admit a new pod shortly after it starts. Failures after this time are recorded.
+const ADMITTED_WITHIN: Duration = Duration::from_secs(3);
+
+/// Time without a response after which a connection counts as dead.
+const SILENT_AT_MOST: Duration = Duration::from_secs(3);
+
+/// A connection that closes this soon after a request may have been closed before the request arrived.
+const CROSSED_WITHIN: Duration = Duration::from_millis(250);
+
+/// Two clients: one that connects for each request, and one that keeps its connections.
+struct HttpClients {
+    fresh: reqwest::Client,
+    kept: reqwest::Client,
+}
+
+impl HttpClients {
+    fn new(common: impl Fn(ClientBuilder) -> ClientBuilder) -> Result<Self> {
+        let fresh = http_client::plain(|builder| common(builder).pool_max_idle_per_host(0))?;
+        Ok(Self { fresh, kept: http_client::plain(common)? })
+    }
+
+    fn select(&self, keeps: bool) -> &reqwest::Client {
+        if keeps { &self.kept } else { &self.fresh }
+    }
+}
+
+pub struct ServicesClient {
+    services: Vec<ServiceConfig>,
+    http1: HttpClients,
+    http2: HttpClients,
+    /// The client for streaming responses.
+    endless: reqwest::Client,
+    streams: Streams,
+    store_clients: StoreClients,
+    tls: Tls,
+    /// Reused gRPC channels, by URL.
+    channels: Mutex<HashMap<String, Channel>>,
+    pause: Duration,
+    timeout: Duration,
+}
+
+impl ServicesClient {
+    /// # Errors
+    /// The HTTP clients cannot be set up.
+    pub fn new(config: &Config) -> Result<Self> {
+        let tls = Tls::new(&config.services);
+        let common = |builder: ClientBuilder, protocols: &[&str]| {
+            let builder =
+                builder.redirect(Policy::none()).no_proxy().tls_backend_preconfigured(tls.with_alpn(protocols));
+            // With port 0, the URL's port is used.
+            let known = config.services.iter().filter_map(|service| Some((host(&service.url)?, service.address?)));
+            known.fold(builder, |builder, (host, address)| builder.resolve(host, SocketAddr::new(address, 0)))
+        };
+        let timed = |builder, protocol| common(builder, &[protocol]).timeout(config.op_timeout());
+        let endless = |builder| {
+            let builder =
+                common(builder, &[HTTP2, HTTP1]).connect_timeout(config.op_timeout()).tcp_user_timeout(SILENT_AT_MOST);
+            builder
+                .tcp_keepalive(SILENT_AT_MOST / 3)
+                .tcp_keepalive_interval(SILENT_AT_MOST / 3)
+                .tcp_keepalive_retries(2)
+        };
+        Ok(Self {
+            channels: Mutex::default(),
+            services: config.services.clone(),
+            http1: HttpClients::new(|builder| timed(builder, HTTP1))?,
+            // A timed-out request leaves its connection in the pool.
+            http2: HttpClients::new(|builder| {
+                timed(builder, HTTP2).http2_prior_knowledge().tcp_user_timeout(SILENT_AT_MOST)
+            })?,
+            endless: http_client::plain(endless)?,
+            streams: Streams::new(tls.clone()),
+            store_clients: StoreClients::default(),
+            tls: tls.clone(),
+            pause: config.pause(),
+            timeout: config.op_timeout(),
+        })
+    }
+
+    /// Starts the workers, without waiting for the Services to be reachable.
+    fn spawn(self: &Arc<Self>, recorder: &Arc<Recorder>, running: &CancellationToken) -> Workers {
+        let mut workers = Workers::new();
+        let both = self.services.iter().flat_map(|service| [(service, false), (service, true)]);
+        for (process, (service, keeps)) in both.enumerate() {
+            let process = u32::try_from(process).unwrap_or(u32::MAX);
+            recorder.expect(OperationGroup::Service(service.name.clone()));
+            let work = self.clone().work(recorder.clone(), process, (service.clone(), keeps), running.clone());
+            workers.spawn(work);
+        }
+        workers
+    }
+
+    async fn work(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        process: u32,
+        (service, keeps): (ServiceConfig, bool),
+        running: CancellationToken,
+    ) -> Result<()> {
+        self.admitted(&service).await;
+        // Requests start at a steady rate, regardless of earlier responses, so that one stuck on a dead pod does not
+        // hide that other pods respond.
+        let mut under_way = JoinSet::new();
+        let mut has_succeeded = false;
+        let mut turns = tokio::time::interval(service.pause_ms.map_or(self.pause, Duration::from_millis));
+        turns.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        'sending: while !running.is_cancelled() {
+            while under_way.len() >= MAX_IN_FLIGHT {
+                ended(under_way.join_next().await)?;
+            }
+            under_way.spawn(self.clone().send_request(recorder.clone(), process, service.clone(), keeps));
+            turns.tick().await;
+            while let Some(end) = under_way.try_join_next() {
+                let is_ok = ended(Some(end))?;
+                if service.until_failure && has_succeeded && !is_ok {
+                    break 'sending;
+                }
+                has_succeeded |= is_ok;
+            }
+        }
+        while let Some(end) = under_way.join_next().await {
+            ended(Some(end))?;
+        }
+        Ok(())
+    }
+
+    /// Waits until a connection succeeds, or for [`ADMITTED_WITHIN`]. After that, the requests record the failures.
+    async fn admitted(&self, service: &ServiceConfig) {
+        let never = CancellationToken::new();
+        let address = address_of(&service.url, service.address);
+        let connect = || TcpStream::connect(address.clone());
+        if let Err(error) = lifecycle::retry_until_reached(&service.name, ADMITTED_WITHIN, &never, connect).await {
+            tracing::debug!("{error:#}");
+        }
+    }
+
+    /// Returns whether the request succeeded.
+    async fn send_request(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        process: u32,
+        service: ServiceConfig,
+        keeps: bool,
+    ) -> Result<bool> {
+        let group = OperationGroup::Service(service.name.clone());
+        let scheme = service.url.split_once("://").map_or("", |(scheme, _)| scheme);
+        let target = match scheme {
+            "grpc" | "grpcs" | "tcp" => service.url[scheme.len() + 3..].to_owned(),
+            _ => service.url.clone(),
+        };
+        let operation = match scheme {
+            "grpc" | "grpcs" => Operation::GrpcHealth { target },
+            "tcp" => Operation::Connect { target },
+            "ws" | "wss" => Operation::WebSocket { target },
+            "sse" | "sses" => Operation::EventStream { target },
+            "redis" | "sentinel" | "nats" => Operation::WriteAndRead { target },
+            _ => Operation::HttpProbe { target },
+        };
+        let id = recorder.invoke(process, &group, operation)?;
+        let written = |()| Reply::WriteAndRead;
+        let completion = match scheme {
+            "grpc" | "grpcs" if keeps => self.check_kept(&service).await,
+            "grpc" | "grpcs" => self.check(&service, None).await,
+            "tcp" => self.connect(&address_of(&service.url, service.address)).await,
+            "ws" | "wss" => self.in_time(self.streams.ping(&service, keeps)).await,
+            "sse" | "sses" => self.in_time(self.streams.listen(&self.endless, &service, keeps)).await,
+            "redis" => self.in_time(self.store_clients.redis(&service, keeps).map_ok(written)).await,
+            "sentinel" => self.in_time(self.store_clients.sentinel(&service, keeps).map_ok(written)).await,
+            "nats" => self.in_time(self.store_clients.nats(&service, keeps).map_ok(written)).await,
+            _ => self.get(&service, keeps).await,
+        };
+        let is_ok = completion.error.is_none();
+        recorder.complete(id, completion).map(|()| is_ok)
+    }
+
+    async fn in_time(&self, work: impl Future<Output = Result<Reply>>) -> Completion {
+        match timeout(self.timeout, work).await {
+            Ok(Ok(reply)) => Completion::ok(reply),
+            Ok(Err(error)) => unserved(error.chain(), format!("{error:#}")),
+            Err(_) => self.too_late(),
+        }
+    }
+
+    fn too_late(&self) -> Completion {
+        Completion::unknown(format!("no answer within {} ms", self.timeout.as_millis()))
+    }
+
+    async fn connect(&self, address: &str) -> Completion {
+        match timeout(self.timeout, TcpStream::connect(address)).await {
+            Ok(Ok(_)) => Completion::ok(Reply::Connect),
+            Ok(Err(error)) => unserved(Chain::new(&error), error.to_string()),
+            Err(_) => self.too_late(),
+        }
+    }
+
+    /// Like [`Self::check`], but reuses the previous connection unless its request failed: an unresponsive pod may
+    /// never recover, and other pods may be serving.
+    async fn check_kept(&self, service: &ServiceConfig) -> Completion {
+        let channels = || self.channels.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = channels().get(&service.url).cloned();
+        let channel = known.map_or_else(|| self.tls.channel(service), Ok);
+        let Ok(channel) = channel else { return self.check(service, None).await };
+        let completion = self.check(service, Some(channel.clone())).await;
+        match completion.error {
+            None => channels().insert(service.url.clone(), channel),
+            Some(_) => channels().remove(&service.url),
+        };
+        completion
+    }
+
+    /// A gRPC health check. A server without the health service counts as ok, and one that returns `UNAVAILABLE` as
+    /// failed.
+    ///
+    /// A call that the server provably never saw is sent once more, as gRPC's own libraries do whatever their settings ("transparent
+    /// retries", gRFC A6). Otherwise no server could shut down without failing calls.
+    async fn check(&self, service: &ServiceConfig, kept: Option<Channel>) -> Completion {
+        let channel = match kept.map_or_else(|| self.tls.channel(service), Ok) {
+            Ok(channel) => channel,
+            Err(error) => return Completion::failed(error.to_string()),
+        };
+        let call = |channel| async { HealthClient::new(channel).check(HealthCheckRequest::default()).await };
+        let called = async {
+            match call(channel).await {
+                Err(status) if was_not_processed(Chain::new(&status)) => match self.tls.channel(service) {
+                    Ok(anew) => call(anew).await,
+                    Err(_) => Err(status),
+                },
+                answer => answer,
+            }
+        };
+        match timeout(self.timeout, called).await {
+            Ok(Ok(answer)) if answer.get_ref().status() == ServingStatus::NotServing => {
+                Completion::failed("the server reports NOT_SERVING")
+            }
+            Ok(Ok(_)) => Completion::ok(Reply::GrpcHealth { code: Code::Ok.into() }),
+            Ok(Err(status)) if status.source().is_none() && status.code() != Code::Unavailable => {
+                Completion::ok(Reply::GrpcHealth { code: status.code().into() })
+            }
+            Ok(Err(status)) if status.source().is_none() => Completion::failed(innermost(&status)),
+            Ok(Err(status)) if Chain::new(&status).any(|cause| cause.is::<ConnectError>()) => {
+                unserved(Chain::new(&status), innermost(&status))
+            }
+            Ok(Err(status)) => Completion::unknown(innermost(&status)),
+            Err(_) => self.too_late(),
+        }
+    }
+
+    /// A request is sent once more if its kept connection closes at that moment, as browsers and proxies do (RFC 9112, 9.3.1). No
+    /// server can close an idle connection without that race.
+    async fn get(&self, service: &ServiceConfig, keeps: bool) -> Completion {
+        let (clients, url) = match service.url.split_once("://") {
+            Some(("h2c", rest)) => (&self.http2, format!("http://{rest}")),
+            Some(("h2", rest)) => (&self.http2, format!("https://{rest}")),
+            _ => (&self.http1, service.url.clone()),
+        };
+        let send = |keeps| with_header(clients.select(keeps).get(&url), service).send();
+        let begun = Instant::now();
+        let answer = match send(keeps).await {
+            Err(error) if keeps && !error.is_connect() && !error.is_timeout() && begun.elapsed() < CROSSED_WITHIN => {
+                send(false).await
+            }
+            answer => answer,
+        };
+        match answer {
+            Ok(answer) if is_good(service, answer.status()) => {
+                Completion::ok(Reply::HttpProbe { status: answer.status().as_u16() })
+            }
+            Ok(answer) => Completion::failed(format!("status {}", answer.status().as_u16())),
+            Err(error) if error.is_connect() => unserved(Chain::new(&error), innermost(&error)),
+            // It may have been served.
+            Err(error) => Completion::unknown(innermost(&error)),
+        }
+    }
+}
+
+#[async_trait]
+impl Client for ServicesClient {
+    async fn start(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        running: CancellationToken,
+        _: Duration,
+    ) -> Result<Workers> {
+        Ok(self.spawn(&recorder, &running))
+    }
+
+    /// Nothing was written.
+    async fn verify(&self, _: &Arc<Recorder>) -> Result<()> {
+        Ok(())
+    }
+}
+
+/// The completion of a request that was definitely not served.
+fn unserved<'a>(causes: impl Iterator<Item = &'a (dyn std::error::Error + 'static)>, text: String) -> Completion {
+    if is_refusal(causes) { Completion::refused(text) } else { Completion::failed(text) }
+}
+
+/// Whether a status counts as success. On a probe endpoint any status does, since stores' probes may report unhealthy
+/// for a while although they serve.
+fn is_good(service: &ServiceConfig, status: StatusCode) -> bool {
+    match service.expect {
+        Some(expected) => status.as_u16() == expected,
+        None => !service.fails_on_server_errors || !status.is_server_error(),
+    }
+}
+
+/// Whether a request has succeeded.
+///
+/// # Errors
+/// It could not be recorded.
+fn ended(end: Option<Result<Result<bool>, JoinError>>) -> Result<bool> {
+    Ok(end.transpose()?.transpose()? == Some(true))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::lifecycle::LastClient;
+    use crate::tls_or_plain::TlsOrPlain;
+    use crate::{http_server, listener};
+    use axum::Router;
+    use axum::http::StatusCode;
+    use axum::routing::get;
+    use gauntlet_core::manifests::certificate::ServerCertificate;
+    use gauntlet_histories::history::Outcome;
+
+    fn grpc_at(listener: &tokio::net::TcpListener) -> ServiceConfig {
+        ServiceConfig { url: format!("grpc://{}", listener.local_addr().unwrap()), ..Default::default() }
+    }
+
+    /// A generous timeout, for cases in which only a slow machine causes delay.
+    const PATIENT_MS: u64 = 20_000;
+
+    /// The outcomes of requests to these Services: one over a new connection, then two over a reused one.
+    async fn outcomes(services: &[ServiceConfig], op_timeout_ms: u64) -> Vec<(String, Outcome, Option<String>)> {
+        let folder = tempfile::tempdir().unwrap();
+        let recorder = Arc::new(Recorder::create(folder.path(), "client", false).unwrap());
+        let client = ServicesClient::new(&Config { services: services.to_vec(), op_timeout_ms, ..Config::default() });
+        let client = Arc::new(client.unwrap());
+        for service in services {
+            for keeps in [false, true, true] {
+                client.clone().send_request(recorder.clone(), 0, service.clone(), keeps).await.unwrap();
+            }
+        }
+        let attempts = recorder.history().unwrap().attempts;
+        let seen = |attempt: gauntlet_histories::history::Attempt| {
+            (attempt.group.map(String::from).unwrap_or_default(), attempt.outcome, attempt.error)
+        };
+        attempts.into_iter().map(seen).collect()
+    }
+
+    #[tokio::test]
+    async fn over_tls_a_server_has_to_show_the_certificate_of_its_host() {
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let made = || rcgen::generate_simple_self_signed(["shop.example".to_owned()]).unwrap();
+        let own = made();
+        let other = made().cert.pem();
+        let bound = http_server::bind("127.0.0.1:0".parse().unwrap()).await.unwrap();
+        let at = bound.local_addr().unwrap();
+        let server = TlsOrPlain::with_certificate(&own, bound, LastClient::default()).unwrap();
+        let server = tokio::spawn(http_server::serve(server, listener::router(), CancellationToken::new()));
+        let own = own.cert.pem();
+        for (host, certificate, expected) in [
+            ("shop.example", ServerCertificate::Any, Outcome::Ok),
+            ("other.example", ServerCertificate::Any, Outcome::Ok),
+            ("shop.example", ServerCertificate::ForHost, Outcome::Ok),
+            ("other.example", ServerCertificate::ForHost, Outcome::Failed),
+            ("shop.example", ServerCertificate::OneOf(vec![other.clone(), own]), Outcome::Ok),
+            ("shop.example", ServerCertificate::OneOf(vec![other]), Outcome::Failed),
+            ("shop.example", ServerCertificate::OneOf(vec![]), Outcome::Failed),
+        ] {
+            let services = ["https", "h2", "wss", "sses", "grpcs"].map(|scheme| ServiceConfig {
+                name: scheme.to_owned(),
+                url: format!("{scheme}://{host}:{}/", at.port()),
+                address: Some(at.ip()),
+                certificate: certificate.clone(),
+                ..ServiceConfig::default()
+            });
+            let found = outcomes(&services, PATIENT_MS).await;
+            assert_eq!(found.len(), 15);
+            for (scheme, outcome, error) in found {
+                assert_eq!(outcome, expected, "{scheme} of {host} with {certificate:?}: {error:?}");
+            }
+        }
+        server.abort();
+    }
+
+    #[tokio::test]
+    async fn closed_port_is_refused_and_silent_port_is_unknown() {
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let silent = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        // Bound but not listening, so that no other process can take the port.
+        let closed = tokio::net::TcpSocket::new_v4().unwrap();
+        closed.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+        let silent_at = silent.local_addr().unwrap();
+        let closed_at = closed.local_addr().unwrap();
+        for (at, schemes, within_ms, expected) in [
+            (
+                closed_at,
+                &["http", "https", "h2c", "ws", "sse", "grpc", "grpcs", "tcp"][..],
+                PATIENT_MS,
+                Outcome::Refused,
+            ),
+            (silent_at, &["http", "grpc"][..], 100, Outcome::Unknown),
+        ] {
+            let service = |scheme: &&str| ServiceConfig { url: format!("{scheme}://{at}"), ..Default::default() };
+            let services: Vec<ServiceConfig> = schemes.iter().map(service).collect();
+            let found = outcomes(&services, within_ms).await;
+            assert_eq!(found.len(), services.len() * 3);
+            for (service, (_, outcome, error)) in services.iter().flat_map(|it| [it; 3]).zip(found) {
+                assert_eq!(outcome, expected, "{}: {error:?}", service.url);
+            }
+        }
+    }
+
+    /// Accepts one HTTP/2 connection, waits for a request, and sends GOAWAY with this code and no processed streams.
+    async fn go_away(listener: &tokio::net::TcpListener, code: u8) -> TcpStream {
+        use tokio::io::{AsyncReadExt, AsyncWriteExt};
+        const PREFACE: usize = 24;
+        let headers = 1;
+        let settings = 4;
+        let goaway = 7;
+        let (mut stream, _) = listener.accept().await.unwrap();
+        stream.write_all(&[0, 0, 0, settings, 0, 0, 0, 0, 0]).await.unwrap();
+        stream.read_exact(&mut [0; PREFACE]).await.unwrap();
+        let mut head = [0; 9];
+        while head[3] != headers {
+            stream.read_exact(&mut head).await.unwrap();
+            stream.read_exact(&mut vec![0; usize::from(head[1]) << 8 | usize::from(head[2])]).await.unwrap();
+        }
+        stream.write_all(&[0, 0, 8, goaway, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, code]).await.unwrap();
+        stream
+    }
+
+    #[tokio::test]
+    async fn only_a_call_that_a_graceful_shutdown_left_unprocessed_is_sent_again_and_only_once() {
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let no_error = 0;
+        let internal_error = 2;
+        for (codes, expected) in [
+            (vec![no_error], Outcome::Ok),
+            (vec![no_error, no_error], Outcome::Unknown),
+            (vec![internal_error], Outcome::Unknown),
+        ] {
+            let bound = http_server::bind("127.0.0.1:0".parse().unwrap()).await.unwrap();
+            let service = grpc_at(&bound);
+            let goaway_codes = codes.clone();
+            let server = tokio::spawn(async move {
+                let mut open = Vec::new();
+                for code in goaway_codes {
+                    open.push(go_away(&bound, code).await);
+                }
+                http_server::serve(bound, listener::router(), CancellationToken::new()).await
+            });
+            let found = outcomes(&[service], PATIENT_MS).await;
+            assert_eq!(found[0].1, expected, "{codes:?}: {found:?}");
+            server.abort();
+        }
+    }
+
+    #[tokio::test]
+    async fn only_a_client_that_keeps_connections_repeats_a_request_that_crossed_a_close() {
+        use tokio::io::AsyncReadExt;
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let client = ServicesClient::new(&Config::default()).unwrap();
+        for keeps in [false, true] {
+            let bound = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let service =
+                ServiceConfig { url: format!("http://{}", bound.local_addr().unwrap()), ..Default::default() };
+            let server = tokio::spawn(async move {
+                bound.accept().await.unwrap().0.read_u8().await.unwrap();
+                axum::serve(bound, Router::new()).await.unwrap();
+            });
+            assert_eq!(client.get(&service, keeps).await.error.is_none(), keeps);
+            server.abort();
+        }
+    }
+
+    #[tokio::test]
+    async fn an_answer_counts_whatever_its_status_unless_one_is_expected() {
+        // As every program of the agent does at its start.
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        let router = Router::new()
+            .route("/good", get(|| async { "" }))
+            .route("/bad", get(|| async { StatusCode::SERVICE_UNAVAILABLE }));
+        let server = tokio::spawn(axum::serve(listener, router).into_future());
+        let client = ServicesClient::new(&Config::default()).unwrap();
+        let service =
+            |url: &str| ServiceConfig { url: url.replace("ADDRESS", &address.to_string()), ..Default::default() };
+        let bad = service("http://ADDRESS/bad");
+        for keeps in [false, true] {
+            for url in ["http://ADDRESS/good", "h2c://ADDRESS/good"] {
+                assert!(client.get(&service(url), keeps).await.error.is_none(), "{url}");
+            }
+            assert_eq!(client.get(&bad, keeps).await.reply, Some(Reply::HttpProbe { status: 503 }));
+            for bad in [
+                ServiceConfig { expect: Some(200), ..bad.clone() },
+                ServiceConfig { fails_on_server_errors: true, ..bad.clone() },
+            ] {
+                assert_eq!(client.get(&bad, keeps).await.error.as_deref(), Some("status 503"));
+            }
+        }
+        assert!(client.connect(&address.to_string()).await.error.is_none());
+        server.abort();
+        let _ = server.await;
+        assert!(client.connect(&address.to_string()).await.error.is_some_and(|error| error.contains("refused")));
+    }
+
+    #[tokio::test]
+    async fn a_grpc_server_answers_whether_or_not_it_has_a_health_service() {
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let (_reporter, health) = tonic_health::server::health_reporter();
+        let with = tonic::service::Routes::new(health).into_axum_router();
+        let without = tonic::service::Routes::default().into_axum_router();
+        let client = ServicesClient::new(&Config::default()).unwrap();
+        for (router, expected) in [(with, Code::Ok), (without, Code::Unimplemented)] {
+            let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let service = grpc_at(&listener);
+            let server = tokio::spawn(axum::serve(listener, router).into_future());
+            let reply = client.check(&service, None).await.reply;
+            assert_eq!(reply, Some(Reply::GrpcHealth { code: expected.into() }));
+            server.abort();
+            let _ = server.await;
+            assert!(client.check(&service, None).await.error.is_some_and(|error| error.contains("refused")));
+        }
+    }
+
+    #[tokio::test]
+    async fn a_kept_connection_that_falls_silent_is_given_up() {
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let client = ServicesClient::new(&Config::default()).unwrap();
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let service = grpc_at(&listener);
+        let serve = async move {
+            // Held, and never answered.
+            let _first = listener.accept().await.unwrap();
+            axum::serve(listener, tonic::service::Routes::default().into_axum_router()).await.unwrap();
+        };
+        let server = tokio::spawn(serve);
+        assert!(client.check_kept(&service).await.error.is_some_and(|error| error.contains("no answer within")));
+        for _ in 0..2 {
+            assert_eq!(client.check_kept(&service).await.error, None);
+        }
+        assert_eq!(client.channels.lock().unwrap().len(), 1);
+        server.abort();
+    }
+}

@@ -1,0 +1,129 @@
+//! The etcd client: writes each key once, reads it immediately from another member, and reads all keys back at the
+//! end.
+//!
+//! Reads are linearizable, so neither writes nor reads succeed without a quorum.
+
+use crate::client::read_back::{self, Values};
+use async_trait::async_trait;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Result;
+use gauntlet_histories::history::{Operation, OperationGroup, Reply};
+use serde_json::Value;
+use tokio_util::sync::CancellationToken;
+
+use crate::client::config::Config;
+use crate::client::recorder::{Completion, Recorder};
+use crate::client::{Client, Workers};
+use crate::lifecycle;
+use crate::stores::etcd::link::{EtcdLink, Failure, KeyValue};
+
+/// Concurrent writes: one per worker.
+const WORKERS: u32 = 2;
+
+pub struct EtcdClient {
+    link: EtcdLink,
+    /// Prefix of all keys, the same across restarts of this client.
+    prefix: String,
+    pause: Duration,
+    verify_timeout: Duration,
+}
+
+impl EtcdClient {
+    /// # Errors
+    /// As [`EtcdLink::from_env`].
+    pub fn new(config: &Config) -> Result<Self> {
+        Ok(Self {
+            link: EtcdLink::from_env(config.op_timeout())?,
+            prefix: format!("{}-", config.client),
+            pause: config.pause(),
+            verify_timeout: config.verify_timeout(),
+        })
+    }
+
+    async fn values(&self) -> Result<Values> {
+        let value = |it: KeyValue| (it.key, (String::from_utf8_lossy(&it.value).into_owned(), Some(it.modified)));
+        Ok(self.link.list(&self.prefix).await?.into_iter().map(value).collect())
+    }
+}
+
+#[async_trait]
+impl Client for EtcdClient {
+    /// Waits until the store can be read, then starts the workers.
+    async fn start(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        running: CancellationToken,
+        timeout: Duration,
+    ) -> Result<Workers> {
+        lifecycle::retry_until_reached("etcd", timeout, &running, || self.link.list(&self.prefix)).await?;
+        let mut workers = Workers::new();
+        for process in 0..WORKERS {
+            let writer = Writer { client: self.clone(), recorder: recorder.clone(), process, member: process as usize };
+            workers.spawn(writer.run(running.clone()));
+        }
+        Ok(workers)
+    }
+
+    /// Reads back every key, and deletes them.
+    async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
+        read_back::values(recorder, self.verify_timeout, || self.values()).await?;
+        if let Err(failure) = self.link.delete(&self.prefix).await {
+            tracing::warn!("the keys could not be deleted: {failure}");
+        }
+        Ok(())
+    }
+
+    /// Each member's status and leader.
+    async fn peers(&self) -> Result<Value> {
+        Ok(self.link.members().await)
+    }
+}
+
+/// One sequential worker.
+struct Writer {
+    client: Arc<EtcdClient>,
+    recorder: Arc<Recorder>,
+    process: u32,
+    /// The member that this worker writes to. It reads from the next one.
+    member: usize,
+}
+
+impl Writer {
+    async fn run(mut self, running: CancellationToken) -> Result<()> {
+        let writes = OperationGroup::writes("etcd");
+        let reads = OperationGroup::reads("etcd");
+        let link = self.client.link.clone();
+        let mut written = 0_u64;
+        while !running.is_cancelled() {
+            written += 1;
+            let key = format!("{}:{}:{written}", self.recorder.client(), self.process);
+            let value = format!("v:{key}");
+            let op = Operation::Write { key: key.clone(), value: value.clone(), wait: None };
+            let id = self.recorder.invoke(self.process, &writes, op)?;
+            let put = link.put(self.member, &key, value.as_bytes()).await;
+            let is_written = put.is_ok();
+            self.recorder.complete(id, completion(put, |revision| Reply::Revision { revision }))?;
+
+            let id = self.recorder.invoke(self.process, &reads, Operation::Read { key: key.clone() })?;
+            let read = link.revision(self.member + 1, &key).await;
+            let is_read = read.is_ok();
+            self.recorder.complete(id, completion(read, |revision| Reply::Read { revision }))?;
+            if !(is_written && is_read) {
+                // Try another member.
+                self.member += 1;
+            }
+            tokio::time::sleep(self.client.pause).await;
+        }
+        Ok(())
+    }
+}
+
+fn completion<T>(answer: Result<T, Failure>, reply: impl FnOnce(T) -> Reply) -> Completion {
+    match answer {
+        Ok(answer) => Completion::ok(reply(answer)),
+        Err(Failure::Refused(why)) => Completion::failed(why),
+        Err(Failure::Unknown(why)) => Completion::unknown(why),
+    }
+}

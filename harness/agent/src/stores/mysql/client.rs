@@ -1,0 +1,149 @@
+//! The MySQL client: inserts rows with unique keys, one per transaction, and reads them back at the end.
+//!
+//! The table has the server's default engine, as those of an application have that name none.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use async_trait::async_trait;
+use gauntlet_histories::history::{Operation, OperationGroup, Reply};
+use mysql_async::prelude::Queryable;
+use mysql_async::{Conn, Error};
+use serde::Deserialize;
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+use super::link::Server;
+use crate::client::read_back::{self, Values};
+use crate::client::recorder::{Completion, Recorder};
+use crate::client::{Client, Config, Workers};
+use crate::lifecycle;
+
+/// Concurrent inserts, each on its own connection.
+const WORKERS: u32 = 2;
+
+/// `ER_NO_SUCH_TABLE`
+const NO_SUCH_TABLE: u16 = 1146;
+
+/// Errors after which the row is certainly not there: a missing table, `ER_OPTION_PREVENTS_STATEMENT` of a read-only server, and
+/// `ER_TABLEACCESS_DENIED_ERROR`. Others, such as those of a shutdown, may follow a commit.
+const REFUSALS: [u16; 3] = [NO_SUCH_TABLE, 1290, 1142];
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct MysqlConfig {
+    /// Created if missing, and dropped after it is read back. Lowercase letters, digits and `_`.
+    table: String,
+}
+
+pub struct MysqlClient {
+    server: Server,
+    table: String,
+    pause: Duration,
+    op_timeout: Duration,
+    verify_timeout: Duration,
+}
+
+impl MysqlClient {
+    /// # Errors
+    /// As [`Server::from_env`], or the table's name is invalid.
+    pub fn new(config: &Config) -> Result<Self> {
+        let MysqlConfig { table } = config.store()?;
+        let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
+        ensure!(
+            !table.is_empty() && table.chars().all(is_plain),
+            "store.table {table:?} must consist of a-z, 0-9 and _"
+        );
+        let pause = config.pause();
+        let op_timeout = config.op_timeout();
+        let verify_timeout = config.verify_timeout();
+        Ok(Self { server: Server::from_env(op_timeout)?, table, pause, op_timeout, verify_timeout })
+    }
+
+    async fn create_table(&self) -> Result<()> {
+        let columns = "name varchar(190) PRIMARY KEY, value varchar(200) NOT NULL";
+        Ok(self
+            .server
+            .connect()
+            .await?
+            .query_drop(format!("CREATE TABLE IF NOT EXISTS {} ({columns})", self.table))
+            .await?)
+    }
+
+    async fn drop_table(&self) -> Result<()> {
+        Ok(self.server.connect().await?.query_drop(format!("DROP TABLE IF EXISTS {}", self.table)).await?)
+    }
+
+    /// All rows of the table. A missing table counts as empty.
+    async fn rows(&self) -> Result<Values> {
+        let select = format!("SELECT name, value FROM {}", self.table);
+        match self.server.connect().await?.query::<(String, String), _>(select).await {
+            Err(Error::Server(error)) if error.code == NO_SUCH_TABLE => Ok(Values::new()),
+            rows => Ok(rows?.into_iter().map(|(key, value)| (key, (value, None))).collect()),
+        }
+    }
+
+    /// One sequential worker.
+    async fn write(self: Arc<Self>, recorder: Arc<Recorder>, process: u32, running: CancellationToken) -> Result<()> {
+        let group = OperationGroup::writes("mysql");
+        let mut kept = None;
+        for number in (1_u64..).take_while(|_| !running.is_cancelled()) {
+            let key = format!("{}:{process}:{number}", recorder.client());
+            let value = format!("v:{key}");
+            // Key and value contain only letters, digits, `-` and `:`.
+            let insert = format!("INSERT INTO {} (name, value) VALUES ('{key}', '{value}')", self.table);
+            let id = recorder.invoke(process, &group, Operation::Write { key, value, wait: None })?;
+            recorder.complete(id, self.execute(&mut kept, &insert).await)?;
+            sleep(self.pause).await;
+        }
+        Ok(())
+    }
+
+    /// Keeps the connection only after a success: a new one may reach another server.
+    async fn execute(&self, kept: &mut Option<Conn>, statement: &str) -> Completion {
+        let mut connection = match kept.take() {
+            Some(connection) => connection,
+            None => match self.server.connect().await {
+                Ok(connection) => connection,
+                Err(error) => return Completion::failed(error.to_string()),
+            },
+        };
+        match timeout(self.op_timeout, connection.query_drop(statement)).await {
+            Ok(Ok(())) => {
+                *kept = Some(connection);
+                Completion::ok(Reply::Committed)
+            }
+            Ok(Err(Error::Server(error))) if REFUSALS.contains(&error.code) => {
+                if error.code == NO_SUCH_TABLE {
+                    // The final read will show the lost rows. Recreate the table to test whether new rows persist.
+                    let _ = timeout(self.op_timeout, self.create_table()).await;
+                }
+                Completion::failed(error.to_string())
+            }
+            Ok(Err(error)) => Completion::unknown(error.to_string()),
+            Err(_) => Completion::unknown("the server gave no answer in time"),
+        }
+    }
+}
+
+#[async_trait]
+impl Client for MysqlClient {
+    async fn start(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        running: CancellationToken,
+        timeout: Duration,
+    ) -> Result<Workers> {
+        lifecycle::retry_until_reached("mysql", timeout, &running, || self.create_table()).await?;
+        Ok((0..WORKERS).map(|process| self.clone().write(recorder.clone(), process, running.clone())).collect())
+    }
+
+    async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
+        read_back::values(recorder, self.verify_timeout, || self.rows()).await?;
+        if let Err(error) = self.drop_table().await {
+            tracing::warn!("table {} could not be dropped: {error:#}", self.table);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,194 @@
+//! The NATS client: publishes messages with unique ids to a replicated stream.
+//!
+//! A publish whose outcome is unknown is tried again under the same `Nats-Msg-Id`, as a careful client does: within
+//! the stream's duplicate window that must not store it twice.
+
+mod read_back;
+
+use async_trait::async_trait;
+use serde::Deserialize;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use async_nats::jetstream;
+use async_nats::jetstream::context::PublishErrorKind;
+use async_nats::jetstream::message::PublishMessage;
+use gauntlet_histories::history::{Operation, OperationGroup, Reply};
+use tokio_util::sync::CancellationToken;
+
+use super::consumer::ConsumerClient;
+use super::peers;
+use crate::client::config::Config;
+use crate::client::recorder::{Completion, Recorder};
+use crate::client::{Client, Workers};
+use crate::lifecycle;
+use crate::settings::env;
+use crate::stores::nats::link::{NatsSettings, stored};
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct NatsConfig {
+    /// The stream, created if missing, and the subject to publish to.
+    pub stream: String,
+    pub subject: String,
+    /// Concurrent publishes: one per worker.
+    pub workers: u32,
+    /// A durable consumer, created if missing, that fetches and acknowledges every message. If unset, nothing is
+    /// consumed.
+    pub consumer: Option<String>,
+}
+
+impl Default for NatsConfig {
+    fn default() -> Self {
+        Self { stream: "GAUNTLET".into(), subject: "gauntlet.data".into(), workers: 4, consumer: None }
+    }
+}
+
+pub struct NatsClient {
+    settings: NatsSettings,
+    config: NatsConfig,
+    pause: Duration,
+    op_timeout: Duration,
+    verify_timeout: Duration,
+    jetstream: Mutex<Option<jetstream::Context>>,
+}
+
+impl NatsClient {
+    /// Takes the servers from the environment.
+    ///
+    /// # Errors
+    /// The settings are invalid.
+    pub fn new(config: &Config) -> Result<Self> {
+        let own: NatsConfig = config.store()?;
+        Ok(Self {
+            settings: NatsSettings::from_env(env)?,
+            config: own,
+            pause: config.pause(),
+            op_timeout: config.op_timeout(),
+            verify_timeout: config.verify_timeout(),
+            jetstream: Mutex::new(None),
+        })
+    }
+
+    fn consumer_client(&self, js: jetstream::Context, recorder: Arc<Recorder>) -> Option<ConsumerClient> {
+        let durable = self.config.consumer.clone()?;
+        Some(ConsumerClient {
+            recorder,
+            js,
+            stream: self.config.stream.clone(),
+            durable,
+            first_process: self.config.workers,
+            pause: self.pause,
+            op_timeout: self.op_timeout,
+        })
+    }
+
+    /// The shared connection, opened on first use. It reconnects automatically.
+    pub async fn jetstream(&self) -> Result<jetstream::Context> {
+        let made = self.jetstream.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        if let Some(js) = made {
+            return Ok(js);
+        }
+        let client = self.settings.connect("gauntlet").await?;
+        let js = jetstream::ContextBuilder::new().timeout(self.op_timeout).ack_timeout(self.op_timeout).build(client);
+        *self.jetstream.lock().unwrap_or_else(PoisonError::into_inner) = Some(js.clone());
+        Ok(js)
+    }
+}
+
+#[async_trait]
+impl Client for NatsClient {
+    /// Waits until the stream exists, then starts the workers.
+    async fn start(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        running: CancellationToken,
+        timeout: Duration,
+    ) -> Result<Workers> {
+        let js = lifecycle::retry_until_reached("nats", timeout, &running, || async {
+            let js = self.jetstream().await?;
+            let stream = self.settings.stream(&self.config.stream, &self.config.subject);
+            js.get_or_create_stream(stream)
+                .await
+                .with_context(|| format!("stream {} could neither be found nor created", self.config.stream))?;
+            Ok::<_, anyhow::Error>(js)
+        })
+        .await?;
+        let mut workers = Workers::new();
+        if let Some(consumer_client) = self.consumer_client(js.clone(), recorder.clone()) {
+            lifecycle::retry_until_reached("the consumer", timeout, &running, || consumer_client.consumer()).await?;
+            workers.spawn(consumer_client.run(running.clone()));
+        }
+        for process in 0..self.config.workers {
+            let publisher = Publisher { client: self.clone(), recorder: recorder.clone(), js: js.clone(), process };
+            workers.spawn(publisher.run(running.clone()));
+        }
+        Ok(workers)
+    }
+
+    /// Drains the consumer, then reads the whole stream.
+    async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
+        if let Some(consumer_client) = self.consumer_client(self.jetstream().await?, recorder.clone()) {
+            consumer_client.drain(self.verify_timeout).await?;
+        }
+        read_back::dump(self, &self.config.stream, recorder, self.verify_timeout).await
+    }
+
+    /// The members by their own names, and the replicas of every stream and consumer as their leaders see them.
+    async fn peers(&self) -> Result<serde_json::Value> {
+        peers::query(&self.settings, &self.jetstream().await?).await
+    }
+}
+
+/// One sequential worker.
+struct Publisher {
+    client: Arc<NatsClient>,
+    recorder: Arc<Recorder>,
+    js: jetstream::Context,
+    process: u32,
+}
+
+impl Publisher {
+    async fn run(self, running: CancellationToken) -> Result<()> {
+        let mut number = 0_u64;
+        let mut settled = true;
+        while !running.is_cancelled() {
+            if settled {
+                number += 1;
+            }
+            let msg_id = format!("{}:{}:{number}", self.recorder.client(), self.process);
+            let config = &self.client.config;
+            let op = Operation::Publish {
+                stream: config.stream.clone(),
+                subject: config.subject.clone(),
+                msg_id: msg_id.clone(),
+            };
+            let id = self.recorder.invoke(self.process, &OperationGroup::Stream(config.stream.clone()), op)?;
+            let completion = self.publish(&msg_id).await;
+            settled = completion.outcome != gauntlet_histories::history::Outcome::Unknown;
+            self.recorder.complete(id, completion)?;
+            tokio::time::sleep(self.client.pause).await;
+        }
+        Ok(())
+    }
+
+    async fn publish(&self, msg_id: &str) -> Completion {
+        let message = PublishMessage::build().payload(msg_id.to_owned().into()).message_id(msg_id);
+        let acknowledged = async {
+            let sent = self.js.send_publish(self.client.config.subject.clone(), message).await?;
+            sent.await
+        };
+        // The ack timeout does not cover a connection whose send buffer is full.
+        match tokio::time::timeout(self.client.op_timeout * 2, acknowledged).await {
+            Ok(Ok(ack)) => match stored(ack) {
+                Ok(ack) => Completion::ok(Reply::Publish { sequence: ack.sequence, duplicate: ack.duplicate }),
+                Err(error) => Completion::unknown(error.to_string()),
+            },
+            // "No responders": no stream matched the subject, so the message was not stored.
+            Ok(Err(error)) if error.kind() == PublishErrorKind::StreamNotFound => Completion::failed(error.to_string()),
+            Ok(Err(error)) => Completion::unknown(error.to_string()),
+            Err(_) => Completion::unknown("sending the message timed out"),
+        }
+    }
+}

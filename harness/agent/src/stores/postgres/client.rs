@@ -1,0 +1,201 @@
+//! The PostgreSQL client: inserts rows with unique keys, one per transaction, and reads them back at the end. Also
+//! runs register and account workers.
+//!
+//! A committed transaction must survive any server failure. Statements use the simple query protocol, so that they work
+//! through a pooler in transaction mode.
+//!
+//! - [`registers`]: values that are overwritten repeatedly and read concurrently
+//! - [`accounts`]: transfers between accounts whose sum is constant
+//! - [`session`]: the connection of a worker
+
+mod accounts;
+mod registers;
+mod session;
+
+use crate::client::read_back::{self, Values};
+use async_trait::async_trait;
+use serde::Deserialize;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use gauntlet_histories::history::{Operation, OperationGroup, Reply};
+use tokio::sync::Mutex;
+use tokio::time::timeout;
+use tokio_postgres::error::SqlState;
+use tokio_postgres::{Client as Connection, Config as ConnectionConfig, SimpleQueryMessage};
+use tokio_util::sync::CancellationToken;
+
+use crate::client::config::Config;
+use crate::client::recorder::{Completion, Recorder};
+use crate::client::{Client, Workers};
+use crate::lifecycle;
+use crate::stores::postgres::link::{self, with_cause};
+use accounts::{ACCOUNTS, AccountWorker, BALANCE};
+use registers::RegisterWorker;
+use session::Session;
+
+/// Number of transfer workers. More than one, so that they contend for locks.
+const ACCOUNT_WORKERS: u32 = 2;
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct PostgresConfig {
+    /// The table for inserted rows: created if missing, and dropped after it is read back. Lowercase letters, digits
+    /// and `_`. Also the name prefix of the other tables.
+    pub table: String,
+    /// Concurrent inserts: one per worker, each on its own connection. Three more workers run all other operations.
+    pub workers: u32,
+}
+
+impl Default for PostgresConfig {
+    fn default() -> Self {
+        Self { table: "gauntlet".into(), workers: 2 }
+    }
+}
+
+pub struct PostgresClient {
+    connection: ConnectionConfig,
+    config: PostgresConfig,
+    pause: Duration,
+    op_timeout: Duration,
+    verify_timeout: Duration,
+    /// Workers take turns at their first login. With little CPU, logins at the same time all time out, again and again.
+    first_login: Mutex<()>,
+}
+
+impl PostgresClient {
+    /// # Errors
+    /// As [`link::settings`], or the table name is not one that [`PostgresConfig`] allows.
+    pub fn new(config: &Config) -> Result<Self> {
+        let own: PostgresConfig = config.store()?;
+        let table = &own.table;
+        let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
+        ensure!(
+            !table.is_empty() && table.chars().all(is_plain),
+            "store.table {table:?} must consist of a-z, 0-9 and _"
+        );
+        Ok(Self {
+            connection: link::settings(config.op_timeout())?,
+            config: own,
+            pause: config.pause(),
+            op_timeout: config.op_timeout(),
+            verify_timeout: config.verify_timeout(),
+            first_login: Mutex::default(),
+        })
+    }
+
+    /// Creates missing tables, in one transaction.
+    async fn create_tables(&self, connection: &Connection) -> Result<(), tokio_postgres::Error> {
+        let table = &self.config.table;
+        let make = format!(
+            "CREATE TABLE IF NOT EXISTS {table} (key text PRIMARY KEY, value text NOT NULL);
+            CREATE TABLE IF NOT EXISTS {table}_registers (name text PRIMARY KEY, version bigint NOT NULL);
+            CREATE TABLE IF NOT EXISTS {table}_accounts (id int PRIMARY KEY, balance bigint NOT NULL);
+            INSERT INTO {table}_accounts SELECT n, {BALANCE} FROM generate_series(1, {ACCOUNTS}) n ON CONFLICT DO NOTHING"
+        );
+        connection.batch_execute(&make).await
+    }
+
+    async fn connect(&self) -> Result<Connection, tokio_postgres::Error> {
+        link::connect(&self.connection).await
+    }
+
+    /// All rows of the table. A missing table counts as empty.
+    async fn rows(&self) -> Result<Values> {
+        let connection = self.connect().await.map_err(with_cause)?;
+        let answer = match connection.simple_query(&format!("SELECT key, value FROM {}", self.config.table)).await {
+            Err(error) if error.code() == Some(&SqlState::UNDEFINED_TABLE) => return Ok(Values::new()),
+            answer => answer.map_err(with_cause)?,
+        };
+        let row = |message| match message {
+            SimpleQueryMessage::Row(row) => Some((row.get(0)?.to_owned(), (row.get(1)?.to_owned(), None))),
+            _ => None,
+        };
+        Ok(answer.into_iter().filter_map(row).collect())
+    }
+
+    async fn drop_tables(&self) -> Result<()> {
+        let connection = self.connect().await.map_err(with_cause)?;
+        let table = &self.config.table;
+        let drop = format!("DROP TABLE IF EXISTS {table}, {table}_registers, {table}_accounts");
+        connection.batch_execute(&drop).await.map_err(with_cause)
+    }
+}
+
+#[async_trait]
+impl Client for PostgresClient {
+    /// Creates the tables, then starts the workers.
+    async fn start(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        running: CancellationToken,
+        timeout: Duration,
+    ) -> Result<Workers> {
+        lifecycle::retry_until_reached("postgres", timeout, &running, || async {
+            let connection = self.connect().await.map_err(with_cause)?;
+            self.create_tables(&connection).await.map_err(with_cause)
+        })
+        .await?;
+        recorder.expect(OperationGroup::reads("postgres"));
+        recorder.expect(OperationGroup::transactions("postgres"));
+        let mut workers = Workers::new();
+        let rows = self.config.workers;
+        for process in 0..rows {
+            let session = Session::new(self.clone());
+            let writer = Writer { client: self.clone(), recorder: recorder.clone(), process, session };
+            workers.spawn(writer.run(running.clone()));
+        }
+        workers.spawn(RegisterWorker::new(&self, &recorder, rows).run([rows, rows + 1], running.clone()));
+        for process in rows + 2..rows + 2 + ACCOUNT_WORKERS {
+            workers.spawn(AccountWorker::new(&self, &recorder, process).run(running.clone()));
+        }
+        Ok(workers)
+    }
+
+    /// Reads back every row, and drops the tables.
+    async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
+        read_back::values(recorder, self.verify_timeout, || self.rows()).await?;
+        if let Err(error) = self.drop_tables().await {
+            tracing::warn!("table {} and its related tables could not be dropped: {error:#}", self.config.table);
+        }
+        Ok(())
+    }
+}
+
+/// One sequential worker that inserts rows.
+struct Writer {
+    client: Arc<PostgresClient>,
+    recorder: Arc<Recorder>,
+    process: u32,
+    session: Session,
+}
+
+impl Writer {
+    async fn run(mut self, running: CancellationToken) -> Result<()> {
+        let group = OperationGroup::writes("postgres");
+        let mut written = 0_u64;
+        while !running.is_cancelled() {
+            written += 1;
+            let key = format!("{}:{}:{written}", self.recorder.client(), self.process);
+            let value = format!("v:{key}");
+            let op = Operation::Write { key: key.clone(), value: value.clone(), wait: None };
+            let id = self.recorder.invoke(self.process, &group, op)?;
+            let completion = self.insert(&key, &value).await;
+            self.recorder.complete(id, completion)?;
+            tokio::time::sleep(self.client.pause).await;
+        }
+        Ok(())
+    }
+
+    async fn insert(&mut self, key: &str, value: &str) -> Completion {
+        let connection = match self.session.take().await {
+            Ok(connection) => connection,
+            Err(completion) => return completion,
+        };
+        // Key and value contain only letters, digits, `-` and `:`.
+        let insert = format!("INSERT INTO {} (key, value) VALUES ('{key}', '{value}')", self.client.config.table);
+        let answer = timeout(self.client.op_timeout, connection.batch_execute(&insert)).await;
+        self.session.finish(connection, answer.map(|answer| answer.map(|()| Reply::Committed))).await
+    }
+}

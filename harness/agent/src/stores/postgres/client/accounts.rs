@@ -1,0 +1,145 @@
+//! Accounts whose sum is constant: amounts are moved between two of them in transactions of several statements, under locks of both rows.
+//!
+//! The client computes the new balances itself, so a transfer is only correct if its locks hold and it is atomic.
+
+use std::sync::Arc;
+
+use anyhow::Result;
+use gauntlet_histories::history::{Operation, OperationGroup, Reply};
+use tokio::time::timeout;
+use tokio_postgres::{Client as Connection, Error};
+use tokio_util::sync::CancellationToken;
+
+use super::PostgresClient;
+use super::registers::number;
+use super::session::Session;
+use crate::client::recorder::{Completion, Recorder};
+
+/// Few enough that transfers conflict.
+pub const ACCOUNTS: u32 = 8;
+
+/// The initial balance of each account.
+pub const BALANCE: i64 = 1000;
+
+/// `idle_in_transaction_session_timeout`, in milliseconds. A partitioned server does not notice that its client is
+/// gone, and would keep the locks.
+const IDLE_AT_MOST_MS: u64 = 5000;
+
+/// One sequential worker.
+pub struct AccountWorker {
+    client: Arc<PostgresClient>,
+    recorder: Arc<Recorder>,
+    process: u32,
+    session: Session,
+}
+
+/// A transfer between two different accounts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Transfer {
+    from: u32,
+    to: u32,
+    amount: i64,
+}
+
+impl Transfer {
+    /// The `number`th transfer of a worker. The sequence covers every ordered pair of accounts.
+    fn nth(process: u32, number: u32) -> Self {
+        let from = number.wrapping_add(process) % ACCOUNTS;
+        let distance = 1 + (number / ACCOUNTS) % (ACCOUNTS - 1);
+        Self { from: from + 1, to: (from + distance) % ACCOUNTS + 1, amount: i64::from(number % 7) + 1 }
+    }
+}
+
+impl AccountWorker {
+    pub fn new(client: &Arc<PostgresClient>, recorder: &Arc<Recorder>, process: u32) -> Self {
+        let session = Session::new(client.clone());
+        Self { client: client.clone(), recorder: recorder.clone(), process, session }
+    }
+
+    pub async fn run(mut self, running: CancellationToken) -> Result<()> {
+        let transactions = OperationGroup::transactions("postgres");
+        let mut count = 0_u32;
+        let expected = i64::from(ACCOUNTS) * BALANCE;
+        while !running.is_cancelled() {
+            let transfer = Transfer::nth(self.process, count);
+            count = count.wrapping_add(1);
+            let Transfer { from, to, amount } = transfer;
+            let op = Operation::Transfer { from, to, amount };
+            let id = self.recorder.invoke(self.process, &transactions, op)?;
+            let completion = self.transfer(transfer).await;
+            self.recorder.complete(id, completion)?;
+
+            let id = self.recorder.invoke(self.process, &transactions, Operation::Total { expected })?;
+            let completion = self.total().await;
+            self.recorder.complete(id, completion)?;
+            tokio::time::sleep(self.client.pause).await;
+        }
+        Ok(())
+    }
+
+    async fn transfer(&mut self, transfer: Transfer) -> Completion {
+        let connection = match self.session.take().await {
+            Ok(connection) => connection,
+            Err(completion) => return completion,
+        };
+        let table = format!("{}_accounts", self.client.config.table);
+        let answer = timeout(self.client.op_timeout, carry_out(&connection, &table, transfer)).await;
+        self.session.finish(connection, answer.map(|answer| answer.map(|()| Reply::Committed))).await
+    }
+
+    async fn total(&mut self) -> Completion {
+        let connection = match self.session.take().await {
+            Ok(connection) => connection,
+            Err(completion) => return completion,
+        };
+        let sum = format!("SELECT coalesce(sum(balance), 0) FROM {}_accounts", self.client.config.table);
+        let answer = timeout(self.client.op_timeout, number(&connection, &sum)).await;
+        let reply = |total: Option<i64>| Reply::Total { total: total.unwrap_or_default() };
+        self.session.finish(connection, answer.map(|answer| answer.map(reply))).await
+    }
+}
+
+/// Commits a transfer, or rolls it back on error.
+async fn carry_out(connection: &Connection, table: &str, transfer: Transfer) -> Result<(), Error> {
+    let done = statements(connection, table, transfer).await;
+    if done.is_err() {
+        // If the connection is lost, the server aborts the transaction anyway.
+        let _ = connection.batch_execute("ROLLBACK").await;
+    }
+    done
+}
+
+async fn statements(connection: &Connection, table: &str, transfer: Transfer) -> Result<(), Error> {
+    let Transfer { from, to, amount } = transfer;
+    let begin = format!(
+        "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = {IDLE_AT_MOST_MS}"
+    );
+    connection.batch_execute(&begin).await?;
+    // Lock in a fixed order, to avoid deadlocks.
+    let mut from_has = 0;
+    let mut to_has = 0;
+    for account in [from.min(to), from.max(to)] {
+        let lock = format!("SELECT balance FROM {table} WHERE id = {account} FOR UPDATE");
+        let balance = number(connection, &lock).await?.unwrap_or_default();
+        *(if account == from { &mut from_has } else { &mut to_has }) = balance;
+    }
+    for (account, balance) in [(from, from_has - amount), (to, to_has + amount)] {
+        connection.batch_execute(&format!("UPDATE {table} SET balance = {balance} WHERE id = {account}")).await?;
+    }
+    connection.batch_execute("COMMIT").await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn transfers_lead_from_each_account_to_each_other_one() {
+        let transfers = (0..ACCOUNTS * (ACCOUNTS - 1)).map(|number| Transfer::nth(3, number));
+        let ways: BTreeSet<(u32, u32)> = transfers.map(|transfer| (transfer.from, transfer.to)).collect();
+        assert_eq!(ways.len() as u32, ACCOUNTS * (ACCOUNTS - 1));
+        let is_account = |account: &u32| (1..=ACCOUNTS).contains(account);
+        assert!(ways.iter().all(|(from, to)| from != to && is_account(from) && is_account(to)), "{ways:?}");
+    }
+}

@@ -1,0 +1,108 @@
+//! A register: a value that is overwritten repeatedly and read concurrently over another connection.
+
+use std::sync::Arc;
+
+use anyhow::Result;
+use gauntlet_histories::history::{Operation, OperationGroup, Reply};
+use tokio::time::timeout;
+use tokio_postgres::{Client as Connection, Error, SimpleQueryMessage};
+use tokio_util::sync::CancellationToken;
+
+use super::PostgresClient;
+use super::session::Session;
+use crate::client::recorder::{Completion, Recorder};
+
+/// The reader reconnects after this many reads, like a newly started client, since the Service may route it to another
+/// server.
+const READS_OF_A_CONNECTION: u64 = 5;
+
+/// A register with an independent writer and reader: one continues while the other is blocked.
+pub struct RegisterWorker {
+    client: Arc<PostgresClient>,
+    recorder: Arc<Recorder>,
+    register: String,
+}
+
+impl RegisterWorker {
+    pub fn new(client: &Arc<PostgresClient>, recorder: &Arc<Recorder>, writer: u32) -> Self {
+        // A new register after each client restart, since versions restart too.
+        let register = format!("{}:{writer}", recorder.client());
+        Self { client: client.clone(), recorder: recorder.clone(), register }
+    }
+
+    /// Runs the writer and the reader, as separate processes in the history.
+    pub async fn run(self, [writer, reader]: [u32; 2], running: CancellationToken) -> Result<()> {
+        tokio::try_join!(self.write_on(writer, &running), self.read_on(reader, &running))?;
+        Ok(())
+    }
+
+    async fn write_on(&self, process: u32, running: &CancellationToken) -> Result<()> {
+        let group = OperationGroup::writes("postgres");
+        let mut session = Session::new(self.client.clone());
+        let mut version = 0_u64;
+        while !running.is_cancelled() {
+            version += 1;
+            let op = Operation::SetRegister { register: self.register.clone(), version };
+            let id = self.recorder.invoke(process, &group, op)?;
+            let completion = self.write(&mut session, version).await;
+            self.recorder.complete(id, completion)?;
+            tokio::time::sleep(self.client.pause).await;
+        }
+        Ok(())
+    }
+
+    async fn read_on(&self, process: u32, running: &CancellationToken) -> Result<()> {
+        let group = OperationGroup::reads("postgres");
+        let mut session = Session::new(self.client.clone());
+        let mut reads = 0_u64;
+        while !running.is_cancelled() {
+            reads += 1;
+            if reads.is_multiple_of(READS_OF_A_CONNECTION) {
+                session.renew();
+            }
+            let id =
+                self.recorder.invoke(process, &group, Operation::ReadRegister { register: self.register.clone() })?;
+            let completion = self.read(&mut session).await;
+            self.recorder.complete(id, completion)?;
+            tokio::time::sleep(self.client.pause).await;
+        }
+        Ok(())
+    }
+
+    async fn write(&self, session: &mut Session, version: u64) -> Completion {
+        let connection = match session.take().await {
+            Ok(connection) => connection,
+            Err(completion) => return completion,
+        };
+        let table = &self.client.config.table;
+        let register = &self.register;
+        // A delayed write that has already timed out must not overwrite a newer version.
+        let write = format!(
+            "INSERT INTO {table}_registers AS old (name, version) VALUES ('{register}', {version}) \
+             ON CONFLICT (name) DO UPDATE SET version = excluded.version WHERE old.version < excluded.version"
+        );
+        let answer = timeout(self.client.op_timeout, connection.batch_execute(&write)).await;
+        session.finish(connection, answer.map(|answer| answer.map(|()| Reply::Committed))).await
+    }
+
+    async fn read(&self, session: &mut Session) -> Completion {
+        let connection = match session.take().await {
+            Ok(connection) => connection,
+            Err(completion) => return completion,
+        };
+        let read =
+            format!("SELECT version FROM {}_registers WHERE name = '{}'", self.client.config.table, self.register);
+        let answer = timeout(self.client.op_timeout, number(&connection, &read)).await;
+        let reply = |version: Option<i64>| Reply::Register { version: version.map(i64::unsigned_abs) };
+        session.finish(connection, answer.map(|answer| answer.map(reply))).await
+    }
+}
+
+/// Runs a query and returns its number, or `None` if there is no row.
+pub async fn number(connection: &Connection, query: &str) -> Result<Option<i64>, Error> {
+    let answer = connection.simple_query(query).await?;
+    Ok(answer.iter().find_map(|message| match message {
+        SimpleQueryMessage::Row(row) => row.get(0)?.parse().ok(),
+        _ => None,
+    }))
+}

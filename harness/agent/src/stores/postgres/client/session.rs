@@ -1,0 +1,81 @@
+//! One worker's connection, reopened when it is lost or reaches a replica. Also maps responses to operation outcomes.
+
+use std::sync::Arc;
+
+use gauntlet_histories::history::Reply;
+use tokio::time::error::Elapsed;
+use tokio::time::timeout;
+use tokio_postgres::error::SqlState;
+use tokio_postgres::{Client as Connection, Error};
+
+use super::PostgresClient;
+use crate::client::recorder::Completion;
+use crate::stores::postgres::link::with_cause;
+
+pub struct Session {
+    client: Arc<PostgresClient>,
+    connection: Option<Connection>,
+    has_logged_in: bool,
+}
+
+impl Session {
+    pub fn new(client: Arc<PostgresClient>) -> Self {
+        Self { client, connection: None, has_logged_in: false }
+    }
+
+    /// The connection, for one operation.
+    ///
+    /// # Errors
+    /// No connection could be opened, so the operation was never sent. The error is its failed completion.
+    pub async fn take(&mut self) -> Result<Connection, Completion> {
+        if let Some(connection) = self.connection.take().filter(|connection| !connection.is_closed()) {
+            return Ok(connection);
+        }
+        let _turn = if self.has_logged_in { None } else { Some(self.client.first_login.lock().await) };
+        match timeout(self.client.op_timeout, self.client.connect()).await {
+            Ok(Ok(connection)) => {
+                self.has_logged_in = true;
+                Ok(connection)
+            }
+            Ok(Err(error)) => Err(Completion::failed(with_cause(error).to_string())),
+            Err(_) => Err(Completion::failed("the server does not answer")),
+        }
+    }
+
+    /// Maps a response to the operation's completion. Keeps the connection if it is still usable.
+    pub async fn finish(
+        &mut self,
+        connection: Connection,
+        answer: Result<Result<Reply, Error>, Elapsed>,
+    ) -> Completion {
+        match answer {
+            Ok(Ok(reply)) => {
+                self.connection = Some(connection);
+                Completion::ok(reply)
+            }
+            Ok(Err(error)) if is_refusal(&error) => {
+                if error.code() == Some(&SqlState::UNDEFINED_TABLE) {
+                    // The final read will show the lost rows. Recreate the table to test whether new rows persist.
+                    let _ = timeout(self.client.op_timeout, self.client.create_tables(&connection)).await;
+                }
+                // A replica rejects writes. A new connection may reach the primary.
+                if error.code() != Some(&SqlState::READ_ONLY_SQL_TRANSACTION) {
+                    self.connection = Some(connection);
+                }
+                Completion::failed(with_cause(error).to_string())
+            }
+            Ok(Err(error)) => Completion::unknown(with_cause(error).to_string()),
+            Err(_) => Completion::unknown("the server gave no answer in time"),
+        }
+    }
+
+    /// Makes the next operation use a new connection.
+    pub fn renew(&mut self) {
+        self.connection = None;
+    }
+}
+
+/// Whether the server rejected the statement. A server that closes the connection may have committed first.
+fn is_refusal(error: &Error) -> bool {
+    error.as_db_error().is_some_and(|error| error.severity() == "ERROR")
+}

@@ -1,0 +1,315 @@
+//! The Redis client: writes unique values to unique keys on every shard of a Redis Cluster, or on a single server.
+//!
+//! Each shard has its own workers, so that a failed shard does not block measuring the others. Plain writes and writes
+//! followed by `WAIT` use separate workers.
+
+use async_trait::async_trait;
+use serde::Deserialize;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use gauntlet_histories::history::{Operation, OperationGroup, Outcome, Reply, SLOTS, slot_of};
+use redis::aio::{ConnectionLike, MultiplexedConnection};
+use redis::{ErrorKind, Pipeline, RedisError, RedisResult, ServerErrorKind, Value};
+use tokio_util::sync::CancellationToken;
+
+use super::read_back;
+use super::router::Router;
+use crate::client::config::Config;
+use crate::client::recorder::{Completion, Recorder};
+use crate::client::{Client, Workers};
+use crate::lifecycle;
+use crate::settings::env;
+use crate::stores::redis::link::{RedisSettings, Timeouts};
+
+/// Maximum number of redirects per write.
+const REDIRECTS: u32 = 3;
+
+/// Sentinel asks a primary for its replicas every 10 s, and cannot promote one that it does not know yet.
+const DISCOVERED_WITHIN: Duration = Duration::from_secs(25);
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct RedisConfig {
+    /// Prefix of all keys.
+    pub prefix: String,
+    /// Workers per shard that write without `WAIT`.
+    pub plain_workers: u32,
+    /// Workers per shard that follow each write by `WAIT`.
+    pub wait_workers: u32,
+    /// The replica count and the timeout of `WAIT`.
+    pub wait_replicas: u32,
+    pub wait_ms: u64,
+}
+
+impl Default for RedisConfig {
+    fn default() -> Self {
+        Self { prefix: "gauntlet".into(), plain_workers: 1, wait_workers: 1, wait_replicas: 1, wait_ms: 500 }
+    }
+}
+
+pub struct RedisClient {
+    router: Router,
+    is_cluster: bool,
+    config: RedisConfig,
+    pause: Duration,
+    op_timeout: Duration,
+    verify_timeout: Duration,
+}
+
+impl RedisClient {
+    /// Takes the servers from the environment.
+    ///
+    /// # Errors
+    /// The settings are invalid.
+    pub fn new(config: &Config) -> Result<Self> {
+        let own: RedisConfig = config.store()?;
+        let settings = RedisSettings::from_env(env)?;
+        ensure!(
+            own.wait_ms < config.op_timeout_ms,
+            "store.wait_ms ({}) must be below op_timeout_ms ({}), or every WAIT that is not met times out",
+            own.wait_ms,
+            config.op_timeout_ms
+        );
+        let timeouts = Timeouts { connect: config.op_timeout(), response: config.op_timeout() };
+        Ok(Self {
+            is_cluster: settings.is_cluster(),
+            router: Router::new(settings, timeouts),
+            config: own,
+            pause: config.pause(),
+            op_timeout: config.op_timeout(),
+            verify_timeout: config.verify_timeout(),
+        })
+    }
+}
+
+#[async_trait]
+impl Client for RedisClient {
+    /// Waits until every slot has an owner, then starts the workers.
+    async fn start(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        running: CancellationToken,
+        timeout: Duration,
+    ) -> Result<Workers> {
+        lifecycle::retry_until_reached("redis", timeout, &running, || async {
+            self.router.refresh().await?;
+            let covered = self.router.map().covered();
+            ensure!(covered >= usize::from(SLOTS), "{covered} of {SLOTS} slots have an owner");
+            Ok(())
+        })
+        .await?;
+        let known = || self.router.check_replicas_known(self.config.wait_replicas);
+        // Replicas that stay unknown are the deployment's defect, which the fault will show.
+        if let Err(error) = lifecycle::retry_until_reached("the replicas", DISCOVERED_WITHIN, &running, known).await {
+            tracing::warn!("{error:#}");
+        }
+        tokio::spawn(self.router.clone().follow(running.clone()));
+        let mut workers = Workers::new();
+        let mut process = 0;
+        for (owner, slots) in self.router.map().shards() {
+            let group = match self.is_cluster {
+                true => OperationGroup::Shard(owner.to_owned()),
+                false => OperationGroup::Service("redis".to_owned()),
+            };
+            let kinds =
+                [(self.config.plain_workers, None), (self.config.wait_workers, Some(self.config.wait_replicas))];
+            for (count, wait) in kinds {
+                for _ in 0..count {
+                    let writer = Writer {
+                        client: self.clone(),
+                        recorder: recorder.clone(),
+                        process,
+                        group: group.clone(),
+                        slots: slots.clone(),
+                        wait,
+                        written: 0,
+                        connection: None,
+                    };
+                    workers.spawn(writer.run(running.clone()));
+                    process += 1;
+                }
+            }
+        }
+        Ok(workers)
+    }
+
+    /// Reads back every key that was ever written.
+    async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
+        read_back::dump(&self.router, &self.config.prefix, recorder, self.verify_timeout).await
+    }
+}
+
+/// One sequential worker, on one shard.
+struct Writer {
+    client: Arc<RedisClient>,
+    recorder: Arc<Recorder>,
+    process: u32,
+    group: OperationGroup,
+    slots: Vec<(u16, u16)>,
+    wait: Option<u32>,
+    written: u64,
+    connection: Option<(String, MultiplexedConnection)>,
+}
+
+impl Writer {
+    async fn run(mut self, running: CancellationToken) -> Result<()> {
+        while !running.is_cancelled() {
+            let (key, value) = self.next();
+            let op = Operation::Write { key: key.clone(), value: value.clone(), wait: self.wait };
+            let id = self.recorder.invoke(self.process, &self.group, op)?;
+            let completion = self.write(&key, &value).await;
+            self.recorder.complete(id, completion)?;
+            tokio::time::sleep(self.client.pause).await;
+        }
+        Ok(())
+    }
+
+    /// The next key of this shard that was never used.
+    fn next(&mut self) -> (String, String) {
+        loop {
+            self.written += 1;
+            let unique = format!("{}:{}:{}", self.recorder.client(), self.process, self.written);
+            let key = format!("{}:{unique}", self.client.config.prefix);
+            let slot = slot_of(&key);
+            if self.slots.iter().any(|(from, to)| (*from..=*to).contains(&slot)) {
+                return (key, format!("v:{unique}"));
+            }
+        }
+    }
+
+    async fn write(&mut self, key: &str, value: &str) -> Completion {
+        let slot = slot_of(key);
+        let mut pipeline = redis::pipe();
+        pipeline.ignore_errors().cmd("SET").arg(key).arg(value);
+        if let Some(replicas) = self.wait {
+            pipeline.cmd("WAIT").arg(replicas).arg(self.client.config.wait_ms);
+        }
+        let mut owner = self.client.router.owner(slot);
+        for _ in 0..=REDIRECTS {
+            let Some(node) = owner else { return Completion::failed(format!("no node owns slot {slot}")) };
+            match self.attempt(&node, &pipeline).await {
+                Attempt::Done(completion) => return completion,
+                Attempt::Moved(to) => owner = Some(to),
+            }
+        }
+        Completion::failed(format!("redirected more than {REDIRECTS} times"))
+    }
+
+    async fn attempt(&mut self, node: &str, pipeline: &Pipeline) -> Attempt {
+        if let Err(error) = self.connect(node).await {
+            self.client.router.mark_stale();
+            // Connecting failed, so the write was never sent.
+            return Attempt::Done(Completion::failed(format!("{error:#}")));
+        }
+        let Some((_, connection)) = &mut self.connection else {
+            return Attempt::Done(Completion::failed("no connection"));
+        };
+        let sent = connection.req_packed_commands(pipeline, 0, pipeline.len());
+        let answer = match tokio::time::timeout(self.client.op_timeout, sent).await {
+            Ok(Ok(values)) => judge(values),
+            Ok(Err(error)) => Attempt::Done(Completion::unknown(error.to_string())),
+            Err(_) => Attempt::Done(Completion::unknown(format!("{node} gave no answer in time"))),
+        };
+        match &answer {
+            Attempt::Done(completion) if completion.outcome == Outcome::Ok => {}
+            // A redirect shows that the connection works, so keep it.
+            Attempt::Moved(_) => self.client.router.mark_stale(),
+            Attempt::Done(completion) => {
+                self.client.router.mark_stale();
+                if completion.outcome == Outcome::Unknown {
+                    self.connection = None;
+                }
+            }
+        }
+        answer
+    }
+
+    async fn connect(&mut self, node: &str) -> Result<()> {
+        if self.connection.as_ref().is_none_or(|(to, _)| to != node) {
+            self.connection = None;
+            self.connection = Some((node.to_owned(), self.client.router.connect(node).await?));
+        }
+        Ok(())
+    }
+}
+
+enum Attempt {
+    Done(Completion),
+    Moved(String),
+}
+
+/// Maps the replies to `SET` and the optional `WAIT` to an outcome.
+fn judge(values: Vec<Value>) -> Attempt {
+    let mut values = values.into_iter().map(Value::extract_error);
+    match values.next() {
+        Some(Ok(Value::Okay)) => {
+            let replicas = match values.next() {
+                Some(Ok(Value::Int(replicas))) => u32::try_from(replicas).ok(),
+                _ => None,
+            };
+            Attempt::Done(Completion::ok(Reply::Write { replicas }))
+        }
+        Some(Err(error)) => refused(&error),
+        other => Attempt::Done(Completion::unknown(format!("redis answered {}", shape(other.as_ref())))),
+    }
+}
+
+fn refused(error: &RedisError) -> Attempt {
+    match (error.kind(), error.redirect_node()) {
+        (ErrorKind::Server(ServerErrorKind::Moved), Some((node, _))) => Attempt::Moved(node.to_owned()),
+        // The server rejected the write.
+        (ErrorKind::Server(_) | ErrorKind::Extension, _) => Attempt::Done(Completion::failed(error.to_string())),
+        _ => Attempt::Done(Completion::unknown(error.to_string())),
+    }
+}
+
+fn shape(value: Option<&RedisResult<Value>>) -> &'static str {
+    match value {
+        None => "nothing",
+        Some(_) => "something other than OK",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn server_error(text: &str) -> Value {
+        redis::parse_redis_value(format!("-{text}\r\n").as_bytes()).unwrap()
+    }
+
+    fn outcome(values: Vec<Value>) -> Outcome {
+        match judge(values) {
+            Attempt::Done(completion) => completion.outcome,
+            Attempt::Moved(to) => panic!("moved to {to}"),
+        }
+    }
+
+    #[test]
+    fn refusal_by_the_server_is_a_failure() {
+        for text in
+            ["CLUSTERDOWN The cluster is down", "READONLY You can't write", "NOREPLICAS Not enough good replicas"]
+        {
+            assert_eq!(outcome(vec![server_error(text), Value::Int(0)]), Outcome::Failed, "{text}");
+        }
+    }
+
+    #[test]
+    fn moved_is_followed() {
+        assert!(matches!(judge(vec![server_error("MOVED 7 b.svc:6379")]), Attempt::Moved(to) if to == "b.svc:6379"));
+    }
+
+    #[test]
+    fn replicas_are_those_that_answered_wait() {
+        let done = judge(vec![Value::Okay, Value::Int(1)]);
+        assert!(matches!(done, Attempt::Done(Completion { reply: Some(Reply::Write { replicas: Some(1) }), .. })));
+    }
+
+    #[test]
+    fn anything_else_is_unknown() {
+        assert_eq!(outcome(vec![Value::Nil]), Outcome::Unknown);
+        assert_eq!(outcome(vec![]), Outcome::Unknown);
+    }
+}

@@ -1,0 +1,74 @@
+//! The share of requests to a Service that may fail: the contract's, that of the command line, or the default.
+
+use gauntlet_cluster::images::is_substitute;
+use gauntlet_core::contract::objective::Percent;
+use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::{Situation, expectation};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_proposal::services_of_stores;
+
+/// What answers the requests to an endpoint.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Server {
+    /// The deployment's own program, which can serve until no client is routed to it.
+    Program,
+    /// Its clients retry, and it exits immediately on SIGTERM.
+    Store,
+    /// A stand-in, or a controller in front of the Service: single failures say nothing about the program.
+    Other,
+}
+
+impl Server {
+    pub fn for_endpoint(ctx: &ScenarioContext, endpoint: &Endpoint) -> Self {
+        let deployment = ctx.deployment();
+        let rendered = Manifest::rendered(ctx.deployed_objects());
+        if services_of_stores(ctx.deployed_objects()).contains(&(endpoint.namespace.clone(), endpoint.service.clone()))
+        {
+            return Self::Store;
+        }
+        let manifests = Manifests::new(&rendered);
+        let workloads = manifests.workloads.iter().filter(|it| it.is_serving() && it.namespace == endpoint.namespace);
+        let behind: Vec<&Workload<'_>> =
+            workloads.filter(|it| manifests.services(it).any(|service| service.name() == endpoint.service)).collect();
+        let mut containers = behind.iter().flat_map(|it| it.containers_and_sidecars());
+        if deployment.stores().any(|store| behind.iter().any(|it| it.name == store.workload.value)) {
+            Self::Store
+        } else if endpoint.is_outside() || containers.any(|it| is_substitute(it, &deployment.contract.images)) {
+            Self::Other
+        } else {
+            Self::Program
+        }
+    }
+
+    /// What may fail during a planned disruption of several replicas.
+    fn allowance(self) -> Percent {
+        Percent(match self {
+            Self::Program => 0.0,
+            Self::Other => 1.0,
+            Self::Store => 10.0,
+        })
+    }
+}
+
+/// `None` if failures are only measured.
+pub fn errors_at_most(ctx: &ScenarioContext, endpoint: &Endpoint, situation: &Situation) -> Option<Percent> {
+    let promised = ctx.deployment().serving(endpoint).and_then(|objective| {
+        let of_rollout = objective.rollout_limit(situation).map(|it| it.errors_at_most);
+        of_rollout.or(objective.limits(situation.is_planned()).errors_at_most)
+    });
+    let by_default = || match Server::for_endpoint(ctx, endpoint) {
+        Server::Store => Server::Store.allowance(),
+        server => ctx.errors_at_most.unwrap_or(server.allowance()),
+    };
+    promised.or_else(|| (endpoint.replicas > 1 && situation.is_planned()).then(by_default))
+}
+
+/// The promise that checks of the endpoint count for in this situation.
+pub fn promise<'a>(ctx: &'a ScenarioContext, endpoint: &Endpoint, situation: &Situation) -> &'a str {
+    let objective = ctx.deployment().serving(endpoint);
+    let promise =
+        objective.and_then(|it| it.rollout_limit(situation).map(|limit| &limit.promise).or(it.promise.as_ref()));
+    promise.map_or(expectation::SERVES.id, |it| it.as_str())
+}

@@ -1,0 +1,678 @@
+//! Checks of what a fleet's clients recorded. The checkers are `gauntlet-core`'s, so that a saved run can be checked again by
+//! the same code.
+
+use super::client::{Client, Load, SERVICES};
+use super::fleet::Histories;
+use super::{allowance, now_us};
+use crate::driver::client::CONSUMER;
+use crate::driver::{self, NO_LOSS};
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::checks::CheckInput;
+use gauntlet_core::checks::findings::{FailedRequests, WithoutPods};
+use gauntlet_core::checks::input::{
+    self, Consumer, Jobs, LoadClient, LoadControl, Messages, Model, NeedsQuorum, Records, Refusals, Revisions,
+    Transactions, Writes,
+};
+use gauntlet_core::checks::kinds::ALWAYS_A_POD;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::objective::{Percent, RequestLimits};
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::duration::micros;
+use gauntlet_core::finding::{AsExpected, RequestFailed};
+use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::quantile::quantile;
+use gauntlet_core::words::milliseconds;
+use gauntlet_core::{
+    Check, CheckKind, CheckResult, Control, Finding, Metric, Proof, Situation, Subject, Unit, expectation, names,
+};
+use gauntlet_core::{check_kinds, findings};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_histories::checkers::jobs::JobsNotDone;
+use gauntlet_histories::checkers::jobs::{not_done, refusal};
+use gauntlet_histories::checkers::{Shortfall, TimeWindow, availability, latency};
+use gauntlet_histories::history::{Attempt, History, Operation, OperationGroup, Reply};
+use gauntlet_lint::NoIngressAllowed;
+use std::time::Duration;
+
+pub use gauntlet_core::checks::input::Allowance;
+
+check_kinds! {
+    ANSWERS_IN_TIME = "answers-in-time", "{subject} answers in time{during}";
+    CONSUMER_RESUMES = "consumer-resumes", "the consumer resumes where it left off";
+    pub FEW_REQUESTS_FAIL = "few-requests-fail", "no more requests to {subject} fail than allowed{during}";
+    JOBS_DONE = "jobs-done", "jobs are accepted and completed in time", "{subject} does not complete jobs: {finding}";
+    pub MESSAGES_INTACT = "messages-intact", "messages acknowledged by {subject} are stored exactly once and in order";
+    REVISIONS_KEPT = "revisions-kept", "every member of {subject} has each write in its revision";
+    pub SERVED_AFTER_FAULT = "served-again", "{clients} served again in time{after}";
+    pub SERVICE_ANSWERS = "service-answers", "the Service {subject} answers{during}",
+        "the Service {subject} does not answer: {finding}";
+    pub UNAVAILABILITY = "unavailability", "{subject} is not unavailable for too long{during}";
+}
+
+findings! {
+    PodsNotWatched = "pods-not-watched" => "its pods were not watched";
+    NoSuchService = "no-such-service" => "the manifests have no such Service";
+    NoAddress { host: String } = "no-address" => format!("no controller has published an address for {host}");
+    BusyMachine { every_us: u64, intended_us: u64 } = "busy-machine" => {
+        let every = milliseconds(*every_us);
+        let intended = milliseconds(*intended_us);
+        format!(
+            "the machine was too busy for a verdict: the client sent a request every {every} instead of every {intended}"
+        )
+    };
+    LossNotJudged { store: String, is_cache: bool } = "loss-not-judged" => match is_cache {
+        true => format!("{store} has no volume claim, so it is taken for a cache: lost writes are not judged"),
+        false => format!("{store} may lose writes by design when a server fails: only a contract can say how many"),
+    };
+    NoClients = "no-clients" => "the deployment has nothing that clients could use: only pods are watched";
+}
+
+/// Checks everything that clients wrote, under the promises of what they used.
+pub fn acknowledged_data(ctx: &ScenarioContext, histories: &Histories, allowance: Allowance, promise: &str) {
+    for client in Client::all(ctx.deployment()) {
+        acknowledged_to(ctx, histories, client, allowance, promise);
+    }
+}
+
+/// Checks everything that one client wrote, under its store's promise or else `promise`.
+pub fn acknowledged_to(
+    ctx: &ScenarioContext,
+    histories: &Histories,
+    client: Client<'_>,
+    allowance: Allowance,
+    promise: &str,
+) {
+    let name = client.name();
+    match (client.model(), client.store()) {
+        (Model::Messages, Some(store)) => {
+            messages(ctx, histories, name, store.durability().map_or(promise, |promise| promise.as_str()));
+        }
+        (_, Some(store)) if is_synced_first(store) => committed_rows(ctx, histories, store, promise),
+        (_, Some(store)) => rows(ctx, histories, store, allowance, promise),
+        (Model::Jobs, None) => jobs(ctx, histories, name, None, promise_of_jobs(ctx.deployment(), promise)),
+        // Requests write nothing, and records are judged whenever their client finishes.
+        (_, None) => {}
+    }
+}
+
+/// Whether the store acknowledges nothing before it is on disk.
+fn is_synced_first(store: &Store) -> bool {
+    driver::for_store(store).synced_within() == Some(Duration::ZERO)
+}
+
+/// Checks a client's writes after a power loss. Writes acknowledged in the `excused` windows need not have reached the
+/// disk.
+pub fn synced_data(
+    ctx: &ScenarioContext,
+    histories: &Histories,
+    client: Client<'_>,
+    (allowance, promise): (Allowance, &str),
+    excused: Vec<TimeWindow>,
+) {
+    let name = client.name().to_owned();
+    let check = |check: CheckKind| ctx.check(check, promise).about(Subject::client(&name));
+    let input = match (client.model(), client.store()) {
+        (Model::Messages, _) => {
+            let check = check(MESSAGES_INTACT);
+            let stream = histories.stream.clone();
+            CheckInput::Messages(Messages { check, client: name, stream, excused })
+        }
+        (_, Some(store)) if !is_synced_first(store) => {
+            let check = check("writes".into());
+            let has_replicas = driver::for_store(store).confirms_by_replica();
+            CheckInput::Writes(Writes { check, client: name, has_replicas, allowance, excused })
+        }
+        _ => return acknowledged_to(ctx, histories, client, allowance, promise),
+    };
+    histories.check(ctx, input);
+}
+
+/// Checks that every accepted job finished once and was not rerun needlessly: if the `faults` windows are known, reruns
+/// that they do not explain count too.
+pub fn jobs(
+    ctx: &ScenarioContext,
+    histories: &Histories,
+    client: &str,
+    faults: Option<Vec<TimeWindow>>,
+    promise: &str,
+) {
+    let check = ctx.check("jobs", promise).about(Subject::client(client));
+    histories.check(ctx, CheckInput::Jobs(Jobs { check, client: client.to_owned(), faults }));
+}
+
+/// Checks the records of every client of records in the histories. All results have the `situation`, unless a broken one
+/// falls into one of the `situations`.
+pub fn records(
+    ctx: &ScenarioContext,
+    histories: &Histories,
+    situation: Option<&Situation>,
+    situations: &[(u64, Situation)],
+) {
+    for records in ctx.deployment().records().filter(|records| histories.get(&records.name).is_some()) {
+        let client = records.name.value.clone();
+        let has_list = records.list.is_some();
+        let check = ctx.check("records", records.promise()).about(Subject::client(&client));
+        let only_final_state = !records.visible_within.0.is_zero() && situation != Some(&Situation::NoFault);
+        let check = Check { situation: situation.cloned(), ..check };
+        let situations = situations.to_vec();
+        histories.check(ctx, CheckInput::Records(Records { check, client, has_list, only_final_state, situations }));
+    }
+}
+
+/// The promise of the contract's objective for jobs, or `otherwise`.
+fn promise_of_jobs<'a>(deployment: Deployment<'a>, otherwise: &'a str) -> &'a str {
+    deployment.contract.objectives.jobs.as_ref().map_or(otherwise, |jobs| jobs.promise.as_str())
+}
+
+/// Whether every accepted job has ended once and in the promised state, without a time limit. Results have the situation of `check`.
+pub fn jobs_done_after(ctx: &ScenarioContext, histories: &Histories, check: &Check) -> bool {
+    let mut are_done = true;
+    for pipeline in ctx.deployment().pipelines() {
+        let client = pipeline.name.value.clone();
+        let check = check.named("jobs").about(Subject::client(&client));
+        let seen = histories.get(&client).and_then(|it| not_done(it, &pipeline.done_state, pipeline.done_within.0));
+        if let Some(finding) = seen.filter(|it| it.read::<JobsNotDone>().is_some_and(|it| !it.states.is_empty())) {
+            ctx.record(check.named(JOBS_DONE).broken(finding));
+            are_done = false;
+        }
+        let checked = histories.check(ctx, CheckInput::Jobs(Jobs { check, client, faults: None }));
+        are_done &= !checked.results.iter().any(CheckResult::is_broken);
+    }
+    are_done
+}
+
+/// Checks that jobs were accepted and completed as promised without a fault. Other checks accept any final state, so a
+/// system that refuses every job would pass them.
+pub fn jobs_done_without_fault(ctx: &ScenarioContext, histories: &Histories) {
+    jobs_done(ctx, histories, &Situation::NoFault, 0);
+}
+
+/// Checks that jobs were accepted, and that at most `tolerated_percent` of them were late or ended in another state
+/// than promised. Records only a broken result.
+pub fn jobs_done(ctx: &ScenarioContext, histories: &Histories, situation: &Situation, tolerated_percent: u64) {
+    for pipeline in ctx.deployment().pipelines() {
+        let Some(history) = histories.get(&pipeline.name.value) else { continue };
+        let url = pipeline.submit.target().1.to_owned();
+        let refused = refusal(history).map(|answer| Finding::from(RequestFailed { url, message: answer.to_owned() }));
+        let found = refused.or_else(|| not_done(history, &pipeline.done_state, pipeline.done_within.0));
+        let Some(finding) = found.filter(|finding| !is_tolerated(finding, tolerated_percent)) else { continue };
+        let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
+        let check = ctx.check(JOBS_DONE, promise).when(situation.clone());
+        ctx.record(check.about(Subject::client(&pipeline.name.value)).broken(finding).at(now_us() / 1000));
+    }
+}
+
+fn is_tolerated(finding: &Finding, percent: u64) -> bool {
+    finding.read::<JobsNotDone>().is_some_and(|it| (it.late + it.states.values().sum::<u64>()) * 100 <= it.of * percent)
+}
+
+/// Checks that every row or key that a database acknowledged still exists, whatever the fault.
+pub fn committed_rows(ctx: &ScenarioContext, histories: &Histories, store: &Store, promise: &str) {
+    let promise = store.durability().map_or(promise, |promise| promise.as_str());
+    rows(ctx, histories, store, NO_LOSS, promise);
+}
+
+/// Like `committed_rows`, but `allowance` permits some loss.
+pub fn rows(ctx: &ScenarioContext, histories: &Histories, store: &Store, allowance: Allowance, promise: &str) {
+    let name = &store.name.value;
+    let check = ctx.check("writes", promise).about(Subject::client(name));
+    let model = driver::for_store(store).model();
+    let has_replicas = driver::for_store(store).confirms_by_replica();
+    let input = Writes { check, client: name.clone(), has_replicas, allowance, excused: vec![] };
+    histories.check(ctx, CheckInput::Writes(input));
+    if model == Model::Revisions {
+        revisions(ctx, histories, store, promise);
+    }
+    if model == Model::Transactions {
+        let may_lose = allowance.plain_percent > 0.0;
+        transactions(ctx, histories, store, ctx.check("transactions", promise), may_lose);
+    }
+}
+
+/// Checks that clients saw transactions atomically, and saw all earlier acknowledged ones unless a lost
+/// primary `may_lose` some.
+pub fn transactions(ctx: &ScenarioContext, histories: &Histories, store: &Store, check: Check, may_lose: bool) {
+    let client = store.name.value.clone();
+    let check = check.about(Subject::client(&client));
+    histories.check(ctx, CheckInput::Transactions(Transactions { check, client, may_lose }));
+}
+
+/// Checks the transactions of every store that has them after a control that was not clean: no fault excuses those
+/// anomalies.
+pub fn transactions_without_fault(ctx: &ScenarioContext, histories: &Histories) {
+    for client in Client::for_load(ctx.deployment(), &ctx.endpoints, histories.load) {
+        let Some(store) = client.store().filter(|_| client.model() == Model::Transactions) else { continue };
+        let promise = store.durability().map_or(expectation::KEEPS_DATA.id, |promise| promise.as_str());
+        let check = ctx.check("transactions", promise).when(Situation::NoFault);
+        transactions(ctx, histories, store, check, false);
+    }
+}
+
+/// Checks that every write that the store acknowledged was read at its revision, from any member.
+fn revisions(ctx: &ScenarioContext, histories: &Histories, store: &Store, promise: &str) {
+    let name = &store.name.value;
+    let promise = store.durability().map_or(promise, |promise| promise.as_str());
+    let check = ctx.check(REVISIONS_KEPT, promise).about(Subject::client(name));
+    histories.check(ctx, CheckInput::Revisions(Revisions { check, client: name.clone() }));
+}
+
+/// Checks that no request of a group succeeded while there was no quorum for it.
+pub fn needs_quorum(
+    ctx: &ScenarioContext,
+    histories: &Histories,
+    client: &str,
+    check: Check,
+    (window, group): (TimeWindow, OperationGroup),
+) {
+    histories.check(ctx, CheckInput::NeedsQuorum(NeedsQuorum { check, client: client.to_owned(), group, window }));
+}
+
+/// Checks that everything that a client published is there once and in order.
+pub fn messages(ctx: &ScenarioContext, histories: &Histories, client: &str, promise: &str) {
+    let check = ctx.check(MESSAGES_INTACT, promise).about(Subject::client(client));
+    let client = client.to_owned();
+    let stream = histories.stream.clone();
+    histories.check(ctx, CheckInput::Messages(Messages { check, client, stream, excused: vec![] }));
+}
+
+/// Checks that a fleet's durable consumer resumed at its position. Acknowledgements in the `excused` windows may have
+/// been lost.
+pub fn consumer(ctx: &ScenarioContext, histories: &Histories, store: &str, excused: &[TimeWindow], promise: &str) {
+    let input = Consumer {
+        check: ctx.check(CONSUMER_RESUMES, promise).about(Subject::client(store)),
+        client: store.to_owned(),
+        stream: histories.stream.clone(),
+        consumer: CONSUMER.to_owned(),
+        excused: excused.to_vec(),
+    };
+    histories.check(ctx, CheckInput::Consumer(input));
+}
+
+/// Checks that no publish of a client was acknowledged while there was no quorum for it.
+pub fn refusals(ctx: &ScenarioContext, histories: &Histories, client: &str, check: Check, window: TimeWindow) {
+    let client = client.to_owned();
+    let stream = histories.stream.clone();
+    histories.check(ctx, CheckInput::Refusals(Refusals { check, client, stream, window }));
+}
+
+/// A window in which a client had to be served.
+pub struct Served<'a> {
+    pub client: &'a str,
+    /// The groups of operations that count, or all operations.
+    pub groups: Option<Vec<OperationGroup>>,
+    pub window: TimeWindow,
+    pub limit: Duration,
+    /// The metric that records the longest unavailability.
+    pub metric: Option<&'a str>,
+}
+
+/// Checks that a client was never without success for longer than is allowed.
+pub fn served(ctx: &ScenarioContext, histories: &Histories, check: Check, served: Served<'_>) {
+    let is_pipeline = ctx.deployment().pipelines().any(|pipeline| pipeline.name.value == served.client);
+    let stores = ctx.deployment().stores().map(|store| store.name.value.clone());
+    let input = input::Unavailability {
+        check,
+        client: served.client.to_owned(),
+        groups: served.groups,
+        window: served.window,
+        limit_us: micros(served.limit),
+        metric: served.metric.map(str::to_owned),
+        pods: if histories.load.looks_up { ctx.pod_addresses() } else { vec![] },
+        depends_on: if is_pipeline && histories.load.looks_up { stores.collect() } else { vec![] },
+    };
+    histories.check(ctx, CheckInput::Unavailability(input));
+}
+
+/// The default unavailability limit of a Service if the contract sets none. Scenarios allow at least this.
+pub const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
+
+/// Says why the data of a store without an allowance is not judged.
+pub fn loss_not_judged(ctx: &ScenarioContext, store: &Store) {
+    match store.is_inferred() {
+        true => ctx.remark(LossNotJudged { store: store.name.value.clone(), is_cache: store.is_cache() }),
+        false => ctx.note(format!("{}: the contract does not say how much it may lose", store.name.value)),
+    }
+}
+
+/// Evaluates the control: whether the same clients, without a fault, saw nothing that could be blamed on one.
+pub fn control(ctx: &ScenarioContext, histories: &Histories) -> Control {
+    let clients = Client::for_load(ctx.deployment(), &ctx.endpoints, histories.load);
+    if clients.is_empty() {
+        return Proof::Shown(NoClients.into()).into();
+    }
+    let input = LoadControl {
+        clients: clients.into_iter().map(load_client).collect(),
+        pause_us: micros(pause(ctx)),
+        stream: histories.stream.clone(),
+        consumer: CONSUMER.to_owned(),
+    };
+    histories.check(ctx, CheckInput::Control(input)).control.unwrap_or_default()
+}
+
+/// The pause that the control tolerates: half of the shortest unavailability limit, so that a busy machine's short
+/// pauses do not count.
+fn pause(ctx: &ScenarioContext) -> Duration {
+    let objectives = ctx.endpoints.iter().filter_map(|endpoint| ctx.deployment().serving(endpoint));
+    let promised = objectives.filter_map(|objective| objective.unavailable_at_most).map(|limit| limit.0);
+    promised.fold(SHORTEST_LIMIT, Duration::min) / 2
+}
+
+fn load_client(client: Client<'_>) -> LoadClient {
+    let has_replicas = client.store().is_some_and(|store| driver::for_store(store).confirms_by_replica());
+    LoadClient { name: client.name().to_owned(), model: client.model(), has_replicas }
+}
+
+/// Number of final requests that decide whether a Service responds: programs without a readiness probe may still be
+/// starting during the first.
+const LAST: usize = 50;
+
+/// Whether a responding Service failed at first: without a readiness probe, its pods are ready before they listen.
+pub fn began_late(histories: &Histories, answering: &[Endpoint]) -> bool {
+    let Some(history) = histories.get(SERVICES) else { return false };
+    let first = |endpoint: &Endpoint| history.attempts.iter().find(|attempt| is_request_to(endpoint)(attempt));
+    // An early request may be answered late, once the program listens.
+    let is_late =
+        |attempt: &Attempt| attempt.completed.is_none_or(|at| at.mono_us >= attempt.invoked.mono_us + LATE_US);
+    answering.iter().filter_map(first).any(|attempt| !attempt.is_ok() || is_late(attempt))
+}
+
+/// Share of requests that may fail without a fault. More is not noise: a Service that also routes to pods that do not
+/// listen fails half.
+pub(super) const FAILED_WITHOUT_FAULT_PERCENT: u64 = 15;
+
+/// Checks that each Service responded without a fault, and returns those that did. A Service that exists only in the
+/// contract is unknown: the contract may be wrong.
+pub fn services_answer(ctx: &ScenarioContext, histories: &Histories) -> Vec<Endpoint> {
+    let is_there = |name: &str| {
+        let mut services = ctx.deployed_objects().iter().filter(|object| object["kind"] == "Service");
+        services.any(|service| service["metadata"]["name"] == name)
+    };
+    for objective in ctx.deployment().endpoints() {
+        let Some(name) = objective.service().filter(|name| !is_there(name)) else { continue };
+        let promise = objective.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
+        let check = ctx.check(SERVICE_ANSWERS, promise).when(Situation::NoFault).about(Subject::client(name));
+        ctx.record(check.unknown(NoSuchService));
+    }
+    // Otherwise their promise would hold because its other endpoints answer.
+    for endpoint in ctx.endpoints_without_address.iter() {
+        let check = ctx.check(SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
+        let why = Finding::from(NoAddress { host: endpoint.host().to_owned() });
+        ctx.record(check.about(Subject::client(&endpoint.name)).not_judged(why));
+    }
+    let Some(history) = histories.get(SERVICES) else { return vec![] };
+    let snapshot = ctx.view().snapshot();
+    let stayed = ctx.endpoints.iter().filter(|endpoint| !is_gone(endpoint, &snapshot));
+    let manifests = Manifest::rendered(ctx.deployed_objects());
+    let closed = gauntlet_lint::closed_ports(&Manifests::new(&manifests));
+    let closed_port = |endpoint: &Endpoint| {
+        let is_its =
+            |service: &Manifest| (service.namespace(), service.name()) == (&endpoint.namespace, &endpoint.service);
+        let port = endpoint.port().filter(|_| !endpoint.is_outside());
+        port.filter(|port| closed.iter().any(|(service, closed)| is_its(service) && closed == port))
+    };
+    stayed.filter(|endpoint| answers(ctx, history, endpoint, closed_port(endpoint))).cloned().collect()
+}
+
+/// Whether the endpoint is a pod that has since been deleted, by an autoscaler or a rollout.
+fn is_gone(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
+    let Some(address) = endpoint.address.as_ref().filter(|_| !endpoint.is_outside()) else { return false };
+    let mut staying = snapshot.pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none());
+    !staying.any(|pod| pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()) == Some(address))
+}
+
+/// The promise that the endpoint answers. An objective's promise applies if the objective names a URL.
+pub(super) fn promise_to_answer<'a>(ctx: &'a ScenarioContext, endpoint: &'a Endpoint) -> &'a str {
+    let objective = ctx.deployment().serving(endpoint).filter(|objective| objective.url.is_some());
+    let promise = objective.and_then(|it| it.promise.as_ref()).map(|it| it.as_str());
+    promise.or(endpoint.promise.as_deref()).unwrap_or(expectation::ANSWERS.id)
+}
+
+/// On a `closed_port`, only a policy of the run admits its clients, so that their answers do not show that others get any.
+fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint, closed_port: Option<u64>) -> bool {
+    let check = ctx.check(SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
+    let check = check.about(Subject::client(&endpoint.name));
+    if let Some(why) = &endpoint.denied {
+        // Proxies answer for hosts that they do not serve, too.
+        ctx.record(check.broken(RequestFailed { url: endpoint.url.clone(), message: why.clone() }));
+        return false;
+    }
+    let is_of_it = is_request_to(endpoint);
+    // The client may still be running: requests in flight have neither succeeded nor failed.
+    let ended = || history.attempts.iter().rev().filter(|attempt| attempt.completed.is_some());
+    let attempts = || ended().filter(|attempt| is_of_it(attempt)).take(LAST);
+    let all = attempts().count() as u64;
+    let failed = attempts().filter(|attempt| !attempt.is_ok()).count() as u64;
+    let answers = failed < all && failed * 100 <= all * FAILED_WITHOUT_FAULT_PERCENT;
+    ctx.record(if let Some(port) = closed_port.filter(|_| answers) {
+        // A port may be closed on purpose, or opened by a policy that is deployed elsewhere, unless it is promised.
+        let closed = Finding::from(NoIngressAllowed { ports: vec![port.to_string()] });
+        if endpoint.is_from_contract { check.broken(closed) } else { check.not_judged(closed) }
+    } else if answers {
+        check.held(AsExpected)
+    } else if let Some(slowness) = why_late(attempts().collect(), endpoint) {
+        check.unknown(slowness)
+    } else if failed < all {
+        let limit_percent = FAILED_WITHOUT_FAULT_PERCENT as f64;
+        check.broken(FailedRequests { failed, of: all, limit_percent, in_short_bursts: false })
+    } else if let Some(error) = attempts().find_map(|attempt| attempt.error.clone()) {
+        check.broken(RequestFailed { url: endpoint.url.clone(), message: error })
+    } else {
+        check.unknown(Shortfall::NoHistory { client: endpoint.name.clone() })
+    });
+    answers
+}
+
+/// Minimum number of requests to compute a request rate.
+const MIN_REQUESTS: usize = 10;
+
+/// Maximum ratio of a client's actual request interval to the configured one. Beyond it, results only reflect machine
+/// load.
+const SLOWER_AT_MOST: f64 = 2.0;
+
+/// A busy machine can explain responses later than this, and timeouts, but not refused connections.
+const LATE_US: u64 = 1_000_000;
+
+/// An inconclusive finding if all failed requests were only delayed by a busy machine.
+pub fn why_late(attempts: Vec<&Attempt>, endpoint: &Endpoint) -> Option<Finding> {
+    let took = |attempt: &Attempt| Some(attempt.completed?.mono_us.saturating_sub(attempt.invoked.mono_us));
+    let mut failed = attempts.iter().filter(|attempt| !attempt.is_ok()).peekable();
+    failed.peek()?;
+    let all_waited = failed.all(|attempt| took(attempt).is_none_or(|us| us >= LATE_US));
+    slowness(attempts.iter().map(|attempt| attempt.invoked.mono_us), endpoint).filter(|_| all_waited)
+}
+
+/// An inconclusive finding if the client fell behind its request rate: it was starved of CPU, and so were the servers.
+fn slowness(begun_us: impl Iterator<Item = u64>, endpoint: &Endpoint) -> Option<Finding> {
+    let times: Vec<u64> = begun_us.collect();
+    let first = times.iter().min()?;
+    let last = times.iter().max()?;
+    // Two workers share the requests. Without responses, too many are in flight to exceed the default rate.
+    let usual = Load::SERVICES.pause_ms as f64 / 2.0;
+    let configured = endpoint.requests_per_second.map_or(usual, |rate| (1000.0 / f64::from(rate)).max(usual));
+    let ms = (last - first) as f64 / 1000.0 / (times.len().max(2) - 1) as f64;
+    let us = |ms: f64| (ms * 1000.0) as u64;
+    let reason = Finding::from(BusyMachine { every_us: us(ms), intended_us: us(configured) });
+    (times.len() >= MIN_REQUESTS && ms > configured * SLOWER_AT_MOST).then_some(reason)
+}
+
+/// Checks the longest unavailability in `window` of each Service that has several pods or an objective; `limit` is the
+/// default limit. Also checks [failures and latency](requests_served).
+pub fn services_served(
+    ctx: &ScenarioContext,
+    histories: &Histories,
+    situation: &Situation,
+    window: TimeWindow,
+    limit: Duration,
+) {
+    for endpoint in ctx.endpoints.iter() {
+        let group = OperationGroup::Service(endpoint.name.clone());
+        let objective = ctx.deployment().serving(endpoint);
+        let promise = allowance::promise(ctx, endpoint, situation);
+        let check = |name| {
+            let check = ctx.check(name, promise).when(situation.clone());
+            check.about(Subject::client(&endpoint.name))
+        };
+        if let Some(slowness) = too_busy(histories, endpoint, window) {
+            ctx.record(check(UNAVAILABILITY).unknown(slowness));
+            continue;
+        }
+        // An unavailability limit in the contract replaces this check.
+        if endpoint.replicas > 1
+            && situation.is_planned()
+            && objective.is_none_or(|it| it.unavailable_at_most.is_none())
+        {
+            always_a_pod(ctx, endpoint, check(ALWAYS_A_POD), window);
+        }
+        let limits = objective.map(|objective| objective.limits(situation.is_planned())).unwrap_or_default();
+        let limits = RequestLimits { errors_at_most: allowance::errors_at_most(ctx, endpoint, situation), ..limits };
+        requests_served(ctx, histories, endpoint, (limits, window), check);
+        measure_reopened(ctx, histories, endpoint, window);
+        let is_judged = endpoint.replicas > 1 || objective.is_some_and(|it| it.unavailable_at_most.is_some());
+        if is_judged {
+            let limit = objective.and_then(|objective| objective.unavailable_at_most).map_or(limit, |limit| limit.0);
+            let client = SERVICES;
+            let groups = Some(vec![group]);
+            let metric = Some(names::LONGEST_UNAVAILABILITY);
+            served(ctx, histories, check(UNAVAILABILITY), Served { client, groups, window, limit, metric });
+        } else {
+            measure_unavailability(ctx, histories, endpoint, window);
+        }
+    }
+}
+
+/// Checks how many requests to a Service failed and how long they took, where that has a limit. It is measured anyway.
+fn requests_served(
+    ctx: &ScenarioContext,
+    histories: &Histories,
+    endpoint: &Endpoint,
+    (limits, window): (RequestLimits, TimeWindow),
+    check: impl Fn(CheckKind) -> Check,
+) {
+    let client = SERVICES.to_owned();
+    let group = OperationGroup::Service(endpoint.name.clone());
+    match limits.errors_at_most {
+        Some(Percent(limit_percent)) => {
+            let check = check(FEW_REQUESTS_FAIL);
+            let client = client.clone();
+            let group = group.clone();
+            histories.check(ctx, CheckInput::Failures(input::Failures { check, client, group, window, limit_percent }));
+        }
+        None => measure_failures(ctx, histories, endpoint, window),
+    }
+    measure_latency(ctx, histories, endpoint, window, limits.p99.is_none());
+    if let Some(limit) = limits.p99 {
+        let check = check(ANSWERS_IN_TIME);
+        let limit_us = micros(limit.0);
+        histories.check(ctx, CheckInput::Latency(input::Latency { check, client, group, window, limit_us }));
+    }
+}
+
+/// An inconclusive finding if a busy machine explains the failed requests in `window`.
+fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> Option<Finding> {
+    let is_its = is_request_to(endpoint);
+    let in_time =
+        |attempt: &&Attempt| is_its(attempt) && (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us);
+    let attempts: Vec<&Attempt> = histories.get(SERVICES)?.attempts.iter().filter(in_time).collect();
+    why_late(attempts, endpoint)
+}
+
+/// Checks that a planned replacement always leaves a ready pod, however short the gap: real programs start more slowly
+/// than their stand-ins.
+fn always_a_pod(ctx: &ScenarioContext, endpoint: &Endpoint, check: Check, window: TimeWindow) {
+    ctx.record(match ctx.longest_without_pods(endpoint, window) {
+        Some(gap) if gap.to_us == gap.from_us => check.held(AsExpected),
+        Some(gap) => check.broken(WithoutPods { us: gap.to_us - gap.from_us }).at(gap.from_us / 1000),
+        None => check.unknown(PodsNotWatched),
+    });
+}
+
+/// Selects the requests to an endpoint.
+pub fn is_request_to(endpoint: &Endpoint) -> impl Fn(&Attempt) -> bool {
+    let group = OperationGroup::Service(endpoint.name.clone());
+    move |attempt| attempt.group.as_ref() == Some(&group)
+}
+
+fn measure_failures(ctx: &ScenarioContext, histories: &Histories, endpoint: &Endpoint, window: TimeWindow) {
+    let Some(history) = histories.get(SERVICES) else { return };
+    let seen = availability::check(history, window.from_us, window.to_us, 0, is_request_to(endpoint)).overall;
+    let all = seen.ok + seen.failed + seen.unknown;
+    let percent = (all - seen.ok) as f64 * 100.0 / all.max(1) as f64;
+    let metric = Metric::new(names::FAILED_REQUESTS, percent, Unit::Percent);
+    ctx.measure(Metric { subject: Some(Subject::client(&endpoint.name)), ..metric });
+}
+
+/// Measures p50 and p95 latency, and p99 unless a check reports it.
+fn measure_latency(
+    ctx: &ScenarioContext,
+    histories: &Histories,
+    endpoint: &Endpoint,
+    window: TimeWindow,
+    with_p99: bool,
+) {
+    let Some(history) = histories.get(SERVICES) else { return };
+    let times = latency::sorted_micros(history, window, is_request_to(endpoint));
+    let percentiles = [(names::LATENCY_P50, 50), (names::LATENCY_P95, 95), (names::LATENCY_P99, 99)];
+    for (name, percent) in percentiles.into_iter().filter(|(_, percent)| *percent < 99 || with_p99) {
+        let Some(us) = quantile(&times, percent) else { continue };
+        let metric = Metric::seconds(name, us as f64 / 1e6);
+        ctx.measure(Metric { subject: Some(Subject::client(&endpoint.name)), ..metric });
+    }
+}
+
+/// Measures how often a client's WebSocket or event stream broke and was reopened at once. No request fails then, but
+/// the client misses what was sent in between.
+fn measure_reopened(ctx: &ScenarioContext, histories: &Histories, endpoint: &Endpoint, window: TimeWindow) {
+    let is_its = is_request_to(endpoint);
+    let attempts = histories.get(SERVICES).into_iter().flat_map(|history| &history.attempts);
+    let mut lasting = attempts
+        .filter(|attempt| matches!(attempt.op, Operation::WebSocket { .. } | Operation::EventStream { .. }))
+        .filter(|attempt| is_its(attempt) && (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us))
+        .peekable();
+    if lasting.peek().is_some() {
+        let reopened = lasting.filter(|attempt| attempt.reply == Some(Reply::Reopened)).count();
+        let metric = Metric::new(names::STREAMS_REOPENED, reopened as f64, Unit::Connections);
+        ctx.measure(Metric { subject: Some(Subject::client(&endpoint.name)), ..metric });
+    }
+}
+
+fn measure_unavailability(ctx: &ScenarioContext, histories: &Histories, endpoint: &Endpoint, window: TimeWindow) {
+    let Some(history) = histories.get(SERVICES) else { return };
+    let worst = availability::check_workers(history, window.from_us, window.to_us, is_request_to(endpoint)).overall;
+    let metric = Metric::seconds(names::LONGEST_UNAVAILABILITY, worst.longest_gap.length_us() as f64 / 1e6);
+    ctx.measure(Metric { subject: Some(Subject::client(&endpoint.name)), ..metric });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lagging_client_indicates_a_busy_machine() {
+        let asked = |rate: u32| Endpoint { requests_per_second: Some(rate), ..Endpoint::default() };
+        let usual = Endpoint::default();
+        let rare = asked(5);
+        let often = asked(100);
+        for (endpoint, every_ms, requests, is_slow) in [
+            (&usual, 50, 50, false),
+            (&usual, 90, 50, false),
+            (&usual, 300, 50, true),
+            (&usual, 300, 5, false),
+            (&rare, 300, 50, false),
+            (&rare, 600, 50, true),
+            (&often, 50, 50, false),
+        ] {
+            let times = (0..requests).map(|request| request * every_ms * 1000);
+            assert_eq!(slowness(times, endpoint).is_some(), is_slow, "{every_ms} ms, {requests} requests");
+        }
+    }
+
+    #[test]
+    fn late_and_failed_jobs_share_one_tolerance() {
+        for (late, failed, percent, expected) in [(1, 0, 0, false), (3, 2, 5, true), (3, 3, 5, false)] {
+            let finding =
+                Finding::from(JobsNotDone { of: 100, states: [("failed".into(), failed)].into(), late, limit_us: 1 });
+            assert_eq!(is_tolerated(&finding, percent), expected, "{late} {failed} {percent}");
+        }
+    }
+}

@@ -1,0 +1,239 @@
+//! The load clients of a deployment, derived from the contract alone.
+
+use crate::driver;
+use gauntlet_cluster::ownership;
+use gauntlet_core::Seed;
+use gauntlet_core::checks::input::Model;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::objective::Pipeline;
+use gauntlet_core::contract::records::Records;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::manifests::endpoint::Endpoint;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// A load client, identified by its target.
+#[derive(Debug, Clone, Copy)]
+pub enum Client<'a> {
+    Store(&'a Store),
+    /// A client of a store that uses one endpoint only, so that it is partitioned together with it.
+    Pinned(&'a Store, &'a str),
+    Jobs(&'a Pipeline),
+    Records(&'a Records),
+    /// One client that sends requests to every Service.
+    Services(&'a [Endpoint]),
+}
+
+/// The name of the Services client.
+pub const SERVICES: &str = "services";
+
+impl<'a> Client<'a> {
+    /// A client for everything in the deployment that clients use.
+    pub fn all(deployment: Deployment<'a>) -> Vec<Self> {
+        let stores = deployment.stores().map(Self::Store);
+        stores.chain(Self::for_application(deployment)).collect()
+    }
+
+    /// The clients that use the application's own API.
+    pub fn for_application(deployment: Deployment<'a>) -> Vec<Self> {
+        deployment.pipelines().map(Self::Jobs).chain(deployment.records().map(Self::Records)).collect()
+    }
+
+    /// The clients of a load.
+    pub fn for_load(deployment: Deployment<'a>, endpoints: &'a [Endpoint], load: Load) -> Vec<Self> {
+        match load {
+            Load { services: true, .. } if endpoints.is_empty() => vec![],
+            Load { services: true, .. } => vec![Self::Services(endpoints)],
+            Load { pinned: true, .. } => [Self::all(deployment), Self::pinned(deployment)].concat(),
+            Load { without_stores: true, .. } => Self::for_application(deployment),
+            _ => Self::all(deployment),
+        }
+    }
+
+    /// A client for each endpoint of each store of messages.
+    pub fn pinned(deployment: Deployment<'a>) -> Vec<Self> {
+        let stores = deployment.stores().filter(|store| driver::for_store(store).model() == Model::Messages);
+        stores.flat_map(|store| store.endpoints.iter().map(|at| Self::Pinned(store, at.as_str()))).collect()
+    }
+
+    /// The target's name in the contract; for a pinned client, the first label of the endpoint's host name.
+    pub fn name(&self) -> &'a str {
+        match self {
+            Self::Store(store) => &store.name.value,
+            Self::Pinned(_, endpoint) => endpoint.split(['.', ':']).next().unwrap_or(endpoint),
+            Self::Jobs(pipeline) => &pipeline.name.value,
+            Self::Records(records) => &records.name.value,
+            Self::Services(_) => SERVICES,
+        }
+    }
+
+    /// The store that it uses.
+    pub fn store(&self) -> Option<&'a Store> {
+        match self {
+            Self::Store(store) | Self::Pinned(store, _) => Some(store),
+            Self::Jobs(_) | Self::Records(_) | Self::Services(_) => None,
+        }
+    }
+
+    /// The operations of its history.
+    pub fn model(&self) -> Model {
+        match self {
+            Self::Store(store) | Self::Pinned(store, _) => driver::for_store(store).model(),
+            Self::Jobs(_) => Model::Jobs,
+            Self::Records(_) => Model::Records,
+            Self::Services(_) => Model::Requests,
+        }
+    }
+
+    /// Its kind, as the argument of `agent client`.
+    pub fn subcommand(&self) -> &'static str {
+        match self {
+            Self::Store(store) | Self::Pinned(store, _) => driver::for_store(store).protocol(),
+            Self::Jobs(_) => "pipeline",
+            Self::Records(_) => "records",
+            Self::Services(_) => "services",
+        }
+    }
+
+    /// The workload behind the client's target, according to the contract.
+    pub fn workload(&self) -> Option<&'a str> {
+        match self {
+            Self::Store(store) | Self::Pinned(store, _) => Some(&store.workload.value),
+            Self::Jobs(pipeline) => Some(&pipeline.workload.value),
+            Self::Records(_) | Self::Services(_) => None,
+        }
+    }
+}
+
+/// The placement, name and settings of a fleet.
+#[derive(Debug, Clone)]
+pub struct Placement {
+    /// The run id.
+    pub run: String,
+    /// The fleet's name, unique within the run.
+    pub fleet: String,
+    /// The reserved node.
+    pub node: Option<String>,
+    /// The image of the agent.
+    pub image: String,
+    pub load: Load,
+    /// Determines the order of a client's server list.
+    pub seed: Seed,
+    /// How long an accepted job may take to finish, if the contract sets a limit.
+    pub settled_within: Option<HumanDuration>,
+    /// Service addresses by endpoint name, and by the hosts of records. DNS is not part of a deployment, so clients do not depend on it.
+    pub addresses: BTreeMap<String, String>,
+    /// The header with a valid token and its value, for each entry of the contract's `tokens`.
+    pub tokens: BTreeMap<String, (String, String)>,
+}
+
+/// The load that a fleet's clients generate.
+#[derive(Debug, Clone, Copy)]
+pub struct Load {
+    /// Milliseconds between two operations of one worker.
+    pub pause_ms: u64,
+    /// Whether a durable consumer also reads from the stream.
+    pub consume: bool,
+    /// Whether each endpoint of a store of messages also gets a pinned client.
+    pub pinned: bool,
+    /// Whether the load consists only of requests to Services.
+    pub services: bool,
+    /// Whether store clients look up the members in DNS while they are not served.
+    pub looks_up: bool,
+    /// Whether requests to an endpoint end once it stops answering.
+    pub until_failure: bool,
+    /// Whether stores get no clients of their own.
+    pub without_stores: bool,
+    /// Whether requests to Services and for records wait [`PATIENCE`] for a response, so that those that never end are found.
+    pub is_patient: bool,
+}
+
+/// Longer than the timeouts that programs commonly have, of up to 30 s.
+pub const PATIENCE: Duration = Duration::from_secs(35);
+
+impl Load {
+    /// Reads, writes and jobs, an operation of each worker every so many milliseconds.
+    pub const fn every_ms(pause_ms: u64) -> Self {
+        Self {
+            pause_ms,
+            consume: false,
+            pinned: false,
+            services: false,
+            looks_up: false,
+            until_failure: false,
+            without_stores: false,
+            is_patient: false,
+        }
+    }
+
+    /// Five operations a second per worker, for faults that last minutes.
+    pub const LIGHT: Self = Self::every_ms(200);
+
+    /// Ten requests a second per worker, two workers per Service: enough to detect a 1% failure rate.
+    pub const SERVICES: Self = Self { services: true, ..Self::every_ms(100) };
+}
+
+impl Placement {
+    pub fn pod_name(&self, client: &Client<'_>) -> String {
+        format!("gauntlet-{}-{}", self.fleet, client.name())
+    }
+
+    /// The namespace of the fleet.
+    pub fn namespace(&self) -> String {
+        ownership::name(&self.run, &self.fleet)
+    }
+
+    /// The stream that the fleet's NATS client publishes to.
+    pub fn stream(&self) -> String {
+        format!("GAUNTLET_{}", self.fleet.to_uppercase().replace('-', "_"))
+    }
+}
+
+/// A secret of the system that a client needs.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct SecretRef<'a> {
+    pub namespace: &'a str,
+    pub name: &'a str,
+}
+
+impl SecretRef<'_> {
+    /// The name of the copy in the clients' namespace.
+    pub fn copy_name(&self) -> String {
+        format!("{}-{}", self.namespace, self.name)
+    }
+}
+
+impl<'a> Client<'a> {
+    /// A secret in the namespace of the client's target.
+    pub fn secret(&self, deployment: Deployment<'a>, name: &'a str) -> SecretRef<'a> {
+        let workload = self.workload().and_then(|name| deployment.workload(name));
+        SecretRef { namespace: workload.map_or("default", |workload| &workload.namespace.value), name }
+    }
+
+    /// The secrets that the client needs.
+    pub fn secrets(&self, deployment: Deployment<'a>) -> Vec<SecretRef<'a>> {
+        let (tls, key) = match self {
+            Self::Store(store) | Self::Pinned(store, _) => (store.client_tls.as_ref(), store.password.as_ref()),
+            Self::Jobs(pipeline) => (None, pipeline.key.as_ref()),
+            Self::Records(_) | Self::Services(_) => (None, None),
+        };
+        let names = tls.map(|tls| &tls.value).into_iter().chain(key.map(|key| &key.secret.value));
+        names.map(|name| self.secret(deployment, name)).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_store_and_pipeline_of_the_overlay_gets_a_client() {
+        let contract = crate::systems::load("cordum").unwrap().contract;
+        let names = |overlay| -> Vec<String> {
+            Client::all(contract.deployment(overlay).unwrap()).iter().map(|c| c.name().to_owned()).collect()
+        };
+        assert_eq!(names(None), ["redis", "nats", "jobs"]);
+        assert_eq!(names(Some("base")), ["redis", "nats", "jobs"]);
+    }
+}

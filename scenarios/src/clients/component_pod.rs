@@ -1,0 +1,194 @@
+//! A harness pod in place of a cluster component: in its namespace, with the labels that policies select. An agent
+//! container always runs beside the stand-in program and sends requests to it.
+
+use gauntlet_cluster::access::RUN_LABEL;
+use gauntlet_cluster::exec::{self, ContainerRef};
+use gauntlet_cluster::forward::Port;
+use gauntlet_cluster::own_pods::{self, Namespaces};
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::{agent_pod, apply, namespaces};
+use gauntlet_core::Error;
+use gauntlet_core::manifests::selector::Labels;
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use std::time::Duration;
+
+/// Timeout of a command in the pod.
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// How long to wait for room in an exhausted quota: Job pods finish by themselves.
+const ROOM_WITHIN: Duration = Duration::from_secs(120);
+
+/// Number of log lines that are searched for an error.
+const LAST_LINES: i64 = 50;
+
+/// The pod's namespace and labels.
+pub struct PodIdentity {
+    pub namespace: String,
+    pub labels: Labels,
+}
+
+/// A running pod in place of a cluster component, such as Prometheus or an ingress controller.
+pub struct ComponentPod<'a> {
+    ctx: &'a ScenarioContext,
+    namespace: String,
+    name: String,
+    objects: Vec<Value>,
+}
+
+impl<'a> ComponentPod<'a> {
+    /// Creates the pod. `settings` are files under `/settings`; `/tmp` is writable for all containers. The container
+    /// `agent` gets `readiness` as its probe, so that it decides whether Services send traffic here.
+    ///
+    /// # Errors
+    /// An API request failed, or the namespace's quota has no room for the pod.
+    pub async fn start(
+        ctx: &'a ScenarioContext,
+        identity: PodIdentity,
+        settings: Value,
+        containers: Vec<Value>,
+        readiness: Value,
+    ) -> Result<Self, Error> {
+        Self::start_with_keys(ctx, identity, settings, None, containers, readiness).await
+    }
+
+    /// As [`ComponentPod::start`]. `keys` are files under `/keys`, which a Secret holds.
+    ///
+    /// # Errors
+    /// As [`ComponentPod::start`].
+    pub async fn start_with_keys(
+        ctx: &'a ScenarioContext,
+        PodIdentity { namespace, labels }: PodIdentity,
+        settings: Value,
+        keys: Option<Value>,
+        mut containers: Vec<Value>,
+        readiness: Value,
+    ) -> Result<Self, Error> {
+        let name = format!("gauntlet-{}", ctx.slug());
+        let mut volumes =
+            vec![json!({"name": "settings", "configMap": {"name": name}}), json!({"name": "tmp", "emptyDir": {}})];
+        let mut mounts = vec![
+            json!({"name": "settings", "mountPath": "/settings", "readOnly": true}),
+            json!({"name": "tmp", "mountPath": "/tmp"}),
+        ];
+        if keys.is_some() {
+            volumes.push(json!({"name": "keys", "secret": {"secretName": name}}));
+            mounts.push(json!({"name": "keys", "mountPath": "/keys", "readOnly": true}));
+        }
+        for container in &mut containers {
+            container["volumeMounts"] = json!(mounts);
+        }
+        let mut agent = agent_pod::container("agent", ctx.cluster().agent_image());
+        agent["args"] = json!(["idle"]);
+        agent["readinessProbe"] = readiness;
+        containers.push(agent);
+        for container in &mut containers {
+            // The namespace may have a quota that other pods share.
+            let amounts = |cpu: &str, memory: &str| json!({"cpu": cpu, "memory": memory});
+            container["resources"] = json!({"requests": amounts("20m", "64Mi"), "limits": amounts("200m", "256Mi")});
+        }
+        let mut metadata = json!({"name": name, "namespace": namespace, "labels": labels});
+        // With this label, `remove` keeps another owner's objects of the same name.
+        metadata["labels"][RUN_LABEL] = json!(ctx.run.as_str());
+        let settings = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": settings});
+        let keys =
+            keys.map(|keys| json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": keys}));
+        let pod = json!({
+            "apiVersion": "v1", "kind": "Pod", "metadata": metadata,
+            "spec": {
+                "automountServiceAccountToken": false,
+                "terminationGracePeriodSeconds": 1,
+                "securityContext": agent_pod::security(),
+                "containers": containers,
+                "volumes": volumes,
+            },
+        });
+        let is_owned = namespaces::ensure(ctx.access(), &ctx.run, &namespace).await?;
+        let own = is_owned.then(|| namespaces::object(&namespace));
+        let component =
+            Self { ctx, name, objects: own.into_iter().chain(keys).chain([settings, pod]).collect(), namespace };
+        let objects = component.objects.clone();
+        let created = own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, ROOM_WITHIN, ctx.progress());
+        if let Err(error) = created.await {
+            // The Secret may exist already. If it cannot be deleted now, the run's cleanup tries again.
+            let _ = component.remove().await;
+            return Err(error);
+        }
+        Ok(component)
+    }
+
+    /// Waits until `is_up` holds or a container has restarted. Returns whether the pod is up.
+    ///
+    /// # Errors
+    /// Neither happened in time.
+    pub async fn is_up(&self, within: Duration, is_up: impl Fn(&Pod) -> bool + Send + Sync) -> Result<bool, Error> {
+        let look = |snapshot: &Snapshot| {
+            let is_it = |pod: &&std::sync::Arc<Pod>| {
+                pod.name_any() == self.name && pod.namespace().as_ref() == Some(&self.namespace)
+            };
+            let pod = snapshot.pods.iter().find(is_it).ok_or_else(|| "it does not exist".to_owned())?;
+            let mut statuses = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
+            let has_failed = statuses.any(|status| status.restart_count > 0);
+            if has_failed || is_up(pod) { Ok(!has_failed) } else { Err("it is starting".to_owned()) }
+        };
+        let what = format!("{} to run", self.name);
+        self.ctx.view().until(&what, within, self.ctx.progress(), look).await
+    }
+
+    /// The last log lines of a container; of its previous instance, if there is one.
+    pub async fn log(&self, container: &str) -> Option<String> {
+        let place = self.place(container);
+        let previous = exec::logs(self.ctx.access(), place, true, Some(LAST_LINES)).await;
+        previous.or(exec::logs(self.ctx.access(), place, false, Some(LAST_LINES)).await).ok()
+    }
+
+    /// A port of the pod, for port forwarding.
+    pub fn port(&self, number: u16) -> Port<'_> {
+        Port { namespace: &self.namespace, pod: &self.name, number }
+    }
+
+    fn place<'p>(&'p self, container: &'p str) -> ContainerRef<'p> {
+        ContainerRef { namespace: &self.namespace, pod: &self.name, container }
+    }
+
+    /// Has the agent request a URL at a port of the pod, with extra `agent request` options. `longer` extends the timeout.
+    ///
+    /// # Errors
+    /// The request got no response.
+    pub async fn request<T: DeserializeOwned>(
+        &self,
+        (url, port): (&str, u16),
+        options: &[&str],
+        longer: Duration,
+    ) -> Result<T, String> {
+        let at = format!("--at=127.0.0.1:{port}");
+        self.agent(&[&["request", url, &at], options].concat(), longer).await
+    }
+
+    /// Runs an agent command that prints JSON. `longer` extends the timeout.
+    ///
+    /// # Errors
+    /// The command failed or printed invalid JSON.
+    pub async fn agent<T: DeserializeOwned>(&self, command: &[&str], longer: Duration) -> Result<T, String> {
+        let command = [&["/gauntlet", "agent"], command].concat();
+        let output =
+            exec::exec_read_only(self.ctx.access(), self.place("agent"), &command, COMMAND_TIMEOUT + longer).await;
+        let output = output.map_err(|error| error.message)?;
+        if !output.success() {
+            let last_line = output.stderr.lines().last().unwrap_or_default();
+            return Err(last_line.trim_start_matches("error: ").to_owned());
+        }
+        serde_json::from_str(&output.stdout).map_err(|error| error.to_string())
+    }
+
+    /// Deletes the objects that `start` created.
+    ///
+    /// # Errors
+    /// An API request failed.
+    pub async fn remove(&self) -> Result<(), Error> {
+        apply::delete(self.ctx.access(), &self.objects.iter().rev().cloned().collect::<Vec<Value>>()).await
+    }
+}

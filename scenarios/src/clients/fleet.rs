@@ -1,0 +1,618 @@
+//! Starts, monitors and stops a fleet of clients.
+
+use super::client::{Client, Load, Placement, SecretRef};
+use super::{inferred, pods, record_hosts};
+use futures::future::try_join_all;
+use gauntlet_cluster::access::RUN_LABEL;
+use gauntlet_cluster::agent_pod::AGENT_LABEL;
+use gauntlet_cluster::exec::{self, ContainerRef, Output};
+use gauntlet_cluster::forward::{self, Port};
+use gauntlet_cluster::own_pods::{self, Namespaces};
+use gauntlet_cluster::poll::TimedOut;
+use gauntlet_cluster::ready;
+use gauntlet_cluster::tokens::{Signer, TokenFlaw};
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::checks::{CheckInput, Checked};
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::{Error, Situation};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::bus::now_us;
+use gauntlet_engine::histories::{self, ClientHistories};
+use gauntlet_histories::history::{Entry, History, OperationGroup};
+use k8s_openapi::api::core::v1::{Namespace, Pod, Secret, Service};
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use kube::ResourceExt;
+use kube::api::{Api, DeleteParams, ListParams};
+use kube::runtime::conditions::is_deleted;
+use kube::runtime::wait::await_condition;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// Clients are harness pods, which start quickly unless something is wrong.
+const RUNNING_WITHIN: Duration = Duration::from_secs(60);
+
+/// After an outage of the API, a kubelet waits up to a minute before it watches its pods again and sees the deletion.
+const GONE_WITHIN: Duration = Duration::from_secs(120);
+
+/// Timeout of a control command, such as `start`, which waits for the system.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(200);
+
+/// Timeout of `verify`, which drains consumers and reads everything back. After a partition of NATS, that takes over
+/// three minutes on a busy machine.
+const VERIFIED_WITHIN: Duration = Duration::from_secs(400);
+
+const STATUS_WITHIN: Duration = Duration::from_secs(10);
+/// Control commands without side effects.
+const READ_ONLY_COMMANDS: [&str; 3] = ["status", "history", "peers"];
+
+/// A set of running clients.
+pub struct Fleet<'a> {
+    pub(super) ctx: &'a ScenarioContext,
+    pub(super) clients: Vec<Client<'a>>,
+    placement: Placement,
+    pub(super) part: String,
+    /// The situations that the scenario has named, with the times at which they began.
+    pub(super) situations: Vec<(u64, Situation)>,
+    /// The clients that have recovered from the last of them, once that is checked.
+    pub(super) recovered: Option<Vec<Client<'a>>>,
+}
+
+/// The recorded histories of a fleet's clients.
+pub struct Histories {
+    pub stream: String,
+    /// The load that the clients generated.
+    pub load: Load,
+    by_client: ClientHistories,
+}
+
+impl Histories {
+    /// The history of a client that ran in this process. It is saved and reported like those of a fleet.
+    ///
+    /// # Errors
+    /// The entries are no history, or it cannot be saved.
+    pub fn from_entries(ctx: &ScenarioContext, client: &str, entries: Vec<Entry>) -> Result<Self, Error> {
+        let text: String = entries.iter().map(|entry| format!("{}\n", json!(entry))).collect();
+        let file = histories::write(&ctx.folder, client, &ctx.redactor.lines(&text))?;
+        let history = History::from_entries(entries).with_context(|| format!("the history of {client} is damaged"))?;
+        ctx.client_series(client, "fault", &history);
+        let by_client = [(client.to_owned(), (file, history))].into();
+        Ok(Self { stream: String::new(), load: Load::every_ms(0), by_client })
+    }
+
+    /// The history of the client of that store or pipeline.
+    pub fn get(&self, name: &str) -> Option<&History> {
+        self.by_client.get(name).map(|(_, history)| history)
+    }
+
+    /// Runs a checker on the histories and records the results.
+    pub fn check(&self, ctx: &ScenarioContext, input: CheckInput) -> Checked {
+        ctx.check_histories(&self.by_client, input)
+    }
+
+    /// The groups of a client's operations that match `is_wanted`.
+    pub fn groups(&self, client: &str, is_wanted: impl Fn(&OperationGroup) -> bool) -> Vec<OperationGroup> {
+        let attempts = self.get(client).into_iter().flat_map(|history| &history.attempts);
+        let groups: BTreeSet<&OperationGroup> = attempts.filter_map(|attempt| attempt.group.as_ref()).collect();
+        groups.into_iter().filter(|group| is_wanted(group)).cloned().collect()
+    }
+}
+
+impl<'a> Fleet<'a> {
+    /// Starts a client for everything that the deployment offers, and waits until each has reached its target. Fleets
+    /// on the same cluster have different names, so that none reads another's data.
+    ///
+    /// # Errors
+    /// A client did not start or could not reach its target.
+    pub async fn start(ctx: &'a ScenarioContext, part: &str, load: Load) -> Result<Self, Error> {
+        Self::start_clients(ctx, part, load, Client::for_load(ctx.deployment(), &ctx.endpoints, load)).await
+    }
+
+    /// Like [`Fleet::start`], with only these clients.
+    ///
+    /// # Errors
+    /// As [`Fleet::start`].
+    pub async fn start_clients(
+        ctx: &'a ScenarioContext,
+        part: &str,
+        load: Load,
+        clients: Vec<Client<'a>>,
+    ) -> Result<Self, Error> {
+        let node = ctx.cluster().reserved_node().map(str::to_owned);
+        let settled_within = ctx.deployment().contract.objectives.jobs.as_ref().map(|jobs| jobs.settled_within);
+        let image = ctx.cluster().agent_image().to_owned();
+        let run = ctx.run.clone();
+        let fleet = format!("{}-{part}", ctx.slug());
+        let mut addresses = if load.services { addresses(ctx).await? } else { BTreeMap::new() };
+        let mut asked = if load.services { ctx.endpoints.to_vec() } else { vec![] };
+        for client in &clients {
+            let Client::Records(records) = client else { continue };
+            let hosts = record_hosts::hosts(ctx, records).await?;
+            addresses.extend(hosts.iter().filter_map(|host| Some((host.name.clone(), host.address.clone()?))));
+            asked.extend(hosts);
+        }
+        let tokens = valid_tokens(ctx).await?;
+        let placement = Placement { run, fleet, node, image, load, seed: ctx.seed, settled_within, addresses, tokens };
+        let fleet = Self { ctx, clients, placement, part: part.to_owned(), situations: vec![], recovered: None };
+        fleet.await_free_name().await?;
+        let mut objects = pods::policies(ctx.deployment(), &fleet.clients);
+        if !asked.is_empty() {
+            objects.extend(pods::policies_of_services(&asked, &policies(ctx).await?));
+        }
+        objects.push(pods::namespace(&fleet.placement));
+        objects.extend(prerequisites(ctx, &fleet.clients, &fleet.placement).await?);
+        objects.extend(fleet.clients.iter().map(|client| pods::pod(ctx.deployment(), client, &fleet.placement)));
+        let created =
+            own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, RUNNING_WITHIN, ctx.progress()).await;
+        created.map_err(|error| error.doing("cannot start the clients"))?;
+        fleet.running().await?;
+        fleet.send_to_all("start").await?;
+        Ok(fleet)
+    }
+
+    async fn running(&self) -> Result<(), Error> {
+        let names: Vec<String> = self.clients.iter().map(|client| self.placement.pod_name(client)).collect();
+        let namespace = self.placement.namespace();
+        let condition = |snapshot: &Snapshot| {
+            let own_pods = || snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&namespace));
+            let is_up = |name: &String| {
+                let pod = own_pods().find(|pod| pod.name_any() == *name);
+                pod.is_some_and(|pod| ready::is_ready(pod))
+            };
+            let down: Vec<&str> = names.iter().filter(|name| !is_up(name)).map(String::as_str).collect();
+            let errors: Vec<String> = own_pods()
+                .filter(|pod| down.contains(&pod.name_any().as_str()))
+                .filter_map(|pod| ready::pod_problem(pod))
+                .collect();
+            if down.is_empty() { Ok(()) } else { Err(format!("{} ({})", down.join(", "), errors.join("; "))) }
+        };
+        self.ctx.view().until("the clients to run", RUNNING_WITHIN, self.ctx.progress(), condition).await
+    }
+
+    /// Sends a control command to a client. Read-only commands are retried if the exec stream breaks.
+    async fn send_command(&self, client: &Client<'_>, word: &str) -> Result<Output, Error> {
+        let pod = self.placement.pod_name(client);
+        let namespace = self.placement.namespace();
+        let place = ContainerRef { namespace: &namespace, pod: &pod, container: "agent" };
+        let timeout = if word == "verify" { VERIFIED_WITHIN } else { ANSWERS_WITHIN };
+        let seconds = timeout.as_secs().to_string();
+        let command = ["/gauntlet", "agent", "control", word, "--timeout", &seconds];
+        // Longer than the agent's own timeout, whose error is more specific.
+        let within = timeout + Duration::from_secs(10);
+        match READ_ONLY_COMMANDS.contains(&word) {
+            true => exec::exec_read_only(self.ctx.access(), place, &command, within).await,
+            false => exec::exec(self.ctx.access(), place, &command, within).await,
+        }
+    }
+
+    /// Names what the system goes through from now on, for the results of the clients' recovery and of their records.
+    pub fn enter(&mut self, situation: Situation) {
+        self.situations.push((now_us(), situation));
+        self.recovered = None;
+    }
+
+    /// Stops the load. The clients stay until [`Fleet::finish`].
+    ///
+    /// # Errors
+    /// A client does not answer.
+    pub async fn stop(&self) -> Result<(), Error> {
+        self.send_to_all("stop").await
+    }
+
+    /// The histories so far by the names of the clients, without saving them.
+    ///
+    /// # Errors
+    /// A history could not be fetched.
+    pub async fn peek(&self) -> Result<BTreeMap<&'a str, History>, Error> {
+        let mut histories = BTreeMap::new();
+        for client in &self.clients {
+            let history = History::parse(&self.send_command(client, "history").await?.stdout);
+            histories.insert(
+                client.name(),
+                history.with_context(|| format!("the history of {} is damaged", client.name()))?,
+            );
+        }
+        Ok(histories)
+    }
+
+    /// The name of the stream that the fleet publishes to.
+    pub fn stream(&self) -> String {
+        self.placement.stream()
+    }
+
+    /// The name, pod and namespace of each client.
+    pub fn pods(&self) -> Vec<(&'a str, String, String)> {
+        let pod = |client: &Client<'a>| (client.name(), self.placement.pod_name(client), self.placement.namespace());
+        self.clients.iter().map(pod).collect()
+    }
+
+    /// Sends a control command to the client of that store or pipeline, and returns its output.
+    ///
+    /// # Errors
+    /// The client does not respond, or the command fails.
+    pub async fn query_client(&self, name: &str, word: &str) -> Result<String, String> {
+        let client = self.clients.iter().find(|client| client.name() == name);
+        let client = client.ok_or_else(|| format!("{name} has no client"))?;
+        match self.send_command(client, word).await {
+            Ok(output) if output.success() => Ok(output.stdout),
+            Ok(output) => Err(format!("{}{}", output.stdout, output.stderr).trim().to_owned()),
+            Err(error) => Err(error.message),
+        }
+    }
+
+    async fn send_to_all(&self, word: &str) -> Result<(), Error> {
+        try_join_all(self.clients.iter().map(async |client| {
+            let output = self.send_command(client, word).await?;
+            if output.success() {
+                return Ok(());
+            }
+            let answer: Value = serde_json::from_str(&output.stdout).unwrap_or_default();
+            let message = answer["error"].as_str().map_or(format!("{}{}", output.stdout, output.stderr), str::to_owned);
+            Err(Error::harness(format!("the client of {} could not {word}: {}", client.name(), message.trim())))
+        }))
+        .await
+        .map(drop)
+    }
+
+    /// Successful operations of each client, in total and by group, so that healthy groups do not mask one that is
+    /// down.
+    ///
+    /// # Errors
+    /// A client does not answer.
+    pub async fn successes(&self) -> Result<Successes, Error> {
+        let counts = try_join_all(self.clients.iter().map(async |client| {
+            let status = self.status(client.name()).await.map_err(Error::harness)?;
+            Ok::<_, Error>(counts(client.name(), &status))
+        }))
+        .await?;
+        Ok(counts.into_iter().flatten().collect())
+    }
+
+    /// Waits until every client has `more` further successes. Returns whether that happened before the deadline.
+    ///
+    /// # Errors
+    /// A client does not answer.
+    pub async fn progress(&self, more: u64, deadline: Duration) -> Result<bool, Error> {
+        self.progress_of(|_| true, more, deadline).await
+    }
+
+    /// Waits until every client is served again or the deadline passes. A timeout is reported as a suspected failure;
+    /// the histories show which client was not served.
+    ///
+    /// # Errors
+    /// A client does not answer.
+    pub async fn await_service(&self, more: u64, deadline: Duration) -> Result<(), Error> {
+        self.await_service_of(|_| true, more, deadline).await
+    }
+
+    /// Like [`Fleet::await_service`], for the clients whose names match `wanted`.
+    ///
+    /// # Errors
+    /// A client does not answer.
+    pub async fn await_service_of(
+        &self,
+        wanted: impl Fn(&str) -> bool + Send + Sync,
+        more: u64,
+        deadline: Duration,
+    ) -> Result<(), Error> {
+        if !self.progress_of(wanted, more, deadline).await? {
+            self.ctx.suspect(format!(
+                "not every client has succeeded {more} times again within {}",
+                HumanDuration(deadline)
+            ));
+        }
+        Ok(())
+    }
+
+    /// Like [`Fleet::progress`], for the clients whose names match `wanted`.
+    ///
+    /// # Errors
+    /// A client does not answer.
+    pub async fn progress_of(
+        &self,
+        wanted: impl Fn(&str) -> bool + Send + Sync,
+        more: u64,
+        deadline: Duration,
+    ) -> Result<bool, Error> {
+        Ok(self.await_progress(wanted, more, deadline).await?.is_ok())
+    }
+
+    /// Like [`Fleet::progress_of`], but a timeout names the clients that were behind.
+    ///
+    /// # Errors
+    /// A client does not answer.
+    pub async fn await_progress(
+        &self,
+        wanted: impl Fn(&str) -> bool + Send + Sync,
+        more: u64,
+        deadline: Duration,
+    ) -> Result<Result<(), TimedOut<String>>, Error> {
+        let before = self.successes().await?;
+        let look = async || {
+            let now = self.successes().await.map_err(|error| error.message)?;
+            let behind = now
+                .iter()
+                .filter(|((client, _), _)| wanted(client))
+                .filter(|(key, successes)| successes.saturating_sub(before.get(*key).copied().unwrap_or(0)) < more);
+            let behind: Vec<String> = behind.map(|((client, group), _)| described(client, group.as_ref())).collect();
+            if behind.is_empty() { Ok(()) } else { Err(format!("not yet: {}", behind.join(", "))) }
+        };
+        Ok(self.ctx.poll_until(&format!("every client to succeed {more} times"), deadline, look).await)
+    }
+
+    /// Waits until the client of that store or endpoint has completed `more` publishes that began after this call, with
+    /// any outcome, or until the deadline. Its history shows any shortfall.
+    pub async fn await_publishes(&self, name: &str, more: u64, deadline: Duration) {
+        let Ok(before) = self.status(name).await else { return };
+        let publishes = OperationGroup::Stream(self.stream());
+        let look = async || match still_to_end(&before, &self.status(name).await?, &publishes, more) {
+            0 => Ok(()),
+            left => Err(format!("{left} have not completed")),
+        };
+        let _ = self.ctx.poll_until(&format!("publishes of the client of {name} to complete"), deadline, look).await;
+    }
+
+    /// A status is polled, and a forwarded port takes a fraction of the CPU time of a command. The command serves where ports
+    /// cannot be forwarded, and has the better error.
+    pub(super) async fn status(&self, name: &str) -> Result<Value, String> {
+        let (_, pod, namespace) =
+            self.pods().into_iter().find(|(of, ..)| *of == name).ok_or_else(|| format!("{name} has no client"))?;
+        let port = Port { namespace: &namespace, pod: &pod, number: pods::CONTROL_PORT };
+        let output = match forward::get(self.ctx.access(), port, "/status", STATUS_WITHIN).await {
+            Ok(response) if response.status == 200 => response.body,
+            _ => self.query_client(name, "status").await?,
+        };
+        serde_json::from_str(&output).map_err(|error| format!("the client of {name} gave no status: {error}"))
+    }
+
+    /// Stops the load, lets every client read its data back, and saves the histories in the scenario's folder.
+    ///
+    /// # Errors
+    /// A history could not be fetched. Failed read-backs are recorded in the history instead.
+    pub async fn finish(self) -> Result<Histories, Error> {
+        self.send_to_all("stop").await?;
+        let verified = self.clients.iter().map(async |client| self.send_command(client, "verify").await);
+        try_join_all(verified).await?;
+        let mut by_client = BTreeMap::new();
+        for client in &self.clients {
+            let (file, history) = self.history(client, &self.placement.pod_name(client)).await?;
+            self.ctx.client_series(client.name(), &self.part, &history);
+            by_client.insert(client.name().to_owned(), (file, history));
+        }
+        self.remove().await?;
+        Ok(Histories { stream: self.placement.stream(), load: self.placement.load, by_client })
+    }
+
+    /// Like [`Fleet::finish`], for clients that write nothing and whose last requests are meant to fail: charts omit them.
+    ///
+    /// # Errors
+    /// A history could not be fetched.
+    pub async fn finish_without_series(self) -> Result<Histories, Error> {
+        self.send_to_all("stop").await?;
+        let histories = self.so_far("all").await?;
+        self.remove().await.map(|()| histories)
+    }
+
+    /// The histories so far, while the clients keep running. They are saved in the scenario's folder under `part`.
+    ///
+    /// # Errors
+    /// A history could not be fetched.
+    pub async fn so_far(&self, part: &str) -> Result<Histories, Error> {
+        let mut by_client = BTreeMap::new();
+        for client in &self.clients {
+            let name = format!("{}-{part}", self.placement.pod_name(client));
+            by_client.insert(client.name().to_owned(), self.history(client, &name).await?);
+        }
+        Ok(Histories { stream: self.placement.stream(), load: self.placement.load, by_client })
+    }
+
+    /// Fetches a client's history and returns it with its file name. The client's file is authoritative; a copy that
+    /// was corrupted in transit is fetched once more.
+    async fn history(&self, client: &Client<'_>, name: &str) -> Result<(String, History), Error> {
+        for last in [false, true] {
+            let text = self.send_command(client, "history").await?.stdout;
+            // Histories contain server responses, which may hold secrets.
+            let redacted = self.ctx.redactor.lines(&text);
+            let file = histories::write(&self.ctx.folder, name, &redacted)?;
+            match History::parse(&text) {
+                Ok(history) => return Ok((file, history)),
+                Err(error) if last => {
+                    let name = client.name();
+                    return Err(Error::harness(format!("the history of the client of {name} is damaged: {error}")));
+                }
+                Err(error) => self.ctx.note(format!("a copy of a history was damaged, fetching it again: {error}")),
+            }
+        }
+        Err(Error::harness("no history was fetched"))
+    }
+
+    /// Removes the clients and waits until they are gone. Their namespace follows some seconds later.
+    async fn remove(&self) -> Result<(), Error> {
+        let client = &self.ctx.access().client;
+        let name = self.placement.namespace();
+        let doing = || format!("cannot remove the clients in namespace {name}");
+        let pods: Api<Pod> = Api::namespaced(client.clone(), &name);
+        for (_, pod, _) in self.pods() {
+            pods.delete(&pod, &DeleteParams::default()).await.with_context(doing)?;
+        }
+        Api::<Namespace>::all(client.clone()).delete(&name, &DeleteParams::default()).await.with_context(doing)?;
+        let are_gone =
+            |snapshot: &Snapshot| match snapshot.pods.iter().find(|pod| pod.namespace().as_ref() == Some(&name)) {
+                Some(pod) => Err(format!("{} is still there", pod.name_any())),
+                None => Ok(()),
+            };
+        self.ctx.view().until("the clients to be gone", GONE_WITHIN, self.ctx.progress(), are_gone).await
+    }
+
+    /// Waits until the namespace of an earlier fleet of the same name is gone.
+    async fn await_free_name(&self) -> Result<(), Error> {
+        let api: Api<Namespace> = Api::all(self.ctx.access().client.clone());
+        let name = self.placement.namespace();
+        let doing = || format!("cannot wait for the removal of namespace {name}");
+        let found = api.get_opt(&name).await.with_context(doing)?;
+        let Some(found) = found.filter(|it| it.metadata.deletion_timestamp.is_some()) else { return Ok(()) };
+        let uid = found.uid().unwrap_or_default();
+        let gone = await_condition(api, &name, is_deleted(&uid));
+        match tokio::time::timeout(GONE_WITHIN, gone).await {
+            Ok(gone) => gone.with_context(doing).map(drop),
+            Err(_) => Err(Error::harness(format!("namespace {name} of the clients is not gone after {GONE_WITHIN:?}"))),
+        }
+    }
+}
+
+/// The Secrets that the clients need in their namespace, and the policies that admit them to inferred stores.
+///
+/// # Errors
+/// A Secret or a policy could not be read.
+pub async fn prerequisites(
+    ctx: &ScenarioContext,
+    clients: &[Client<'_>],
+    placement: &Placement,
+) -> Result<Vec<Value>, Error> {
+    let mut objects = Vec::new();
+    for client in clients {
+        let variables = match client {
+            Client::Store(store) if store.is_inferred() => json!(inferred::login(ctx, store).await?),
+            Client::Records(records) => {
+                let hosts = record_hosts::hosts(ctx, records).await?;
+                json!(record_hosts::login(ctx, records, hosts.first().map_or("default", |it| &it.namespace)).await?)
+            }
+            _ => continue,
+        };
+        objects.push(pods::login(client, placement, variables));
+    }
+    if clients.iter().filter_map(Client::store).any(|store| store.is_inferred()) {
+        objects.extend(pods::policies_of_services(
+            &inferred::targets(ctx.deployment(), ctx.deployed_objects()),
+            &policies(ctx).await?,
+        ));
+    }
+    objects.extend(secret_copies(ctx, clients, placement).await?);
+    Ok(objects)
+}
+
+async fn secret_copies(
+    ctx: &ScenarioContext,
+    clients: &[Client<'_>],
+    placement: &Placement,
+) -> Result<Vec<Value>, Error> {
+    let deployment = ctx.deployment();
+    let needed: BTreeSet<SecretRef<'_>> = clients.iter().flat_map(|client| client.secrets(deployment)).collect();
+    try_join_all(needed.into_iter().map(async |secret| {
+        let api: Api<Secret> = Api::namespaced(ctx.access().client.clone(), secret.namespace);
+        let doing = || format!("cannot read secret {}/{}", secret.namespace, secret.name);
+        let found = api.get(secret.name).await.with_context(doing)?;
+        Ok(json!({"apiVersion": "v1", "kind": "Secret", "type": found.type_, "data": found.data,
+            "metadata": {"name": secret.copy_name(), "namespace": placement.namespace()}}))
+    }))
+    .await
+}
+
+/// The header with a valid token and its value, for each entry of the contract's `tokens`.
+pub(super) async fn valid_tokens(ctx: &ScenarioContext) -> Result<BTreeMap<String, (String, String)>, Error> {
+    let mut tokens = BTreeMap::new();
+    for check in ctx.deployment().tokens() {
+        let value = Signer::load(ctx.access(), ctx.deployment(), check).await?.header_value(TokenFlaw::None)?;
+        tokens.insert(check.name.value.clone(), (check.header.clone(), value));
+    }
+    Ok(tokens)
+}
+
+/// The address of each Service endpoint, by name: DNS is not part of a deployment. Endpoints that need DNS are omitted.
+async fn addresses(ctx: &ScenarioContext) -> Result<BTreeMap<String, String>, Error> {
+    let mut addresses = BTreeMap::new();
+    for endpoint in ctx.endpoints.iter() {
+        if endpoint.address.is_some() || endpoint.is_outside() {
+            addresses.extend(endpoint.address.clone().map(|address| (endpoint.name.clone(), address)));
+            continue;
+        }
+        let api: Api<Service> = Api::namespaced(ctx.access().client.clone(), &endpoint.namespace);
+        let name = &endpoint.service;
+        let found = api.get(name).await.with_context(|| format!("cannot get Service {}/{name}", endpoint.namespace))?;
+        addresses.extend(found.spec.and_then(|spec| spec.cluster_ip).map(|address| (endpoint.name.clone(), address)));
+    }
+    Ok(addresses)
+}
+
+/// All NetworkPolicies of the cluster except Gauntlet's.
+async fn policies(ctx: &ScenarioContext) -> Result<Vec<Value>, Error> {
+    let api: Api<NetworkPolicy> = Api::all(ctx.access().client.clone());
+    let others = ListParams::default().labels(&format!("!{}", AGENT_LABEL));
+    let list = api.list(&others).await.with_context(|| "cannot list network policies")?;
+    list.items.into_iter().map(|policy| serde_json::to_value(policy).with_context(|| "cannot read a policy")).collect()
+}
+
+/// Deletes the NetworkPolicies that admit fleets' clients. They outlive a fleet, and must not be mistaken for the
+/// system's policies.
+///
+/// # Errors
+/// They could not be removed.
+pub async fn remove_policies(ctx: &ScenarioContext) -> Result<(), Error> {
+    let doing = || "cannot remove the policies of earlier clients";
+    let list = ListParams::default().labels(&format!("{}=clients,{RUN_LABEL}={}", AGENT_LABEL, ctx.run));
+    let api: Api<NetworkPolicy> = Api::all(ctx.access().client.clone());
+    for policy in api.list(&list).await.with_context(doing)?.items {
+        let namespace = policy.namespace().unwrap_or_default();
+        let api: Api<NetworkPolicy> = Api::namespaced(ctx.access().client.clone(), &namespace);
+        api.delete(&policy.name_any(), &DeleteParams::default()).await.with_context(doing)?;
+    }
+    Ok(())
+}
+
+/// Successful operations by client and group; those without a group are all of the client.
+pub type Successes = BTreeMap<(String, Option<OperationGroup>), u64>;
+
+fn described(client: &str, group: Option<&OperationGroup>) -> String {
+    group.map_or(client.to_owned(), |group| format!("{client} ({group})"))
+}
+
+/// How many operations of a group have completed, according to a client's status.
+pub(super) fn ended(status: &Value, group: &OperationGroup) -> u64 {
+    let tally = &status["groups"][group.to_string()];
+    ["ok", "refused", "failed", "unknown"].into_iter().filter_map(|outcome| tally[outcome].as_u64()).sum()
+}
+
+/// How many operations must still complete until `more` that began after `before` have. Those in flight at `before` do
+/// not count.
+fn still_to_end(before: &Value, now: &Value, group: &OperationGroup, more: u64) -> u64 {
+    let enough = ended(before, group) + before["under_way"].as_u64().unwrap_or(0) + more;
+    enough.saturating_sub(ended(now, group))
+}
+
+fn counts(client: &str, status: &Value) -> Vec<((String, Option<OperationGroup>), u64)> {
+    let ok = |tally: &Value| tally["ok"].as_u64().unwrap_or(0);
+    let groups = status["groups"].as_object().into_iter().flatten();
+    let of_groups = groups.filter_map(|(name, group)| Some((Some(name.clone().try_into().ok()?), ok(group))));
+    let all = std::iter::once((None, ok(status))).chain(of_groups);
+    all.map(|(group, successes)| ((client.to_owned(), group), successes)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn operations_of_every_outcome_count_as_completed() {
+        let publishes = json!({"ok": 7, "refused": 1, "failed": 2, "unknown": 3, "last_ok_ms_ago": 900});
+        let status = json!({"ok": 9, "under_way": 4, "groups": {"stream:a": publishes, "consumer:a": {"ok": 2}}});
+        let stream = |name: &str| OperationGroup::Stream(name.to_owned());
+        assert_eq!(["a", "b"].map(|name| ended(&status, &stream(name))), [13, 0]);
+    }
+
+    #[test]
+    fn each_group_is_counted_for_itself() {
+        let status = json!({"ok": 7, "groups": {"shard:a": {"ok": 7}, "shard:b": {"ok": 0}}});
+        let shard = |name: &str| Some(OperationGroup::Shard(name.to_owned()));
+        let expected = [(None, 7), (shard("a"), 7), (shard("b"), 0)];
+        assert_eq!(counts("redis", &status), expected.map(|(group, n)| (("redis".to_owned(), group), n)));
+    }
+
+    #[test]
+    fn only_operations_begun_during_the_cut_count() {
+        let status = |failed: u64| json!({"under_way": 1, "groups": {"stream:a": {"ok": 7, "failed": failed}}});
+        let stream = OperationGroup::Stream("a".to_owned());
+        assert_eq!([0, 5, 6, 9].map(|failed| still_to_end(&status(0), &status(failed), &stream, 5)), [6, 1, 0, 0]);
+    }
+}

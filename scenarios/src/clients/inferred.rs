@@ -1,0 +1,100 @@
+//! What clients of an inferred store need from the cluster: the login that its pods are given now, and admission by policies.
+
+use crate::driver;
+use gauntlet_core::Error;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::container::Container;
+use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::{ConfigMap, Pod, Secret};
+use kube::api::{Api, ListParams};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// The pods of the store in the release that runs, the newest first.
+pub fn pods(ctx: &ScenarioContext, store: &Store) -> Vec<Arc<Pod>> {
+    let snapshot = ctx.view().snapshot();
+    let namespace = namespace(ctx.deployment(), store);
+    let workloads = ctx
+        .workloads
+        .iter()
+        .filter(|it| it.is_serving() && it.name == store.workload.value && it.namespace == namespace);
+    let pods = workloads.flat_map(|it| it.pods(&snapshot)).filter(|pod| pod.metadata.deletion_timestamp.is_none());
+    let mut pods: Vec<Arc<Pod>> = pods.cloned().collect();
+    pods.sort_by(|a, b| b.metadata.creation_timestamp.cmp(&a.metadata.creation_timestamp));
+    pods
+}
+
+fn namespace<'a>(deployment: Deployment<'a>, store: &Store) -> &'a str {
+    deployment.workload(&store.workload.value).map_or("default", |workload| &workload.namespace.value)
+}
+
+/// The container of its server.
+pub fn server<'a>(manifests: &'a Manifests<'a>, store: &Store) -> Option<Container<'a>> {
+    let workload = manifests.workloads.iter().find(|it| it.name == store.workload.value)?;
+    let name = &store.inferred.as_ref()?.container;
+    Container::all(manifests, workload).find(|container| container.name() == name)
+}
+
+/// The objects of the store's namespace, with its pod template, the Secrets and the ConfigMaps as they are in the cluster now.
+///
+/// # Errors
+/// They cannot be read.
+pub async fn live_manifests(ctx: &ScenarioContext, store: &Store) -> Result<Vec<Manifest>, Error> {
+    let client = &ctx.access().client;
+    let namespace = namespace(ctx.deployment(), store);
+    let doing = || format!("cannot read the settings of {namespace}/{}", store.name.value);
+    let without_releases = ListParams::default().fields("type!=helm.sh/release.v1");
+    let secrets =
+        Api::<Secret>::namespaced(client.clone(), namespace).list(&without_releases).await.with_context(doing)?;
+    let maps = Api::<ConfigMap>::namespaced(client.clone(), namespace)
+        .list(&ListParams::default())
+        .await
+        .with_context(doing)?;
+    let mut all = Manifest::rendered(ctx.deployed_objects());
+    all.retain(|it| it.namespace() == namespace && !matches!(it.kind(), "Secret" | "ConfigMap"));
+    let own = all.iter_mut().filter(|it| it.name() == store.workload.value && it.kind() != "Job");
+    for (spec, pod) in own.filter_map(|it| it.object.pointer_mut("/spec/template/spec")).zip(pods(ctx, store).first()) {
+        *spec = json!(pod.spec);
+    }
+    let live: Vec<_> = secrets.iter().map(|it| json!(it)).chain(maps.iter().map(|it| json!(it))).collect();
+    Ok([all, Manifest::rendered(&live)].concat())
+}
+
+/// The variables with which a client logs in now.
+///
+/// # Errors
+/// As [`live_manifests`].
+pub async fn login(ctx: &ScenarioContext, store: &Store) -> Result<BTreeMap<&'static str, String>, Error> {
+    let all = live_manifests(ctx, store).await?;
+    let manifests = Manifests::new(&all);
+    let login = server(&manifests, store).into_iter().flat_map(|server| driver::for_store(store).login(&server));
+    Ok(login.filter_map(|(variable, given)| Some((variable, given?.text?))).collect())
+}
+
+/// The pods that clients of inferred stores connect to: the members, and those behind the Services of their endpoints.
+pub fn targets(deployment: Deployment<'_>, objects: &[Value]) -> Vec<Endpoint> {
+    let all = Manifest::rendered(objects);
+    let manifests = Manifests::new(&all);
+    let mut targets = Vec::new();
+    for store in deployment.stores().filter(|store| store.is_inferred()) {
+        let is_used =
+            |service: &Manifest| store.endpoints.iter().any(|it| it.rsplit('.').nth(2) == Some(service.name()));
+        let near =
+            manifests.workloads.iter().filter(|it| it.is_serving() && it.namespace == namespace(deployment, store));
+        targets.extend(near.filter(|it| it.name == store.workload.value || manifests.services(it).any(is_used)).map(
+            |it| Endpoint {
+                namespace: it.namespace.to_owned(),
+                url: format!("tcp://store-{}:{}", it.name, store.port.value),
+                service: format!("store-{}", it.name),
+                labels: it.labels().into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
+                ..Endpoint::default()
+            },
+        ));
+    }
+    targets
+}

@@ -1,0 +1,210 @@
+//! Computes the probes and control probes that each member runs. Pure.
+
+use super::members::Members;
+use super::plan::{DestinationKind, Plan, Planned, ProbeIdentity};
+use super::prober::Member;
+use super::sweeps::{ProbeRequests, Sweep};
+use super::targets::{self, Resolved};
+use gauntlet_cluster::images;
+use gauntlet_cluster::probe::Target;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::network::{Expected, Network};
+use gauntlet_core::manifests::workload::container_ports;
+use gauntlet_core::matrix::judge::ControlProbes;
+use gauntlet_core::matrix::{NotProbed, ProbeResult};
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// A matrix whose members are all deployed.
+pub struct MatrixProbePlan<'a> {
+    pub network: &'a Network,
+    pub plan: &'a Plan,
+    pub members: &'a Members,
+    pub resolved: &'a [Resolved],
+}
+
+impl MatrixProbePlan<'_> {
+    /// Every probe of a cell, with its source and target.
+    pub fn probes(&self, cell: &Planned) -> Vec<(usize, &Member, Target, Option<usize>)> {
+        let resolved = &self.resolved[cell.destination];
+        let mut probes = Vec::new();
+        for (prober, member) in self.members.probers(&self.plan.sources[cell.source].who) {
+            for way in targets::ways_from(resolved, prober, member, cell.port) {
+                probes.push((prober, member, targets::target(way, cell.port, cell.protocol), way.pod));
+            }
+        }
+        probes
+    }
+
+    pub fn everything(&self) -> ProbeRequests {
+        let mut wanted = ProbeRequests::new();
+        for (prober, _, target, _) in self.plan.cells.iter().flat_map(|cell| self.probes(cell)) {
+            wanted.entry(prober).or_default().insert(target);
+        }
+        wanted
+    }
+
+    /// The control probes: from sources allowed to reach a target, from every pod to itself, and from a pod without
+    /// policies to targets other than restricted pods.
+    pub fn controls(&self) -> ProbeRequests {
+        let mut wanted = ProbeRequests::new();
+        for cell in self.plan.cells.iter().filter(|cell| matches!(cell.expected, Expected::Allowed(_))) {
+            for (prober, _, target, _) in self.probes(cell) {
+                wanted.entry(prober).or_default().insert(target);
+            }
+        }
+        for (place, destination) in self.plan.destinations.iter().enumerate() {
+            let resolved = &self.resolved[place];
+            let witnessed = match &destination.what {
+                DestinationKind::Pods(_) => false,
+                DestinationKind::Service { workload, .. } => !self.network.restricts_ingress(workload),
+                DestinationKind::Dns
+                | DestinationKind::ApiServer
+                | DestinationKind::Nodes
+                | DestinationKind::Outside(_) => true,
+            };
+            for (port, protocol) in destination.ports.iter().copied() {
+                for way in &resolved.ways {
+                    if let Some(pod) = way.pod.filter(|pod| self.members.can_probe(*pod)) {
+                        wanted.entry(pod).or_default().insert(targets::target(way, port, protocol));
+                    }
+                    if witnessed {
+                        for (witness, _) in self.members.probers(&ProbeIdentity::Foreign) {
+                            wanted.entry(witness).or_default().insert(targets::target(way, port, protocol));
+                        }
+                    }
+                }
+            }
+        }
+        wanted
+    }
+
+    /// The probes to retry with a longer timeout: allowed ones that timed out or were refused, since policies admit new
+    /// pods with a delay, and those whose name did not resolve.
+    pub fn retry_candidates(&self, sweep: &Sweep) -> ProbeRequests {
+        let mut wanted = ProbeRequests::new();
+        for cell in &self.plan.cells {
+            let retry_on = match cell.expected {
+                Expected::Allowed(_) => {
+                    [ProbeResult::Refused, ProbeResult::Timeout, ProbeResult::Unresolved].as_slice()
+                }
+                Expected::Denied(_) => &[ProbeResult::Unresolved],
+                Expected::Open(_) => &[],
+            };
+            for (prober, _, target, _) in self.probes(cell) {
+                if retry_on.contains(&sweep.result(prober, &target)) {
+                    wanted.entry(prober).or_default().insert(target);
+                }
+            }
+        }
+        wanted
+    }
+
+    /// How every target answered a client that may reach it, before and after.
+    pub fn control_probes(&self, before: &Sweep, after: &Sweep) -> BTreeMap<Target, ControlProbes> {
+        let before = answered(before);
+        let after = answered(after);
+        let mut controls: BTreeMap<Target, ControlProbes> = BTreeMap::new();
+        for (place, destination) in self.plan.destinations.iter().enumerate() {
+            let resolved = &self.resolved[place];
+            for (port, protocol) in destination.ports.iter().copied() {
+                let behind = resolved.behind.iter().filter_map(|pod| self.members.all.get(*pod));
+                let behind: Vec<Target> = behind.map(|member| Target::new(&member.address, port, protocol)).collect();
+                for way in &resolved.ways {
+                    let target = targets::target(way, port, protocol);
+                    // If no source may use a Service, the pods behind it serve as its control.
+                    let of = |sweep: &BTreeMap<Target, ProbeResult>| {
+                        std::iter::once(&target).chain(&behind).find_map(|target| sweep.get(target).copied())
+                    };
+                    controls.insert(target.clone(), ControlProbes { before: of(&before), after: of(&after) });
+                }
+            }
+        }
+        controls
+    }
+
+    /// Why a cell has nothing to probe although all probers are in place: no source connects to itself, and a Service need
+    /// not have every port of its pods.
+    pub fn not_probed(&self, cell: &Planned) -> Option<NotProbed> {
+        let resolved = &self.resolved[cell.destination];
+        let offers = |way: &targets::Way| way.ports.as_ref().is_none_or(|ports| ports.contains_key(&cell.port));
+        let has_prober = self.members.probers(&self.plan.sources[cell.source].who).next().is_some();
+        let ways: Vec<&targets::Way> = resolved.ways.iter().filter(|way| offers(way)).collect();
+        if !resolved.ways.is_empty() && ways.is_empty() {
+            return Some(NotProbed::PortNotOffered);
+        }
+        let is_itself = has_prober && !ways.is_empty() && self.probes(cell).is_empty();
+        is_itself.then_some(NotProbed::SourceIsDestination)
+    }
+}
+
+/// Whether a destination must listen on a port because the contract documents it. A stand-in listener answers only on
+/// ports declared in the manifests, so a refusal on other ports proves nothing.
+pub fn must_listen(deployment: Deployment<'_>, objects: &[Value], what: &DestinationKind, port: u16) -> bool {
+    let (DestinationKind::Pods(ProbeIdentity::Pods(workload)) | DestinationKind::Service { workload, .. }) = what
+    else {
+        return false;
+    };
+    let mut documented = deployment.workload(workload).into_iter().flat_map(|workload| &workload.ports);
+    let is_documented = documented.any(|documented| documented.port.value == port);
+    let own = objects.iter().filter(|object| object["metadata"]["name"] == workload.as_str());
+    let containers: Vec<&Value> = own.flat_map(images::containers).collect();
+    let declares = |container: &&Value| container_ports(container).any(|(_, declared)| declared == port);
+    is_documented && (containers.iter().any(declares) || !containers.iter().any(|it| images::is_listener(it)))
+}
+
+/// The best result for each target in a sweep of control probes, from any source.
+fn answered(sweep: &Sweep) -> BTreeMap<Target, ProbeResult> {
+    let mut answers = BTreeMap::new();
+    for ((_, target), seen) in &sweep.seen {
+        match seen {
+            ProbeResult::Open => drop(answers.insert(target.clone(), ProbeResult::Open)),
+            ProbeResult::Refused => drop(answers.entry(target.clone()).or_insert(ProbeResult::Refused)),
+            ProbeResult::Timeout | ProbeResult::Unresolved | ProbeResult::ProbeFailed => {}
+        }
+    }
+    answers
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::contract::network::Protocol;
+    use serde_json::json;
+
+    #[test]
+    fn a_program_listens_on_documented_ports_and_a_stand_in_on_those_of_the_manifests() {
+        let contract = crate::systems::load("cordum").unwrap().contract;
+        let deployment = contract.deployment(None).unwrap();
+        let program = json!(null);
+        let stand_in = json!(["/gauntlet", "agent", "listener", "6379"]);
+        let redis = DestinationKind::Pods(ProbeIdentity::Pods("cordum-redis".into()));
+        let foreign = DestinationKind::Pods(ProbeIdentity::Foreign);
+        for (what, command, declared, port, expected) in [
+            (&redis, &program, 9121, 9121, true),
+            (&redis, &program, 9122, 9121, true),
+            (&redis, &stand_in, 9121, 9121, true),
+            (&redis, &stand_in, 9122, 9121, false),
+            (&redis, &program, 4444, 4444, false),
+            (&foreign, &program, 9121, 9121, false),
+        ] {
+            let container = json!({"name": "c", "command": command, "ports": [{"containerPort": declared}]});
+            let objects = [json!({"kind": "StatefulSet", "metadata": {"name": "cordum-redis"},
+                "spec": {"template": {"spec": {"containers": [container]}}}})];
+            assert_eq!(must_listen(deployment, &objects, what, port), expected, "{what:?} {command} {declared} {port}");
+        }
+    }
+
+    #[test]
+    fn a_target_is_known_by_its_best_answer() {
+        let target = |port| Target::new("10.0.0.1", port, Protocol::Tcp);
+        let seen = [
+            ((0, target(1)), ProbeResult::Timeout),
+            ((1, target(1)), ProbeResult::Open),
+            ((2, target(1)), ProbeResult::Refused),
+            ((0, target(2)), ProbeResult::Timeout),
+        ];
+        let sweep = Sweep { seen: seen.into(), errors: vec![] };
+        assert_eq!(answered(&sweep), [(target(1), ProbeResult::Open)].into());
+    }
+}
