@@ -215,7 +215,7 @@ fn only_the_modules_that_escape_control_characters_print() {
     for file in folders.flat_map(|folder| rust_files(&root().join(folder).join("src"))) {
         let prints = ["print!(", "println!("].iter().any(|call| code_of(&file).contains(call));
         let is_allowed = PRINTING.iter().any(|allowed| file.ends_with(allowed));
-        assert!(!prints || is_allowed, "{} prints: use `console::say` or `notice::notice`", file.display());
+        assert!(!prints || is_allowed, "{} prints: use `console::print_line` or `notice::notice`", file.display());
     }
 }
 
