@@ -14,8 +14,8 @@ RUN { test -x /usr/sbin/nft && command -v strip > /dev/null; } \
 COPY gauntlet /image/gauntlet
 # Debug information is most of the binary. It is kept if the base image has no `strip` and cannot install it.
 RUN if command -v strip > /dev/null; then strip /image/gauntlet; fi
-# The loader lists the shared libraries; each is copied to its original path. Starting the programs in isolation proves that
-# they will start in a pod. The base image's CA certificates are included, for HTTPS clients.
+# The loader lists the shared libraries; each is copied to its original path. Starting the programs in isolation proves
+# that they will start in a pod. The base image's CA certificates are included, for HTTPS clients.
 RUN set -eu; \
     chmod 0755 /image/gauntlet; \
     mkdir -p /image/usr/sbin; \

@@ -1,6 +1,6 @@
 # Every night: all scenarios on real clusters of each supported version of Kubernetes, and of one with three control
-# planes. Long runs and the audits are split into shards. The summary of a whole or merged run names the seed and compares it
-# with earlier nights; its artefact has the run's folder and that history.
+# planes. Long runs and the audits are split into shards. The summary of a whole or merged run names the seed and
+# compares it with earlier nights; its artefact has the run's folder and that history.
 name: nightly
 on:
   schedule:
@@ -91,8 +91,8 @@ jobs:
       shards: 2
       artifact: gauntlet-official-images-${{ matrix.system }}
       history: ${{ !inputs.args }}
-  # What else .ci/run leaves out: every mutant, faults that have no effect, the agent's image, another scanner for secrets,
-  # scenarios with faults as an ordinary user, and the slow tests of the other crates.
+  # What else .ci/run leaves out: every mutant, faults that have no effect, the agent's image,
+  # another scanner for secrets, scenarios with faults as an ordinary user, and the slow tests of the other crates.
   slow-tests:
     runs-on: ubuntu-24.04
     timeout-minutes: 360

@@ -59,7 +59,8 @@ pub fn stream(error: &Error) {
 /// Sets up logging to stderr: errors only, or warnings and Gauntlet's debug logs when verbose. `RUST_LOG` overrides it.
 pub fn init_logging(verbose: bool) {
     let default = if verbose {
-        "warn,kube_client=error,kube_client::client::builder=off,gauntlet_engine=debug,gauntlet_cluster=debug,gauntlet_provider_kind=debug"
+        "warn,kube_client=error,kube_client::client::builder=off,gauntlet_engine=debug,gauntlet_cluster=debug,\
+         gauntlet_provider_kind=debug"
     } else {
         "error,kube_client=off,rustls_platform_verifier=off"
     };

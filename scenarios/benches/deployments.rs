@@ -1,10 +1,10 @@
 //! How fast a bundled system comes up and a node is drained: `cargo bench -p scenarios [-- SYSTEM]`.
 //!
-//! - Until steady, against the floor that the manifests' own probes set: a store is ready no sooner than its probes say,
-//!   and services, which need their stores, take their own probes' time after that. A probe's time is its initial delay
-//!   and one period, since nothing answers at the very start.
-//! - A drain as the scenarios do it, against `kubectl drain` on the same cluster. Each drains the worker that has the most
-//!   pods at that moment, since pods do not move back.
+//! - Until steady, against the floor that the manifests' own probes set: a store is ready no sooner
+//!   than its probes say, and services, which need their stores, take their own probes' time after that.
+//!   A probe's time is its initial delay and one period, since nothing answers at the very start.
+//! - A drain as the scenarios do it, against `kubectl drain` on the same cluster.
+//!   Each drains the worker that has the most pods at that moment, since pods do not move back.
 //!
 //! Prints timings without judging them: they depend on the machine. Needs what `gauntlet run` needs.
 

@@ -99,7 +99,8 @@ async fn measure(cluster: &dyn Cluster) -> Result<()> {
     let each = start.elapsed() / u32::try_from(SAMPLE)?;
     let extrapolated = each * u32::try_from(count)?;
     println!(
-        "one `kubectl exec` at a time: {:.2} s a cell over a sample of {SAMPLE} ({silent} silent), which makes {:.0} s for all (extrapolated), {:.0} times as long",
+        "one `kubectl exec` at a time: {:.2} s a cell over a sample of {SAMPLE} ({silent} silent), \
+         which makes {:.0} s for all (extrapolated), {:.0} times as long",
         each.as_secs_f64(),
         extrapolated.as_secs_f64(),
         extrapolated.as_secs_f64() / at_once.as_secs_f64()
@@ -112,8 +113,12 @@ async fn place(cluster: &dyn Cluster) -> Result<Vec<Member>> {
         |n: usize| Labels::from([("half".to_owned(), if n.is_multiple_of(2) { "open" } else { "denied" }.to_owned())]);
     let mut objects = vec![
         json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}}),
-        json!({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "half", "namespace": NAMESPACE},
-            "spec": {"podSelector": {"matchLabels": {"half": "denied"}}, "policyTypes": ["Ingress"]}}),
+        json!({
+            "apiVersion": "networking.k8s.io/v1",
+            "kind": "NetworkPolicy",
+            "metadata": {"name": "half", "namespace": NAMESPACE},
+            "spec": {"podSelector": {"matchLabels": {"half": "denied"}}, "policyTypes": ["Ingress"]},
+        }),
     ];
     let name = |n: usize| format!("pod-{n}");
     objects.extend((0..PODS).map(|n| parties::pod(cluster.agent_image(), NAMESPACE, &name(n), &half(n), &PORTS)));

@@ -38,7 +38,8 @@ pub trait Experiment: Send {
         async { Ok(1) }
     }
 
-    /// What the system goes through in a step, for results that the runner records. It is asked for after the step's faults.
+    /// What the system goes through in a step, for results that the runner records.
+    /// It is asked for after the step's faults.
     fn situation(&self, _step: usize) -> Option<Situation> {
         None
     }
@@ -68,7 +69,8 @@ pub enum Clients {
     OfData(Load),
     /// Requests to every Service.
     OfServices,
-    /// Requests to every Service, and beside them the clients of stores, pipelines and records with this load. The runner judges their data.
+    /// Requests to every Service, and beside them the clients of stores, pipelines and records with this load.
+    /// The runner judges their data.
     All(Load),
 }
 
@@ -112,7 +114,8 @@ impl<'a> Stage<'a> {
         self.fleets().for_each(|fleet| fleet.enter(situation.clone()));
     }
 
-    /// Checks that the steady state returns `within` this time, and that all clients are served again. Returns whether both hold.
+    /// Checks that the steady state returns `within` this time, and that all clients are served again.
+    /// Returns whether both hold.
     ///
     /// # Errors
     /// A history could not be fetched.
@@ -163,8 +166,8 @@ impl<T> Record<T> {
     }
 }
 
-/// Runs the clients without a fault, and then through the experiment's steps. A fault without proof of its effect ends the
-/// experiment, and makes the verdict inconclusive.
+/// Runs the clients without a fault, and then through the experiment's steps.
+/// A fault without proof of its effect ends the experiment, and makes the verdict inconclusive.
 ///
 /// # Errors
 /// Clients or faults could not be handled. The engine heals what is left.
@@ -206,8 +209,8 @@ pub async fn run(ctx: &ScenarioContext, mut experiment: impl Experiment) -> Resu
     Ok(())
 }
 
-/// Observes a step. A run that pauses at a failure also judges the histories so far, since most failures would otherwise show
-/// only when the fault is gone. `steps` are those before, and stay as they are.
+/// Observes a step. A run that pauses at a failure also judges the histories so far, since most failures would
+/// otherwise show only when the fault is gone. `steps` are those before, and stay as they are.
 async fn observe<E: Experiment>(
     experiment: &mut E,
     on: &Stage<'_>,

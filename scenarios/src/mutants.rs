@@ -55,7 +55,8 @@ fn every_promise_has_a_mutant() {
     assert!(without.is_empty(), "name them in `gauntlet.test/breaks` of a mutant:\n{}", without.join("\n"));
 }
 
-/// Checks that never break: three controls, which hold or are unknown, those that only warn, and the one that names an untested subject.
+/// Checks that never break: three controls, which hold or are unknown, those that only warn,
+/// and the one that names an untested subject.
 const NEVER_BROKEN: [&str; 6] =
     ["stops-in-time", "nothing-changes", "backup-with-room", "data-unreadable", "intact-backup-restores", "tested"];
 

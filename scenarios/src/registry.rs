@@ -61,8 +61,8 @@ const DISRUPTIONS: &[&dyn Scenario] = &[
     &replacement::ReleaseMigrate,
 ];
 
-/// All scenarios, in the order in which they run. Those that can share the first cluster come before those that replace it or
-/// stop one of its nodes.
+/// All scenarios, in the order in which they run. Those that can share the first cluster come before those that replace
+/// it or stop one of its nodes.
 pub fn all() -> Vec<&'static dyn Scenario> {
     let (mut gentle, mut harsh): (Vec<_>, Vec<_>) = stores::scenarios().into_iter().partition(|scenario| {
         scenario.info().cluster == ClusterNeed::Shared && !scenario.info().needs.contains(&Capability::StopNode)

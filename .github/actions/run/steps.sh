@@ -151,8 +151,8 @@ add_to_history() {
   "$program" history "$work/history" --last "$RUNS_IN_HISTORY" --into "$INPUT_REPORT/history" --summary "$GITHUB_STEP_SUMMARY"
 }
 
-# actions/cache works as the runner's user. It could not read the layers of images, and would lose their owners, device files
-# and extended attributes. So it gets archives that root has made.
+# actions/cache works as the runner's user. It could not read the layers of images, and would lose their owners,
+# device files and extended attributes. So it gets archives that root has made.
 archive() { sudo tar --numeric-owner --xattrs --xattrs-include '*' "$@"; }
 
 unpack_into() {

@@ -3,8 +3,8 @@
 //! - [`client`]: clients that use the system and record a history.
 //! - [`stores`]: the client and the test dataset of each kind of store.
 //! - [`nats_cli`]: a subset of the `nats` command.
-//! - [`probe`]: network probes; [`request`], [`burst`]: HTTP requests; [`idle`]: keeps a container running to execute them
-//!   in.
+//! - [`probe`]: network probes; [`request`], [`burst`]: HTTP requests; [`idle`]:
+//!   keeps a container running to execute them in.
 //! - [`handshake`]: the TLS versions and the certificate of a server.
 //! - [`confinement`]: how the processes of another container are confined; [`attempts`]: what it is refused.
 //! - [`listener`]: the stand-in for any service of which only the ports are known; [`jobs`], [`migrations`]: its

@@ -1,9 +1,9 @@
 //! Stops the API server until healed. Just before, the scheduler is stopped and pods are force-deleted, so their
 //! replacements cannot start until the API server is back and the cluster has work to catch up on.
 //!
-//! The proof opens new connections, which must be refused. Behind a proxy they must fail, and the provider must see that
-//! no API server runs. The fault is healed when the API server reports ready, nodes renew their leases, and watches
-//! are up to date.
+//! The proof opens new connections, which must be refused. Behind a proxy they must fail,
+//! and the provider must see that no API server runs. The fault is healed when the API server reports ready,
+//! nodes renew their leases, and watches are up to date.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};

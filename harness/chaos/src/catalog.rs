@@ -108,7 +108,14 @@ mod tests {
         let pod =
             json!({"metadata": {"namespace": "shop", "name": "web-0"}, "spec": {"nodeName": "n1", "containers": []}});
         let pod: Pod = serde_json::from_value(pod).unwrap();
-        let hold = |namespace, pod| json!({"disturbance": "hold-container", "namespace": namespace, "pod": pod, "container": "web"});
+        let hold = |namespace, pod| {
+            json!({
+                "disturbance": "hold-container",
+                "namespace": namespace,
+                "pod": pod,
+                "container": "web",
+            })
+        };
         let stop = |node| json!({"disturbance": "node-outage", "nodes": [node], "outage": Outage::Stop});
         for (json, expected) in [
             (hold("shop", "web-0"), true),

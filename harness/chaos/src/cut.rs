@@ -19,16 +19,20 @@ findings! {
         => format!("{file} has {} of {} bytes", count(*size), count(*of));
     FileCorrupted { file: String, size: u64 } = "file-corrupted"
         => format!("{file} has different content at the same size of {} bytes", count(*size));
-    FileRestored { file: String, size: u64 } = "file-restored" => format!("{file} has its {} bytes again", count(*size));
-    FileDiffers { file: String, size: u64, original: String, original_size: u64, is_same_content: bool } = "file-differs"
-        => {
-            let content = if *is_same_content { "the same" } else { "different" };
-            let size = count(*size);
-            let original_size = count(*original_size);
-            format!(
-                "{file} has {size} bytes, the original {original} had {original_size}, and the content is {content}"
-            )
-        };
+    FileRestored { file: String, size: u64 } = "file-restored"
+        => format!("{file} has its {} bytes again", count(*size));
+    FileDiffers {
+        file: String,
+        size: u64,
+        original: String,
+        original_size: u64,
+        is_same_content: bool,
+    } = "file-differs" => {
+        let content = if *is_same_content { "the same" } else { "different" };
+        let size = count(*size);
+        let original_size = count(*original_size);
+        format!("{file} has {size} bytes, the original {original} had {original_size}, and the content is {content}")
+    };
 }
 
 /// A file's name, size and digest, as read from the volume.

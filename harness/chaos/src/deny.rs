@@ -24,7 +24,12 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 findings! {
-    CanaryConnections { pod: String, target: String, seen: Vec<ProbeResult>, has_policy: bool } = "canary-connections" => {
+    CanaryConnections {
+        pod: String,
+        target: String,
+        seen: Vec<ProbeResult>,
+        has_policy: bool,
+    } = "canary-connections" => {
         let policy = if *has_policy { "under a policy that denies it" } else { "without a policy" };
         format!("{pod} → {target}: {} {policy}", results(seen))
     };

@@ -32,7 +32,8 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
         self.heal(cluster).await
     }
 
-    /// Whether the API server may be stopped or have no quorum, so that the cluster's API cannot be used to find and heal it.
+    /// Whether the API server may be stopped or have no quorum, so that the cluster's API cannot be used to
+    /// find and heal it.
     fn stops_control_plane(&self) -> bool {
         false
     }
@@ -42,7 +43,8 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
         false
     }
 
-    /// Whether the disturbance itself may terminate the pod's containers. True for disturbances without a specific target.
+    /// Whether the disturbance itself may terminate the pod's containers.
+    /// True for disturbances without a specific target.
     fn may_end(&self, _pod: &Pod) -> bool {
         true
     }

@@ -147,8 +147,8 @@ fn death_of(victim: &ContainerStatus, now: &ContainerStatus) -> Result<(), Strin
     }
 }
 
-/// The longest that a kubelet delays the next start of a container with so many restarts: not at all at first, then 10 s,
-/// doubling up to five minutes (Kubernetes documentation, Pod Lifecycle).
+/// The longest that a kubelet delays the next start of a container with so many restarts: not at all at first,
+/// then 10 s, doubling up to five minutes (Kubernetes documentation, Pod Lifecycle).
 fn back_off(restarts: i32) -> Duration {
     Duration::from_secs(match restarts {
         ..=0 => 0,

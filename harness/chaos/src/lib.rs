@@ -3,8 +3,9 @@
 //! - [`disturbance`]: what a fault does, as data with which another process can heal it; `catalog`: the list of them
 //! - [`journal`]: the fault journal, written before injection; [`open_faults`]: reading it, and healing what is left
 //! - [`fault`]: injecting, proving and healing
-//! - [`hold`], [`cordon`], [`outage`], [`api_outage`], [`shape`], [`traffic`], [`volumes`], [`deny`], [`cut`], [`replace`], [`release`],
-//!   [`mistake`], [`upgrade`], [`canary`], [`load`], [`database_migration`], [`control_plane`], [`full_volume`], [`renewal`]: the faults
+//! - [`hold`], [`cordon`], [`outage`], [`api_outage`], [`shape`], [`traffic`], [`volumes`], [`deny`], [`cut`],
+//!   [`replace`], [`release`], [`mistake`], [`upgrade`], [`canary`], [`load`], [`database_migration`],
+//!   [`control_plane`], [`full_volume`], [`renewal`]: the faults
 //! - [`commands`], [`small_volume`], [`wipe`]: the disturbances of faults that scenarios implement
 //! - [`rollout_history`]: the revisions that Deployments can roll back to
 //! - `paths`, `dialling`: the connections used to prove network faults

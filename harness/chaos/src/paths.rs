@@ -18,7 +18,12 @@ findings! {
     pub PacketsDropped { dropped: u64, of: u64 } = "packets-dropped"
         => format!("packets dropped: {} of {}", count(*dropped), count(*of));
     pub ConnectionsDelayed { connections: Connections, us: u64, packets: u64 } = "connections-delayed"
-        => format!("{} take {} or more; packets delayed: {}", describe(connections), milliseconds(*us), count(*packets));
+        => format!(
+            "{} take {} or more; packets delayed: {}",
+            describe(connections),
+            milliseconds(*us),
+            count(*packets)
+        );
     pub AnsweredAfterHealing { connections: Connections, within_us: Option<u64> } = "answered-again"
         => format!("{} are answered{} again", describe(connections), within(*within_us));
     pub NoAnswerBefore { within_us: Option<u64> } = "no-answer-before"

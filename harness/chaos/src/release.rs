@@ -350,8 +350,10 @@ mod tests {
 
     #[test]
     fn a_release_that_starts_is_out_once_no_other_pod_is_left() {
-        let deployment = json!({"metadata": {"name": "web", "namespace": "shop"}, "spec": {"replicas": 1, "selector": {},
-            "template": {"spec": {"containers": [{"name": "web"}]}}}});
+        let deployment = json!({
+            "metadata": {"name": "web", "namespace": "shop"},
+            "spec": {"replicas": 1, "selector": {}, "template": {"spec": {"containers": [{"name": "web"}]}}},
+        });
         let deployment: Deployment = serde_json::from_value(deployment).unwrap();
         let release = Release::from_deployment(&deployment, Defect::Unnoticed).unwrap();
         let pod = |variable: &str, ready: &str| {

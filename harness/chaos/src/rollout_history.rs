@@ -10,7 +10,8 @@ use kube::api::{Api, ListParams, Patch, PatchParams};
 use serde_json::{Value, json};
 
 findings! {
-    NoRollback { is_paused: bool } = "no-rollback" => if *is_paused { "it is paused" } else { "no rollout history found" };
+    NoRollback { is_paused: bool } = "no-rollback"
+        => if *is_paused { "it is paused" } else { "no rollout history found" };
 }
 
 /// The annotation with the revision that a ReplicaSet was created or last used for.

@@ -1,8 +1,8 @@
 //! Disturbs the traffic between some parties until healed.
 //!
 //! A cut is proven by connections between its parties: each responds before the cut, none responds during it while
-//! packets are dropped, and each responds again afterwards. A refusal is proven in the same way. Faults that only degrade traffic are proven by their
-//! counters.
+//! packets are dropped, and each responds again afterwards. A refusal is proven in the same way.
+//! Faults that only degrade traffic are proven by their counters.
 
 use crate::dialling;
 use crate::disturbance::Disturbance;
@@ -136,8 +136,8 @@ impl DisturbTraffic {
         self.dropping(fault_context).await
     }
 
-    /// Checks that no connection is answered in much less than the delay, as measured in its pod. Returns the number of delayed
-    /// packets.
+    /// Checks that no connection is answered in much less than the delay, as measured in its pod.
+    /// Returns the number of delayed packets.
     async fn delays(&self, fault_context: &FaultContext, shortest: Duration) -> Result<u64, Finding> {
         let within = shortest.min(dialling::SILENT_FOR) * 3 / 4;
         for (path, seen) in self.paths.iter().zip(dialling::dial_all(fault_context, &self.paths, within).await) {

@@ -275,7 +275,13 @@ mod tests {
 
     /// A server that lists a group whose own document is gone.
     fn with_a_deleted_group() -> Access {
-        let list = |items: Value| json!({"kind": "APIGroupDiscoveryList", "apiVersion": "apidiscovery.k8s.io/v2", "items": items});
+        let list = |items: Value| {
+            json!({
+                "kind": "APIGroupDiscoveryList",
+                "apiVersion": "apidiscovery.k8s.io/v2",
+                "items": items,
+            })
+        };
         let pods =
             json!({"resource": "pods", "responseKind": {"kind": "Pod"}, "scope": "Namespaced", "verbs": ["list"]});
         let core = list(json!([{"versions": [{"version": "v1", "resources": [pods]}]}]));
@@ -316,8 +322,8 @@ mod tests {
             ("it does not answer within 10 s", "it does not answer within 10 s", "is the cluster running"),
             // The message of rustls.
             (
-                "invalid peer certificate: certificate expired: verification time 9 (UNIX), but certificate is not valid after 5 \
-                 (4 seconds ago)",
+                "invalid peer certificate: certificate expired: verification time 9 (UNIX), \
+                 but certificate is not valid after 5 (4 seconds ago)",
                 "its certificate has expired",
                 "renew",
             ),

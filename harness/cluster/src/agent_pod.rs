@@ -100,7 +100,11 @@ mod tests {
     fn harness_pods_and_guest_containers_are_restricted() {
         let harness_pod = json!({"securityContext": security(), "containers": [container("a", "i")]});
         assert_eq!(unrestricted(&harness_pod), [""; 0]);
-        let theirs = json!({"securityContext": {"runAsUser": 0}, "containers": [], "ephemeralContainers": [guest_container("a", "i")]});
+        let theirs = json!({
+            "securityContext": {"runAsUser": 0},
+            "containers": [],
+            "ephemeralContainers": [guest_container("a", "i")],
+        });
         assert_eq!(unrestricted(&theirs), [""; 0]);
     }
 

@@ -456,7 +456,8 @@ mod tests {
     fn transient_refusals_are_retried() {
         let of = |account: &str| {
             format!(
-                "pods \"a\" is forbidden: error looking up service account n/{account}: serviceaccount \"{account}\" not found"
+                "pods \"a\" is forbidden: error looking up service account n/{account}: \
+                 serviceaccount \"{account}\" not found"
             )
         };
         let quota = "pods \"a\" is forbidden: exceeded quota: q, requested: pods=1, used: pods=50, limited: pods=50";
@@ -472,7 +473,10 @@ mod tests {
 
     #[test]
     fn labels_that_are_no_map_are_left_for_the_api_to_refuse() {
-        let given = json!({"metadata": {"labels": ["a"]}, "spec": {"template": {"metadata": 1}, "volumeClaimTemplates": ["a"]}});
+        let given = json!({
+            "metadata": {"labels": ["a"]},
+            "spec": {"template": {"metadata": 1}, "volumeClaimTemplates": ["a"]},
+        });
         let mut object = given.clone();
         label(&mut object, "run");
         assert_eq!(object, given);

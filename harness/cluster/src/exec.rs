@@ -68,8 +68,8 @@ pub async fn exec_read_only(
     within(deadline, place, command, asking).await
 }
 
-/// As [`exec`], with a secret in a variable of the command. The secret is sent as input, which no audit log or list of processes
-/// shows. The container needs a shell.
+/// As [`exec`], with a secret in a variable of the command. The secret is sent as input,
+/// which no audit log or list of processes shows. The container needs a shell.
 ///
 /// # Errors
 /// As [`exec`].

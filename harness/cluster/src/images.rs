@@ -436,8 +436,13 @@ mod tests {
             1,
         );
         let images = gauntlet_core::Contract::parse("c", &text).unwrap().images;
-        let container = json!({"image": "cordum-dashboard:v2", "command": ["/app"], "args": ["serve"],
-            "readinessProbe": {"exec": {"command": ["/app", "ready"]}}, "livenessProbe": {"httpGet": {"host": "127.0.0.1", "port": 80}}});
+        let container = json!({
+            "image": "cordum-dashboard:v2",
+            "command": ["/app"],
+            "args": ["serve"],
+            "readinessProbe": {"exec": {"command": ["/app", "ready"]}},
+            "livenessProbe": {"httpGet": {"host": "127.0.0.1", "port": 80}},
+        });
         let sidecar = json!({"image": "cordum-dashboard:v2", "restartPolicy": "Always"});
         let spec = json!({"initContainers": [container, sidecar], "containers": [container, {"image": "redis:7"}]});
         let of = |kind: &str| json!({"kind": kind, "spec": {"template": {"spec": spec}}});

@@ -227,9 +227,22 @@ mod tests {
     fn nightly() -> CronJob {
         serde_json::from_value(json!({
             "metadata": {"name": "nightly", "namespace": "ns", "uid": "u"},
-            "spec": {"schedule": "0 * * * *", "jobTemplate": {"metadata": {"labels": {"a": "b"}}, "spec": {
-                "template": {"spec": {"containers": [{"name": "c", "env": [{"name": "WHICH", "value": "old"}, {"name": "X", "value": "x"}]}]}}
-            }}}
+            "spec": {
+                "schedule": "0 * * * *",
+                "jobTemplate": {
+                    "metadata": {"labels": {"a": "b"}},
+                    "spec": {
+                        "template": {
+                            "spec": {
+                                "containers": [{
+                                    "name": "c",
+                                    "env": [{"name": "WHICH", "value": "old"}, {"name": "X", "value": "x"}],
+                                }],
+                            },
+                        },
+                    },
+                },
+            },
         }))
         .unwrap()
     }
@@ -247,10 +260,16 @@ mod tests {
 
     #[test]
     fn a_rerunnable_job_has_no_generated_fields() {
-        let old = json!({"metadata": {"name": "j", "namespace": "ns", "uid": "u", "labels": {"a": "b"}}, "spec": {
-            "selector": {"matchLabels": {"controller-uid": "u"}},
-            "template": {"metadata": {"labels": {"app": "j", "controller-uid": "u", "batch.kubernetes.io/job-name": "j"}}},
-        }, "status": {"succeeded": 1}});
+        let old = json!({
+            "metadata": {"name": "j", "namespace": "ns", "uid": "u", "labels": {"a": "b"}},
+            "spec": {
+                "selector": {"matchLabels": {"controller-uid": "u"}},
+                "template": {
+                    "metadata": {"labels": {"app": "j", "controller-uid": "u", "batch.kubernetes.io/job-name": "j"}},
+                },
+            },
+            "status": {"succeeded": 1},
+        });
         let job = anew(&old);
         assert_eq!(job["spec"], json!({"template": {"metadata": {"labels": {"app": "j"}}}}));
         assert_eq!(job["metadata"], json!({"name": "j", "namespace": "ns", "labels": {"a": "b"}}));
@@ -260,7 +279,10 @@ mod tests {
     #[test]
     fn a_job_has_ended_when_a_condition_says_so() {
         let job = |conditions: Value| {
-            let job = json!({"metadata": {"name": "j", "namespace": "ns"}, "status": {"failed": 1, "conditions": conditions}});
+            let job = json!({
+                "metadata": {"name": "j", "namespace": "ns"},
+                "status": {"failed": 1, "conditions": conditions},
+            });
             Snapshot { jobs: vec![Arc::new(serde_json::from_value(job).unwrap())], ..Snapshot::default() }
         };
         let condition = |kind: &str| json!([{"type": kind, "status": "True", "reason": "R", "message": "m"}]);

@@ -3,7 +3,8 @@
 //! - [`provider`]: the traits of providers and of their clusters; [`remote`]: a cluster reached through a kubeconfig
 //! - [`access`]: the API client, its retries and connection details
 //! - [`progress`]: progress reporting for waits; [`poll`]: polling for state that cannot be watched
-//! - [`overlay`], [`render`], [`chart`], [`apply_order`], [`apply`]: from an overlay or a chart to objects in the cluster
+//! - [`overlay`], [`render`], [`chart`], [`apply_order`], [`apply`]:
+//!   from an overlay or a chart to objects in the cluster
 //! - [`images`]: replacing a system's images with stand-ins; [`agent_pod`]: harness pods
 //! - [`ownership`]: which objects belong to the run on a shared cluster; [`retained_volumes`]: those without its label
 //! - [`prerequisites`], [`tls`]: objects that must exist before the overlay is applied

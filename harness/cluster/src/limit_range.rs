@@ -34,8 +34,8 @@ pub async fn fit_pods(access: &Access, mut pods: Vec<Value>) -> Result<Vec<Value
     Ok(pods)
 }
 
-/// As [`fit_pods`], for a container that Gauntlet adds to a pod of the system under test. Bounds of type `Pod` are applied
-/// as if it were the only container.
+/// As [`fit_pods`], for a container that Gauntlet adds to a pod of the system under test.
+/// Bounds of type `Pod` are applied as if it were the only container.
 ///
 /// # Errors
 /// The LimitRanges cannot be listed.
@@ -200,7 +200,10 @@ mod tests {
             (json!([{"max": {"cpu": "16"}, "maxLimitRequestRatio": {"cpu": "2"}}]), resources("cpu", "100m", "200m")),
             (
                 json!([{"max": {"ephemeral-storage": "1Gi"}}]),
-                json!({"requests": {"cpu": "100m", "ephemeral-storage": "0"}, "limits": {"ephemeral-storage": "1024Mi"}}),
+                json!({
+                    "requests": {"cpu": "100m", "ephemeral-storage": "0"},
+                    "limits": {"ephemeral-storage": "1024Mi"},
+                }),
             ),
         ] {
             assert_eq!(fitted(&own, 1, &items), expected, "{items}");

@@ -162,8 +162,9 @@ pub struct Drained {
     pub refusals: u64,
 }
 
-/// Evicts every pod from a node that is cordoned, and waits until they are gone. Pods of DaemonSets and mirrors of static
-/// pods stay, as with `kubectl drain --ignore-daemonsets`. After a refused eviction it gives up if the drain `is_hopeless`.
+/// Evicts every pod from a node that is cordoned, and waits until they are gone.
+/// Pods of DaemonSets and mirrors of static pods stay, as with `kubectl drain --ignore-daemonsets`.
+/// After a refused eviction it gives up if the drain `is_hopeless`.
 ///
 /// # Errors
 /// The API server failed or stayed overloaded, so the result says nothing about the node.

@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 /// is the restrictor of the command line.
 ///
 /// # Errors
-/// As [`render::render`] and [`chart::render`]; the overlay has a key that has no effect on it; or a file of values is not
-/// below the folder that has both the contract and the chart.
+/// As [`render::render`] and [`chart::render`]; the overlay has a key that has no effect on it;
+/// or a file of values is not below the folder that has both the contract and the chart.
 pub async fn render(folder: &Path, overlay: &Overlay, given: LoadRestrictor) -> Result<Rendered, Error> {
     let path = folder.join(&overlay.path.value);
     let copy = overlay.rendered.as_ref().map(|copy| folder.join(&copy.value));

@@ -77,8 +77,8 @@ fn only_lack_room(refusals: &[Refusal]) -> bool {
     refusals.iter().all(|refusal| lacks_room(&refusal.message))
 }
 
-/// Whether the API's message says that a quota is exceeded, is not yet computed, or was changed by a concurrent request.
-/// The status codes are those of other refusals, too.
+/// Whether the API's message says that a quota is exceeded, is not yet computed, or was changed by a concurrent
+/// request. The status codes are those of other refusals, too.
 fn lacks_room(message: &str) -> bool {
     ["exceeded quota:", "status unknown for quota:", "Operation cannot be fulfilled on resourcequotas"]
         .iter()

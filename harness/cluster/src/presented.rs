@@ -1,4 +1,5 @@
-//! The certificates that a port of a pod presents. The handshake ends as soon as they are seen, so no client certificate is needed.
+//! The certificates that a port of a pod presents. The handshake ends as soon as they are seen,
+//! so no client certificate is needed.
 
 use crate::access::Access;
 use crate::forward::{self, Port};

@@ -192,7 +192,15 @@ mod tests {
 
     #[test]
     fn a_missing_answer_fails_the_whole_probe() {
-        let one = |protocol: &str, target: &str, outcome: &str| json!({"protocol": protocol, "target": target, "outcome": outcome, "detail": "", "took_ms": 1});
+        let one = |protocol: &str, target: &str, outcome: &str| {
+            json!({
+                "protocol": protocol,
+                "target": target,
+                "outcome": outcome,
+                "detail": "",
+                "took_ms": 1,
+            })
+        };
         let all = json!([
             one("tcp", "10.0.0.1:53", "open"),
             one("tcp", "[fd::1]:80", "probe_failed"),

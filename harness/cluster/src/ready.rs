@@ -242,8 +242,10 @@ mod tests {
     #[test]
     fn an_unscheduled_pod_says_why() {
         let message = "0/3 nodes are available: 3 Insufficient cpu.";
-        let pending = pod(json!({"phase": "Pending",
-            "conditions": [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message}]}));
+        let pending = pod(json!({
+            "phase": "Pending",
+            "conditions": [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message}],
+        }));
         assert_eq!(pod_problem(&pending), Some(format!("api-0: {message}")));
     }
 

@@ -374,9 +374,9 @@ mod tests {
                 Some("remove it, or correct its name"),
             ),
             (
-                "E1221 07:39:52.7 26038 run.go:72] \"command failed\" err=<\n\taccumulating resources: accumulation err='accumulating \
-                 resources from 'https://example.com/a.yaml': Get \"https://example.com/a.yaml\": dial tcp: lookup example.com: no such \
-                 host': failed to run git\n\t: exit status 128\n >",
+                "E1221 07:39:52.7 26038 run.go:72] \"command failed\" err=<\n\taccumulating resources: accumulation \
+                 err='accumulating resources from 'https://example.com/a.yaml': Get \"https://example.com/a.yaml\": \
+                 dial tcp: lookup example.com: no such host': failed to run git\n\t: exit status 128\n >",
                 "it refers to https://example.com/a.yaml, which cannot be fetched: its host cannot be found",
                 Some("correct the address, or see whether this machine is online"),
             ),

@@ -104,8 +104,8 @@ impl Signers {
         Ok(data)
     }
 
-    /// The data of the same secret with a new key and certificate from the same authority; `None` if the certificate was not issued
-    /// here.
+    /// The data of the same secret with a new key and certificate from the same authority;
+    /// `None` if the certificate was not issued here.
     ///
     /// # Errors
     /// As [`Issuer::issue`].

@@ -324,7 +324,13 @@ tokens:
 remote_jwks: {http_uri: {uri: https://login/keys, cluster: issuer, timeout: 5s}}
 audiences: [shop]";
         let other = provider.replace("login/keys", "elsewhere/keys");
-        let map = |text: &str| json!({"kind": "ConfigMap", "metadata": {"name": "envoy", "namespace": "shop"}, "data": {"a": text}});
+        let map = |text: &str| {
+            json!({
+                "kind": "ConfigMap",
+                "metadata": {"name": "envoy", "namespace": "shop"},
+                "data": {"a": text},
+            })
+        };
         let published = Keys::new().unwrap().published();
         let of = |runs: ImageSource, text: &str| {
             let contract = contract(runs);

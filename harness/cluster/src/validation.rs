@@ -80,7 +80,14 @@ async fn discover(access: &Access) -> Result<Discovery, Error> {
 fn assumed(objects: &[Value]) -> Vec<Value> {
     let named = |pointer| objects.iter().filter_map(|it| it.pointer(pointer)?.as_str()).collect::<BTreeSet<&str>>();
     let namespace = |name| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
-    let class = |name| json!({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": name}, "handler": "runc"});
+    let class = |name| {
+        json!({
+            "apiVersion": "node.k8s.io/v1",
+            "kind": "RuntimeClass",
+            "metadata": {"name": name},
+            "handler": "runc",
+        })
+    };
     let has_classes = objects.iter().any(|object| object["kind"] == "RuntimeClass");
     let classes = named("/spec/runtimeClassName").into_iter().filter(|_| !has_classes).map(class);
     let is_defined =

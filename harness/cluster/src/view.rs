@@ -271,8 +271,8 @@ pub fn pod_changes(access: &Access) -> BoxStream<'static, Pod> {
     pods.boxed()
 }
 
-/// All changes of a kind. The objects are given a type only afterwards: a watch of its own for every type is what most of
-/// this crate's code would be.
+/// All changes of a kind. The objects are given a type only afterwards: a watch of its own for every type is what most
+/// of this crate's code would be.
 fn watch_kind(client: Client, kind: ApiResource) -> BoxStream<'static, Event<DynamicObject>> {
     let events = watcher(Api::all_with(client, &kind), watches()).backoff(Pauses(Pauses::FIRST));
     let events = events.filter_map(|event| async move {

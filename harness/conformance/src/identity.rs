@@ -1,4 +1,5 @@
-//! Which objects an entry of the contract is about: those of its name, or else those that do the same job under another.
+//! Which objects an entry of the contract is about: those of its name, or else those that do the same
+//! job under another.
 
 use super::matching::Matching;
 use super::promql;
@@ -20,7 +21,8 @@ const APPLY_TO: [(&str, &str); 6] = [
     ("ServiceMonitor", "selector"),
 ];
 
-/// The objects of an entry. One of another name counts only if no entry names it, and the contract says what it applies to.
+/// The objects of an entry. One of another name counts only if no entry names it,
+/// and the contract says what it applies to.
 pub fn objects<'a>(deployment: Deployment<'_>, manifests: &Manifests<'a>, entry: &ObjectFields) -> Vec<&'a Manifest> {
     let kind = entry.kind.as_str();
     let named: Vec<_> = manifests.by_kind(kind).filter(|it| entry.refers_to(kind, it.namespace(), it.name())).collect();

@@ -149,7 +149,8 @@ impl<'a> Matching<'a> {
         }
     }
 
-    /// Whether these are selectors with the same meaning: in any cluster, or for the workloads of the object's namespace.
+    /// Whether these are selectors with the same meaning: in any cluster, or for the workloads of
+    /// the object's namespace.
     pub fn selects_the_same(self, path: &str, expected: &Value, found: &Value) -> bool {
         if !path.ends_with("elector") || !found.is_object() {
             return false;

@@ -95,7 +95,8 @@ fn compare_objects(
     comparison
 }
 
-/// Whether an object has forbidden fields, as written or in effect. `null` does not match a field that it has in effect.
+/// Whether an object has forbidden fields, as written or in effect.
+/// `null` does not match a field that it has in effect.
 fn has(context: &Context<'_>, matching: Matching<'_>, forbidden: &Value) -> bool {
     fn has_null(value: &Value) -> bool {
         match value {
@@ -108,7 +109,8 @@ fn has(context: &Context<'_>, matching: Matching<'_>, forbidden: &Value) -> bool
         || (!has_null(forbidden) && matching.matches("", forbidden, &matching.manifest.object))
 }
 
-/// The name of a volume only links its source to its mounts. This gives expected volumes the names that their sources have.
+/// The name of a volume only links its source to its mounts. This gives expected volumes the names that
+/// their sources have.
 fn with_volume_names(expected: &Value, matching: Matching<'_>) -> Value {
     let mut expected = expected.clone();
     let found = &matching.manifest.object;

@@ -12,7 +12,8 @@ fn objects() -> Vec<Value> {
     yaml::parse_all("production.yaml", MANIFESTS).unwrap()
 }
 
-/// Promise, check and subject of everything that is judged, not as promised and not accepted, with the first difference.
+/// Promise, check and subject of everything that is judged, not as promised and not accepted,
+/// with the first difference.
 fn broken(objects: &[Value]) -> Vec<String> {
     with_outcome(objects, |outcome| ![Outcome::Held, Outcome::Accepted, Outcome::NotJudged].contains(&outcome))
 }
@@ -43,7 +44,8 @@ fn the_production_overlay_of_cordum_is_as_its_document_says() {
 fn a_quota_is_compared_with_the_maximum_of_all_autoscalers_at_once() {
     let exceeded = |counted: &str, wanted: &str, allowed: &str| {
         format!(
-            "scaling quota-at-maximum {counted} of cordum-quota: use at the autoscalers' maximum is {wanted}, promised <= {allowed}"
+            "scaling quota-at-maximum {counted} of cordum-quota: use at the autoscalers' maximum is {wanted}, \
+             promised <= {allowed}"
         )
     };
     let accepted = with_outcome(&objects(), |outcome| outcome == Outcome::Accepted);

@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::fmt;
 
-/// What a check is called, and how reports word it. [`check_kinds!`](crate::check_kinds!) declares one beside the code that judges it.
+/// What a check is called, and how reports word it. [`check_kinds!`](crate::check_kinds!) declares one beside
+/// the code that judges it.
 ///
 /// The sentences may have these placeholders:
 ///
@@ -53,7 +54,11 @@ macro_rules! check_kinds {
     ($($(#[$meta:meta])* $vis:vis $constant:ident = $name:literal, $title:literal $(, $failure:literal)?;)*) => {$(
         $(#[$meta])*
         $vis const $constant: $crate::check::CheckKind =
-            $crate::check::CheckKind { name: $name, title: $title, failure: $crate::check_kinds!(@optional $($failure)?) };
+            $crate::check::CheckKind {
+                name: $name,
+                title: $title,
+                failure: $crate::check_kinds!(@optional $($failure)?),
+            };
     )*};
     (@optional) => { None };
     (@optional $failure:literal) => { Some($failure) };
@@ -166,8 +171,8 @@ impl Subject {
 
 /// What the system went through while a check looked at it, or right before.
 ///
-/// The variants are those that several scenarios share, or that name a pod, a node or a workload. A scenario declares any other
-/// in its own file, with [`Situation::planned`] or [`Situation::unplanned`].
+/// The variants are those that several scenarios share, or that name a pod, a node or a workload.
+/// A scenario declares any other in its own file, with [`Situation::planned`] or [`Situation::unplanned`].
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", content = "name", rename_all = "kebab-case")]
@@ -209,8 +214,9 @@ pub struct OwnSituation {
 }
 
 impl Situation {
-    /// A scenario's own situation, in which requests may fail. `kind` is its id, which differs from those of the variants and
-    /// does not change once runs were recorded with it. `during` and `after` replace the placeholders of [`CheckKind`].
+    /// A scenario's own situation, in which requests may fail.
+    /// `kind` is its id, which differs from those of the variants and does not change once runs were recorded with it.
+    /// `during` and `after` replace the placeholders of [`CheckKind`].
     pub const fn unplanned(kind: &'static str, during: &'static str, after: &'static str) -> Self {
         Self::own(kind, during, after, false)
     }

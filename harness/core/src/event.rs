@@ -1,6 +1,7 @@
 //! The events of a run. `events.jsonl` holds one [`Record`] per line; every report is built from these alone.
 //!
-//! The enum is closed on purpose: a consumer matches it exhaustively, so a new event is a compile error in each of them.
+//! The enum is closed on purpose: a consumer matches it exhaustively, so a new event is a compile error
+//! in each of them.
 
 use crate::accepted::Accepted;
 use crate::baseline::{Comparison, Origin};
@@ -342,8 +343,8 @@ pub enum Event {
         seed: Seed,
         deadline_ms: u64,
     },
-    /// The scenario was inconclusive while the run's own clusters overloaded the machine. It starts anew when it can run alone, and
-    /// its events so far do not count.
+    /// The scenario was inconclusive while the run's own clusters overloaded the machine.
+    /// It starts anew when it can run alone, and its events so far do not count.
     ScenarioPostponed {
         scenario: String,
     },
@@ -469,8 +470,8 @@ mod tests {
         assert_eq!(Record::from_line(&record.to_line().unwrap()).unwrap(), record);
     }
 
-    /// `GAUNTLET_BLESS=1 cargo test --workspace --lib published_schema` regenerates the schema. It allows unknown fields,
-    /// as readers should. A change that existing readers would misinterpret needs a new schema version instead.
+    /// `GAUNTLET_BLESS=1 cargo test --workspace --lib published_schema` regenerates the schema. It allows unknown
+    /// fields, as readers should. A change that existing readers would misinterpret needs a new schema version instead.
     ///
     /// This crate derives `JsonSchema` only for tests, which shortens the program's build.
     #[test]

@@ -25,7 +25,8 @@ pub const ACCEPTED: Expectation = Expectation {
 pub const REFERS: Expectation = Expectation {
     id: "kubernetes.refers-to-what-exists",
     says: "Services, ingresses, disruption budgets, policies and autoscalers refer to something that exists",
-    reason: "A selector or a name that matches nothing is not an error in Kubernetes: the object silently has no effect",
+    reason: "A selector or a name that matches nothing is not an error in Kubernetes: \
+             the object silently has no effect",
     reference: "Kubernetes documentation, Labels and Selectors",
     page: "concepts/overview/working-with-objects/labels/",
 };
@@ -81,7 +82,8 @@ pub const INGRESS_ROUTES: Expectation = Expectation {
 pub const INGRESS_SETTINGS: Expectation = Expectation {
     id: "kubernetes.ingresses-do-as-set",
     says: "Certificates of an Ingress match its hosts, and its annotations take effect",
-    reason: "Controllers ignore annotations that they do not understand, and serve their default certificate instead of an invalid one",
+    reason: "Controllers ignore annotations that they do not understand, and serve their default certificate instead \
+             of an invalid one",
     reference: "Kubernetes documentation, Ingress, TLS",
     page: "concepts/services-networking/ingress/#tls",
 };
@@ -105,7 +107,8 @@ pub const ROLLS_BACK: Expectation = Expectation {
 pub const UPGRADES: Expectation = Expectation {
     id: "kubernetes.upgrades",
     says: "The deployment can be upgraded from the previous release",
-    reason: "Some changes are accepted only on a fresh install, such as changed selectors, and first fail in production",
+    reason: "Some changes are accepted only on a fresh install, such as changed selectors, \
+             and first fail in production",
     reference: "Kubernetes documentation, Deployments, Updating a Deployment",
     page: "concepts/workloads/controllers/deployment/#updating-a-deployment",
 };
@@ -161,7 +164,8 @@ pub const DUMPS: Expectation = Expectation {
 pub const STOPS: Expectation = Expectation {
     id: "kubernetes.stops-gracefully",
     says: "Containers exit within their grace period",
-    reason: "A container that ignores SIGTERM delays every rollout and drain, and is then killed in the middle of its work",
+    reason: "A container that ignores SIGTERM delays every rollout and drain, \
+             and is then killed in the middle of its work",
     reference: "Kubernetes documentation, Pod Lifecycle, Termination of Pods",
     page: "concepts/workloads/pods/pod-lifecycle/#pod-termination",
 };
@@ -177,7 +181,8 @@ pub const HAS_MEMORY: Expectation = Expectation {
 pub const DRAINS: Expectation = Expectation {
     id: "kubernetes.drains",
     says: "Every node can be drained, and evicted pods become ready elsewhere",
-    reason: "Nodes are drained for every cluster upgrade; a node that cannot be drained blocks the upgrade, or loses all its pods at once",
+    reason: "Nodes are drained for every cluster upgrade; a node that cannot be drained blocks the upgrade, \
+             or loses all its pods at once",
     reference: "Kubernetes documentation, Safely Drain a Node",
     page: "tasks/administer-cluster/safely-drain-node/",
 };
@@ -257,7 +262,8 @@ pub const HAS_ONE_PRIMARY: Expectation = Expectation {
 pub const RENEWS_CERTIFICATES: Expectation = Expectation {
     id: "kubernetes.renews-certificates",
     says: "Servers present a renewed certificate, without an interruption",
-    reason: "Kubernetes updates the files of a Secret, but a server that does not read them again goes on until its certificate expires",
+    reason: "Kubernetes updates the files of a Secret, but a server that does not read them again goes on until its \
+             certificate expires",
     reference: "Kubernetes documentation, Secrets, Using Secrets as files",
     page: "concepts/configuration/secret/#using-secrets-as-files-from-a-pod",
 };

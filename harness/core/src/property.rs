@@ -8,10 +8,11 @@ use std::fmt;
 findings! {
     /// The labels of all compared properties, and those that are not as promised.
     #[derive(Deserialize)]
-    pub Compared { properties: Vec<String>, differences: Vec<PropertyDifference> } = "compared" => match differences.is_empty() {
-        true => list(properties),
-        false => differences.iter().map(PropertyDifference::to_string).collect::<Vec<String>>().join("; "),
-    };
+    pub Compared { properties: Vec<String>, differences: Vec<PropertyDifference> } = "compared"
+        => match differences.is_empty() {
+            true => list(properties),
+            false => differences.iter().map(PropertyDifference::to_string).collect::<Vec<String>>().join("; "),
+        };
 }
 
 /// The value of an object that does not exist, or of a field that is not set.

@@ -39,7 +39,8 @@ pub struct Info {
     pub cluster: ClusterNeed,
     /// The time limit for each subject; past it the verdict is inconclusive.
     pub deadline: HumanDuration,
-    /// How long it usually takes for each subject, without the start of a cluster. Shards and the time that is left follow from it.
+    /// How long it usually takes for each subject, without the start of a cluster.
+    /// Shards and the time that is left follow from it.
     pub expected: HumanDuration,
     /// It finds many of the defects in the track record, and so runs early.
     pub fails_often: bool,
@@ -51,8 +52,8 @@ pub struct Info {
     pub takes_long: bool,
     /// Runs with a contract omit it unless it is selected, or judges one of their promises.
     pub is_optional: bool,
-    /// It starts jobs of the deployment that may change something outside of it. Runs on an existing cluster omit it unless it
-    /// is selected.
+    /// It starts jobs of the deployment that may change something outside of it.
+    /// Runs on an existing cluster omit it unless it is selected.
     pub may_reach_outside: bool,
     /// It only observes the deployment: it injects no fault, and replaces and loads no pod.
     pub disturbs_nothing: bool,

@@ -20,8 +20,8 @@ pub struct Shard {
 }
 
 impl Shard {
-    /// This shard's items, in their order. Every shard computes the same split: the longest item that is left goes to the shard
-    /// with the least work so far.
+    /// This shard's items, in their order. Every shard computes the same split:
+    /// the longest item that is left goes to the shard with the least work so far.
     pub fn select<T>(self, items: Vec<T>, expected: impl Fn(&T) -> Duration) -> Vec<T> {
         let mut longest_first: Vec<(Reverse<Duration>, usize)> =
             items.iter().map(expected).map(Reverse).zip(0..).collect();

@@ -21,7 +21,8 @@ findings! {
         delays: Vec<Delay>,
         /// Values that Gauntlet invented for the pod and that may be the cause, as `secret/key` or a whole `secret`.
         invented: Vec<String>,
-    } = "not-started" => [detail(pod, container, cause, log), invented_hint(invented), late(*may_be_too_early, delays)].concat();
+    } = "not-started"
+        => [detail(pod, container, cause, log), invented_hint(invented), late(*may_be_too_early, delays)].concat();
 }
 
 impl NotStarted {
@@ -138,8 +139,8 @@ pub enum DelayKind {
 }
 
 /// Hint for a program that may have given up before NetworkPolicies admitted its pod, if the delay was not recorded.
-const TOO_EARLY: &str = "\nhint: NetworkPolicies admit a new pod up to 1.2 s after its start, as on real clusters; run it with \
-                         --ideal to see whether that was the cause";
+const TOO_EARLY: &str = "\nhint: NetworkPolicies admit a new pod up to 1.2 s after its start, as on real clusters; \
+                         run it with --ideal to see whether that was the cause";
 
 /// The hints for a pod that may have failed because of the cluster's delays.
 fn late(may_be_too_early: bool, delays: &[Delay]) -> String {
@@ -264,7 +265,8 @@ mod tests {
         let crash = StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) };
         assert_eq!(
             summary("worker", &crash, &log),
-            "worker does not start: its container crashes (2 restarts, exit code 1); its last log line: no such host: db"
+            "worker does not start: its container crashes (2 restarts, exit code 1); its last log line: \
+             no such host: db"
         );
         let missing = StartupCause::MissingObject { object: "ConfigMap settings".into() };
         assert_eq!(summary("web", &missing, &[]), "web does not start: ConfigMap settings does not exist");

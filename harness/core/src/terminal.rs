@@ -1,7 +1,8 @@
-//! Text for terminals. Names, messages and logs come from the input, and a terminal obeys the control characters in them.
+//! Text for terminals. Names, messages and logs come from the input, and a terminal obeys the control
+//! characters in them.
 
-/// The text with control characters written as JSON writes them, such as `\u001b`, so that JSON stays valid. Line breaks
-/// are kept, and a tab becomes a space. Everything that is printed passes through here.
+/// The text with control characters written as JSON writes them, such as `\u001b`, so that JSON stays valid.
+/// Line breaks are kept, and a tab becomes a space. Everything that is printed passes through here.
 ///
 /// ```
 /// assert_eq!(gauntlet_core::terminal::printable("a\u{1b}[2J\r\nb"), "a\\u001b[2J\nb");

@@ -1,8 +1,8 @@
 //! Proofs and results of one scenario, and the verdict that follows from them.
 //!
 //! [`Observations::judge`] is the only way to `passed`. It requires proof that every fault took effect and was healed,
-//! a clean control for each fault, and at least one check that held, warned or whose failure is accepted. If any of these is
-//! missing, the verdict is inconclusive.
+//! a clean control for each fault, and at least one check that held, warned or whose failure is accepted.
+//! If any of these is missing, the verdict is inconclusive.
 
 use crate::capability::Capability;
 use crate::cause::Explanation;

@@ -1,8 +1,8 @@
 //! The time until an embedded cluster is ready, its idle memory, and the start of 100 pods:
 //! `cargo bench -p gauntlet-embedded [-- KUBECONFIG]`.
 //!
-//! With a kubeconfig, the pods are also started on its current cluster, in a namespace that is then deleted. That cluster
-//! needs the pause image and room for them. Prints figures and asserts nothing. Needs root, `runc` and `nft`.
+//! With a kubeconfig, the pods are also started on its current cluster, in a namespace that is then deleted. That
+//! cluster needs the pause image and room for them. Prints figures and asserts nothing. Needs root, `runc` and `nft`.
 
 // Tests use more of it.
 #[allow(dead_code)]

@@ -1,4 +1,5 @@
-//! The objects that an embedded cluster has beyond those of Kubernetes: DNS, the metrics API and a default StorageClass.
+//! The objects that an embedded cluster has beyond those of Kubernetes:
+//! DNS, the metrics API and a default StorageClass.
 
 use embedded_apimachinery::resource::{API_SERVICES, ENDPOINT_SLICES, SERVICES, STORAGE_CLASSES};
 use embedded_apimachinery::{Api, Result};
@@ -47,8 +48,13 @@ fn dns_service() -> Value {
 
 fn dns_endpoints() -> Value {
     json!({
-        "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice",
-        "metadata": {"namespace": "kube-system", "name": "kube-dns-host", "labels": {"kubernetes.io/service-name": "kube-dns"}},
+        "apiVersion": "discovery.k8s.io/v1",
+        "kind": "EndpointSlice",
+        "metadata": {
+            "namespace": "kube-system",
+            "name": "kube-dns-host",
+            "labels": {"kubernetes.io/service-name": "kube-dns"},
+        },
         "addressType": "IPv4",
         "endpoints": [{"addresses": [DNS_SERVER], "conditions": {"ready": true}}],
         "ports": [{"name": "dns", "port": 53, "protocol": "UDP"}, {"name": "dns-tcp", "port": 53, "protocol": "TCP"}],

@@ -11,16 +11,17 @@ use crate::config::{CGROUP_PARENT, Paths};
 use crate::error::{Doing, Result};
 use crate::sweep::{cgroup_mounts, own_mounts};
 
-/// The control group of supervisors and their servers, beside those of the clusters' pods. Version 2 lets a process move others
-/// only within a group that it owns and is in.
+/// The control group of supervisors and their servers, beside those of the clusters' pods.
+/// Version 2 lets a process move others only within a group that it owns and is in.
 const SUPERVISORS: &str = "supervisors";
 
-/// The CPU weight of [`SUPERVISORS`], where the pods of one cluster have 1. A real control plane has machines of its own. One that
-/// waits behind busy pods leaves endpoints and Service rules stale for seconds, and requests to a healthy deployment fail.
+/// The CPU weight of [`SUPERVISORS`], where the pods of one cluster have 1. A real control plane has
+/// machines of its own. One that waits behind busy pods leaves endpoints and Service rules stale for seconds,
+/// and requests to a healthy deployment fail.
 const SUPERVISORS_WEIGHT: usize = 8;
 
-/// Delegates the control groups of all clusters and of this one to the user and group `owner`, with the controllers that limits
-/// need, and moves this process into [`SUPERVISORS`].
+/// Delegates the control groups of all clusters and of this one to the user and group `owner`,
+/// with the controllers that limits need, and moves this process into [`SUPERVISORS`].
 pub(crate) fn delegate(paths: &Paths, owner: u32) -> Result<()> {
     repeated(|| delegate_in_each_hierarchy(paths, owner))
 }
@@ -57,7 +58,8 @@ fn delegate_in_each_hierarchy(paths: &Paths, owner: u32) -> Result<()> {
             let _ = repeated(|| join(&own));
         }
         set_cpu_weight(&own, SUPERVISORS_WEIGHT);
-        // As the kubelet does for `kubepods`. With less, one busy process outside gets as much CPU time as all pods together.
+        // As the kubelet does for `kubepods`. With less, one busy process outside gets as much CPU time as
+        // all pods together.
         set_cpu_weight(&all, cpus);
         for group in [&all, &cluster] {
             give(group, owner).doing(|| format!("give {} to the cluster", group.display()))?;

@@ -57,7 +57,8 @@ pub fn clean(state_dir: &Path, id: &str) -> Result<()> {
     if left.is_empty() { Ok(()) } else { Err(Error::Leftovers { id: id.to_owned(), what: left }) }
 }
 
-/// Runs this process as the cleaner of one cluster, see [`rootless::clean`]: its id and the state directory are the arguments.
+/// Runs this process as the cleaner of one cluster, see [`rootless::clean`]:
+/// its id and the state directory are the arguments.
 pub(crate) fn main(mut arguments: impl Iterator<Item = String>) -> ExitCode {
     let Some(id) = arguments.next() else { return ExitCode::from(2) };
     let Some(state_dir) = arguments.next() else { return ExitCode::from(2) };

@@ -50,22 +50,24 @@ pub struct Config {
     /// Programs for recipes that are not below `/usr`, by name.
     #[serde(default)]
     pub programs: BTreeMap<String, PathBuf>,
-    /// After how many seconds of silence a node counts as lost, in place of Kubernetes' default. Its heartbeats then come
-    /// five times as often.
+    /// After how many seconds of silence a node counts as lost, in place of Kubernetes' default.
+    /// Its heartbeats then come five times as often.
     #[serde(default)]
     pub node_grace_seconds: Option<u32>,
-    /// The rules of Services change at most once in so many seconds, as with kube-proxy's `minSyncPeriod`: connections are sent to pods
-    /// that have just gone. 0 is at once.
+    /// The rules of Services change at most once in so many seconds, as with kube-proxy's `minSyncPeriod`:
+    /// connections are sent to pods that have just gone. 0 is at once.
     #[serde(default)]
     pub min_sync_period_seconds: u32,
     /// The rules of Services follow a change of endpoints up to so late, even if they have not changed for that period.
     #[serde(default)]
     pub sync_latency_milliseconds: u32,
-    /// NetworkPolicies admit a new pod as a peer up to so long after its start, as on real clusters, where its address has to reach
-    /// the rules of every node: until then its connections to restricted pods are refused. 0 is before its start.
+    /// NetworkPolicies admit a new pod as a peer up to so long after its start, as on real clusters, where its
+    /// address has to reach the rules of every node: until then its connections to restricted pods are refused.
+    /// 0 is before its start.
     #[serde(default)]
     pub peer_delay_milliseconds: u32,
-    /// The first container of a node that needs an image waits for it up to so long, as for a registry. 0 has all images on all nodes.
+    /// The first container of a node that needs an image waits for it up to so long, as for a registry.
+    /// 0 has all images on all nodes.
     #[serde(default)]
     pub image_pull_milliseconds: u32,
     /// Each node takes a time of its own, up to so long, to begin with a new pod. With 0 all begin at once.
@@ -77,16 +79,16 @@ pub struct Config {
     /// The seed of randomized delays.
     #[serde(default)]
     pub seed: u64,
-    /// Whether `hostPath` volumes and privileged containers reach the machine's own files, devices and processes. Otherwise
-    /// nodes have disks of their own, and privileges end at the container.
+    /// Whether `hostPath` volumes and privileged containers reach the machine's own files, devices and processes.
+    /// Otherwise nodes have disks of their own, and privileges end at the container.
     #[serde(default)]
     pub host_access: bool,
-    /// Whether each persistent volume is a file system of its own, which can be filled. Its content is in memory, so that pods with
-    /// claims have no memory limits.
+    /// Whether each persistent volume is a file system of its own, which can be filled. Its content is in memory,
+    /// so that pods with claims have no memory limits.
     #[serde(default)]
     pub separate_volumes: bool,
-    /// Whether each node is labelled as a zone of its own, as clouds label nodes that are far apart: pods that must be spread over
-    /// zones go to labelled nodes only.
+    /// Whether each node is labelled as a zone of its own, as clouds label nodes that are far apart:
+    /// pods that must be spread over zones go to labelled nodes only.
     #[serde(default)]
     pub zones: bool,
     /// Whether it lives in a user namespace, for an ordinary user. Set by the launcher.

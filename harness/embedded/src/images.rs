@@ -1,5 +1,5 @@
-//! The cache of images in the state directory, and the processes that fill it: workers with the ids of the clusters, and for
-//! each cluster a service with the rights of the user.
+//! The cache of images in the state directory, and the processes that fill it: workers with the ids of the clusters,
+//! and for each cluster a service with the rights of the user.
 
 use std::fs::{self, Permissions};
 use std::os::fd::{AsFd, AsRawFd, OwnedFd};

@@ -153,8 +153,8 @@ fn signal_end(supervisor: &Child) {
     }
 }
 
-/// Reads all reports. Fails with the first failure, which is the cause of later ones, or with what was left behind. Also
-/// fails if the supervisor died without a final report.
+/// Reads all reports. Fails with the first failure, which is the cause of later ones, or with what was left behind.
+/// Also fails if the supervisor died without a final report.
 async fn last_error(reports: &mut Lines<BufReader<ChildStdout>>) -> Result<()> {
     let mut failure = None;
     while let Some(report) = next_report(reports).await {

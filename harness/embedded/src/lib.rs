@@ -10,9 +10,11 @@
 //! - [`mod@launch`]: the launcher's side; [`mod@clean`]: ending other processes' clusters, removing dead ones
 //! - [`admin`]: the socket for faults of nodes, of the API server and, in [`network_faults`], of the network
 //! - [`state`]: the state directory; [`images`]: the cache of images in it
-//! - `rootless`: clusters of ordinary users; `user_namespace`: those of root; `id_map`: which ids they have; `cgroups`: their control groups
+//! - `rootless`: clusters of ordinary users; `user_namespace`: those of root; `id_map`: which ids they have; `cgroups`:
+//!   their control groups
 //! - `supervisor`, `server`: the processes; `protocol`: their reports to the launcher
-//! - `compose`: the parts put together; `nodes`: the nodes among them; `power`: stopping and freezing them; `provisioner`: their volumes; `bootstrap`: the objects every cluster has; `readiness`: when it can be used
+//! - `compose`: the parts put together; `nodes`: the nodes among them; `power`: stopping and freezing them;
+//!   `provisioner`: their volumes; `bootstrap`: the objects every cluster has; `readiness`: when it can be used
 //! - `control_plane`: Kubernetes' own programs, also as a [`LoneApiServer`]; `reach`: the cluster's access to programs
 //! - `audit_log`: the requests of pods that the API server denied
 //! - [`sweep`]: finding and removing a cluster's leftovers

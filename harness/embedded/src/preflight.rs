@@ -21,8 +21,8 @@ const SOCKET_LIMIT: usize = 107;
 /// With less free disk space, a cluster would fail unpredictably later.
 const NEEDED_MIB: u64 = 256;
 
-/// Checks programs, disk and port; makes the state directory. Of an ordinary user's cluster the latter is checked from within
-/// its namespace, as it starts.
+/// Checks programs, disk and port; makes the state directory. Of an ordinary user's cluster the latter is checked from
+/// within its namespace, as it starts.
 pub fn check(config: &Config) -> Result<()> {
     config.check()?;
     for (programs, package) in PROGRAMS {
@@ -57,7 +57,8 @@ pub fn highest_ids() -> [u64; 2] {
     })
 }
 
-/// The highest id in a namespace, by its map as user_namespaces(7) describes it: first id within, first id outside, length.
+/// The highest id in a namespace, by its map as user_namespaces(7) describes it: first id within,
+/// first id outside, length.
 fn highest_id(map: &str) -> Option<u64> {
     let last = |line: &str| {
         let mut numbers = line.split_whitespace().map(str::parse::<u64>);

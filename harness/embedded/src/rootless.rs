@@ -58,7 +58,8 @@ pub(crate) fn read(file: &str) -> Option<String> {
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// The command that starts the cluster's supervisor within a namespace. Changes `config` to what can be reached from there.
+/// The command that starts the cluster's supervisor within a namespace.
+/// Changes `config` to what can be reached from there.
 pub(crate) fn supervisor(config: &mut Config) -> Result<Command> {
     check()?;
     let program = prepare(&config.state_dir)?;

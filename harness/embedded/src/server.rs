@@ -39,7 +39,8 @@ pub(crate) fn main() -> ExitCode {
     }
 }
 
-/// Leaves the host's mounts and the user's keyring, and shows `/proc` as the PID namespace is. Returns this process's id on the host.
+/// Leaves the host's mounts and the user's keyring, and shows `/proc` as the PID namespace is.
+/// Returns this process's id on the host.
 fn isolate() -> Result<i32> {
     let own = fs::read_link("/proc/self").doing(|| "read /proc/self")?;
     let pid = own.to_string_lossy().parse().doing(|| "read /proc/self")?;

@@ -1,8 +1,9 @@
 //! The user namespace of a cluster that root starts: root in a pod, or a process that escapes from one, is unprivileged
 //! on the host.
 //!
-//! The supervisor enters it once everything is done that only the machine's root can do. The cluster's directory and its control
-//! groups then belong to the ids of the namespace. Clusters of ordinary users have theirs from [`crate::rootless`].
+//! The supervisor enters it once everything is done that only the machine's root can do.
+//! The cluster's directory and its control groups then belong to the ids of the namespace.
+//! Clusters of ordinary users have theirs from [`crate::rootless`].
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -40,8 +41,8 @@ fn has_all_ids(uid_map: &str) -> bool {
     uid_map.split_whitespace().eq(["0", "0", "4294967295"])
 }
 
-/// Lets this process, which must have one thread, go on as root of a new user namespace. Returns this program as it is reached from
-/// there, and lets `config` name it so.
+/// Lets this process, which must have one thread, go on as root of a new user namespace.
+/// Returns this program as it is reached from there, and lets `config` name it so.
 pub(crate) fn enter(config: &mut Config, paths: &Paths) -> Result<PathBuf> {
     // Regardless of root's umask, the cluster must be able to access the files created here.
     umask(Mode::from_bits_truncate(0o022));
@@ -62,7 +63,8 @@ pub(crate) fn become_cluster_root() -> Result<()> {
     become_root(&[map.clone(), map])
 }
 
-/// The cluster removes its directory itself, so the one above is its own, too. The state directory only has to let it through.
+/// The cluster removes its directory itself, so the one above is its own, too.
+/// The state directory only has to let it through.
 fn give_directories(config: &Config, paths: &Paths) -> Result<()> {
     let what = || format!("let the cluster into {}", config.state_dir.display());
     let mut permissions = fs::metadata(&config.state_dir).doing(what)?.permissions();
@@ -77,8 +79,8 @@ fn give_directories(config: &Config, paths: &Paths) -> Result<()> {
     Ok(())
 }
 
-/// Makes mounts for this process and its children only, by which they reach the state directory and, in it, this program:
-/// either may lie where only root can enter. Returns where the program is then.
+/// Makes mounts for this process and its children only, by which they reach the state directory and, in it,
+/// this program: either may lie where only root can enter. Returns where the program is then.
 fn show_files(own: &Path, state_dir: &Path) -> Result<PathBuf> {
     let what = || "mount the cluster's files";
     let none = None::<&str>;
@@ -99,8 +101,8 @@ fn show_files(own: &Path, state_dir: &Path) -> Result<PathBuf> {
     Ok(program)
 }
 
-/// Delayed packets pass through a TUN device. Most machines let all users create one; where only root may, the cluster gets a device
-/// file of its own, in its mounts only.
+/// Delayed packets pass through a TUN device. Most machines let all users create one; where only root may,
+/// the cluster gets a device file of its own, in its mounts only.
 fn give_tun_device(directory: &Path) -> std::io::Result<()> {
     const DEVICE: &str = "/dev/net/tun";
     let found = fs::metadata(DEVICE)?;
@@ -118,8 +120,8 @@ fn is_closed(directory: &Path) -> bool {
     fs::metadata(directory).is_ok_and(|found| found.permissions().mode() & 0o001 == 0)
 }
 
-/// Enters a new user namespace, as its root. It has the users and groups of these maps, see user_namespaces(7). This process must have
-/// one thread.
+/// Enters a new user namespace, as its root. It has the users and groups of these maps, see user_namespaces(7).
+/// This process must have one thread.
 pub(crate) fn become_root([users, groups]: &[String; 2]) -> Result<()> {
     let what = || "create a user namespace";
     let refused = |reason: String| Error::UserNamespaceForbidden { reason, is_root: true, has_apparmor: false };

@@ -1,8 +1,9 @@
 //! How many clusters this machine has room for, as measured while they run.
 //!
-//! Scenarios mostly wait, but what a cluster needs meanwhile depends on the deployment: from a tenth of a processor to two. So a
-//! run begins with one worker, admits another whenever there is room for one more like those that work, and lets one go when the
-//! processors are saturated. Once they have cost a scenario its verdict, there is one worker less for the rest of the run.
+//! Scenarios mostly wait, but what a cluster needs meanwhile depends on the deployment: from a tenth of a processor
+//! to two. So a run begins with one worker, admits another whenever there is room for one more like those that work,
+//! and lets one go when the processors are saturated. Once they have cost a scenario its verdict,
+//! there is one worker less for the rest of the run.
 
 use crate::options::Schedule;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -99,7 +100,8 @@ impl Capacity {
         }
     }
 
-    /// Waits until there is room for another worker; the first needs only to be allowed. `None` once it is no longer `needed`.
+    /// Waits until there is room for another worker; the first needs only to be allowed.
+    /// `None` once it is no longer `needed`.
     pub async fn admit(&self, is_first: bool, needed: impl Fn() -> bool) -> Option<Admission<'_>> {
         while needed() {
             let workers = self.workers.load(Ordering::Relaxed);

@@ -1,4 +1,5 @@
-//! Keeps the graph of connections of a deployment on a cluster, and names the calls that failed when something does not pass.
+//! Keeps the graph of connections of a deployment on a cluster, and names the calls that failed when
+//! something does not pass.
 
 use crate::bus::Emitter;
 use crate::release::Release;
@@ -68,7 +69,8 @@ impl Connections {
         edges
     }
 
-    /// Returns the calls that may explain a failure. To be called before diagnostics are collected, which look up names from inside pods.
+    /// Returns the calls that may explain a failure. To be called before diagnostics are collected,
+    /// which look up names from inside pods.
     pub async fn after_scenario(&self, info: Info, has_failed: bool) -> Vec<Edge> {
         // Gauntlet's probes from inside pods cannot be distinguished from the pods' own calls.
         if info.needs.contains(&Capability::EnterPods) || !(info.disturbs_nothing || has_failed) {

@@ -29,8 +29,8 @@ pub struct Observed<T> {
 }
 
 impl ScenarioContext {
-    /// Injects a fault, observes the system under it, and heals it. `None` where the fault had no effect, which makes the
-    /// verdict inconclusive: there is nothing to observe then. The system recovers when this returns.
+    /// Injects a fault, observes the system under it, and heals it. `None` where the fault had no effect,
+    /// which makes the verdict inconclusive: there is nothing to observe then. The system recovers when this returns.
     ///
     /// The contract's `tests` run before the first fault, and beside `observe`.
     ///

@@ -161,7 +161,9 @@ mod tests {
         let contract = Contract::parse("c", include_str!("../../../scenarios/systems/cordum/system.yaml")).unwrap();
         let rerun = RerunCommand {
             previous: String::new(),
-            command: "gauntlet run ./giraffe-demo --overlay production --cluster embedded --mutant redis.failover/no-replicas".into(),
+            command: "gauntlet run ./giraffe-demo --overlay production --cluster embedded \
+                      --mutant redis.failover/no-replicas"
+                .into(),
             selection: "--only redis.failover".into(),
         };
         let redactor = redactor(&contract, &rerun, &[]);
@@ -192,8 +194,8 @@ mod tests {
         let listener = "{name: shop/web, runs: {listener: [80]}}";
         let text = |images: &str| {
             format!(
-                "{{name: shop, title: shop, document: d, overlays: {{o: {{path: d, default: true}}}}, promises: [], prerequisites: \
-                 {{namespaces: []}}, workloads: [], images: [{images}]}}"
+                "{{name: shop, title: shop, document: d, overlays: {{o: {{path: d, default: true}}}}, promises: [], \
+                 prerequisites: {{namespaces: []}}, workloads: [], images: [{images}]}}"
             )
         };
         for (images, deployed, expected) in [

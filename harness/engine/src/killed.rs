@@ -12,7 +12,12 @@ findings! {
         Some(limit) => format!("the container {container} was OOMKilled; its memory limit is {limit}"),
         None => format!("the container {container} was OOMKilled; it has no memory limit, so its pod or node ran out"),
     };
-    KilledByProbe { container: String, probe: &'static str, settings: String, answer: Option<String> } = "killed-by-probe" => {
+    KilledByProbe {
+        container: String,
+        probe: &'static str,
+        settings: String,
+        answer: Option<String>,
+    } = "killed-by-probe" => {
         let answer = answer.as_ref().map_or(String::new(), |answer| format!("\n{}", answer.trim()));
         format!("the container {container} was killed by its {probe} probe ({settings}){answer}")
     };

@@ -9,8 +9,8 @@ use std::path::Path;
 /// Mutants are not part of the system; the digest of the rendered manifests identifies the one that was used.
 const MUTANTS: &str = "mutants";
 
-/// The list of the files in a system's folder, in the form of `sha256sum`. Hidden files, mutants and folders of runs are
-/// left out.
+/// The list of the files in a system's folder, in the form of `sha256sum`.
+/// Hidden files, mutants and folders of runs are left out.
 ///
 /// # Errors
 /// The folder cannot be read.

@@ -30,8 +30,8 @@ impl Pause {
         self.has_begun.load(Ordering::Relaxed)
     }
 
-    /// Waits for a line on standard input if the pause is due and has not been taken. `faults` are those in place. Without input it
-    /// never returns: the run is then ended by a signal.
+    /// Waits for a line on standard input if the pause is due and has not been taken. `faults` are those in place.
+    /// Without input it never returns: the run is then ended by a signal.
     pub async fn take(&self, scenario: &str, faults: &[String], cluster: &dyn Cluster, emitter: &Emitter) {
         if !self.is_due.load(Ordering::Relaxed) || self.has_begun.swap(true, Ordering::Relaxed) {
             return;

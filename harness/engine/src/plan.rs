@@ -49,7 +49,8 @@ impl Planned {
         system.deployment().map_or(Ok(()), |deployment| applies(self.scenario, deployment))
     }
 
-    /// How long it usually takes on the system, with the start of a cluster if it needs its own. `None` if it does not apply.
+    /// How long it usually takes on the system, with the start of a cluster if it needs its own.
+    /// `None` if it does not apply.
     pub fn expected(&self, system: &System) -> Option<Duration> {
         self.applies(system).ok()?;
         let info = self.scenario.info();
@@ -121,8 +122,8 @@ pub fn applies(scenario: &dyn Scenario, deployment: Deployment<'_>) -> Result<()
     scenario.plan(deployment).map(drop)
 }
 
-/// The names of the scenarios that plan to judge each promise. Others may check a promise too, such as all that run load
-/// against a store.
+/// The names of the scenarios that plan to judge each promise. Others may check a promise too,
+/// such as all that run load against a store.
 pub fn judges(all: &[&'static dyn Scenario], deployment: Deployment<'_>) -> BTreeMap<String, BTreeSet<String>> {
     let mut judges: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for scenario in all {

@@ -1,7 +1,7 @@
 //! Which scenario a worker runs next. Pure.
 //!
-//! The scenarios that are most likely to fail come first. A cluster sees scenarios only in the order of the plan, in which none
-//! is misled by what the ones before have changed; for an earlier one, it is replaced.
+//! The scenarios that are most likely to fail come first. A cluster sees scenarios only in the order of the plan,
+//! in which none is misled by what the ones before have changed; for an earlier one, it is replaced.
 
 use std::time::Duration;
 

@@ -98,8 +98,8 @@ impl Release {
         self.of_charts.get(&name_of(object)).map(String::as_str)
     }
 
-    /// The release with what Helm has rendered for a chart on a cluster. Random values, names and the results of `lookup`
-    /// differ from those of `helm template`.
+    /// The release with what Helm has rendered for a chart on a cluster.
+    /// Random values, names and the results of `lookup` differ from those of `helm template`.
     pub(crate) fn with_rendered(&self, chart: &Package, mut rendered: Vec<Value>) -> Self {
         rendered.retain(hooks::is_installed);
         let (before, others): (Vec<Value>, Vec<Value>) =

@@ -1,7 +1,7 @@
 //! Whether a cluster still has the room that it had when the system was deployed.
 //!
-//! An autoscaler keeps the pods that it added under one scenario's load for minutes. They use up a ResourceQuota, so that
-//! the next scenario could not replace pods, and its result would depend on the order of scenarios.
+//! An autoscaler keeps the pods that it added under one scenario's load for minutes. They use up a ResourceQuota,
+//! so that the next scenario could not replace pods, and its result would depend on the order of scenarios.
 
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;

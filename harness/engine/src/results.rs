@@ -18,7 +18,8 @@ use gauntlet_core::{Capability, Check, CheckKind, CheckResult, Finding, Metric, 
 use std::time::Duration;
 
 impl ScenarioContext {
-    /// Creates a check of this scenario. An expectation is attributed to the contract's equivalent promise, if there is one.
+    /// Creates a check of this scenario. An expectation is attributed to the contract's equivalent promise,
+    /// if there is one.
     pub fn check(&self, kind: impl Into<CheckKind>, promise: &str) -> Check {
         Check::new(self.info.name, kind, self.contract.promise_of(promise))
     }
@@ -64,7 +65,8 @@ impl ScenarioContext {
         self.observe(|observations| observations.metrics.push(metric));
     }
 
-    /// Reports that a promise looks broken before it can be checked: diagnostics are collected before the fault is healed.
+    /// Reports that a promise looks broken before it can be checked:
+    /// diagnostics are collected before the fault is healed.
     pub fn suspect(&self, why: impl Into<String>) {
         self.note(why);
         self.diagnostics.suspect();

@@ -71,9 +71,9 @@ pub struct Plan<'a> {
 }
 
 impl<'a> Plan<'a> {
-    /// A plan that runs `work`, which records its observations in the context. The system starts in its steady state, and
-    /// the engine heals faults that are still open at the end. An error means that nothing could be judged: a broken promise
-    /// is a result.
+    /// A plan that runs `work`, which records its observations in the context. The system starts in its steady state,
+    /// and the engine heals faults that are still open at the end. An error means that nothing could be judged:
+    /// a broken promise is a result.
     pub fn new<F>(work: impl FnOnce(&'a ScenarioContext) -> F + Send + 'a) -> Self
     where
         F: Future<Output = Result<(), Error>> + Send + 'a,

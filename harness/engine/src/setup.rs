@@ -244,7 +244,8 @@ impl Deployer<'_> {
         Ok(if self.is_upgraded { Release { deployed: installed.deployed, ..release } } else { release })
     }
 
-    /// Applies objects and installs charts, each phase when the one before is up. Returns the release as it was installed.
+    /// Applies objects and installs charts, each phase when the one before is up.
+    /// Returns the release as it was installed.
     async fn install_phases(
         &self,
         stages: &Stages<'_>,

@@ -52,14 +52,16 @@ impl Shared {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The next scenario of a worker, by its position in the plan. The first worker takes the likely failures first, and the others
-    /// also see to it that the run ends early. `disturbed_by` is the last scenario that has changed the worker's cluster.
+    /// The next scenario of a worker, by its position in the plan.
+    /// The first worker takes the likely failures first, and the others also see to it that the run ends early.
+    /// `disturbed_by` is the last scenario that has changed the worker's cluster.
     pub fn next(&self, is_first: bool, disturbed_by: Option<usize>) -> Option<Queued> {
         let workers = if is_first { 1 } else { u32::try_from(self.options.schedule.parallel).unwrap_or(1) };
         queue::take(&mut self.state().queue, disturbed_by, workers)
     }
 
-    /// Whether the queue has work for a worker. A further cluster that the user has not asked for must be worth its start.
+    /// Whether the queue has work for a worker. A further cluster that the user has not asked for must be
+    /// worth its start.
     pub fn has_work(&self, is_first: bool) -> bool {
         let queue = &self.state().queue;
         match is_first || !self.options.schedule.adapts {

@@ -23,7 +23,8 @@ findings! {
 /// Timeout for the steady state before each subject.
 const STEADY_WITHIN: Duration = Duration::from_secs(120);
 
-/// The context with only the inferred stores that are `confirmed` on its cluster. The first scenario that may use them finds out.
+/// The context with only the inferred stores that are `confirmed` on its cluster.
+/// The first scenario that may use them finds out.
 ///
 /// # Errors
 /// There is no steady state, or a client could not be started.
@@ -49,8 +50,8 @@ pub(crate) async fn with_stores(
     Ok(ctx)
 }
 
-/// Brings the system to its steady state before each subject. A subject that cannot be tested is recorded as not judged, so
-/// that the others do not stand for it.
+/// Brings the system to its steady state before each subject. A subject that cannot be tested is recorded as not
+/// judged, so that the others do not stand for it.
 ///
 /// # Errors
 /// A subject could not be judged.

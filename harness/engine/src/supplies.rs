@@ -1,5 +1,5 @@
-//! What follows from the images that a run has got: a deployment that cannot start for lack of one, and failures that come from
-//! a packaged program or from a cluster without a way out. Pure.
+//! What follows from the images that a run has got: a deployment that cannot start for lack of one,
+//! and failures that come from a packaged program or from a cluster without a way out. Pure.
 
 use crate::release::Release;
 use gauntlet_cluster::images;
@@ -75,16 +75,22 @@ pub(crate) struct Failing<'a> {
 }
 
 impl Failing<'_> {
-    /// Why its failure says nothing about the deployment, whose manifests are `objects`. A contract that asks for packaged
-    /// programs is judged with them.
+    /// Why its failure says nothing about the deployment, whose manifests are `objects`.
+    /// A contract that asks for packaged programs is judged with them.
     pub fn excuse(&self, objects: &[Value]) -> Option<Error> {
         if matches!(self.supply, Supply::Packaged { because: None, .. }) {
             return None;
         }
         let last = self.lines.iter().map(|line| format!("\n  {line}")).collect::<String>();
         if let Some(host) = self.outside_host(objects) {
-            return Some(Error::harness(format!("it has looked for {host}, which is outside of the cluster{last}"))
-                .hint(format!("if this machine reaches it, let pods do so: --allow-host {host}:PORT; or name another server: --allow-host {host}:PORT=OTHER:PORT")));
+            return Some(
+                Error::harness(format!("it has looked for {host}, which is outside of the cluster{last}")).hint(
+                    format!(
+                        "if this machine reaches it, let pods do so: --allow-host {host}:PORT; or name another server: \
+                         --allow-host {host}:PORT=OTHER:PORT"
+                    ),
+                ),
+            );
         }
         let image = self.container["image"].as_str().unwrap_or_default();
         let error = Error::harness(format!(
@@ -127,8 +133,8 @@ impl Failing<'_> {
     }
 }
 
-/// Whether a log line says that a command or a file is not there. Other shells end it with `NAME: not found`, as a client of
-/// HTTP may with the status in place of the name.
+/// Whether a log line says that a command or a file is not there. Other shells end it with `NAME: not found`,
+/// as a client of HTTP may with the status in place of the name.
 fn reports_absence(line: &str) -> bool {
     let name = line.trim_end().strip_suffix(": not found");
     name.is_some_and(|name| !name.ends_with("404")) || ABSENT.iter().any(|words| line.to_lowercase().contains(words))

@@ -277,7 +277,8 @@ impl System {
         self.rendered_steps.get_or_try_init(render_all).await
     }
 
-    /// The load restrictor for the overlay and what stands beside it: its mutants, migration steps and previous release.
+    /// The load restrictor for the overlay and what stands beside it: its mutants,
+    /// migration steps and previous release.
     pub fn restrictor_of_overlay(&self) -> LoadRestrictor {
         self.deployment().map_or(self.restrictor, |deployment| self.restrictor.max(deployment.overlay.load_restrictor))
     }

@@ -38,9 +38,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
 findings! {
-    Postponed { scenario: String, verdict: String } = "postponed" => format!(
-        "{scenario} runs again at the end, alone: it was inconclusive while several clusters saturated the machine ({verdict})"
-    );
+    Postponed { scenario: String, verdict: String } = "postponed"
+        => format!(
+            "{scenario} runs again at the end, alone: it was inconclusive while several clusters saturated \
+             the machine ({verdict})"
+        );
 }
 
 /// Works through the queue until it is empty. Every scenario taken gets a verdict, or is postponed. A worker
@@ -95,7 +97,8 @@ impl Worker<'_> {
         }
     }
 
-    /// The current cluster if the scenario can use it, or else a new one. Without one, the scenario has been dealt with.
+    /// The current cluster if the scenario can use it, or else a new one.
+    /// Without one, the scenario has been dealt with.
     async fn cluster_for(&mut self, queued: Queued) -> Option<Deployed> {
         let shared = self.shared;
         let planned = &self.shared.options.scenarios[queued.position];
@@ -137,7 +140,8 @@ impl Worker<'_> {
     }
 }
 
-/// Finishes a scenario that does not apply, or that the run has no use for any more. Returns whether it is one of those.
+/// Finishes a scenario that does not apply, or that the run has no use for any more.
+/// Returns whether it is one of those.
 fn is_settled(shared: &Shared, planned: &Planned) -> bool {
     let is_stopped = shared.is_stopped();
     let abort = shared.stop_verdict();

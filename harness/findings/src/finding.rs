@@ -1,8 +1,8 @@
-//! Findings: everything that a run states about a deployment. What a check observed, the proof of a fault, a mistake in a
-//! manifest, a remark and the reason for a skip are all a code, its values and its message.
+//! Findings: everything that a run states about a deployment. What a check observed, the proof of a fault,
+//! a mistake in a manifest, a remark and the reason for a skip are all a code, its values and its message.
 //!
-//! Each kind of finding is declared with [`findings!`](crate::findings) beside the rule that makes it. Code compares codes and
-//! reads values, and never parses a message. Only findings that many rules make are declared here.
+//! Each kind of finding is declared with [`findings!`](crate::findings) beside the rule that makes it. Code compares
+//! codes and reads values, and never parses a message. Only findings that many rules make are declared here.
 
 use crate::duration::micros;
 use crate::words::{self, seconds};
@@ -85,15 +85,16 @@ pub fn value(value: &impl Serialize) -> Value {
     serde_json::to_value(value).unwrap_or_else(|error| error.to_string().into())
 }
 
-/// Declares kinds of findings: each a struct with the values, a code, and an expression that words them. The expression sees
-/// the values by reference. A second `=>` gives the [summary](Finding::summary). Derive `Deserialize` to [read](Finding::read)
-/// the values back.
+/// Declares kinds of findings: each a struct with the values, a code, and an expression that words them.
+/// The expression sees the values by reference. A second `=>` gives the [summary](Finding::summary).
+/// Derive `Deserialize` to [read](Finding::read) the values back.
 ///
 /// ```
 /// use gauntlet_findings::{Finding, findings};
 ///
 /// findings! {
-///     TooFewPods { ready: u32, promised: u32 } = "too-few-pods" => format!("{ready} pods are ready, promised {promised}");
+///     TooFewPods { ready: u32, promised: u32 } = "too-few-pods"
+///         => format!("{ready} pods are ready, promised {promised}");
 /// }
 ///
 /// let finding = Finding::from(TooFewPods { ready: 1, promised: 2 });
@@ -103,7 +104,8 @@ pub fn value(value: &impl Serialize) -> Value {
 #[macro_export]
 macro_rules! findings {
     ($(
-        $(#[$meta:meta])* $vis:vis $name:ident $({ $($fields:tt)* })? = $code:literal => $message:expr $(=> $summary:expr)?;
+        $(#[$meta:meta])* $vis:vis $name:ident $({ $($fields:tt)* })? = $code:literal
+            => $message:expr $(=> $summary:expr)?;
     )*) => {$(
         $crate::findings!(@struct $(#[$meta])* $vis $name $({ $($fields)* })?);
         $crate::findings!(@impl $name { $($($fields)*)? } $code, $message $(, $summary)?);
@@ -114,7 +116,10 @@ macro_rules! findings {
     (@struct $(#[$meta:meta])* $vis:vis $name:ident { $($(#[$doc:meta])* $field:ident: $type:ty),* $(,)? }) => {
         $(#[$meta])* $vis struct $name { $($(#[$doc])* $vis $field: $type),* }
     };
-    (@impl $name:ident { $($(#[$doc:meta])* $field:ident: $type:ty),* $(,)? } $code:literal, $message:expr $(, $summary:expr)?) => {
+    (
+        @impl $name:ident { $($(#[$doc:meta])* $field:ident: $type:ty),* $(,)? }
+        $code:literal, $message:expr $(, $summary:expr)?
+    ) => {
         impl $crate::finding::Kind for $name {
             const CODE: &'static str = $code;
         }
@@ -132,7 +137,8 @@ macro_rules! findings {
 findings! {
     pub AsExpected = "as-expected" => "as expected";
     pub Quoted { text: String } = "quoted" => text;
-    pub Took { us: u64, limit_us: Option<u64> } = "took" => format!("after {}{}", seconds(*us), words::allowed(*limit_us));
+    pub Took { us: u64, limit_us: Option<u64> } = "took"
+        => format!("after {}{}", seconds(*us), words::allowed(*limit_us));
     /// A condition was not met in time. On an overloaded machine, such a result may be unknown.
     #[derive(Deserialize)]
     pub TimedOut {

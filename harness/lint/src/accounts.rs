@@ -8,9 +8,11 @@ use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, rights};
 
 findings! {
-    AccountNotUsed { workload: String } = "account-not-used" => format!(
-        "it has roles but no pod uses it, while {workload} runs as the account default without them: set its serviceAccountName"
-    );
+    AccountNotUsed { workload: String } = "account-not-used"
+        => format!(
+            "it has roles but no pod uses it, while {workload} runs as the account default without them: \
+             set its serviceAccountName"
+        );
 }
 
 pub(super) fn unused(lint: &Lint<'_, '_>, account: &Manifest) -> Vec<(Expectation, Problem)> {
@@ -56,8 +58,12 @@ mod tests {
             let objects = [
                 json!({"kind": "Deployment", "metadata": {"name": workload}, "spec": {"template": template}}),
                 json!({"kind": "ServiceAccount", "metadata": {"name": "sync"}}),
-                json!({"kind": "RoleBinding", "metadata": {"name": "b"}, "roleRef": {"kind": "ClusterRole", "name": "view"},
-                    "subjects": [{"kind": "ServiceAccount", "name": bound}]}),
+                json!({
+                    "kind": "RoleBinding",
+                    "metadata": {"name": "b"},
+                    "roleRef": {"kind": "ClusterRole", "name": "view"},
+                    "subjects": [{"kind": "ServiceAccount", "name": bound}],
+                }),
             ];
             let text = objects.map(|object| object.to_string()).join("\n---\n");
             let warnings = warned(&text).concat();

@@ -24,7 +24,8 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// Finds names of a StatefulSet's pods within these Services, written out or with the variable that holds the pod's own name.
+/// Finds names of a StatefulSet's pods within these Services, written out or with the variable that holds
+/// the pod's own name.
 fn names_of_pods(set: &str, services: &[&str]) -> Option<Regex> {
     const OWN: &str = r"\$[({]?(?:HOSTNAME|POD_NAME|hostname)[)}]?";
     let services: Vec<String> = services.iter().map(|name| escape(name)).collect();

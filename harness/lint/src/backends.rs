@@ -1,5 +1,5 @@
-//! Services that send requests to pods or ports that are probably not meant to get them. Containers need not declare their
-//! ports, so these are warnings.
+//! Services that send requests to pods or ports that are probably not meant to get them.
+//! Containers need not declare their ports, so these are warnings.
 
 use super::{Lint, Problem};
 use gauntlet_core::expectation::{ANSWERS, Expectation};
@@ -12,9 +12,13 @@ findings! {
     SelectsOtherRelease { workload: String, release: String, label: String } = "selects-other-release"
         => format!("it also selects the pods of {workload}, of the release {release}: add {label} to its selector");
     SelectsBystander { workload: String } = "selects-bystander"
-        => format!("it also selects the pods of {workload}, which declare none of its ports and get a share of its connections");
+        => format!(
+            "it also selects the pods of {workload}, which declare none of its ports and get a share of its connections"
+        );
     SendsToOtherPort { port: u16, declared: u16 } = "sends-to-other-port"
-        => format!("it sends to port {port}, which its pods do not mention; they declare {declared}, to which no Service sends");
+        => format!(
+            "it sends to port {port}, which its pods do not mention; they declare {declared}, to which no Service sends"
+        );
 }
 
 /// The labels that name an object's release.
@@ -38,8 +42,8 @@ impl<'a> Lint<'a, '_> {
         problems.map(|problem| (ANSWERS, problem)).collect()
     }
 
-    /// A port that neither the pods nor their ConfigMaps mention, while no Service uses the one that seems meant: their only
-    /// one, or one with the name or the number of the Service's port.
+    /// A port that neither the pods nor their ConfigMaps mention, while no Service uses the one that seems meant:
+    /// their only one, or one with the name or the number of the Service's port.
     fn other_port(&self, spec: &Value, selected: &[&Workload<'a>], port: u16) -> Option<Problem> {
         let knows_it = |workload: &&Workload<'a>| {
             let needs = workload.needs();
@@ -68,8 +72,8 @@ fn mentions(value: &Value, port: u16) -> bool {
     value.to_string().split(|letter: char| !letter.is_ascii_digit()).any(|number| number.parse() == Ok(port))
 }
 
-/// A workload of another release beside one of the Service's own. A Service that names no release belongs to the workload of
-/// its name.
+/// A workload of another release beside one of the Service's own. A Service that names no release belongs to
+/// the workload of its name.
 fn other_release(service: &Manifest, selected: &[&Workload<'_>]) -> Option<Problem> {
     RELEASE_LABELS.into_iter().find_map(|label| {
         let labelled = |it: &Manifest| it.object["metadata"]["labels"][label].as_str().map(str::to_owned);
@@ -109,7 +113,11 @@ mod tests {
 
     fn workload(kind: &str, name: &str, release: &str, container: &Value) -> Value {
         let template = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [container]}});
-        json!({"kind": kind, "metadata": {"name": name, "labels": {"release": release}}, "spec": {"template": template}})
+        json!({
+            "kind": kind,
+            "metadata": {"name": name, "labels": {"release": release}},
+            "spec": {"template": template},
+        })
     }
 
     #[test]

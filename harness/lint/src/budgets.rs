@@ -17,8 +17,10 @@ findings! {
         );
     TwoBudgets { workload: String, other: String } = "two-budgets"
         => format!("it and {other} both select pods of {workload}, and pods with two budgets cannot be evicted");
-    UncountedPods { workload: String } = "uncounted-pods" => format!(
-            "it selects pods of {workload} too, which has no replicas to count: none is evicted unless minAvailable is a number"
+    UncountedPods { workload: String } = "uncounted-pods"
+        => format!(
+            "it selects pods of {workload} too, which has no replicas to count: \
+             none is evicted unless minAvailable is a number"
         );
     NoQuorum { workload: String, leaving: u64, replicas: u64, because: String } = "no-quorum"
         => format!("it allows evicting {leaving} of {replicas} pods of {workload}, but {because}");

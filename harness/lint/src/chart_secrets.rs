@@ -74,7 +74,10 @@ mod tests {
             ("shop-tls", json!({}), 0),
             ("shop", json!({}), 0),
         ] {
-            let template = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"volumes": [{"secret": {"secretName": name}}]}});
+            let template = json!({
+                "metadata": {"labels": {"app": "web"}},
+                "spec": {"volumes": [{"secret": {"secretName": name}}]},
+            });
             let manifests = Manifest::rendered(&[
                 json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": {"template": template}}),
                 json!({"kind": "Secret", "metadata": {"name": "shop"}}),

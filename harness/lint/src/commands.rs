@@ -16,8 +16,10 @@ use std::sync::LazyLock;
 findings! {
     NoGracePeriod = "no-grace-period"
         => "terminationGracePeriodSeconds is 0: its pods are killed while their Service still sends them requests";
-    LongHook { container: String, seconds: u64, killed_after_seconds: u64 } = "long-hook" => format!(
-            "the preStop hook of container {container} sleeps for {seconds} s, but its pods are killed after {killed_after_seconds} s"
+    LongHook { container: String, seconds: u64, killed_after_seconds: u64 } = "long-hook"
+        => format!(
+            "the preStop hook of container {container} sleeps for {seconds} s, but its pods are killed after \
+             {killed_after_seconds} s"
         );
 }
 

@@ -1,5 +1,5 @@
-//! Mistakes in manifests that can be found without a cluster. Each breaks an [expectation](gauntlet_core::expectation) of every
-//! deployment: there are no style rules. The caller supplies the validation of the API.
+//! Mistakes in manifests that can be found without a cluster. Each breaks an [expectation](gauntlet_core::expectation)
+//! of every deployment: there are no style rules. The caller supplies the validation of the API.
 //!
 //! A rule is a file with its findings, and a line in `rules`: see `docs/contributing/adding-a-lint-rule.md`.
 
@@ -92,7 +92,8 @@ fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
 findings! {
     RefusedByApi { message: String } = "refused-by-api" => message.clone();
     MissingName = "missing-name" => WITHOUT_NAME.to_owned();
-    Unchecked { mistake: Finding, creator: Creator } = "unchecked" => format!("{mistake}, unless {}", supplies(creator));
+    Unchecked { mistake: Finding, creator: Creator } = "unchecked"
+        => format!("{mistake}, unless {}", supplies(creator));
     MissingObject { reference: Reference, object: String, namespace: Option<String> } = "missing-object" => {
         let place = namespace
             .as_ref()

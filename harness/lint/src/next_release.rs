@@ -8,15 +8,20 @@ use gauntlet_core::manifests::workload::Workload;
 
 findings! {
     VersionInImmutableField { field: String, label: String } = "version-in-immutable-field"
-        => format!("{field} is immutable and has a version in the label {label}: the API refuses an upgrade that changes it");
+        => format!(
+            "{field} is immutable and has a version in the label {label}: the API refuses an upgrade that changes it"
+        );
     ReplicasBesideAutoscaler { replicas: u64 } = "replicas-beside-autoscaler"
-        => format!("it has an autoscaler and states replicas, so each release scales it back to {replicas}: leave replicas out");
+        => format!(
+            "it has an autoscaler and states replicas, so each release scales it back to {replicas}: leave replicas out"
+        );
 }
 
 /// The labels in which Helm's and Kubernetes' conventions have the version of the chart or the application.
 const VERSION_LABELS: [&str; 3] = ["helm.sh/chart", "chart", "app.kubernetes.io/version"];
 
-/// Versions in selectors and claim templates. A workload that has the version in its name is replaced, and never updated.
+/// Versions in selectors and claim templates. A workload that has the version in its name is replaced,
+/// and never updated.
 pub(super) fn frozen_versions(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
     let spec = &workload.manifest.object["spec"];
     let claims =
@@ -35,7 +40,8 @@ pub(super) fn frozen_versions(workload: &Workload<'_>) -> Vec<(Expectation, Prob
     problems
 }
 
-/// A replica count that overrides the autoscaler's whenever it is applied, unless the deployment tool is set to ignore it.
+/// A replica count that overrides the autoscaler's whenever it is applied, unless the deployment tool is
+/// set to ignore it.
 pub(super) fn fixed_replicas(workload: &Workload<'_>) -> Option<(Expectation, Problem)> {
     let replicas = workload.scaled_from.and(workload.manifest.object["spec"]["replicas"].as_u64())?;
     Some((SCALES, Problem::warning("replicas", ReplicasBesideAutoscaler { replicas })))
@@ -47,7 +53,8 @@ mod tests {
 
     #[test]
     fn what_the_next_release_must_change_or_would_reset_is_a_warning() {
-        let scaler = "{kind: HorizontalPodAutoscaler, metadata: {name: a}, spec: {scaleTargetRef: {kind: StatefulSet, name: scaled}}}";
+        let scaler = "{kind: HorizontalPodAutoscaler, metadata: {name: a}, spec: {scaleTargetRef: {kind: StatefulSet, \
+                      name: scaled}}}";
         for (name, spec, expected) in [
             ("db", "selector: {matchLabels: {helm.sh/chart: db-1.2.0}},", 1),
             ("db", "volumeClaimTemplates: [{metadata: {labels: {app.kubernetes.io/version: v1.2}}}],", 1),

@@ -1,5 +1,5 @@
-//! Volume claims to which a container without root cannot write. A new disk belongs to root, while the directories that local
-//! provisioners hand out, like those of an embedded cluster, are open to all. So no run shows this mistake.
+//! Volume claims to which a container without root cannot write. A new disk belongs to root, while the directories that
+//! local provisioners hand out, like those of an embedded cluster, are open to all. So no run shows this mistake.
 
 use super::{Lint, Problem};
 use gauntlet_core::expectation::{Expectation, STARTS};
@@ -9,10 +9,11 @@ use gauntlet_core::manifests::workload::Workload;
 use serde_json::Value;
 
 findings! {
-    VolumeOfRoot { container: String, user: u64, volume: String } = "volume-of-root" => format!(
-        "its container {container} runs as user {user} and the pods have no fsGroup, so it cannot write to the volume {volume} \
-         where that is a new disk, which belongs to root: set securityContext.fsGroup"
-    );
+    VolumeOfRoot { container: String, user: u64, volume: String } = "volume-of-root"
+        => format!(
+            "its container {container} runs as user {user} and the pods have no fsGroup, so it cannot write to \
+             the volume {volume} where that is a new disk, which belongs to root: set securityContext.fsGroup"
+        );
 }
 
 /// Parts of the names of StorageClasses whose volumes are directories.

@@ -102,7 +102,8 @@ impl<'a> Lint<'a, '_> {
         problems
     }
 
-    /// The target pods of an egress rule, and what may create more; `None` if it is meant for pods of other deployments.
+    /// The target pods of an egress rule, and what may create more; `None` if it is meant for pods of
+    /// other deployments.
     fn peers(&self, namespace: &str, rule: &Value) -> Option<(Vec<&Pods<'a>>, Option<Creator>)> {
         const NAME: &str = "kubernetes.io/metadata.name";
         let mut peers = Vec::new();
@@ -180,7 +181,8 @@ impl<'a> Lint<'a, '_> {
         list(spec, "ports").filter(is_closed).filter_map(|port| port["port"].as_u64()).collect()
     }
 
-    /// Whether an ingress rule may admit any pod: one of the manifests, one that is created later, or one from elsewhere.
+    /// Whether an ingress rule may admit any pod: one of the manifests, one that is created later,
+    /// or one from elsewhere.
     fn has_peers(&self, namespace: &str, rule: &Value) -> bool {
         let is_absent = |peer: &Value| {
             let selector = &peer["podSelector"];
@@ -193,7 +195,8 @@ impl<'a> Lint<'a, '_> {
         list(rule, "from").next().is_none() || !list(rule, "from").all(is_absent)
     }
 
-    /// Whether policies isolate the pods, and none of their rules that `counts` admits the target of this port of a Service.
+    /// Whether policies isolate the pods, and none of their rules that `counts` admits the target of this
+    /// port of a Service.
     fn is_closed(&self, pods: &Pods<'a>, port: &Value, counts: &dyn Fn(&Value) -> bool) -> bool {
         let Some(rules) = self.ingress_rules(pods) else {
             return false;
@@ -334,9 +337,24 @@ mod tests {
             (json!({"ingress": [{"from": [{"podSelector": {"matchLabels": {"app": "absent"}}}]}]}), &[80, 9000]),
         ] {
             let manifests = Manifest::rendered(&[
-                json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {"template": template}}),
-                json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"selector": labels, "ports": ports}}),
-                json!({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata, "spec": spec}),
+                json!({
+                    "apiVersion": "apps/v1",
+                    "kind": "Deployment",
+                    "metadata": metadata,
+                    "spec": {"template": template},
+                }),
+                json!({
+                    "apiVersion": "v1",
+                    "kind": "Service",
+                    "metadata": metadata,
+                    "spec": {"selector": labels, "ports": ports},
+                }),
+                json!({
+                    "apiVersion": "networking.k8s.io/v1",
+                    "kind": "NetworkPolicy",
+                    "metadata": metadata,
+                    "spec": spec,
+                }),
             ]);
             let closed: Vec<u64> = closed_ports(&Manifests::new(&manifests)).iter().map(|(_, port)| *port).collect();
             assert_eq!(closed, expected, "{spec}");

@@ -149,10 +149,12 @@ fn each_mistake_names_the_expectation_that_it_breaks() {
 fn ingress_nginx_admits_a_path_of_a_host_once() {
     let ingress = |name: &str, host: &str, annotations: &str| {
         let rule = format!(
-            "{{host: {host}, http: {{paths: [{{path: /, backend: {{service: {{name: web, port: {{number: 80}}}}}}}}]}}}}"
+            "{{host: {host}, \
+             http: {{paths: [{{path: /, backend: {{service: {{name: web, port: {{number: 80}}}}}}}}]}}}}"
         );
         format!(
-            "---\n{{kind: Ingress, metadata: {{name: {name}, namespace: shop, annotations: {{{annotations}}}}}, spec: {{ingressClassName: nginx, rules: [{rule}]}}}}\n"
+            "---\n{{kind: Ingress, metadata: {{name: {name}, namespace: shop, annotations: {{{annotations}}}}}, \
+             spec: {{ingressClassName: nginx, rules: [{rule}]}}}}\n"
         )
     };
     let with = |second: &str| found(&format!("{SHOP}{}{second}", ingress("first", "a.example", "")));
@@ -167,7 +169,8 @@ fn ingress_nginx_admits_a_path_of_a_host_once() {
 
 #[test]
 fn a_policy_admits_the_port_of_the_pod_and_not_of_its_service() {
-    let service = "---\n{kind: Service, metadata: {name: direct, namespace: shop}, spec: {selector: {app: web}, ports: [{port: 80, targetPort: 3000}]}}\n";
+    let service = "---\n{kind: Service, metadata: {name: direct, namespace: shop}, spec: {selector: {app: web}, \
+                   ports: [{port: 80, targetPort: 3000}]}}\n";
     let policy = |port: u16| {
         let rule = format!("{{podSelector: {{matchLabels: {{app: web}}}}, ingress: [{{ports: [{{port: {port}}}]}}]}}");
         found(&(SHOP.replacen("{podSelector: {matchLabels: {app: web}}}", &rule, 1) + service))
@@ -223,7 +226,8 @@ fn an_autoscaler_waits_for_no_more_cpu_than_limits_allow() {
 fn references_of_bare_pods_and_job_templates_are_checked() {
     let pod = |map: &str| {
         format!(
-            "{{containers: [{{name: a, image: a, envFrom: [{{configMapRef: {{name: {map}}}}}]}}], restartPolicy: Never}}"
+            "{{containers: [{{name: a, image: a, envFrom: [{{configMapRef: {{name: {map}}}}}]}}], \
+             restartPolicy: Never}}"
         )
     };
     for (kind, spec) in [
@@ -252,7 +256,8 @@ fn objects_that_an_operator_may_create_are_not_missing() {
 
 #[test]
 fn two_budgets_of_the_same_pods_keep_them_from_being_evicted() {
-    let budget = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: all, namespace: shop}, spec: {maxUnavailable: 1, selector: {}}}\n";
+    let budget = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: all, namespace: shop}, \
+                  spec: {maxUnavailable: 1, selector: {}}}\n";
     let found = found(&format!("{SHOP}{budget}"));
     assert!(matches!(&found[..], [one] if one.contains("it and web both select pods of web")), "{found:?}");
 }
@@ -433,12 +438,14 @@ fn replicas_that_must_not_share_a_node_cannot_share_a_disk() {
 ";
     let apart = |key: &str| {
         format!(
-            "affinity: {{podAntiAffinity: {{{key}: [{{topologyKey: kubernetes.io/hostname, labelSelector: {{matchLabels: {{app: web}}}}}}]}}}}"
+            "affinity: {{podAntiAffinity: {{{key}: [{{topologyKey: kubernetes.io/hostname, \
+             labelSelector: {{matchLabels: {{app: web}}}}}}]}}}}"
         )
     };
     let spread = |when: &str| {
         format!(
-            "topologySpreadConstraints: [{{maxSkew: 1, whenUnsatisfiable: {when}, topologyKey: kubernetes.io/hostname, labelSelector: {{matchLabels: {{app: web}}}}}}]"
+            "topologySpreadConstraints: [{{maxSkew: 1, whenUnsatisfiable: {when}, topologyKey: kubernetes.io/hostname, \
+             labelSelector: {{matchLabels: {{app: web}}}}}}]"
         )
     };
     let required = apart("requiredDuringSchedulingIgnoredDuringExecution");
@@ -556,7 +563,8 @@ fn scaled_object(name: &str, spec: &str) -> String {
         format!("scaleTargetRef: {{name: web}}, {spec}")
     };
     format!(
-        "---\n{{apiVersion: keda.sh/v1alpha1, kind: ScaledObject, metadata: {{name: {name}, namespace: shop}}, spec: {{{spec}}}}}\n"
+        "---\n{{apiVersion: keda.sh/v1alpha1, kind: ScaledObject, metadata: {{name: {name}, namespace: shop}}, \
+         spec: {{{spec}}}}}\n"
     )
 }
 

@@ -73,7 +73,10 @@ mod tests {
             ("Deployment", "env", true),
             ("Job", "env", false),
         ] {
-            let pod = json!({"metadata": {"labels": {"app": "db"}}, "spec": {"containers": [{"name": "db", field: [{"name": "data"}]}]}});
+            let pod = json!({
+                "metadata": {"labels": {"app": "db"}},
+                "spec": {"containers": [{"name": "db", field: [{"name": "data"}]}]},
+            });
             let mut object = json!({"kind": kind, "metadata": {"name": "db"}, "spec": {"template": pod}});
             match kind {
                 "StatefulSet" => object["spec"]["volumeClaimTemplates"] = templates.clone(),

@@ -11,13 +11,21 @@ use serde_json::Value;
 findings! {
     MissingFile { config_map: String, path: String } = "missing-file"
         => format!("its pods mount {path} of ConfigMap {config_map}, which has no such file");
-    SharedClaim { claim: String } = "shared-claim" => format!(
-            "its pods have to run on different nodes and share the volume {claim}, which is ReadWriteOnce: only one of them starts"
+    SharedClaim { claim: String } = "shared-claim"
+        => format!(
+            "its pods have to run on different nodes and share the volume {claim}, which is ReadWriteOnce: \
+             only one of them starts"
         );
-    ClaimHeldInUpdate { claim: String, mode: String } = "claim-held-in-update" => format!(
-        "an update starts the new pod while the old one holds the volume {claim}, which is {mode}: {}; use the strategy Recreate",
-        if mode == ONE_POD { "the update never ends" } else { "on another node it waits forever (Multi-Attach error)" }
-    );
+    ClaimHeldInUpdate { claim: String, mode: String } = "claim-held-in-update"
+        => format!(
+            "an update starts the new pod while the old one holds the volume {claim}, which is {mode}: {}; \
+             use the strategy Recreate",
+            if mode == ONE_POD {
+                "the update never ends"
+            } else {
+                "on another node it waits forever (Multi-Attach error)"
+            }
+        );
     ClaimOfReplicas { claim: String, mode: String } = "claim-of-replicas" => format!(
         "its replicas share the volume {claim}, which is {mode}: only {}",
         if mode == ONE_POD { "one of them starts" } else { "those on one node start (Multi-Attach error)" }
@@ -39,8 +47,8 @@ impl<'a> Lint<'a, '_> {
         Some((STARTS, Problem::new(name, SharedClaim { claim: name.to_owned() })))
     }
 
-    /// A volume for one node or one pod that two pods of a workload need at once: as replicas, or during an update. The former
-    /// works on a cluster with one node, and with volumes that tie their pods to a node.
+    /// A volume for one node or one pod that two pods of a workload need at once: as replicas, or during an update.
+    /// The former works on a cluster with one node, and with volumes that tie their pods to a node.
     pub(super) fn contested_claim(&self, workload: &Workload<'a>) -> Option<(Expectation, Problem)> {
         if workload.stated_replicas() == 0 || self.shared_claim(workload).is_some() {
             return None;
@@ -162,9 +170,9 @@ mod tests {
             ("ReadWriteOnce", "", "nodeSelector: {kubernetes.io/hostname: a},", (0, 0)),
         ] {
             let text = format!(
-                "{{kind: PersistentVolumeClaim, metadata: {{name: data}}, spec: {{accessModes: [{mode}]}}}}\n---\n\
-                 {{kind: Deployment, metadata: {{name: web}}, spec: {{{spec} template: {{metadata: {{labels: {{app: web}}}}, \
-                 spec: {{{pod} volumes: [{{persistentVolumeClaim: {{claimName: data}}}}]}}}}}}}}"
+                "{{kind: PersistentVolumeClaim, metadata: {{name: data}}, spec: {{accessModes: [{mode}]}}}}\n\
+                 ---\n{{kind: Deployment, metadata: {{name: web}}, spec: {{{spec} template: {{metadata: {{labels: \
+                 {{app: web}}}}, spec: {{{pod} volumes: [{{persistentVolumeClaim: {{claimName: data}}}}]}}}}}}}}"
             );
             assert_eq!((found(&text).len(), warned(&text).len()), mistakes_and_warnings, "{text}");
         }

@@ -59,8 +59,8 @@ impl OrdinaryUser {
     }
 }
 
-/// Copies a program so that it can be run at once. Another process writes the copy: children that other threads start would inherit the
-/// open file from this one, and a file that is open for writing cannot be executed (`ETXTBSY`).
+/// Copies a program so that it can be run at once. Another process writes the copy: children that other threads start
+/// would inherit the open file from this one, and a file that is open for writing cannot be executed (`ETXTBSY`).
 ///
 /// # Errors
 /// `install` cannot be run, or fails.

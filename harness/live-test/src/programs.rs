@@ -41,7 +41,8 @@ DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends -o 
 /// Installs a program unless the machine has it.
 ///
 /// # Errors
-/// [`io::ErrorKind::Unsupported`] if it is missing and cannot be installed here; another kind if the installation fails.
+/// [`io::ErrorKind::Unsupported`] if it is missing and cannot be installed here;
+/// another kind if the installation fails.
 pub fn ensure(name: &str) -> io::Result<()> {
     let can_install = rustix::process::geteuid().is_root() && is_installed("apt-get");
     match PACKAGES.iter().find(|(program, _)| *program == name) {

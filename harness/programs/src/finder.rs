@@ -170,7 +170,8 @@ async fn with_progress<T>(what: &str, folder: &Path, work: impl Future<Output = 
     }
 }
 
-/// The path of a program, whatever its version. One of the [tools](releases::tools) may be in the named folder or the cache.
+/// The path of a program, whatever its version. One of the [tools](releases::tools) may be in the named
+/// folder or the cache.
 pub fn find(name: &str) -> Option<PathBuf> {
     let tools = releases::tools();
     let Some(release) = tools.iter().find(|release| release.programs.contains(&name)) else { return installed(name) };

@@ -117,7 +117,8 @@ pub fn default_contract(
     Ok(DefaultContract { contract, objects, left_out, remarks })
 }
 
-/// Entries for CronJobs whose pods have no labels, so that their Jobs can be run. The label selects no pod of another workload.
+/// Entries for CronJobs whose pods have no labels, so that their Jobs can be run.
+/// The label selects no pod of another workload.
 fn unlabelled_cron_jobs(manifests: &Manifests<'_>) -> Vec<Value> {
     let mut names: BTreeSet<&str> = manifests.workloads.iter().map(|workload| workload.name).collect();
     let mut entries = Vec::new();

@@ -31,7 +31,12 @@ fn definition(group: &str, kind: &str, objects: &[&Manifest]) -> Value {
         "spec": {
             "group": group,
             "scope": if is_namespaced { "Namespaced" } else { "Cluster" },
-            "names": {"kind": kind, "listKind": format!("{kind}List"), "plural": plural, "singular": kind.to_lowercase()},
+            "names": {
+                "kind": kind,
+                "listKind": format!("{kind}List"),
+                "plural": plural,
+                "singular": kind.to_lowercase(),
+            },
             "versions": versions.iter().enumerate().map(version).collect::<Vec<Value>>(),
         },
     })

@@ -14,8 +14,8 @@ use gauntlet_core::manifests::{Manifest, Manifests};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Adds a listener for each of the images with these `names`, on every port that its workloads serve. A misspelt official
-/// image gets none: it would run here and nowhere else. Returns a remark on what the listeners hide.
+/// Adds a listener for each of the images with these `names`, on every port that its workloads serve. A misspelt
+/// official image gets none: it would run here and nowhere else. Returns a remark on what the listeners hide.
 pub fn add_stand_ins(contract: &mut Contract, objects: &[Value], names: &BTreeSet<&str>) -> Option<Finding> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);

@@ -1,7 +1,7 @@
-//! A contract proposed from manifests, for a person to confirm. It omits the [expectations](gauntlet_core::expectation) of
-//! every deployment, which runs judge anyway. Everything that it adds is marked `unconfirmed: true`: promises, example
-//! limits, and the network with its peers and rows. Such entries are checked and reported, but do not affect the
-//! verdict.
+//! A contract proposed from manifests, for a person to confirm. It omits the [expectations](gauntlet_core::expectation)
+//! of every deployment, which runs judge anyway. Everything that it adds is marked `unconfirmed: true`:
+//! promises, example limits, and the network with its peers and rows. Such entries are checked and reported,
+//! but do not affect the verdict.
 //!
 //! - [`inventory`], [`budgets`]: workloads; PodDisruptionBudgets and the quorums that they imply
 //! - [`stores`]: data stores that their kinds recognise, and their quorums

@@ -54,7 +54,8 @@ pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&s
     for ((namespace, name), (users, _)) in missing(manifests, "ConfigMap") {
         let _ = writeln!(
             text,
-            "  # ConfigMap {namespace}/{name} is used by {users} and not in the manifests: add it to the overlay, or pods do not start."
+            "  # ConfigMap {namespace}/{name} is used by {users} and not in the manifests: add it to the overlay, \
+             or pods do not start."
         );
     }
     for manifest in manifests.all.iter().filter(|manifest| has_pods(manifest)) {
@@ -69,7 +70,8 @@ pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&s
     for (namespace, name, user) in missing_accounts(manifests) {
         let _ = writeln!(
             text,
-            "  # ServiceAccount {namespace}/{name} is used by {user} and not in the manifests: add it to the overlay, or no pod is created."
+            "  # ServiceAccount {namespace}/{name} is used by {user} and not in the manifests: add it to the overlay, \
+             or no pod is created."
         );
     }
 }

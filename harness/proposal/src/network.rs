@@ -1,5 +1,5 @@
-//! NetworkPolicies as rows of a table. A contract must not be derived from the policies under test, so no row counts until
-//! a person has checked it against the documentation.
+//! NetworkPolicies as rows of a table. A contract must not be derived from the policies under test,
+//! so no row counts until a person has checked it against the documentation.
 
 mod parties;
 mod peers;
@@ -119,8 +119,8 @@ impl Proposed {
         }
     }
 
-    /// The rows of a rule for these parties. Names of ports are those of the destination, so destinations may need rows of
-    /// their own.
+    /// The rows of a rule for these parties. Names of ports are those of the destination,
+    /// so destinations may need rows of their own.
     fn rows<'a>(
         &mut self,
         manifests: &Manifests<'a>,

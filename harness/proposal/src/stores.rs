@@ -56,8 +56,9 @@ pub fn candidate(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &
     candidates.min_by_key(|it| (!it.inferred.is_named, it.inferred.is_cache))
 }
 
-/// Makes the candidates the stores of a contract without promises, with the usual objectives for the expectation that they keep
-/// serving. Returns a remark for each that clients cannot use. They are not validated: a run confirms them on its cluster.
+/// Makes the candidates the stores of a contract without promises, with the usual objectives for the expectation
+/// that they keep serving. Returns a remark for each that clients cannot use. They are not validated:
+/// a run confirms them on its cluster.
 ///
 /// # Errors
 /// A kind of store does not accept its own candidate.
@@ -160,7 +161,10 @@ impl Proposed {
         };
         self.quorums.push(row.off_if(unclear.or_else(|| {
             low.map(|floor| {
-                format!("a PodDisruptionBudget allows its ready pods to drop to {floor}, so either the budget or this quorum is wrong")
+                format!(
+                    "a PodDisruptionBudget allows its ready pods to drop to {floor}, so either the budget or this \
+                     quorum is wrong"
+                )
             })
         })));
     }

@@ -150,7 +150,8 @@ fn entries_match_the_manifests() {
 fn a_proposal_is_short_and_leaves_out_what_every_run_judges() {
     let served = |name: String| {
         let service = format!(
-            "{{apiVersion: v1, kind: Service, metadata: {{name: {name}, namespace: a}}, spec: {{selector: {{app: {name}}}, ports: [{{port: 80}}]}}}}"
+            "{{apiVersion: v1, kind: Service, metadata: {{name: {name}, namespace: a}}, \
+             spec: {{selector: {{app: {name}}}, ports: [{{port: 80}}]}}}}"
         );
         format!("---\n{}---\n{service}\n", deployment(&name, "replicas: 2,"))
     };
@@ -176,10 +177,11 @@ fn a_backup_is_pointed_out_and_promises_nothing() {
 /// A StatefulSet and its Service, followed by the manifests in `further`.
 fn store(name: &str, image: &str, replicas: u64, args: &str, further: &str) -> String {
     format!(
-        "apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {{name: {name}, namespace: db}}\nspec:\n  replicas: {replicas}\n  \
-         selector: {{matchLabels: {{app: {name}}}}}\n  template:\n    metadata: {{labels: {{app: {name}}}}}\n    spec:\n      \
-         containers: [{{name: main, image: \"{image}\", args: {args}, ports: [{{containerPort: 6379}}]}}]\n---\n\
-         {{apiVersion: v1, kind: Service, metadata: {{name: {name}, namespace: db}}, spec: {{selector: {{app: {name}}}, ports: [{{port: 6379}}]}}}}\n{further}"
+        "apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {{name: {name}, namespace: db}}\nspec:\n  \
+         replicas: {replicas}\n  selector: {{matchLabels: {{app: {name}}}}}\n  template:\n    \
+         metadata: {{labels: {{app: {name}}}}}\n    spec:\n      containers: [{{name: main, image: \"{image}\", \
+         args: {args}, ports: [{{containerPort: 6379}}]}}]\n---\n{{apiVersion: v1, kind: Service, metadata: \
+         {{name: {name}, namespace: db}}, spec: {{selector: {{app: {name}}}, ports: [{{port: 6379}}]}}}}\n{further}"
     )
 }
 
@@ -240,8 +242,9 @@ fn minimal_manifests_yield_a_contract() {
 /// A Deployment of one container, in the namespace `a`.
 fn deployment(name: &str, further: &str) -> String {
     format!(
-        "apiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: {name}, namespace: a}}\nspec: {{{further} template: \
-         {{metadata: {{labels: {{app: {name}}}}}, spec: {{containers: [{{name: main, image: x, ports: [{{containerPort: 80}}]}}]}}}}}}\n"
+        "apiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: {name}, namespace: a}}\n\
+         spec: {{{further} template: {{metadata: {{labels: {{app: {name}}}}}, \
+         spec: {{containers: [{{name: main, image: x, ports: [{{containerPort: 80}}]}}]}}}}}}\n"
     )
 }
 
@@ -351,8 +354,9 @@ fn a_stand_in_listens_on_every_port_of_an_image_that_has_no_packaged_program() {
 
 #[test]
 fn missing_ingress_auth_secret_is_generated() {
-    let ingress = "{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop, annotations: \
-                   {nginx.ingress.kubernetes.io/auth-type: basic, nginx.ingress.kubernetes.io/auth-secret: users}}}";
+    let ingress = "{apiVersion: networking.k8s.io/v1, kind: Ingress, \
+                   metadata: {name: web, namespace: shop, annotations: {nginx.ingress.kubernetes.io/auth-type: basic, \
+                   nginx.ingress.kubernetes.io/auth-secret: users}}}";
     let secret = "{apiVersion: v1, kind: Secret, metadata: {name: users, namespace: shop}, stringData: {auth: 'a:b'}}";
     let shop = format!("{SHOP}\n---\n{ingress}\n");
     for (text, is_made) in [(shop.clone(), true), (format!("{shop}---\n{secret}\n"), false)] {
@@ -410,8 +414,9 @@ fn missing_storage_class_is_created_on_a_simulated_cluster() {
     assert_eq!(default_contract(SOURCE, &manifests(text), false, &[]).unwrap().objects.len(), 1);
     let pods = |class: &str| {
         format!(
-            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, spec: {{selector: {{matchLabels: {{a: b}}}}, \
-             template: {{metadata: {{labels: {{a: b}}}}, spec: {{priorityClassName: {class}, containers: [{{name: c, image: i}}]}}}}}}}}"
+            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, \
+             spec: {{selector: {{matchLabels: {{a: b}}}}, template: {{metadata: {{labels: {{a: b}}}}, \
+             spec: {{priorityClassName: {class}, containers: [{{name: c, image: i}}]}}}}}}}}"
         )
     };
     let made = |class| default_contract(SOURCE, &manifests(&pods(class)), true, &[]).unwrap().objects.len() - 1;
@@ -422,8 +427,9 @@ fn missing_storage_class_is_created_on_a_simulated_cluster() {
 fn missing_storage_class_of_an_ephemeral_volume_is_created() {
     let volume = "{name: tmp, ephemeral: {volumeClaimTemplate: {spec: {storageClassName: gp3}}}}";
     let text = format!(
-        "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, spec: {{selector: {{matchLabels: {{a: b}}}}, \
-         template: {{metadata: {{labels: {{a: b}}}}, spec: {{volumes: [{volume}], containers: [{{name: c, image: i}}]}}}}}}}}"
+        "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, \
+         spec: {{selector: {{matchLabels: {{a: b}}}}, template: {{metadata: {{labels: {{a: b}}}}, \
+         spec: {{volumes: [{volume}], containers: [{{name: c, image: i}}]}}}}}}}}"
     );
     let run = default_contract(SOURCE, &manifests(&text), true, &[]).unwrap();
     assert_eq!(run.objects[1]["metadata"]["name"], "gp3");
@@ -432,7 +438,8 @@ fn missing_storage_class_of_an_ephemeral_volume_is_created() {
 
 #[test]
 fn missing_runtime_class_is_created_unless_the_manifests_define_others() {
-    let pod = "{apiVersion: v1, kind: Pod, metadata: {name: job}, spec: {runtimeClassName: gvisor, containers: [{name: c, image: i}]}}";
+    let pod = "{apiVersion: v1, kind: Pod, metadata: {name: job}, spec: {runtimeClassName: gvisor, \
+               containers: [{name: c, image: i}]}}";
     let class = |name: &str| {
         format!(
             "{pod}\n---\n{{apiVersion: node.k8s.io/v1, kind: RuntimeClass, metadata: {{name: {name}}}, handler: h}}"
@@ -450,10 +457,11 @@ fn missing_runtime_class_is_created_unless_the_manifests_define_others() {
 fn cache_sidecar_does_not_make_a_service_a_store() {
     let services = |first: &str, second: &str| {
         let text = format!(
-            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web, namespace: shop}}, spec: {{selector: {{matchLabels: {{a: w}}}}, \
-             template: {{metadata: {{labels: {{a: w}}}}, spec: {{containers: [{{name: x, image: {first}, ports: [{{containerPort: 80}}]}}, \
-             {{name: y, image: {second}}}]}}}}}}}}\n---\n{{apiVersion: v1, kind: Service, metadata: {{name: web, namespace: shop}}, spec: \
-             {{selector: {{a: w}}, ports: [{{port: 80}}]}}}}\n"
+            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web, namespace: shop}}, spec: \
+             {{selector: {{matchLabels: {{a: w}}}}, template: {{metadata: {{labels: {{a: w}}}}, spec: {{containers: \
+             [{{name: x, image: {first}, ports: [{{containerPort: 80}}]}}, {{name: y, image: {second}}}]}}}}}}}}\n\
+             ---\n{{apiVersion: v1, kind: Service, metadata: {{name: web, namespace: shop}}, \
+             spec: {{selector: {{a: w}}, ports: [{{port: 80}}]}}}}\n"
         );
         crate::services_of_stores(&gauntlet_core::yaml::parse_all("m", &text).unwrap()).len()
     };
@@ -462,8 +470,9 @@ fn cache_sidecar_does_not_make_a_service_a_store() {
 
 #[test]
 fn zero_replica_workloads_are_reported_and_not_expected_to_run() {
-    let text = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: 0, selector: {matchLabels: {a: w}}, \
-                template: {metadata: {labels: {a: w}}, spec: {containers: [{name: x, image: redis}]}}}}\n";
+    let text = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, \
+                spec: {replicas: 0, selector: {matchLabels: {a: w}}, template: {metadata: {labels: {a: w}}, \
+                spec: {containers: [{name: x, image: redis}]}}}}\n";
     let proposed = default_contract(SOURCE, &manifests(text), true, &[]).unwrap();
     assert!(proposed.contract.workloads.is_empty());
     assert_eq!(proposed.remarks, [Finding::from(NoReplicas { workloads: vec!["web".into()] })]);
@@ -507,8 +516,9 @@ fn hooks_dropped_by_stand_ins_are_reported() {
         ("{postStart: {exec: {command: [sleep, '5']}}}", true),
     ] {
         let text = format!(
-            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, spec: {{selector: {{matchLabels: {{a: w}}}}, template: \
-             {{metadata: {{labels: {{a: w}}}}, spec: {{containers: [{{name: x, image: shop/web, lifecycle: {hooks}}}]}}}}}}}}\n"
+            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, \
+             spec: {{selector: {{matchLabels: {{a: w}}}}, template: {{metadata: {{labels: {{a: w}}}}, \
+             spec: {{containers: [{{name: x, image: shop/web, lifecycle: {hooks}}}]}}}}}}}}\n"
         );
         let remarks = with_stand_ins(&text).1;
         let is_it =

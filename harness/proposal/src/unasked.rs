@@ -58,7 +58,11 @@ mod tests {
         let template = json!({"metadata": {"labels": {"app": "db"}}, "spec": spec});
         let objects = [
             json!({"kind": "StatefulSet", "metadata": {"name": "db"}, "spec": {"replicas": 3, "template": template}}),
-            json!({"kind": "Service", "metadata": {"name": "db"}, "spec": {"clusterIP": address, "selector": {"app": "db"}}}),
+            json!({
+                "kind": "Service",
+                "metadata": {"name": "db"},
+                "spec": {"clusterIP": address, "selector": {"app": "db"}},
+            }),
         ];
         unasked(&Manifests::new(&Manifest::rendered(&objects)))
     }

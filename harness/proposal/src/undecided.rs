@@ -13,7 +13,13 @@ use serde_json::Value;
 
 findings! {
     #[derive(Deserialize)]
-    pub HiddenByStandIns { jobs: Vec<String>, with_exec_probes: Vec<String>, with_hooks: Vec<String>, without_pre_stop: Vec<String>, sidecars: Vec<JobSidecar> } = "hidden-by-stand-ins"
+    pub HiddenByStandIns {
+        jobs: Vec<String>,
+        with_exec_probes: Vec<String>,
+        with_hooks: Vec<String>,
+        without_pre_stop: Vec<String>,
+        sidecars: Vec<JobSidecar>,
+    } = "hidden-by-stand-ins"
         => hidden([jobs, with_exec_probes, with_hooks, without_pre_stop], sidecars);
 }
 

@@ -122,9 +122,9 @@ pub(crate) mod tests {
     #[test]
     fn a_regression_is_reported_with_its_statistics() {
         let text = render(&comparison(false), false);
-        let expected = "baseline: 1 regressed, 1 too few repetitions; against baseline.jsonl, significance level 5 %\n  \
-            failover time of a.passed regressed: 19.1 s (18.1 to 20.1, 5 values), was 9.5 s (8.5 to 10.5, 20 values); \
-            2.01 times, p = 2e-5\n";
+        let expected = "baseline: 1 regressed, 1 too few repetitions; \
+                        against baseline.jsonl, significance level 5 %\n  failover time of a.passed regressed: \
+                        19.1 s (18.1 to 20.1, 5 values), was 9.5 s (8.5 to 10.5, 20 values); 2.01 times, p = 2e-5\n";
         assert_eq!(text, expected);
     }
 

@@ -79,8 +79,8 @@ pub fn render(run: &RunModel, folder: &Path) -> Result<String, String> {
     Ok(as_jenkins_allows(&text))
 }
 
-/// The folder as attachments name it: relative to the project if it is inside, as GitLab requires and Jenkins accepts, and
-/// otherwise absolute.
+/// The folder as attachments name it: relative to the project if it is inside, as GitLab requires and Jenkins accepts,
+/// and otherwise absolute.
 fn attached_from(folder: &Path, project: &Path) -> PathBuf {
     let absolute =
         |path: &Path| path.canonicalize().or_else(|_| std::path::absolute(path)).unwrap_or_else(|_| path.to_owned());

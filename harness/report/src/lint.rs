@@ -78,7 +78,14 @@ pub fn junit(found: &[Located], is_strict: bool) -> Result<String, String> {
 
 /// Renders the mistakes as SARIF 2.1.0.
 pub fn sarif(found: &[Located], version: &str) -> Value {
-    let rule = |rule: &Expectation| json!({"id": rule.id, "shortDescription": {"text": rule.says}, "help": {"text": rule.reference}, "helpUri": rule.url()});
+    let rule = |rule: &Expectation| {
+        json!({
+            "id": rule.id,
+            "shortDescription": {"text": rule.says},
+            "help": {"text": rule.reference},
+            "helpUri": rule.url(),
+        })
+    };
     let result = |located: &Located| {
         let place = json!({"artifactLocation": {"uri": located.file}, "region": {"startLine": located.line}});
         let level = if located.problem.is_warning { "warning" } else { "error" };

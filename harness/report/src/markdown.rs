@@ -148,7 +148,8 @@ fn times(run: &RunModel) -> String {
     let rows: String =
         all.iter().map(|(what, ms)| format!("| {what} | {} |\n", HumanDuration(Duration::from_millis(*ms)))).collect();
     format!(
-        "\n<details><summary>Where the time went</summary>\n\n| on all clusters together | took |\n|---|---|\n{rows}\n</details>\n"
+        "\n<details><summary>Where the time went</summary>\n\n| on all clusters together | took |\n|---|---|\n\
+         {rows}\n</details>\n"
     )
 }
 

@@ -72,8 +72,8 @@ mod tests {
         let text = render(&Matrix { cells });
         assert_eq!(
             text,
-            "matrix of 3 cells: 1 as expected, 1 broken, 0 unknown, 1 not judged\n  \
-             BROKEN: web → db 5432/tcp: expected denied (Ingress Rules), seen open: 2 of 2 probes, such as web-0 (open)\n      \
+            "matrix of 3 cells: 1 as expected, 1 broken, 0 unknown, 1 not judged\n  BROKEN: web → db 5432/tcp: \
+             expected denied (Ingress Rules), seen open: 2 of 2 probes, such as web-0 (open)\n      \
              no policy selects the destination for ingress, so it is open there"
         );
     }

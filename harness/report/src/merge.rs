@@ -10,9 +10,12 @@ use gauntlet_core::{ExitCode, Finding, RunId, Verdict, digest, findings};
 use std::collections::BTreeSet;
 
 findings! {
-    SeveralSeeds { seeds: Vec<String> } = "several-seeds" => format!(
-        "the shards drew the seeds {}: the command of each scenario has its own, and --seed gives all shards the same", seeds.join(", ")
-    );
+    SeveralSeeds { seeds: Vec<String> } = "several-seeds"
+        => format!(
+            "the shards drew the seeds {}: the command of each scenario has its own, \
+             and --seed gives all shards the same",
+            seeds.join(", ")
+        );
 }
 
 /// The events of one shard, with its folder for messages.
@@ -111,8 +114,8 @@ fn header(shards: &[RunModel], run: RunId) -> Option<(RunHeader, bool)> {
     Some((header, whole.allow_empty))
 }
 
-/// A shard on which the deployment does not come up reports that under a scenario that it has not planned. One such failure is
-/// enough: the others are dropped. It gets a new name if another shard has run that scenario.
+/// A shard on which the deployment does not come up reports that under a scenario that it has not planned.
+/// One such failure is enough: the others are dropped. It gets a new name if another shard has run that scenario.
 fn separate_start_failures(parts: &mut [Part], models: &[RunModel]) {
     let is_planned = |run: &RunModel, name: &String| run.header.iter().any(|header| header.scenarios.contains(name));
     let outcomes = || models.iter().flat_map(|run| run.outcomes.iter().map(move |outcome| (run, outcome)));

@@ -81,7 +81,8 @@ mod tests {
     #[test]
     fn differences_come_first_with_what_was_seen_then_and_now() {
         let text = render(&[checked("a", Outcome::Held), checked("b", Outcome::Broken)], false);
-        let expected = "b: passed → failed\n  redis.failover: a replica takes over from the lost primary: held → broken\n    then: after 9.1 s";
+        let expected = "b: passed → failed\n  redis.failover: a replica takes over from the lost primary: \
+                        held → broken\n    then: after 9.1 s";
         assert!(text.starts_with(expected), "{text}");
         assert!(text.contains("    now: after 40 s\na: passed, as before\n  1 results are the same\n"), "{text}");
         assert!(!text.contains('\u{1b}'), "escape sequences are escaped");

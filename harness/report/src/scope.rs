@@ -44,8 +44,8 @@ fn skipped(run: &RunModel, is_meant: impl Fn(&SkipReason) -> bool) -> usize {
     run.outcomes.iter().filter(|it| matches!(&it.verdict, Verdict::Skipped { reason } if is_meant(reason))).count()
 }
 
-/// The limit that takes most from the verdict: first what was not run, then what ran in place of the deployment's programs, then
-/// what was not judged.
+/// The limit that takes most from the verdict: first what was not run, then what ran in place of the deployment's
+/// programs, then what was not judged.
 pub fn main_limit(run: &RunModel) -> Option<String> {
     not_run(run).or_else(|| substituted(run)).or_else(|| not_judged(run))
 }

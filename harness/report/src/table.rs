@@ -319,8 +319,12 @@ mod tests {
     fn repetitions_that_differ_stand_side_by_side_below_their_rate() {
         let text = render(&crate::repeats::tests::repetitions(), Path::new("r"), false);
         let rate = text.find("a: 2 of 3 passed: 67 %, between 21 and 94 % at 95 % confidence").unwrap();
-        let failed =
-            text.find("    a#2          failed          1m1s  failover time 9.1 s  a replica takes over from the lost primary").unwrap();
+        let failed = text
+            .find(
+                "    a#2          failed          1m1s  failover time 9.1 s  a replica takes over from \
+                 the lost primary",
+            )
+            .unwrap();
         assert!(rate < failed, "{text}");
     }
 

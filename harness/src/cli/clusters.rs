@@ -32,8 +32,8 @@ pub struct ClusterArgs {
     #[arg(long, help_heading = EXISTING, value_name = "FILE", hide_short_help = true)]
     pub kubeconfig: Option<PathBuf>,
 
-    /// Do not ask for confirmation. With `gauntlet clean --cluster kind`, also delete clusters that are named like Gauntlet's but
-    /// were not recorded on this machine
+    /// Do not ask for confirmation. With `gauntlet clean --cluster kind`, also delete clusters that are named like
+    /// Gauntlet's but were not recorded on this machine
     #[arg(long, help_heading = CLUSTER, hide_short_help = true)]
     pub yes: bool,
 }
@@ -41,19 +41,28 @@ pub struct ClusterArgs {
 /// Options for kind clusters.
 #[derive(Debug, Default, Args)]
 pub struct KindArgs {
-    /// Cluster configuration: a name from kind/ (cluster, three-control-planes), or a file, which also sets the number of nodes
+    /// Cluster configuration: a name from kind/ (cluster, three-control-planes), or a file,
+    /// which also sets the number of nodes
     #[arg(long, hide_short_help = true, help_heading = KIND, value_name = "NAME|FILE")]
     pub kind_config: Option<String>,
 
-    /// Kubernetes version, e.g. 1.32; for embedded clusters also several, separated by commas, to run all scenarios on each
+    /// Kubernetes version, e.g. 1.32; for embedded clusters also several, separated by commas,
+    /// to run all scenarios on each
     ///
-    /// Embedded clusters run 1.29 and later. For kind, kind/images.yaml lists the versions, and this overrides images in the file of
-    /// --kind-config.
+    /// Embedded clusters run 1.29 and later. For kind, kind/images.yaml lists the versions,
+    /// and this overrides images in the file of --kind-config.
     #[arg(long, hide_short_help = true, help_heading = CLUSTER, value_delimiter = ',', value_name = "VERSION")]
     pub kubernetes: Vec<String>,
 
     /// Node image, e.g. from `kind build node-image`. Overrides images in the file of --kind-config
-    #[arg(long, hide_short_help = true, help_heading = KIND, conflicts_with = "kubernetes", value_parser = clap::builder::NonEmptyStringValueParser::new(), value_name = "IMAGE")]
+    #[arg(
+        long,
+        hide_short_help = true,
+        help_heading = KIND,
+        conflicts_with = "kubernetes",
+        value_parser = clap::builder::NonEmptyStringValueParser::new(),
+        value_name = "IMAGE"
+    )]
     pub node_image: Option<String>,
 
     /// Base image for the agent's image (default: that of this machine's distribution)
@@ -100,7 +109,13 @@ pub enum ClusterCommand {
         #[arg(long, default_value_t, value_name = "VERSION")]
         kubernetes: Kubernetes,
         /// Port of the API server on 127.0.0.1 (default: any free port)
-        #[arg(long, default_value_t = 0, hide_default_value = true, value_parser = |text: &str| super::whole::<u16>(text, 0, u64::from(u16::MAX)), value_name = "PORT")]
+        #[arg(
+            long,
+            default_value_t = 0,
+            hide_default_value = true,
+            value_parser = |text: &str| super::whole::<u16>(text, 0, u64::from(u16::MAX)),
+            value_name = "PORT"
+        )]
         port: u16,
         #[command(flatten)]
         system: SystemArgs,

@@ -23,7 +23,8 @@ pub struct ImageArgs {
 
     /// When to ask registries: missing (default), always, never
     ///
-    /// GAUNTLET_PULL sets the default. Unless it is `always`, images of the local Docker or Podman and of the cache come first.
+    /// GAUNTLET_PULL sets the default. Unless it is `always`, images of the local Docker or Podman and of
+    /// the cache come first.
     #[arg(long, help_heading = IMAGES, value_name = "WHEN", hide_short_help = true)]
     pub pull: Option<Policy>,
 

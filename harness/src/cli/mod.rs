@@ -27,8 +27,8 @@ use std::path::{Path, PathBuf};
 
 /// Conformance and chaos tests for Kubernetes deployments
 ///
-/// Exit codes: 0 everything passed (skips allowed), 1 a promise was broken, 2 invalid input, 3 inconclusive or an error of
-/// Gauntlet, 130 interrupted (after cleaning up).
+/// Exit codes: 0 everything passed (skips allowed), 1 a promise was broken, 2 invalid input,
+/// 3 inconclusive or an error of Gauntlet, 130 interrupted (after cleaning up).
 #[derive(Debug, Parser)]
 #[command(name = "gauntlet", version, after_help = EXAMPLES, subcommand_required = true, arg_required_else_help = true)]
 pub struct Cli {
@@ -98,14 +98,15 @@ pub enum Command {
     Init(InitArgs),
     /// Check manifests for mistakes without a cluster
     ///
-    /// Finds what the API server would refuse and references to objects that do not exist. Exits with 1 if there are mistakes.
+    /// Finds what the API server would refuse and references to objects that do not exist.
+    /// Exits with 1 if there are mistakes.
     Lint(LintArgs),
     /// List scenarios and systems
     List(ListArgs),
     /// Test whether the checks of a system detect its mutants
     ///
-    /// A mutant is the deployment, deliberately broken in one way. Exits with 1 if a mutant is not detected or the healthy
-    /// deployment does not pass.
+    /// A mutant is the deployment, deliberately broken in one way. Exits with 1 if a mutant is not detected or
+    /// the healthy deployment does not pass.
     Audit(AuditArgs),
     /// Start, stop and list clusters
     #[command(subcommand)]
@@ -144,9 +145,15 @@ pub enum Command {
 /// The option of every command that renders.
 #[derive(Debug, Args)]
 pub struct RenderArgs {
-    /// Let kustomizations read any file of this machine, as with `kubectl kustomize`; the only value is LoadRestrictionsNone
-    /// (default: only files in or below their folder, as with `kubectl apply -k`)
-    #[arg(long, value_name = "VALUE", value_parser = [LoadRestrictor::Off.as_str()], hide_possible_values = true, hide_short_help = true)]
+    /// Let kustomizations read any file of this machine, as with `kubectl kustomize`; the only value is
+    /// LoadRestrictionsNone (default: only files in or below their folder, as with `kubectl apply -k`)
+    #[arg(
+        long,
+        value_name = "VALUE",
+        value_parser = [LoadRestrictor::Off.as_str()],
+        hide_possible_values = true,
+        hide_short_help = true
+    )]
     pub load_restrictor: Option<String>,
 }
 

@@ -14,12 +14,14 @@ use std::path::PathBuf;
 #[derive(Debug, Args)]
 #[command(after_help = RUN_EXAMPLES)]
 pub struct RunArgs {
-    /// Kustomization, Helm chart, folder or file of manifests, or a system with a contract (a folder, or a bundled name)
+    /// Kustomization, Helm chart, folder or file of manifests, or a system with a contract (a folder,
+    /// or a bundled name)
     ///
     /// `-` reads manifests from standard input. The folder of a system has a system.yaml. A chart may also be
     /// REPOSITORY/CHART, oci://... or the URL of its archive.
     ///
-    /// Several without a contract are deployed in their order, each when those before are up: an operator, then what needs it.
+    /// Several without a contract are deployed in their order, each when those before are up: an operator,
+    /// then what needs it.
     #[arg(value_name = "DEPLOYMENT", conflicts_with = "system")]
     pub deployments: Vec<String>,
 
@@ -37,8 +39,8 @@ pub struct RunArgs {
 
     /// Previous release, to be upgraded to DEPLOYMENT
     ///
-    /// It is named as DEPLOYMENT is, or is an overlay of the same system. release.upgrade deploys it first, then upgrades it to DEPLOYMENT;
-    /// release.migrate takes the steps of the contract between two overlays.
+    /// It is named as DEPLOYMENT is, or is an overlay of the same system. release.upgrade deploys it first,
+    /// then upgrades it to DEPLOYMENT; release.migrate takes the steps of the contract between two overlays.
     ///
     /// A git revision, such as origin/main, stands for DEPLOYMENT and its files of values at that revision.
     #[arg(long, value_name = "DEPLOYMENT")]
@@ -47,18 +49,29 @@ pub struct RunArgs {
     /// Run only scenarios whose name contains FILTER
     ///
     /// Several are separated by commas.
-    #[arg(long, value_name = "FILTER", value_delimiter = ',', value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    #[arg(
+        long,
+        value_name = "FILTER",
+        value_delimiter = ',',
+        value_parser = clap::builder::NonEmptyStringValueParser::new()
+    )]
     pub only: Vec<String>,
 
     /// Skip scenarios whose name contains FILTER
     ///
     /// Several are separated by commas.
-    #[arg(long, value_name = "FILTER", value_delimiter = ',', value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    #[arg(
+        long,
+        value_name = "FILTER",
+        value_delimiter = ',',
+        value_parser = clap::builder::NonEmptyStringValueParser::new()
+    )]
     pub skip: Vec<String>,
 
     /// Check only that it starts and stays ready
     ///
-    /// The manifests are checked, too. Takes about a minute. Waits only for the Jobs that a contract's steady state names.
+    /// The manifests are checked, too. Takes about a minute. Waits only for the Jobs that a contract's
+    /// steady state names.
     #[arg(long, conflicts_with = "only")]
     pub smoke: bool,
 
@@ -76,8 +89,8 @@ pub struct RunArgs {
 
     /// The share of requests that may fail during restarts, upgrades and drains, such as 1%
     ///
-    /// It applies to Services with several replicas, except stores and those for which a contract sets a limit. By default none
-    /// may fail, or 1% where a stand-in or an Ingress answers.
+    /// It applies to Services with several replicas, except stores and those for which a contract sets a limit.
+    /// By default none may fail, or 1% where a stand-in or an Ingress answers.
     #[arg(long, value_name = "PERCENT", hide_short_help = true)]
     pub errors_at_most: Option<Percent>,
 
@@ -90,7 +103,12 @@ pub struct RunArgs {
     pub list: bool,
 
     /// Run each scenario N times and report its pass rate with a confidence interval
-    #[arg(long, value_parser = |text: &str| super::whole::<u32>(text, 1, 1000), value_name = "N", hide_short_help = true)]
+    #[arg(
+        long,
+        value_parser = |text: &str| super::whole::<u32>(text, 1, 1000),
+        value_name = "N",
+        hide_short_help = true
+    )]
     pub repeat: Option<u32>,
 
     /// Repeat all scenarios until one does not pass, at most 1000 times or as often as --repeat says
@@ -111,11 +129,16 @@ pub struct RunArgs {
     #[arg(long, conflicts_with_all = ["until_fail", "baseline"], value_name = "I/N", hide_short_help = true)]
     pub shard: Option<Shard>,
     /// Seed for random choices; use that of an earlier run to repeat it
-    #[arg(long, value_parser = |text: &str| super::whole::<u64>(text, 0, u64::MAX), value_name = "N", hide_short_help = true)]
+    #[arg(
+        long,
+        value_parser = |text: &str| super::whole::<u64>(text, 0, u64::MAX),
+        value_name = "N",
+        hide_short_help = true
+    )]
     pub seed: Option<u64>,
 
-    /// Accept failures of a promise: they are reported, but do not fail the run (can be repeated). Reports show the ids, also
-    /// those of expectations such as kubernetes.drains
+    /// Accept failures of a promise: they are reported, but do not fail the run (can be repeated).
+    /// Reports show the ids, also those of expectations such as kubernetes.drains
     #[arg(long, value_name = "PROMISE=REASON", hide_short_help = true)]
     pub accept: Vec<String>,
 
@@ -128,7 +151,13 @@ pub struct RunArgs {
     pub allow_empty: bool,
 
     /// System under test: the name of a bundled one, or a folder with a system.yaml; same as DEPLOYMENT
-    #[arg(long, default_value = gauntlet_systems::DEFAULT, value_name = "NAME|DIR", hide_short_help = true, help_heading = SYSTEM)]
+    #[arg(
+        long,
+        default_value = gauntlet_systems::DEFAULT,
+        value_name = "NAME|DIR",
+        hide_short_help = true,
+        help_heading = SYSTEM
+    )]
     pub system: String,
 
     /// Overlay to deploy (default: set by the contract)
@@ -139,12 +168,13 @@ pub struct RunArgs {
     #[arg(long, value_name = "NAME", hide_short_help = true, help_heading = SYSTEM)]
     pub mutant: Option<String>,
 
-    /// Digests of an earlier run, as its rerun command contains them: system=DIGEST,overlay=DIGEST. Differences are reported
-    /// and change no verdict
+    /// Digests of an earlier run, as its rerun command contains them: system=DIGEST,overlay=DIGEST.
+    /// Differences are reported and change no verdict
     #[arg(long, value_name = "DIGESTS", hide_short_help = true, help_heading = SYSTEM)]
     pub expect_digest: Option<Expected>,
 
-    /// Placement of an earlier run's pods, as its rerun command contains it. Differences are reported and change no verdict
+    /// Placement of an earlier run's pods, as its rerun command contains it.
+    /// Differences are reported and change no verdict
     #[arg(long, value_name = "NODES", hide_short_help = true, help_heading = CLUSTER)]
     pub expect_placement: Option<String>,
 
@@ -162,41 +192,77 @@ pub struct RunArgs {
     #[command(flatten)]
     pub cluster: ClusterArgs,
 
-    /// Number of worker nodes of each cluster (default: the overlay's `nodes`, or else 3, or more if pods must not share a node)
-    #[arg(long, value_parser = |text: &str| super::whole::<u8>(text, 1, 50), value_name = "N", hide_short_help = true, help_heading = CLUSTER)]
+    /// Number of worker nodes of each cluster (default: the overlay's `nodes`, or else 3,
+    /// or more if pods must not share a node)
+    #[arg(
+        long,
+        value_parser = |text: &str| super::whole::<u8>(text, 1, 50),
+        value_name = "N",
+        hide_short_help = true,
+        help_heading = CLUSTER
+    )]
     pub nodes: Option<u8>,
 
-    /// Number of clusters to run at the same time (default: as many embedded clusters as this machine is seen to have room for, at most 8; otherwise 1)
-    #[arg(long, value_parser = |text: &str| super::whole::<u16>(text, 1, 16), value_name = "N", hide_short_help = true, help_heading = CLUSTER)]
+    /// Number of clusters to run at the same time (default: as many embedded clusters as this machine is seen to have
+    /// room for, at most 8; otherwise 1)
+    #[arg(
+        long,
+        value_parser = |text: &str| super::whole::<u16>(text, 1, 16),
+        value_name = "N",
+        hide_short_help = true,
+        help_heading = CLUSTER
+    )]
     pub parallel: Option<u16>,
 
     /// Keep clusters running after the run
     ///
     /// All, or with --keep=failed only those on which a scenario did not pass. `gauntlet cluster list` shows them.
-    #[arg(long, value_enum, num_args = 0..=1, require_equals = true, default_missing_value = "all", value_name = "WHICH", help_heading = CLUSTER)]
+    #[arg(
+        long,
+        value_enum,
+        num_args = 0..=1,
+        require_equals = true,
+        default_missing_value = "all",
+        value_name = "WHICH",
+        help_heading = CLUSTER
+    )]
     pub keep: Option<KeepClusters>,
 
     /// Allow cordoning and draining nodes, including nodes that run pods of other users
     #[arg(long, hide_short_help = true, help_heading = EXISTING)]
     pub allow_node_faults: bool,
 
-    /// Give hostPath volumes and privileged pods access to this machine's files, devices and processes (default: each node has
-    /// a disk of its own)
+    /// Give hostPath volumes and privileged pods access to this machine's files, devices and processes (default:
+    /// each node has a disk of its own)
     #[arg(long, hide_short_help = true, help_heading = EMBEDDED)]
     pub allow_host_access: bool,
 
-    /// Leave out the delays of real clusters. By default Services are updated at most once a second and may send connections to pods that
-    /// have just ended, policies admit new pods late, DNS answers are cached, and the first container of a node waits for its image
+    /// Leave out the delays of real clusters. By default Services are updated at most once a second and may
+    /// send connections to pods that have just ended, policies admit new pods late, DNS answers are cached,
+    /// and the first container of a node waits for its image
     #[arg(long, hide_short_help = true, help_heading = EMBEDDED)]
     pub ideal: bool,
 
     /// How long DNS caches its answers (default: 5 to 30, drawn from the seed, or 0 with --ideal)
-    #[arg(long, value_parser = |text: &str| super::whole::<u32>(text, 0, 30), value_name = "SECONDS", hide_short_help = true, help_heading = EMBEDDED)]
+    #[arg(
+        long,
+        value_parser = |text: &str| super::whole::<u32>(text, 0, 30),
+        value_name = "SECONDS",
+        hide_short_help = true,
+        help_heading = EMBEDDED
+    )]
     pub dns_ttl: Option<u32>,
 
-    /// Image of Gauntlet's agent, which runs clients and stand-ins. Required with --cluster kubeconfig: `gauntlet agent-image`
-    /// builds it. With --cluster kind it is built from this program by default
-    #[arg(long, conflicts_with = "agent_base", value_parser = clap::builder::NonEmptyStringValueParser::new(), value_name = "IMAGE", hide_short_help = true, help_heading = CLUSTER)]
+    /// Image of Gauntlet's agent, which runs clients and stand-ins. Required with --cluster kubeconfig:
+    /// `gauntlet agent-image` builds it. With --cluster kind it is built from this program by default
+    #[arg(
+        long,
+        conflicts_with = "agent_base",
+        value_parser = clap::builder::NonEmptyStringValueParser::new(),
+        value_name = "IMAGE",
+        hide_short_help = true,
+        help_heading = CLUSTER
+    )]
     pub agent_image: Option<String>,
 
     /// Do not install missing programs; print the command that would
@@ -214,20 +280,35 @@ pub struct RunArgs {
     #[arg(long, value_name = "FILE", hide_short_help = true, help_heading = REPORTS)]
     pub summary: Option<PathBuf>,
 
-    /// Write events to standard output as JSON lines; the only value is `-`. The table of verdicts goes to standard error, and
-    /// reports/schema/ describes the events
+    /// Write events to standard output as JSON lines; the only value is `-`.
+    /// The table of verdicts goes to standard error, and reports/schema/ describes the events
     #[arg(long, value_name = "-", value_parser = ["-"], hide_short_help = true, help_heading = REPORTS)]
     pub events: Option<String>,
 
     /// Scenarios to collect diagnostics for
-    #[arg(long, value_enum, default_value_t = DiagnosticsFor::Failed, value_name = "WHICH", hide_short_help = true, help_heading = REPORTS)]
+    #[arg(
+        long,
+        value_enum,
+        default_value_t = DiagnosticsFor::Failed,
+        value_name = "WHICH",
+        hide_short_help = true,
+        help_heading = REPORTS
+    )]
     pub diagnostics: DiagnosticsFor,
 
     /// Maximum size of the diagnostics of each scenario, in MiB
-    #[arg(long, default_value_t = DEFAULT_MIB, value_parser = |text: &str| super::whole::<usize>(text, 0, 1 << 20), value_name = "MIB", hide_short_help = true, help_heading = REPORTS)]
+    #[arg(
+        long,
+        default_value_t = DEFAULT_MIB,
+        value_parser = |text: &str| super::whole::<usize>(text, 0, 1 << 20),
+        value_name = "MIB",
+        hide_short_help = true,
+        help_heading = REPORTS
+    )]
     pub diagnostics_limit: usize,
 
-    /// Compare metrics with a baseline that `gauntlet baseline add` wrote; use --repeat, since a single value is never significant
+    /// Compare metrics with a baseline that `gauntlet baseline add` wrote; use --repeat,
+    /// since a single value is never significant
     #[arg(long, value_name = "FILE", hide_short_help = true, help_heading = REPORTS)]
     pub baseline: Option<PathBuf>,
 
@@ -236,7 +317,15 @@ pub struct RunArgs {
     pub fail_on_regression: bool,
 
     /// Significance level: the probability of a false alarm over all metrics together
-    #[arg(long, requires = "baseline", default_value = "5%", value_parser = level, value_name = "SHARE", hide_short_help = true, help_heading = REPORTS)]
+    #[arg(
+        long,
+        requires = "baseline",
+        default_value = "5%",
+        value_parser = level,
+        value_name = "SHARE",
+        hide_short_help = true,
+        help_heading = REPORTS
+    )]
     pub level: Level,
 }
 

@@ -36,7 +36,12 @@ pub struct HistoryArgs {
     #[arg(long, value_name = "DIR")]
     pub into: Option<PathBuf>,
     /// Number of the latest runs of each overlay that are shown
-    #[arg(long, default_value_t = 30, value_parser = |text: &str| super::whole::<usize>(text, 1, 1000), value_name = "N")]
+    #[arg(
+        long,
+        default_value_t = 30,
+        value_parser = |text: &str| super::whole::<usize>(text, 1, 1000),
+        value_name = "N"
+    )]
     pub last: usize,
     /// Also append the Markdown to FILE, e.g. $GITHUB_STEP_SUMMARY
     #[arg(long, value_name = "FILE")]
@@ -80,9 +85,9 @@ pub enum BaselineCommand {
     },
     /// Compare metrics of runs with a baseline
     ///
-    /// All runs are compared together, and the reports of the last one include the result. Each metric is tested with the exact
-    /// one-sided Mann-Whitney rank test, with Holm's correction over all metrics. Increases of less than 25 % or half a second
-    /// do not count. A single value is never significant: run with `--repeat 5`, or name several runs.
+    /// All runs are compared together, and the reports of the last one include the result. Each metric is tested with
+    /// the exact one-sided Mann-Whitney rank test, with Holm's correction over all metrics. Increases of less than 25 %
+    /// or half a second do not count. A single value is never significant: run with `--repeat 5`, or name several runs.
     Check {
         /// IDs or folders of runs
         #[arg(value_name = "RUN", required = true)]

@@ -34,8 +34,8 @@ pub fn history(arguments: &HistoryArgs) -> Result<ExitCode, Error> {
     Ok(ExitCode::Passed)
 }
 
-/// The whole runs below `reports`, with links from the folder `into`. One that cannot be read is named and left out, so that an
-/// old night does not end the history.
+/// The whole runs below `reports`, with links from the folder `into`. One that cannot be read is named and left out,
+/// so that an old night does not end the history.
 fn recorded(reports: &Path, into: &Path) -> Result<Vec<Recorded>, Error> {
     let mut runs = Vec::new();
     let mut shards = 0;

@@ -111,7 +111,10 @@ fn proposed(arguments: &InitArgs) -> Result<PathBuf, Error> {
     let into = arguments.into.display();
     let error = Error::input(format!("{folder} has no {CONTRACT}: --accept confirms a proposal that you have read"));
     Err(match arguments.manifests {
-        Some(_) => error.hint(format!("propose with `gauntlet init {folder} --into {into}`, read it, and then accept it with `gauntlet init --accept {into}`")),
+        Some(_) => error.hint(format!(
+            "propose with `gauntlet init {folder} --into {into}`, read it, \
+             and then accept it with `gauntlet init --accept {into}`"
+        )),
         None => error.hint("name the folder of the proposal: `gauntlet init --accept DIR`"),
     })
 }
@@ -225,7 +228,9 @@ mod tests {
 
     #[test]
     fn accepting_removes_the_unconfirmed_keys() {
-        let text = "# starts, stays ready, restarts and drains. Unconfirmed entries are reported but do not affect the verdict. Check them against\n# two, as the document says\na:\n  - id: x\n    unconfirmed: true\nb: [{of: a, unconfirmed: true}, {unconfirmed: true, of: b}]\n";
+        let text = "# starts, stays ready, restarts and drains. Unconfirmed entries are reported but do not affect the \
+                    verdict. Check them against\n# two, as the document says\na:\n  - id: x\n    unconfirmed: true\n\
+                    b: [{of: a, unconfirmed: true}, {unconfirmed: true, of: b}]\n";
         let (confirmed, count) = confirmed(text);
         assert_eq!(confirmed, "# two, as the document says\na:\n  - id: x\nb: [{of: a}, {of: b}]\n");
         assert_eq!(count, 3);

@@ -128,7 +128,8 @@ fn summary(objects: usize, found: &[Located], unchecked: usize) -> String {
     }
 }
 
-/// The defaults of a chart's folder and all values that are given. `None` for other input, and for YAML that only Helm accepts.
+/// The defaults of a chart's folder and all values that are given. `None` for other input,
+/// and for YAML that only Helm accepts.
 fn values_of_chart(arguments: &LintArgs) -> Option<Value> {
     let folder = Some(Path::new(&arguments.manifests)).filter(|folder| folder.join(chart::CHART).is_file())?;
     let defaults = Some(folder.join("values.yaml")).filter(|file| file.exists());

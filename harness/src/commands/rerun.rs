@@ -208,13 +208,16 @@ mod tests {
             "gauntlet run ./chart --values a.yaml --values 'b c.yaml' --from ./old",
             "gauntlet run ./live --load-restrictor LoadRestrictionsNone",
             "gauntlet run install.yaml -n argocd",
-            "gauntlet run shop --image a=b:1 --pull always --stand-ins --allow-host a.example:1=b:2 --registry-ca a.pem",
+            "gauntlet run shop --image a=b:1 --pull always --stand-ins --allow-host a.example:1=b:2 \
+             --registry-ca a.pem",
             "gauntlet run shop --registry-mirror a.example=b:1/c --insecure-registry b:1",
             "gauntlet run --until-fail --keep --diagnostics all --diagnostics-limit 7 --allow-host-access",
-            "gauntlet run --system './my system' --overlay \"it's\" --cluster kubeconfig --context 'a b' --kubeconfig '/k $x'",
+            "gauntlet run --system './my system' --overlay \"it's\" --cluster kubeconfig --context 'a b' \
+             --kubeconfig '/k $x'",
             "gauntlet run --cluster kind --image-archive a.tar --image-archive 'b c.tar' --kubernetes 1.35",
             "gauntlet run --cluster kind --kind-config mine.yaml --node-image 'example.com/node:1'",
-            "gauntlet run --baseline b.jsonl --level 1% --fail-on-regression --allow-node-faults --mutant redis.failover/no-replicas --no-install",
+            "gauntlet run --baseline b.jsonl --level 1% --fail-on-regression --allow-node-faults --mutant \
+             redis.failover/no-replicas --no-install",
         ] {
             let first = arguments(given);
             let overlay = first.overlay.clone().unwrap_or("production".to_owned());

@@ -29,10 +29,12 @@ use std::sync::Arc;
 findings! {
     LongScenarios { scenarios: Vec<String> } = "long-scenarios"
         => format!("not run by default, since it takes longer: --only {}", scenarios.join(","));
-    MayReachOutside { scenarios: Vec<String> } = "may-reach-outside" => format!(
-        "not run by default on an existing cluster, since the jobs that it starts may reach outside of the run: --only {}",
-        scenarios.join(",")
-    );
+    MayReachOutside { scenarios: Vec<String> } = "may-reach-outside"
+        => format!(
+            "not run by default on an existing cluster, since the jobs that it starts may reach outside of \
+             the run: --only {}",
+            scenarios.join(",")
+        );
 }
 
 /// Executes the run. With `--events`, an error is also written to the event stream.
@@ -194,8 +196,9 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
     Ok(())
 }
 
-/// Without `--only`, leaves out the scenarios that must be asked for, and notes that in the reports: long ones without a
-/// contract, optional ones that judge none of its promises, and on an existing cluster those that may reach outside of the run.
+/// Without `--only`, leaves out the scenarios that must be asked for, and notes that in the reports:
+/// long ones without a contract, optional ones that judge none of its promises, and on an existing cluster those that
+/// may reach outside of the run.
 fn without_unasked(mut system: System, mut planned: Vec<Planned>, arguments: &RunArgs) -> (System, Vec<Planned>) {
     let plans = |it: &Planned| system.deployment().and_then(|deployment| it.scenario.plan(deployment).ok());
     let mut leave_out = |is_meant: &dyn Fn(&Planned, Info) -> bool| {

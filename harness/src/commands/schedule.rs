@@ -48,7 +48,8 @@ pub fn schedule(
     Ok(Schedule { parallel, adapts: arguments.parallel.is_none() && parallel > 1, first })
 }
 
-/// The failures of the latest run of this overlay in `reports`. Only the order depends on them, so a run that cannot be read has none.
+/// The failures of the latest run of this overlay in `reports`. Only the order depends on them,
+/// so a run that cannot be read has none.
 fn failed_last_time(reports: &Path, system: &System) -> BTreeSet<String> {
     let entries = std::fs::read_dir(reports).into_iter().flatten().flatten();
     let files: BTreeSet<PathBuf> =

@@ -46,7 +46,8 @@ findings! {
         => format!("its pods need {nodes} nodes to be restarted and drained; use --nodes to test with fewer");
 }
 
-/// Loads the deployment that the arguments select. `pulls_images` is whether the run's clusters have nodes of their own, which pull images.
+/// Loads the deployment that the arguments select. `pulls_images` is whether the run's clusters have nodes of their
+/// own, which pull images.
 ///
 /// # Errors
 /// The deployment does not exist or cannot be read.
@@ -85,10 +86,12 @@ fn check_tests(system: &System) -> Result<(), Error> {
     Ok(())
 }
 
-/// The system with the source overlay of its first migration as the previous release. Unchanged without a migration, or with `--from`.
+/// The system with the source overlay of its first migration as the previous release. Unchanged without a migration,
+/// or with `--from`.
 ///
 /// # Errors
-/// That overlay, or what the steps apply, needs a program that is missing and cannot or must not be installed; or it does not render.
+/// That overlay, or what the steps apply, needs a program that is missing and cannot or must not be installed;
+/// or it does not render.
 pub async fn with_migration(mut system: System, no_install: bool) -> Result<System, Error> {
     let migration = system.deployment().and_then(|deployment| deployment.migrations().next());
     let Some(migration) = migration.filter(|_| system.previous.is_none()) else { return Ok(system) };
@@ -292,8 +295,8 @@ async fn sources_of_overlay(system: &System) -> Result<Vec<lines::Source>, Error
     Ok(sources::from_inputs(&[path], &known))
 }
 
-/// The unlisted workloads of an overlay for which the contract lists none with long-running pods. Without them, the scenarios
-/// that disturb pods would be skipped.
+/// The unlisted workloads of an overlay for which the contract lists none with long-running pods.
+/// Without them, the scenarios that disturb pods would be skipped.
 async fn workloads_of_manifests(system: &System) -> Result<Vec<WorkloadEntry>, Error> {
     let listed = overlay(&system.contract, Some(&system.overlay))?;
     if listed.workloads().any(|workload| workload.kind.is_serving()) {
@@ -422,8 +425,12 @@ mod tests {
         let labels = json!({"app": "web"});
         let template =
             json!({"metadata": {"labels": labels}, "spec": {"containers": [{"name": "web", "image": "web"}]}});
-        let web = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web", "namespace": "shop"},
-            "spec": {"replicas": 2, "selector": {"matchLabels": labels}, "template": template}});
+        let web = json!({
+            "apiVersion": "apps/v1",
+            "kind": "Deployment",
+            "metadata": {"name": "web", "namespace": "shop"},
+            "spec": {"replicas": 2, "selector": {"matchLabels": labels}, "template": template},
+        });
         for more in ["", "workloads: [{name: dump, kind: CronJob, labels: {app: dump}}]"] {
             let text = &format!("{text}\n{more}");
             let rendered = Rendered { objects: vec![web.clone()], by: Renderer::File("web.yaml".into()) };

@@ -39,7 +39,12 @@ mod tests {
         let all = || {
             let pod = json!({"containers": [{"name": "web", "envFrom": [{"configMapRef": {"name": "settings"}}]}]});
             let template = json!({"metadata": {"labels": {"app": "web"}}, "spec": pod});
-            let web = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {"template": template}});
+            let web = json!({
+                "apiVersion": "apps/v1",
+                "kind": "Deployment",
+                "metadata": {"name": "web"},
+                "spec": {"template": template},
+            });
             let metadata = json!({"name": "settings", "namespace": "shop"});
             vec![manifest(web), manifest(json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}))]
         };

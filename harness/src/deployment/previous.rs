@@ -1,5 +1,5 @@
-//! Manifests that `--from` names for a system with a contract. They are deployed with its stand-ins and prerequisites, so
-//! that the two releases differ only where their manifests do.
+//! Manifests that `--from` names for a system with a contract. They are deployed with its stand-ins and prerequisites,
+//! so that the two releases differ only where their manifests do.
 
 use super::revision::Checkout;
 use super::{ensure_renderer, manifests, overlay};

@@ -1,5 +1,5 @@
-//! The files of a git revision in a temporary folder. The repository is only read: its index, work tree and references stay as
-//! they are, and none of its hooks runs.
+//! The files of a git revision in a temporary folder. The repository is only read: its index,
+//! work tree and references stay as they are, and none of its hooks runs.
 
 use gauntlet_core::Error;
 use gauntlet_core::contents::Commit;
@@ -26,7 +26,8 @@ pub struct Checkout {
 }
 
 impl Checkout {
-    /// Checks out a revision of the repository that has the file or folder `inside`. The inner error says why there is none.
+    /// Checks out a revision of the repository that has the file or folder `inside`.
+    /// The inner error says why there is none.
     ///
     /// # Errors
     /// The revision's files cannot be written.
@@ -70,7 +71,8 @@ impl Checkout {
     }
 }
 
-/// The commit that is checked out where this file or folder is. `None` outside of a repository, and for a name that is no path.
+/// The commit that is checked out where this file or folder is. `None` outside of a repository,
+/// and for a name that is no path.
 pub fn head(inside: &Path) -> Option<Commit> {
     let (repository, id) = resolve("HEAD", inside).ok()?;
     let status =

@@ -1,5 +1,5 @@
-//! The files that a deployment is rendered from, in which reports look for the line of a cause. No verdict depends on them, so
-//! one that cannot be read is left out.
+//! The files that a deployment is rendered from, in which reports look for the line of a cause.
+//! No verdict depends on them, so one that cannot be read is left out.
 
 use super::kustomization::Kustomization;
 use super::manifests::{files_in, relative};
@@ -9,8 +9,8 @@ use gauntlet_core::manifests::lines::Source;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// The sources of these kustomizations, charts, folders and files, with patches before what they patch. `known` are manifests
-/// whose files, relative to the working directory, are known.
+/// The sources of these kustomizations, charts, folders and files, with patches before what they patch.
+/// `known` are manifests whose files, relative to the working directory, are known.
 pub fn from_inputs(inputs: &[PathBuf], known: &[Manifest]) -> Vec<Source> {
     let Ok(here) = std::env::current_dir() else { return vec![] };
     let mut files = Vec::new();

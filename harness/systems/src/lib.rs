@@ -1,7 +1,7 @@
 //! Finds systems under test: bundled ones by name, others by the folder of their contract.
 //!
-//! The bundled systems are compiled into the program ([`bundled`]), which needs nothing beside it. A program that was built in
-//! a checkout and runs there uses the files of that checkout, so that errors name the file to edit.
+//! The bundled systems are compiled into the program ([`bundled`]), which needs nothing beside it. A program that was
+//! built in a checkout and runs there uses the files of that checkout, so that errors name the file to edit.
 
 mod bundled;
 mod mutants;

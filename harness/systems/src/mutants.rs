@@ -5,7 +5,8 @@
 //! - `gauntlet.test/breaks`: the promise that it breaks
 //! - `gauntlet.test/check`: the check that has to notice it, such as `redis.failover/replica-takeover`
 //! - `gauntlet.test/overlay`: the overlay that it is a variant of, where that is not the default one
-//! - `gauntlet.test/load-restrictor`: `LoadRestrictionsNone` if it reads files outside of its folder and its overlay may not
+//! - `gauntlet.test/load-restrictor`: `LoadRestrictionsNone` if it reads files outside of its folder and
+//!   its overlay may not
 
 use gauntlet_core::checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, WORKLOAD_STARTS};
 use gauntlet_core::{Check, Error, Situation, suggest, yaml};
@@ -120,7 +121,8 @@ mod tests {
 
     #[test]
     fn annotations_name_the_promise_check_and_overlay() {
-        let annotated = "metadata: {annotations: {gauntlet.test/breaks: p, gauntlet.test/check: a.b/c, gauntlet.test/overlay: staging}}";
+        let annotated = "metadata: {annotations: {gauntlet.test/breaks: p, gauntlet.test/check: a.b/c, \
+                         gauntlet.test/overlay: staging}}";
         let root = system(&[("a.b/two", "resources: []"), ("a.b/one", annotated)]);
         let found = mutants(root.path()).unwrap();
         let ids: Vec<String> = found.iter().map(Mutant::id).collect();

@@ -1,5 +1,5 @@
-//! For tests only: real Redis, NATS, PostgreSQL and etcd servers on loopback, and the agent's clients that use them. They are on free ports, in
-//! temporary folders, and end with the test, also with one that panics.
+//! For tests only: real Redis, NATS, PostgreSQL and etcd servers on loopback, and the agent's clients that use them.
+//! They are on free ports, in temporary folders, and end with the test, also with one that panics.
 
 pub mod agent;
 #[cfg(feature = "containers")]
@@ -44,8 +44,8 @@ fn install() {
     }
 }
 
-/// The ports that tests hand out: below those that the kernel gives to outgoing connections (32768 and up by default), one of
-/// which would otherwise take a port between its choice and its use.
+/// The ports that tests hand out: below those that the kernel gives to outgoing connections (32768 and up by default),
+/// one of which would otherwise take a port between its choice and its use.
 const PORTS: std::ops::Range<u16> = 12_000..28_000;
 
 /// A port that is currently unused and that this process has not handed out before.

@@ -117,8 +117,9 @@ fn a_silent_api_server_is_reported_within_ten_seconds() {
     let address = silent.local_addr().expect("an address");
     let place = Place::new();
     let config = format!(
-        "apiVersion: v1\nkind: Config\ncurrent-context: c\nclusters: [{{name: c, cluster: {{server: 'https://{address}'}}}}]\n\
-         users: [{{name: u, user: {{token: t}}}}]\ncontexts: [{{name: c, context: {{cluster: c, user: u}}}}]\n"
+        "apiVersion: v1\nkind: Config\ncurrent-context: c\n\
+         clusters: [{{name: c, cluster: {{server: 'https://{address}'}}}}]\nusers: [{{name: u, user: {{token: t}}}}]\n\
+         contexts: [{{name: c, context: {{cluster: c, user: u}}}}]\n"
     );
     std::fs::write(place.path("kubeconfig"), config).expect("a file");
     let started = std::time::Instant::now();

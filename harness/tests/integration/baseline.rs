@@ -86,7 +86,8 @@ fn the_file_has_a_line_for_each_measurement_and_adding_a_run_twice_changes_nothi
     assert_eq!(place.gauntlet(&["baseline", "add", "before"]).code, 0);
     assert_eq!(std::fs::read_to_string(&file).unwrap(), text);
     let shown = place.gauntlet(&["baseline", "show"]);
-    let expected = "shop production on embedded, redis.failover\n  failover time: 9.65 s (9.1 to 11, 12 values); 2 repeats can show";
+    let expected = "shop production on embedded, redis.failover\n  \
+                    failover time: 9.65 s (9.1 to 11, 12 values); 2 repeats can show";
     assert!(shown.stdout.starts_with(expected), "{}", shown.stdout);
 }
 

@@ -1,4 +1,5 @@
-//! Defects of a program. Each patch in `tests/programs/defects` plants one in the README's example, and names the check that must find it.
+//! Defects of a program. Each patch in `tests/programs/defects` plants one in the README's example,
+//! and names the check that must find it.
 
 use crate::support::{Ended, Place, ended};
 use live_test::Test;

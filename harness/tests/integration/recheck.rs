@@ -155,7 +155,8 @@ fn a_planted_loss_is_found() {
     run.plant("fault", 4);
     let ended = run.check();
     assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
-    let expected = "redis.failover: passed → failed\n  redis.failover: writes to redis that a replica acknowledged are not lost: held → broken\n    then: 0 of 20 lost, 0 allowed\n    now: ";
+    let expected = "redis.failover: passed → failed\n  redis.failover: writes to redis that a replica acknowledged are \
+                    not lost: held → broken\n    then: 0 of 20 lost, 0 allowed\n    now: ";
     assert!(ended.stdout.starts_with(expected), "{}", ended.stdout);
     assert!(ended.stdout.contains("k4"), "{}", ended.stdout);
 }

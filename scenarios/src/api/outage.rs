@@ -39,7 +39,8 @@ impl Scenario for ApiServerOutage {
     fn info(&self) -> Info {
         Info {
             name: "api.outage",
-            summary: "the API server is down for two minutes: Services with several replicas answer, and controllers catch up",
+            summary: "the API server is down for two minutes: Services with several replicas answer, \
+                      and controllers catch up",
             needs: &[ApiOutage::NEEDS],
             needs_contract: false,
             takes_long: true,

@@ -42,7 +42,8 @@ findings! {
             "its autoscaler scales up more slowly than a test waits: {pods} of {most} pods after {after}"
         )
     };
-    NotScaledByLoad = "not-scaled-by-load" => "the autoscaler has no target for CPU utilization, or no room to add pods";
+    NotScaledByLoad = "not-scaled-by-load"
+        => "the autoscaler has no target for CPU utilization, or no room to add pods";
     AutoscalersActive { autoscalers: Vec<String> } = "autoscalers-active"
         => format!("metrics are available to {}", list(autoscalers));
 }
@@ -235,7 +236,12 @@ fn only_quota(problems: &[Problem], overdue: usize) -> Option<&StartupCause> {
 /// Whether the only problems are pods pending on insufficient node resources. An unsatisfiable placement rule does not
 /// count; only the scheduler's message distinguishes the two.
 fn is_only_room_lacking(problems: &[Problem]) -> bool {
-    let lacks_room = |problem: &Problem| matches!(&problem.cause, StartupCause::NotScheduled { message } if message.contains("Insufficient "));
+    let lacks_room = |problem: &Problem| {
+        matches!(
+            &problem.cause,
+            StartupCause::NotScheduled { message } if message.contains("Insufficient ")
+        )
+    };
     !problems.is_empty() && problems.iter().all(lacks_room)
 }
 

@@ -20,7 +20,8 @@ pub use scale_down::AutoscalerScaleDown;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::expectation::Expectation;
 
-/// The promises that a scenario judges: those of the autoscalers, of their rules for this direction, and of the expectation.
+/// The promises that a scenario judges: those of the autoscalers, of their rules for this direction,
+/// and of the expectation.
 fn promises<'a>(deployment: Deployment<'a>, expected: Expectation, direction: &str) -> Vec<&'a str> {
     let rules =
         deployment.objects().filter(|object| object.scaling_rules(direction).is_some()).map(|object| &object.promise);

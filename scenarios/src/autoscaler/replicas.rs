@@ -35,7 +35,8 @@ impl ReplicaHistory {
         }
     }
 
-    /// Notes the desired replicas and returns them; `None` while the workload's controller has not seen the latest change.
+    /// Notes the desired replicas and returns them; `None` while the workload's controller has not seen
+    /// the latest change.
     pub fn note(&self, snapshot: &Snapshot) -> Option<u32> {
         let wanted = self.workload.counts(snapshot).and_then(|(_, wanted)| u32::try_from(wanted).ok())?;
         let mut steps = self.steps.lock().unwrap_or_else(PoisonError::into_inner);

@@ -33,7 +33,8 @@ check_kinds! {
 
 findings! {
     ScaleDownDisabled = "scale-down-disabled" => "`selectPolicy: Disabled` prevents scale-down";
-    BelowMinimum { pods: u32, least: u32 } = "below-minimum" => format!("{pods} pods are left, promised at least {least}");
+    BelowMinimum { pods: u32, least: u32 } = "below-minimum"
+        => format!("{pods} pods are left, promised at least {least}");
     RemovedTooSoon { after_us: u64, window_us: Option<u64> } = "removed-too-soon" => {
         let promised = window_us.map_or("none".to_owned(), |us| format!("none within {}", seconds(us)));
         format!("a pod was removed after {}, promised {promised}", seconds(*after_us))

@@ -208,7 +208,11 @@ mod tests {
         let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [{"name": "c"}]}});
         let spec_of_web = json!({"replicas": replicas, "selector": {"matchLabels": labels}, "template": template});
         let mut web = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": spec_of_web});
-        let mut scaler = json!({"kind": "HorizontalPodAutoscaler", "metadata": {"name": "web-hpa", "namespace": "shop"}, "spec": spec});
+        let mut scaler = json!({
+            "kind": "HorizontalPodAutoscaler",
+            "metadata": {"name": "web-hpa", "namespace": "shop"},
+            "spec": spec,
+        });
         scaler["spec"]["scaleTargetRef"] = json!({"kind": "Deployment", "name": "web"});
         let objects = [web.clone(), scaler];
         web["status"] = json!({"replicas": replicas});
@@ -218,7 +222,12 @@ mod tests {
 
     #[test]
     fn only_autoscalers_that_can_scale_up_on_cpu_are_tested() {
-        let by = |name: &str| json!([{"type": "Resource", "resource": {"name": name, "target": {"averageUtilization": 70}}}]);
+        let by = |name: &str| {
+            json!([{
+                "type": "Resource",
+                "resource": {"name": name, "target": {"averageUtilization": 70}},
+            }])
+        };
         for (replicas, spec, aim) in [
             (2, json!({"maxReplicas": 5, "metrics": by("cpu")}), Some(70)),
             (2, json!({"maxReplicas": 5}), Some(80)),

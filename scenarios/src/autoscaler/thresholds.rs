@@ -210,7 +210,8 @@ mod tests {
     #[test]
     fn a_decision_counts_only_at_the_simulated_usage() {
         let valid = "ValidMetricFound";
-        // The memory usage that it sees, its conditions, its current and desired replicas, and the ready and desired pods.
+        // The memory usage that it sees, its conditions, its current and desired replicas,
+        // and the ready and desired pods.
         for (memory, reasons, (current, desired), pods, expected) in [
             (Some(93), vec![valid], (3, 4), (3, 4), Some(true)),
             (Some(94), vec![valid], (3, 3), (3, 3), Some(false)),

@@ -169,7 +169,8 @@ impl BackupCycle<'_> {
         Ok(Some((Some(target.backup.to_moment(&moment.time)), before)))
     }
 
-    /// Takes a backup after the recovery target, which must not replace the earlier one. Returns whether it is complete.
+    /// Takes a backup after the recovery target, which must not replace the earlier one.
+    /// Returns whether it is complete.
     async fn take_newer(&self) -> Result<bool, Error> {
         let ctx = self.ctx;
         let target = self.target;

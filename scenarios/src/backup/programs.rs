@@ -12,7 +12,8 @@ use serde::Serialize;
 use std::time::Duration;
 
 findings! {
-    NothingSaved { program: String, cause: NotSaved } = "nothing-saved" => format!("`{program}` {}", why_not_saved(cause));
+    NothingSaved { program: String, cause: NotSaved } = "nothing-saved"
+        => format!("`{program}` {}", why_not_saved(cause));
 }
 
 /// How long one command may take.

@@ -1,6 +1,7 @@
-//! The backup scenario of a kind of store. The test dataset is backed up as documented while clients work, then lost, once by
-//! deleting it through the store and once with the volumes, and restored as documented. Everything that was acknowledged before
-//! the backup began must be back. Where the contract names no backup, the store's own programs are used if its driver has any.
+//! The backup scenario of a kind of store. The test dataset is backed up as documented while clients work,
+//! then lost, once by deleting it through the store and once with the volumes, and restored as documented.
+//! Everything that was acknowledged before the backup began must be back. Where the contract names no backup,
+//! the store's own programs are used if its driver has any.
 
 use super::cycle::{BackupCycle, Loss};
 use super::damaged::restore_damaged;

@@ -43,7 +43,8 @@ findings! {
             "the job {job} failed within seconds, and NetworkPolicies admit a new pod up to 1.2 s after its start, as \
              on real clusters; run it with --ideal to see whether that was the cause"
         );
-    JobDelayed { job: String, delays: Vec<Delay> } = "job-delayed" => format!("the job {job} failed: {}", delayed(delays));
+    JobDelayed { job: String, delays: Vec<Delay> } = "job-delayed"
+        => format!("the job {job} failed: {}", delayed(delays));
 }
 
 /// A file or folder on the claim.
@@ -199,8 +200,8 @@ pub fn succeeded(ended: Option<&Ended>, within: Duration) -> Result<&Ended, Find
     }
 }
 
-/// The time in the names of the files that a job left between its start and its end, where all of them are there and none
-/// is empty.
+/// The time in the names of the files that a job left between its start and its end,
+/// where all of them are there and none is empty.
 ///
 /// # Errors
 /// There is no such set.

@@ -1,5 +1,5 @@
-//! A database whose contract names no backup: saved, emptied and restored by its own programs. Damaged copies of the backup
-//! are tried before the intact one, and must be refused.
+//! A database whose contract names no backup: saved, emptied and restored by its own programs.
+//! Damaged copies of the backup are tried before the intact one, and must be refused.
 
 use super::cycle::{DATA_RESTORED, is_restored};
 use super::damaged::{RestoredDamaged, check_name, refused};

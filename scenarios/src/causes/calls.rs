@@ -1,5 +1,5 @@
-//! Calls of a failing workload that were seen to fail: dropped by a policy, to a name or a port that does not exist, or denied by
-//! the API.
+//! Calls of a failing workload that were seen to fail: dropped by a policy, to a name or a port that does not exist,
+//! or denied by the API.
 
 use super::fields::with_value;
 use super::suspects::Broken;

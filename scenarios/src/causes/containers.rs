@@ -1,4 +1,5 @@
-//! Why containers do not start or stay: a missing object, their memory limit, a file that they cannot write, or a probe.
+//! Why containers do not start or stay: a missing object, their memory limit,
+//! a file that they cannot write, or a probe.
 
 use super::fields::{container_field, mount_of, outlasts_pod, with_value};
 use super::suspects::{Broken, statuses};
@@ -18,7 +19,9 @@ findings! {
     ReadOnlyRoot { container: String, line: String } = "read-only-root"
         => format!("the root file system of the container {container} is read-only, and it wrote: {line}");
     VolumeNotWritable { container: String, volume: String, line: String } = "volume-not-writable"
-        => format!("the pods have no fsGroup that gives the container {container} its volume {volume}, and it wrote: {line}");
+        => format!(
+            "the pods have no fsGroup that gives the container {container} its volume {volume}, and it wrote: {line}"
+        );
     ProbeFails { container: String, probe: String, has_killed: bool, answer: String } = "probe-fails" => {
         let effect = if *has_killed { "has killed it" } else { "keeps it from being ready" };
         format!("the {probe} probe of the container {container} {effect}: {answer}")
@@ -94,7 +97,8 @@ pub(super) fn unwritable(broken: &Broken<'_>) -> Vec<Cause> {
     })
 }
 
-/// A probe that has killed its container, or that fails while the container runs. Those of one that crashes fail as a consequence.
+/// A probe that has killed its container, or that fails while the container runs.
+/// Those of one that crashes fail as a consequence.
 pub(super) fn probes(broken: &Broken<'_>) -> Vec<Cause> {
     each(broken, |Running { workload, spec, pod, status }| {
         let about = format!("Pod/{}", pod.name_any());

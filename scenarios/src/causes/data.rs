@@ -20,7 +20,8 @@ findings! {
     };
     DataGoesWithPod { store: String, folder: String, volume: String } = "data-goes-with-pod"
         => format!("{store} keeps its data in {folder}, on the volume {volume}, which is deleted with its pod");
-    DataNotSaved { store: String, because: &'static str } = "data-not-saved" => format!("{store} loses what it has not saved: {because}");
+    DataNotSaved { store: String, because: &'static str } = "data-not-saved"
+        => format!("{store} loses what it has not saved: {because}");
 }
 
 /// Looks at the store that the check is about. Records and jobs may be in any store.

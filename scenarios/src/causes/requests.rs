@@ -15,10 +15,13 @@ use std::collections::BTreeSet;
 findings! {
     StopsAllPods { workload: String, replicas: u64 } = "stops-all-pods"
         => format!("the strategy of {workload} lets a rollout stop all {replicas} pods before a new one is ready");
-    AllOnOneNode { workload: String, node: String } = "all-on-one-node" => format!("all pods of {workload} were on {node}");
-    NoPauseBeforeStop { container: String, workload: String } = "no-pause-before-stop" => format!(
-        "the container {container} of {workload} has no preStop hook, so it gets SIGTERM while its Service still sends it requests"
-    );
+    AllOnOneNode { workload: String, node: String } = "all-on-one-node"
+        => format!("all pods of {workload} were on {node}");
+    NoPauseBeforeStop { container: String, workload: String } = "no-pause-before-stop"
+        => format!(
+            "the container {container} of {workload} has no preStop hook, so it gets SIGTERM while its Service still \
+             sends it requests"
+        );
 }
 
 /// A time without any pod, which the strategy allows or the loss of one node has caused.

@@ -46,8 +46,15 @@ fn objects(kind: &str, spec: Value, mut container: Value) -> Vec<Value> {
 }
 
 fn pod(uid: &str, restarts: i32) -> Arc<Pod> {
-    let status = json!({"name": "db", "containerID": uid, "ready": false, "restartCount": restarts, "image": "", "imageID": "",
-        "state": {"running": {"startedAt": "1970-01-01T00:01:43Z"}}});
+    let status = json!({
+        "name": "db",
+        "containerID": uid,
+        "ready": false,
+        "restartCount": restarts,
+        "image": "",
+        "imageID": "",
+        "state": {"running": {"startedAt": "1970-01-01T00:01:43Z"}},
+    });
     let metadata = json!({"name": "db-0", "namespace": "shop", "uid": uid, "labels": {"app": "db"}});
     let spec = json!({"containers": [], "nodeName": "node-1"});
     Arc::new(
@@ -109,7 +116,8 @@ fn lost(mount_path: &str, others_before: usize) -> Vec<String> {
 
 #[test]
 fn writes_that_went_with_a_pod_lead_to_the_mount_beside_its_folder() {
-    let cause = "db keeps its data in /data, which is on no volume; its volume is mounted at /database @ containers[db].volumeMounts[data].mountPath";
+    let cause = "db keeps its data in /data, which is on no volume; its volume is mounted at /database @ \
+                 containers[db].volumeMounts[data].mountPath";
     let log = "diagnostics/a/logs/gone/shop.db-0.db.old.log";
     assert_eq!(lost("/database", 0), ["everything written before the pod db-0 was replaced", cause, log]);
 }
@@ -138,9 +146,8 @@ fn a_probe_is_blamed_only_if_its_container_does_not_crash_by_itself() {
     };
     assert_eq!(
         of(0),
-        [
-            "the readiness probe of the container db keeps it from being ready: status 404 @ containers[db].readinessProbe"
-        ]
+        ["the readiness probe of the container db keeps it from being ready: \
+          status 404 @ containers[db].readinessProbe"]
     );
     assert_eq!(of(2), [""; 0]);
 }

@@ -1,5 +1,5 @@
-//! `certificate.renewal`: the certificates in Secrets are replaced under load. Servers must present the new ones, by themselves or after the
-//! documented commands, and clients must not notice.
+//! `certificate.renewal`: the certificates in Secrets are replaced under load. Servers must present the new ones,
+//! by themselves or after the documented commands, and clients must not notice.
 //!
 //! - `servers`: which port presents which certificate
 //! - `section`: the commands
@@ -41,15 +41,19 @@ check_kinds! {
 
 findings! {
     NoCertificateServed = "no-certificate-served" => "no port presents a certificate from a Secret that can be changed";
-    OldCertificate { secret: String, port: u16, pods: Vec<String>, after_us: u64 } = "old-certificate" => format!(
-        "{} after the Secret {secret} was changed, port {port} of {} does not have it\nhint: reload the files when they change, or \
-         restart the pods; a `subPath` mount never changes",
-        seconds(*after_us), list(pods)
-    ) => format!("{{subject}} does not present the renewed certificate of the Secret {secret}");
+    OldCertificate { secret: String, port: u16, pods: Vec<String>, after_us: u64 } = "old-certificate"
+        => format!(
+            "{} after the Secret {secret} was changed, port {port} of {} does not have it\n\
+             hint: reload the files when they change, or restart the pods; a `subPath` mount never changes",
+            seconds(*after_us),
+            list(pods)
+        )
+        => format!("{{subject}} does not present the renewed certificate of the Secret {secret}");
     RenewalFailed { command: String, output: String } = "renewal-failed" => format!("`{command}` failed: {output}");
 }
 
-/// A kubelet may take a minute and a half to update a mounted Secret, and a program may look at its files only now and then.
+/// A kubelet may take a minute and a half to update a mounted Secret, and a program may look at its files
+/// only now and then.
 const SERVED_WITHIN: Duration = Duration::from_secs(120);
 
 pub struct CertificateRenewal;
@@ -58,7 +62,8 @@ impl Scenario for CertificateRenewal {
     fn info(&self) -> Info {
         Info {
             name: "certificate.renewal",
-            summary: "certificates in Secrets are replaced under load: servers present the new ones, without an interruption",
+            summary: "certificates in Secrets are replaced under load: servers present the new ones, \
+                      without an interruption",
             cluster: ClusterNeed::Own,
             needs_contract: false,
             takes_long: true,
@@ -98,8 +103,9 @@ async fn run(ctx: &ScenarioContext, procedure: Option<&Renewal>) -> Result<(), E
     experiment::run(ctx, Renewing { servers, procedure, promise, renewed: vec![] }).await
 }
 
-/// The fault for a file, and the chain that it has afterwards. Where the run has not issued the certificate, clients would trust no
-/// new one. The file then gets a further certificate at its end, which shows whether a server reads it again.
+/// The fault for a file, and the chain that it has afterwards. Where the run has not issued the certificate,
+/// clients would trust no new one. The file then gets a further certificate at its end,
+/// which shows whether a server reads it again.
 fn renewed(ctx: &ScenarioContext, file: &File) -> Result<(RenewCertificate, Chain), Error> {
     let files = match ctx.access().signers.renewed(&file.pem)? {
         Some(files) => files,

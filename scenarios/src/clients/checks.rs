@@ -1,5 +1,5 @@
-//! Checks of what a fleet's clients recorded. The checkers are `gauntlet-core`'s, so that a saved run can be checked again by
-//! the same code.
+//! Checks of what a fleet's clients recorded. The checkers are `gauntlet-core`'s, so that a saved run can be checked
+//! again by the same code.
 
 use super::client::{Client, Load, SERVICES};
 use super::fleet::Histories;
@@ -58,7 +58,8 @@ findings! {
         let every = milliseconds(*every_us);
         let intended = milliseconds(*intended_us);
         format!(
-            "the machine was too busy for a verdict: the client sent a request every {every} instead of every {intended}"
+            "the machine was too busy for a verdict: the client sent a request every {every} instead of \
+             every {intended}"
         )
     };
     LossNotJudged { store: String, is_cache: bool } = "loss-not-judged" => match is_cache {
@@ -141,8 +142,8 @@ pub fn jobs(
     histories.check(ctx, CheckInput::Jobs(Jobs { check, client: client.to_owned(), faults }));
 }
 
-/// Checks the records of every client of records in the histories. All results have the `situation`, unless a broken one
-/// falls into one of the `situations`.
+/// Checks the records of every client of records in the histories. All results have the `situation`,
+/// unless a broken one falls into one of the `situations`.
 pub fn records(
     ctx: &ScenarioContext,
     histories: &Histories,
@@ -165,7 +166,8 @@ fn promise_of_jobs<'a>(deployment: Deployment<'a>, otherwise: &'a str) -> &'a st
     deployment.contract.objectives.jobs.as_ref().map_or(otherwise, |jobs| jobs.promise.as_str())
 }
 
-/// Whether every accepted job has ended once and in the promised state, without a time limit. Results have the situation of `check`.
+/// Whether every accepted job has ended once and in the promised state, without a time limit.
+/// Results have the situation of `check`.
 pub fn jobs_done_after(ctx: &ScenarioContext, histories: &Histories, check: &Check) -> bool {
     let mut are_done = true;
     for pipeline in ctx.deployment().pipelines() {
@@ -428,7 +430,8 @@ pub(super) fn promise_to_answer<'a>(ctx: &'a ScenarioContext, endpoint: &'a Endp
     promise.or(endpoint.promise.as_deref()).unwrap_or(expectation::ANSWERS.id)
 }
 
-/// On a `closed_port`, only a policy of the run admits its clients, so that their answers do not show that others get any.
+/// On a `closed_port`, only a policy of the run admits its clients, so that their answers do not show
+/// that others get any.
 fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint, closed_port: Option<u64>) -> bool {
     let check = ctx.check(SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
     let check = check.about(Subject::client(&endpoint.name));

@@ -122,7 +122,8 @@ pub struct Placement {
     pub seed: Seed,
     /// How long an accepted job may take to finish, if the contract sets a limit.
     pub settled_within: Option<HumanDuration>,
-    /// Service addresses by endpoint name, and by the hosts of records. DNS is not part of a deployment, so clients do not depend on it.
+    /// Service addresses by endpoint name, and by the hosts of records. DNS is not part of a deployment,
+    /// so clients do not depend on it.
     pub addresses: BTreeMap<String, String>,
     /// The header with a valid token and its value, for each entry of the contract's `tokens`.
     pub tokens: BTreeMap<String, (String, String)>,
@@ -145,7 +146,8 @@ pub struct Load {
     pub until_failure: bool,
     /// Whether stores get no clients of their own.
     pub without_stores: bool,
-    /// Whether requests to Services and for records wait [`PATIENCE`] for a response, so that those that never end are found.
+    /// Whether requests to Services and for records wait [`PATIENCE`] for a response,
+    /// so that those that never end are found.
     pub is_patient: bool,
 }
 

@@ -154,7 +154,8 @@ impl<'a> ComponentPod<'a> {
         ContainerRef { namespace: &self.namespace, pod: &self.name, container }
     }
 
-    /// Has the agent request a URL at a port of the pod, with extra `agent request` options. `longer` extends the timeout.
+    /// Has the agent request a URL at a port of the pod, with extra `agent request` options.
+    /// `longer` extends the timeout.
     ///
     /// # Errors
     /// The request got no response.

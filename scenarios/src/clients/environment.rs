@@ -106,10 +106,15 @@ fn settings(client: &Client<'_>, placement: &Placement) -> Value {
                 // Two workers share the requests.
                 let pause_ms = endpoint.requests_per_second.map(|rate| 2000 / u64::from(rate.max(1)));
                 json!({
-                    "name": endpoint.name, "url": endpoint.url, "address": address, "expect": endpoint.expect,
-                    "fails_on_server_errors": endpoint.is_from_contract, "pause_ms": pause_ms,
+                    "name": endpoint.name,
+                    "url": endpoint.url,
+                    "address": address,
+                    "expect": endpoint.expect,
+                    "fails_on_server_errors": endpoint.is_from_contract,
+                    "pause_ms": pause_ms,
                     "until_failure": placement.load.until_failure,
-                    "certificate": endpoint.certificate, "header": endpoint.token.as_ref().and_then(|name| placement.tokens.get(name)),
+                    "certificate": endpoint.certificate,
+                    "header": endpoint.token.as_ref().and_then(|name| placement.tokens.get(name)),
                 })
             };
             settings["op_timeout_ms"] = waits_ms(CLIENTS_WAIT.0);
@@ -126,7 +131,13 @@ fn records_settings(records: &Records, placement: &Placement) -> (Value, Value) 
     let addresses = &placement.addresses;
     let visible_within_ms = records.visible_within.0.as_millis() as u64;
     (
-        json!({"addresses": addresses, "secrets": secrets, "headers": headers, "basic_auth": basic_auth, "prepare": prepare}),
+        json!({
+            "addresses": addresses,
+            "secrets": secrets,
+            "headers": headers,
+            "basic_auth": basic_auth,
+            "prepare": prepare,
+        }),
         json!({"name": name, "write": write, "read": read, "list": list,
             "visible_within_ms": visible_within_ms, "writes_per_second": writes_per_second}),
     )

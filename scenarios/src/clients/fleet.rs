@@ -353,8 +353,8 @@ impl<'a> Fleet<'a> {
         let _ = self.ctx.poll_until(&format!("publishes of the client of {name} to complete"), deadline, look).await;
     }
 
-    /// A status is polled, and a forwarded port takes a fraction of the CPU time of a command. The command serves where ports
-    /// cannot be forwarded, and has the better error.
+    /// A status is polled, and a forwarded port takes a fraction of the CPU time of a command.
+    /// The command serves where ports cannot be forwarded, and has the better error.
     pub(super) async fn status(&self, name: &str) -> Result<Value, String> {
         let (_, pod, namespace) =
             self.pods().into_iter().find(|(of, ..)| *of == name).ok_or_else(|| format!("{name} has no client"))?;
@@ -384,7 +384,8 @@ impl<'a> Fleet<'a> {
         Ok(Histories { stream: self.placement.stream(), load: self.placement.load, by_client })
     }
 
-    /// Like [`Fleet::finish`], for clients that write nothing and whose last requests are meant to fail: charts omit them.
+    /// Like [`Fleet::finish`], for clients that write nothing and whose last requests are meant to fail:
+    /// charts omit them.
     ///
     /// # Errors
     /// A history could not be fetched.

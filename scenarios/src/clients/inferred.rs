@@ -1,4 +1,5 @@
-//! What clients of an inferred store need from the cluster: the login that its pods are given now, and admission by policies.
+//! What clients of an inferred store need from the cluster: the login that its pods are given now,
+//! and admission by policies.
 
 use crate::driver;
 use gauntlet_core::Error;
@@ -40,7 +41,8 @@ pub fn server<'a>(manifests: &'a Manifests<'a>, store: &Store) -> Option<Contain
     Container::all(manifests, workload).find(|container| container.name() == name)
 }
 
-/// The objects of the store's namespace, with its pod template, the Secrets and the ConfigMaps as they are in the cluster now.
+/// The objects of the store's namespace, with its pod template, the Secrets and the ConfigMaps as they are in
+/// the cluster now.
 ///
 /// # Errors
 /// They cannot be read.

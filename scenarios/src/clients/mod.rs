@@ -57,7 +57,8 @@ const MIN_RESPONSES: u64 = 50;
 /// Enough for programs that listen 15 s after their pods are ready, even at five requests a second.
 const MIN_RESPONSES_WITHIN: Duration = Duration::from_secs(30);
 
-/// Runs the load without a fault as the control, unless an earlier scenario has done that. Then starts new clients with the same load for the fault.
+/// Runs the load without a fault as the control, unless an earlier scenario has done that.
+/// Then starts new clients with the same load for the fault.
 ///
 /// # Errors
 /// Clients could not be started or stopped, or made no progress.

@@ -101,15 +101,22 @@ pub fn policies_of_services(endpoints: &[Endpoint], existing: &[Value]) -> Vec<V
 
 fn let_in(name: &str, namespace: &str, labels: &BTreeMap<String, String>) -> Value {
     json!({
-        "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy",
-        "metadata": {"name": format!("gauntlet-clients-{name}"), "namespace": namespace, "labels": {AGENT_LABEL: "clients"}},
+        "apiVersion": "networking.k8s.io/v1",
+        "kind": "NetworkPolicy",
+        "metadata": {
+            "name": format!("gauntlet-clients-{name}"),
+            "namespace": namespace,
+            "labels": {AGENT_LABEL: "clients"},
+        },
         "spec": {
             "podSelector": {"matchLabels": labels},
             "policyTypes": ["Ingress"],
-            "ingress": [{"from": [{
-                "namespaceSelector": {"matchLabels": {AGENT_LABEL: "clients"}},
-                "podSelector": {"matchLabels": {AGENT_LABEL: CLIENT}},
-            }]}],
+            "ingress": [{
+                "from": [{
+                    "namespaceSelector": {"matchLabels": {AGENT_LABEL: "clients"}},
+                    "podSelector": {"matchLabels": {AGENT_LABEL: CLIENT}},
+                }],
+            }],
         },
     })
 }
@@ -196,7 +203,12 @@ mod tests {
             ..Endpoint::default()
         };
         let outside = Endpoint { url: "http://shop.example".to_owned(), ..endpoint("db") };
-        let policy = |selector: Value, types: &str| json!({"metadata": {"namespace": "shop"}, "spec": {"podSelector": selector, "policyTypes": [types]}});
+        let policy = |selector: Value, types: &str| {
+            json!({
+                "metadata": {"namespace": "shop"},
+                "spec": {"podSelector": selector, "policyTypes": [types]},
+            })
+        };
         let pod = Endpoint { url: "tcp://10.244.1.2:5432".to_owned(), ..endpoint("db") };
         let endpoints = [endpoint("web"), pod, endpoint("db"), outside];
         let of = |policies: &[Value]| policies_of_services(&endpoints, policies).len();

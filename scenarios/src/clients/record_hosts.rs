@@ -1,5 +1,5 @@
-//! What clients of records need from the cluster: the Services behind their hosts, and their secrets. They send nothing to a host that
-//! the deployment does not serve.
+//! What clients of records need from the cluster: the Services behind their hosts, and their secrets.
+//! They send nothing to a host that the deployment does not serve.
 
 use super::environment::variable_of;
 use gauntlet_core::contract::records::Records;

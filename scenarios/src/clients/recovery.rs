@@ -45,7 +45,8 @@ const FIRST_PAUSE: Duration = Duration::from_secs(5);
 
 impl<'a> Fleet<'a> {
     /// Like [`Fleet::finish`], after a fault. If the deployment `is_steady` again, every client must be served first,
-    /// and new jobs must succeed. Otherwise the caller has already recorded a failure. Records are judged in either case.
+    /// and new jobs must succeed. Otherwise the caller has already recorded a failure.
+    /// Records are judged in either case.
     ///
     /// # Errors
     /// A client could not be started or stopped, or a history could not be fetched.
@@ -68,7 +69,8 @@ impl<'a> Fleet<'a> {
         Ok(histories)
     }
 
-    /// Checks that every client is served after the situation that was [entered](Fleet::enter) last, and returns whether all are.
+    /// Checks that every client is served after the situation that was [entered](Fleet::enter) last,
+    /// and returns whether all are.
     ///
     /// # Errors
     /// A history could not be fetched.

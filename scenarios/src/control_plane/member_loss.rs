@@ -51,7 +51,8 @@ impl Scenario for ControlPlaneMemberLoss {
     fn info(&self) -> Info {
         Info {
             name: "control-plane.member-loss",
-            summary: "the cluster's etcd loses its leader, then its quorum: the API accepts writes, then none, and Services answer",
+            summary: "the cluster's etcd loses its leader, then its quorum: the API accepts writes, then none, \
+                      and Services answer",
             needs: &[ControlPlaneOutage::NEEDS],
             deadline: HumanDuration::from_secs(1500),
             expected: HumanDuration::from_secs(180),

@@ -1,8 +1,8 @@
 //! `control-plane.restore`: a snapshot of the cluster's etcd is saved, objects change, and then all members lose their
 //! data and are restored. The API must have the objects of the snapshot again, and the deployment must work.
 //!
-//! One of the changes replaces a pod of the deployment. Its node has to go back to the pod in the snapshot, which it does
-//! only if its watches notice the restore.
+//! One of the changes replaces a pod of the deployment. Its node has to go back to the pod in the snapshot,
+//! which it does only if its watches notice the restore.
 
 use super::config_maps::{ConfigMaps, Stored};
 use super::members::Members;
@@ -51,7 +51,8 @@ impl Scenario for ControlPlaneRestore {
     fn info(&self) -> Info {
         Info {
             name: "control-plane.restore",
-            summary: "the cluster's etcd is lost and restored from a snapshot: objects are as they were, and the deployment works",
+            summary: "the cluster's etcd is lost and restored from a snapshot: objects are as they were, \
+                      and the deployment works",
             needs: &[ControlPlaneOutage::NEEDS],
             // A restore that fails leaves no cluster.
             cluster: ClusterNeed::Own,

@@ -17,7 +17,8 @@ use std::collections::BTreeSet;
 
 findings! {
     pub NoDependencies = "no-dependencies" => "no workload is known to call another one";
-    OnlyProbes = "only-probes" => "clients request only the paths of probes, which may not use a dependency: add `records` to a \
+    OnlyProbes = "only-probes"
+        => "clients request only the paths of probes, which may not use a dependency: add `records` to a \
         contract, or --get URL, to test that requests succeed again";
 }
 
@@ -46,7 +47,8 @@ pub fn has_real_requests(ctx: &ScenarioContext) -> bool {
     is_chosen || deployment.records().next().is_some() || deployment.pipelines().next().is_some()
 }
 
-/// The dependencies that settings declare or that pods have used so far. A stand-in makes only the calls that were seen.
+/// The dependencies that settings declare or that pods have used so far.
+/// A stand-in makes only the calls that were seen.
 ///
 /// # Errors
 /// The cluster does not answer.

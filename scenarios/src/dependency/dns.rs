@@ -1,5 +1,5 @@
-//! `dns.outage`: names do not resolve, and a pod of each workload is replaced meanwhile. Everything must recover by itself, and no store
-//! may be left with two primaries.
+//! `dns.outage`: names do not resolve, and a pod of each workload is replaced meanwhile.
+//! Everything must recover by itself, and no store may be left with two primaries.
 
 use super::calls;
 use crate::clients::tool::ToolPod;
@@ -27,7 +27,8 @@ const DNS_AWAY: Situation =
     Situation::unplanned("dns-away", "while names do not resolve", "after names did not resolve");
 
 findings! {
-    NoPodStarts = "no-pod-starts" => "not tested: pods that start while names do not resolve, since this cluster's DNS has other users";
+    NoPodStarts = "no-pod-starts"
+        => "not tested: pods that start while names do not resolve, since this cluster's DNS has other users";
     StartedAfterOutage { pods: String } = "started-after-outage"
         => format!("not tested whether these start while names do not resolve, since they started too late: {pods}");
 }
@@ -44,7 +45,8 @@ impl Scenario for DnsOutage {
     fn info(&self) -> Info {
         Info {
             name: "dns.outage",
-            summary: "names do not resolve, also for new pods: everything recovers by itself, and no store has two primaries",
+            summary: "names do not resolve, also for new pods: everything recovers by itself, \
+                      and no store has two primaries",
             needs: &[DisturbTraffic::NEEDS],
             needs_contract: false,
             takes_long: true,
@@ -69,7 +71,8 @@ fn owns_nodes(ctx: &ScenarioContext) -> bool {
     ctx.cluster().capabilities().contains(&Capability::StopNode)
 }
 
-/// Starts the pod whose connections prove [`unresolved`]. Those of the system may be replaced, or kept from DNS over TCP by a policy.
+/// Starts the pod whose connections prove [`unresolved`]. Those of the system may be replaced,
+/// or kept from DNS over TCP by a policy.
 ///
 /// # Errors
 /// It does not start.
@@ -86,8 +89,8 @@ pub async fn remove(witness: Option<ToolPod<'_>>) -> Result<(), Error> {
     futures::future::try_join_all(witness.map(ToolPod::remove)).await.map(drop)
 }
 
-/// The fault that refuses the system's queries, as a Service without endpoints does. Where the run owns the nodes, it also holds for
-/// pods that start later. It needs a [`start_probe_pod`].
+/// The fault that refuses the system's queries, as a Service without endpoints does. Where the run owns the nodes,
+/// it also holds for pods that start later. It needs a [`start_probe_pod`].
 ///
 /// # Errors
 /// The cluster has no Service `kube-dns`.

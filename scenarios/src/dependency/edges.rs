@@ -14,8 +14,8 @@ pub struct Dependency {
     pub ports: BTreeSet<u16>,
 }
 
-/// The dependencies between these long-running workloads, in the order of the edges. Calls that already fail are left out, and those
-/// among the pods of one workload.
+/// The dependencies between these long-running workloads, in the order of the edges.
+/// Calls that already fail are left out, and those among the pods of one workload.
 pub fn dependencies<'a>(edges: impl Iterator<Item = &'a Edge>, workloads: &[WorkloadRef]) -> Vec<Dependency> {
     let find = |peer: &Peer| {
         let is_it =
@@ -37,8 +37,8 @@ pub fn dependencies<'a>(edges: impl Iterator<Item = &'a Edge>, workloads: &[Work
     all
 }
 
-/// Puts dependencies that do not affect each other into groups. Two do if they have the same caller, or one caller depends on the other,
-/// however indirectly: its behaviour could then have either cause.
+/// Puts dependencies that do not affect each other into groups. Two do if they have the same caller,
+/// or one caller depends on the other, however indirectly: its behaviour could then have either cause.
 pub fn independent(all: &[Dependency]) -> Vec<Vec<Dependency>> {
     let affect =
         |a: &Dependency, b: &Dependency| reaches(all, &a.caller, &b.caller) || reaches(all, &b.caller, &a.caller);

@@ -1,5 +1,5 @@
-//! `dependency.outage`: the calls of each workload to each other one fail for longer than its probes tolerate. It must not be
-//! restarted, must recover by itself, and must not acknowledge what it then loses.
+//! `dependency.outage`: the calls of each workload to each other one fail for longer than its probes tolerate.
+//! It must not be restarted, must recover by itself, and must not acknowledge what it then loses.
 
 use super::calls::{self, NoDependencies};
 use super::edges::{Dependency, named};
@@ -24,17 +24,21 @@ check_kinds! {
 findings! {
     KilledForDependency { containers: Vec<String>, dependency: String } = "killed-for-dependency"
         => format!(
-            "the liveness probe killed {}\nhint: let only the readiness probe depend on {dependency}, since a restart does not bring it back",
+            "the liveness probe killed {}\n\
+             hint: let only the readiness probe depend on {dependency}, since a restart does not bring it back",
             list(containers)
         )
-        => format!("{{subject}} was restarted by its liveness probe, which needs its dependency {dependency},{{during}}");
+        => format!(
+            "{{subject}} was restarted by its liveness probe, which needs its dependency {dependency},{{during}}"
+        );
     NotKilled { us: u64, exited: Vec<String> } = "not-killed" => match exited.is_empty() {
         true => format!("no restart in {}", seconds(*us)),
         false => format!("{} exited without a failed probe, and was started again", list(exited)),
     };
     ProbesOutlastFault { us: u64, tolerated_us: u64 } = "probes-outlast-fault"
         => format!("its probes tolerate {}, and the fault ended after {}", seconds(*tolerated_us), seconds(*us));
-    ShortForm = "short-form" => "dependency.outage only refused connections; `--only dependency.outage` also drops and resets them";
+    ShortForm = "short-form"
+        => "dependency.outage only refused connections; `--only dependency.outage` also drops and resets them";
 }
 
 /// The kinds of outage. The short form has only the first.
@@ -54,7 +58,8 @@ impl Scenario for DependencyOutage {
     fn info(&self) -> Info {
         Info {
             name: "dependency.outage",
-            summary: "calls between workloads are refused, unanswered and reset: callers are not restarted, and recover by themselves",
+            summary: "calls between workloads are refused, unanswered and reset: callers are not restarted, \
+                      and recover by themselves",
             needs: &[DisturbTraffic::NEEDS],
             deadline: HumanDuration::from_secs(3600),
             needs_contract: false,
@@ -85,7 +90,8 @@ struct Outages {
     steps: Vec<(Vec<Dependency>, Effect, &'static str)>,
     /// Those whose caller was restarted. A further outage would show nothing new.
     failed: Vec<Dependency>,
-    /// For each dependency of the current step: how long its caller's probes tolerate a failure, and its restarts before it.
+    /// For each dependency of the current step: how long its caller's probes tolerate a failure,
+    /// and its restarts before it.
     callers: Vec<(Duration, History)>,
 }
 
@@ -171,11 +177,12 @@ impl Experiment for Outages {
         Ok(())
     }
 
-    /// A caller that recovers only through its liveness probe is restarted after the fault, so restarts are counted last.
+    /// A caller that recovers only through its liveness probe is restarted after the fault,
+    /// so restarts are counted last.
     async fn recover(&mut self, on: &mut Stage<'_>, step: usize, _: &Observed<()>) -> Result<bool, Error> {
         let (group, effect, word) = &self.steps[step];
-        // TCP doubles its pauses, so a stalled connection may resume as long after the outage as that has lasted. What the caller does
-        // with the late answers has to be seen, and nothing shows when the last of them has come.
+        // TCP doubles its pauses, so a stalled connection may resume as long after the outage as that has lasted.
+        // What the caller does with the late answers has to be seen, and nothing shows when the last of them has come.
         if *effect == Effect::Cut {
             tokio::time::sleep(self.length().min(RESUME_WITHIN)).await;
         }

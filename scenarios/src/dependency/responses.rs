@@ -1,4 +1,5 @@
-//! What a client's requests show of a slow dependency: those that never end, and latency and errors beside the control's. Pure.
+//! What a client's requests show of a slow dependency: those that never end, and latency and errors beside
+//! the control's. Pure.
 
 use gauntlet_core::quantile::quantile;
 use gauntlet_core::words::milliseconds;
@@ -7,14 +8,16 @@ use gauntlet_histories::history::{Attempt, History, OperationGroup};
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// Test machines are noisy, so the median latency counts as normal up to this multiple of the control's, plus this time.
+/// Test machines are noisy, so the median latency counts as normal up to this multiple of
+/// the control's, plus this time.
 const SLOWER_AT_MOST: u64 = 3;
 const NOISE_US: u64 = 100_000;
 
 /// How many more of a hundred requests may fail than in the control.
 const MORE_FAILURES: usize = 5;
 
-/// The share of the control's requests that a client must still send. It sends fewer while too many wait for a response.
+/// The share of the control's requests that a client must still send.
+/// It sends fewer while too many wait for a response.
 const RATE_PERCENT: usize = 70;
 
 /// The requests of one group that began in a window.

@@ -21,7 +21,8 @@ fn status<'a>(pod: &'a Pod, container: &Container) -> Option<&'a ContainerStatus
     lists.flatten().flatten().find(|status| status.name == container.name)
 }
 
-/// The time from `now` after which every liveness and readiness probe of the pod has given up, if all its attempts fail.
+/// The time from `now` after which every liveness and readiness probe of the pod has given up,
+/// if all its attempts fail.
 pub fn tolerance(pod: &Pod, now: Timestamp) -> Duration {
     let seconds = |number: Option<i32>, default| Duration::from_secs(number.map_or(default, |it| it.max(0) as u64));
     let of = |container: &Container, probe: &Probe| {
@@ -83,7 +84,8 @@ fn pod_history(pod: &Pod, events: &[Event]) -> History {
     pod.spec.iter().flat_map(containers_and_sidecars).map(of).collect()
 }
 
-/// The pods and containers that their liveness probe has killed between the two histories, and those that have exited by themselves.
+/// The pods and containers that their liveness probe has killed between the two histories,
+/// and those that have exited by themselves.
 pub fn ended(before: &History, now: &History) -> [Vec<(String, String)>; 2] {
     let mut killed = vec![];
     let mut exited = vec![];
@@ -99,7 +101,8 @@ pub fn ended(before: &History, now: &History) -> [Vec<(String, String)>; 2] {
     [killed, exited]
 }
 
-/// Whether a liveness probe has got an error status between the two histories. An overloaded machine does not explain that.
+/// Whether a liveness probe has got an error status between the two histories.
+/// An overloaded machine does not explain that.
 pub fn has_error_status(before: &History, now: &History) -> bool {
     now.iter().any(|(container, now)| before.get(container).is_some_and(|it| now.error_statuses > it.error_statuses))
 }
@@ -152,7 +155,12 @@ mod tests {
         let event = |uid: &str, message: &str| -> Event {
             serde_json::from_value(json!({"metadata": {}, "involvedObject": {"uid": uid}, "message": message})).unwrap()
         };
-        let restarted = |code: i32, reason: &str| json!({"restartCount": 1, "lastState": {"terminated": {"exitCode": code, "reason": reason}}});
+        let restarted = |code: i32, reason: &str| {
+            json!({
+                "restartCount": 1,
+                "lastState": {"terminated": {"exitCode": code, "reason": reason}},
+            })
+        };
         let kill = "Container web failed liveness probe, will be restarted";
         let probed = json!({"livenessProbe": {}});
         for (status, events, expected) in [

@@ -1,5 +1,5 @@
-//! `dependency.slow`: the calls of each workload to each other one are delayed. Requests must end, and afterwards be as fast and as
-//! successful as in the control.
+//! `dependency.slow`: the calls of each workload to each other one are delayed. Requests must end,
+//! and afterwards be as fast and as successful as in the control.
 
 use super::calls;
 use super::edges::{Dependency, named};
@@ -21,19 +21,25 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 check_kinds! {
-    REQUESTS_END = "requests-end", "every request to {subject} ends{during}", "requests to {subject} do not end{during}: {finding}";
+    REQUESTS_END = "requests-end", "every request to {subject} ends{during}",
+        "requests to {subject} do not end{during}: {finding}";
     SPEED_RETURNS = "speed-returns", "latency and errors are those of the control again{after}",
         "latency and errors did not return to those of the control{after}: {finding}";
 }
 
 findings! {
-    Unanswered { unanswered: usize, of: usize, longest_us: u64 } = "unanswered-requests" => match unanswered {
-        0 => format!("the longest of {of} took {}", seconds(*longest_us)),
-        _ => format!("{unanswered} of {of} got no response within {}, so the call has no timeout or a longer one", seconds(micros(PATIENCE))),
-    };
+    Unanswered { unanswered: usize, of: usize, longest_us: u64 } = "unanswered-requests"
+        => match unanswered {
+            0 => format!("the longest of {of} took {}", seconds(*longest_us)),
+            _ => format!(
+                "{unanswered} of {of} got no response within {}, so the call has no timeout or a longer one",
+                seconds(micros(PATIENCE))
+            ),
+        };
 }
 
-/// The delays, each with how long it lasts. With the last, only a timeout of the caller ends a request before its client gives up.
+/// The delays, each with how long it lasts. With the last, only a timeout of the caller ends a request before its
+/// client gives up.
 const DELAYS: [(Duration, Duration); 3] = [
     (Duration::from_millis(100), Duration::from_secs(10)),
     (Duration::from_secs(1), Duration::from_secs(10)),

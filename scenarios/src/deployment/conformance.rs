@@ -1,4 +1,5 @@
-//! `deployment.conformance`: the manifests are compared with everything that the contract says of them. It needs no cluster.
+//! `deployment.conformance`: the manifests are compared with everything that the contract says of them.
+//! It needs no cluster.
 
 use super::store_settings;
 use crate::driver;
@@ -19,7 +20,8 @@ impl Scenario for Conformance {
     fn info(&self) -> Info {
         Info {
             name: "deployment.conformance",
-            summary: "the manifests are what the contract says: replicas, resources, security, budgets, quotas, monitoring",
+            summary: "the manifests are what the contract says: replicas, resources, security, budgets, \
+                      quotas, monitoring",
             deadline: HumanDuration::from_secs(60),
             is_smoke_test: true,
             expected: HumanDuration::from_secs(1),

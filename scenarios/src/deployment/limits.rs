@@ -48,7 +48,11 @@ async fn dry_run(ctx: &ScenarioContext, namespace: &str) -> Result<Result<Value,
     let container = agent_pod::container(NAME, ctx.cluster().agent_image());
     let pod = json!({
         "metadata": {"name": NAME, "labels": {AGENT_LABEL: "limits"}},
-        "spec": {"automountServiceAccountToken": false, "securityContext": agent_pod::security(), "containers": [container]},
+        "spec": {
+            "automountServiceAccountToken": false,
+            "securityContext": agent_pod::security(),
+            "containers": [container],
+        },
     });
     let pod: Pod = serde_json::from_value(pod).with_context(|| "cannot build a pod without resources")?;
     let api: Api<Pod> = Api::namespaced(ctx.access().client.clone(), namespace);

@@ -1,4 +1,5 @@
-//! The deployment itself, without any fault: whether it is what the contract says, and whether it comes up and stays so.
+//! The deployment itself, without any fault: whether it is what the contract says,
+//! and whether it comes up and stays so.
 
 mod calls;
 mod conformance;

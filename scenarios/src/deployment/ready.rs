@@ -1,5 +1,5 @@
-//! `deployment.ready`: nothing is disturbed. Everything that was deployed is ready and stays so, no container restarts, and Services
-//! answer.
+//! `deployment.ready`: nothing is disturbed. Everything that was deployed is ready and stays so, no container restarts,
+//! and Services answer.
 //!
 //! Where the deployment does not even come up, this scenario is the first to run and has the reasons among its results.
 
@@ -49,7 +49,8 @@ findings! {
         let pods = messages.iter().map(|(pod, message)| format!("{pod}: {message}"));
         pods.collect::<Vec<String>>().join("; ")
     };
-    pub JobRuns { job: String, us: u64 } = "job-runs" => format!("job {job} had not ended after {}", human_duration(*us));
+    pub JobRuns { job: String, us: u64 } = "job-runs"
+        => format!("job {job} had not ended after {}", human_duration(*us));
     pub JobWithStandIn { job: String } = "job-with-stand-in" => format!(
             "the job {job} is still running and involves a stand-in: it may finish with the real program"
         );
@@ -80,7 +81,8 @@ impl Scenario for Ready {
     fn info(&self) -> Info {
         Info {
             name: startup::SCENARIO,
-            summary: "nothing is disturbed: every workload starts, stays ready and does not restart, and Services answer",
+            summary: "nothing is disturbed: every workload starts, stays ready and does not restart, \
+                      and Services answer",
             deadline: HumanDuration::from_secs(120),
             is_smoke_test: true,
             needs_contract: false,
@@ -206,8 +208,8 @@ fn confirm_start(ctx: &ScenarioContext) {
     }
 }
 
-/// Names the custom resources for which nothing was created. Unless an operator has at least written a status, a part of
-/// the deployment has not run.
+/// Names the custom resources for which nothing was created. Unless an operator has at least written a status,
+/// a part of the deployment has not run.
 fn record_unserved_resources(ctx: &ScenarioContext) {
     for (resource, has_status) in ctx.unserved_resources() {
         let check = ctx
@@ -690,8 +692,11 @@ mod tests {
         let contract = crate::systems::load("cordum").unwrap().contract;
         let broken = |replicas: u32| {
             let template = json!({"metadata": {"labels": {"app": "gateway"}}, "spec": {"containers": [{}]}});
-            let gateway = json!({"kind": "Deployment", "metadata": {"name": "cordum-api-gateway", "namespace": "cordum"},
-                "spec": {"replicas": replicas, "template": template}});
+            let gateway = json!({
+                "kind": "Deployment",
+                "metadata": {"name": "cordum-api-gateway", "namespace": "cordum"},
+                "spec": {"replicas": replicas, "template": template},
+            });
             let results = Ready.check_manifests(contract.deployment(None).unwrap(), &[gateway], &Ok(vec![]));
             results.map(|results| (results[0].outcome, results[0].check.promise.to_string()))
         };

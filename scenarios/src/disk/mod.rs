@@ -1,5 +1,5 @@
-//! `disk.full`: the volumes of a workload are full, then have room again. Writes must fail with an error, nothing that was
-//! acknowledged may be lost, and the workload must serve again by itself.
+//! `disk.full`: the volumes of a workload are full, then have room again. Writes must fail with an error,
+//! nothing that was acknowledged may be lost, and the workload must serve again by itself.
 
 mod writes;
 
@@ -28,7 +28,10 @@ findings! {
     NothingWrites = "nothing-writes" => "no client writes to a workload that has a volume claim";
     NoWriteFailed = "no-write-failed" => "no write failed, so none may have needed more room";
     WritesFailed { errors: usize, timeouts: usize, example: Option<String> } = "writes-failed"
-        => format!("{errors} got an error, {timeouts} no answer in time{}", example.as_ref().map_or(String::new(), |it| format!(": {it}")));
+        => format!(
+            "{errors} got an error, {timeouts} no answer in time{}",
+            example.as_ref().map_or(String::new(), |it| format!(": {it}"))
+        );
 }
 
 /// Stores write into room that they have reserved before they need more.
@@ -43,7 +46,8 @@ impl Scenario for DiskFull {
     fn info(&self) -> Info {
         Info {
             name: "disk.full",
-            summary: "a store's volume is full, then has room: writes fail with an error, nothing is lost, and it serves again",
+            summary: "a store's volume is full, then has room: writes fail with an error, nothing is lost, \
+                      and it serves again",
             needs: &[VolumesFull::NEEDS],
             cluster: ClusterNeed::SeparateVolumes,
             needs_contract: false,

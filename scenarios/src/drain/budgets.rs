@@ -85,7 +85,11 @@ mod tests {
             ("db", [3, 3, 3], false),
         ] {
             let status = json!({"expectedPods": expected, "currentHealthy": healthy, "desiredHealthy": desired});
-            let budget = json!({"metadata": {"name": "b"}, "spec": {"selector": {"matchLabels": {"app": app}}}, "status": status});
+            let budget = json!({
+                "metadata": {"name": "b"},
+                "spec": {"selector": {"matchLabels": {"app": app}}},
+                "status": status,
+            });
             let snapshot = Snapshot { budgets: vec![Arc::new(from_value(budget).unwrap())], ..Snapshot::default() };
             assert_eq!(blocking(&snapshot, &pods).is_some(), blocks, "{app} {status}");
         }

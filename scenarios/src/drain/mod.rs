@@ -56,8 +56,8 @@ async fn empty_node(ctx: &ScenarioContext, node: &str, within: Duration, check: 
     Ok(is_empty)
 }
 
-/// The pods that are left on a node, of the workloads that have all their pods: a budget with an absolute number does not count
-/// those that have not been created yet.
+/// The pods that are left on a node, of the workloads that have all their pods:
+/// a budget with an absolute number does not count those that have not been created yet.
 fn settled_on(ctx: &ScenarioContext, snapshot: &Snapshot, node: &str) -> Vec<Arc<Pod>> {
     let incomplete = || ctx.workloads.iter().filter(|workload| workload.shortfall(snapshot).is_some());
     let mut pods = pods_to_evict(&snapshot.pods, node);

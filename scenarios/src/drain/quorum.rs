@@ -1,5 +1,6 @@
-//! `drain.quorum`: every disruption budget is used up, then every node in turn drained through the Eviction API, while clients
-//! work. No eviction may take a quorum's members below its floor, evictions beyond a budget are refused, and clients lose nothing.
+//! `drain.quorum`: every disruption budget is used up, then every node in turn drained through the Eviction API,
+//! while clients work. No eviction may take a quorum's members below its floor, evictions beyond a budget are refused,
+//! and clients lose nothing.
 
 use super::watch::Watcher;
 use super::{DRAIN_COMPLETES, attempt, empty_node};
@@ -40,7 +41,8 @@ impl Scenario for DrainQuorum {
     fn info(&self) -> Info {
         Info {
             name: "drain.quorum",
-            summary: "every budget is used up and every node drained: no eviction breaks a quorum, and clients lose nothing",
+            summary: "every budget is used up and every node drained: no eviction breaks a quorum, \
+                      and clients lose nothing",
             needs: &[Capability::DrainNodes],
             expected: HumanDuration::from_secs(150),
             ..Info::USUAL

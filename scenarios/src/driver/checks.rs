@@ -23,7 +23,8 @@ findings! {
     };
     pub TakenOver { by: String } = "taken-over" => format!("{by} took over");
     pub NoMemberAnswered = "no-member-answered" => "no other node reported its view of the cluster";
-    pub NoStore { store_type: &'static str } = "no-store" => format!("this overlay has no {store_type} that clients use");
+    pub NoStore { store_type: &'static str } = "no-store"
+        => format!("this overlay has no {store_type} that clients use");
     pub NoFailover { store_type: &'static str } = "no-failover"
         => format!("this overlay has no {store_type} that is meant to survive the loss of a member");
     pub NoCli { store: String } = "no-cli" => format!("the contract does not say how to query {store} (`cli`)");

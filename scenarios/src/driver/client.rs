@@ -38,7 +38,8 @@ pub struct ClientSpec {
     pub variables: Vec<(&'static str, String)>,
     /// The variable that gets the store's password.
     pub password: Option<&'static str>,
-    /// The prefix of the variables `_TLS_CA`, `_TLS_CERT` and `_TLS_KEY`, which name the files of the store's `clientTls`.
+    /// The prefix of the variables `_TLS_CA`, `_TLS_CERT` and `_TLS_KEY`, which name the files of
+    /// the store's `clientTls`.
     pub tls: Option<&'static str>,
     /// The settings of its client, under `store`.
     pub settings: Option<Value>,

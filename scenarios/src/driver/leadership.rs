@@ -28,8 +28,8 @@ pub fn stores(deployment: Deployment<'_>) -> impl Iterator<Item = (&Store, &dyn 
     })
 }
 
-/// Waits until no shard has several primaries, and records a result with the promise and situation of `check`. Returns the
-/// primaries if it holds.
+/// Waits until no shard has several primaries, and records a result with the promise and situation of `check`.
+/// Returns the primaries if it holds.
 pub async fn check_one_primary(
     members: Members<'_>,
     leadership: &dyn Leadership,

@@ -55,8 +55,8 @@ pub trait Driver: Any + Send + Sync {
     /// Its image, and what diagnostics ask its members.
     fn kind(&self) -> StoreKind;
 
-    /// The folder in which a server keeps its data, from its answers to the queries of diagnostics. By default it is the first line
-    /// that is a path.
+    /// The folder in which a server keeps its data, from its answers to the queries of diagnostics.
+    /// By default it is the first line that is a path.
     fn data_folder<'a>(&self, status: &'a str) -> Option<&'a str> {
         status.lines().map(str::trim).find(|line| line.starts_with('/') && !line.contains(' '))
     }
@@ -76,7 +76,8 @@ pub trait Driver: Any + Send + Sync {
         vec![]
     }
 
-    /// Whether its client goes to addresses that servers name. The agent's `probe` then takes those of the members, and refuses others.
+    /// Whether its client goes to addresses that servers name. The agent's `probe` then takes those of the members,
+    /// and refuses others.
     fn follows_addresses(&self) -> bool {
         false
     }
@@ -100,8 +101,8 @@ pub trait Driver: Any + Send + Sync {
         Some(Duration::ZERO)
     }
 
-    /// How many acknowledged writes may be lost with a pod or a node, and the promise that says so. `None` if the contract
-    /// does not say, or the store is a cache.
+    /// How many acknowledged writes may be lost with a pod or a node, and the promise that says so.
+    /// `None` if the contract does not say, or the store is a cache.
     fn allowance<'a>(&self, _deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
         (!store.is_cache()).then(|| (NO_LOSS, durability(store)))
     }
@@ -208,15 +209,16 @@ pub fn promises(store: &Store) -> impl Iterator<Item = &str> {
     store.promise.iter().chain(&store.durability_promise).map(|promise| promise.as_str())
 }
 
-/// The loss that the store's objective under `failover` allows, and its promise. That of an inferred store is only a default.
+/// The loss that the store's objective under `failover` allows, and its promise.
+/// That of an inferred store is only a default.
 pub fn failover_allowance<'a>(deployment: Deployment<'a>, store: &Store) -> Option<(Allowance, &'a str)> {
     let objective = deployment.failover(&store.name.value).filter(|_| !store.is_inferred())?;
     let allowance = Allowance { plain_percent: objective.plain_loss_percent, replicated: objective.replicated_loss };
     Some((allowance, objective.promise.as_str()))
 }
 
-/// The allowance of a database with one primary. A single server keeps what it has committed. Replicas may lack writes at a
-/// failover, unless the contract promises otherwise.
+/// The allowance of a database with one primary. A single server keeps what it has committed.
+/// Replicas may lack writes at a failover, unless the contract promises otherwise.
 pub fn allowance_of_primary<'a>(deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
     let workload = deployment.workload(&store.workload.value);
     let is_alone = workload.is_none_or(|workload| deployment.replicas(workload) == 1);

@@ -93,7 +93,8 @@ pub fn members(server: &Container<'_>, port: u16) -> Option<Vec<String>> {
     )
 }
 
-/// The text of the first of these variables that is set. One that the manifests do not contain becomes the candidate's doubt.
+/// The text of the first of these variables that is set. One that the manifests do not contain becomes
+/// the candidate's doubt.
 pub fn setting(server: &Container<'_>, names: &[&str], candidate: &mut Candidate) -> Option<String> {
     let text = server.variable(names)?.text;
     if text.is_none() {

@@ -38,7 +38,8 @@ fn promised(ctx: &ScenarioContext) -> Vec<(&Store, &dyn Replication, &str)> {
     promised.collect()
 }
 
-/// Checks that the replicas of every store are in sync. Otherwise it is not in its steady state, even if its pods are ready.
+/// Checks that the replicas of every store are in sync. Otherwise it is not in its steady state,
+/// even if its pods are ready.
 ///
 /// # Errors
 /// Such a store has no workload.

@@ -1,4 +1,5 @@
-//! Server settings that the contract specifies for a store: when data is synced to disk, and when a member counts as failed.
+//! Server settings that the contract specifies for a store: when data is synced to disk,
+//! and when a member counts as failed.
 
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::duration::HumanDuration;

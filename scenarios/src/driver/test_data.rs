@@ -12,7 +12,8 @@ use gauntlet_core::{Error, Finding, Situation};
 pub trait Agent: Sync {
     fn members(&self) -> Members<'_>;
 
-    /// Runs a command of the store's protocol once, with the driver's [arguments](TestData::arguments), and returns its output.
+    /// Runs a command of the store's protocol once, with the driver's [arguments](TestData::arguments),
+    /// and returns its output.
     async fn run(&self, command: &str) -> Result<String, String>;
 
     /// The store's view of its voting peers.

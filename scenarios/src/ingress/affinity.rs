@@ -1,7 +1,8 @@
-//! Cookie affinity: ingress-nginx chooses a pod for a new client, and a cookie brings the client back to it. Here nginx does so by a hash
-//! of that cookie. Pure.
+//! Cookie affinity: ingress-nginx chooses a pod for a new client, and a cookie brings the client back to it.
+//! Here nginx does so by a hash of that cookie. Pure.
 //!
-//! Rule: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations, "Session Affinity" and "Service Upstream".
+//! Rule: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations,
+//! "Session Affinity" and "Service Upstream".
 
 use super::table::{Annotations, Route, boolean, means_no, service_of};
 use gauntlet_cluster::ready::is_ready;
@@ -170,7 +171,10 @@ mod tests {
         let pod = json!({
             "metadata": {"name": name, "namespace": "shop", "labels": {"app": "web", "more": "x"}},
             "spec": {"containers": [{"name": "web", "ports": [{"name": "http", "containerPort": 8080}]}]},
-            "status": {"podIP": ip, "conditions": [{"type": "Ready", "status": if is_ready { "True" } else { "False" }}]},
+            "status": {
+                "podIP": ip,
+                "conditions": [{"type": "Ready", "status": if is_ready { "True" } else { "False" }}],
+            },
         });
         Arc::new(serde_json::from_value(pod).unwrap())
     }
@@ -195,7 +199,8 @@ mod tests {
         let text = configuration(&routes, &Tls::default());
         for part in [
             "map $http_cookie $client_shop_shop { default $request_id; \"~(?:^|; )shop-pod=([^;]+)\" $1; }",
-            "upstream shop.web.shop.svc.80 { hash $client_shop_shop consistent; server 10.0.0.1:8080; server 10.0.0.2:8080; }",
+            "upstream shop.web.shop.svc.80 { hash $client_shop_shop consistent; server 10.0.0.1:8080; \
+             server 10.0.0.2:8080; }",
             "add_header Set-Cookie \"shop-pod=$client_shop_shop; Path=/; HttpOnly\" always;",
             "proxy_pass http://shop.web.shop.svc.80;",
         ] {

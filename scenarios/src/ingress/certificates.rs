@@ -1,4 +1,5 @@
-//! Certificates of Ingresses: in which Secrets ingress-nginx looks for that of a host, and whether clients accept what is there. Pure.
+//! Certificates of Ingresses: in which Secrets ingress-nginx looks for that of a host,
+//! and whether clients accept what is there. Pure.
 
 use super::table::Owner;
 use gauntlet_core::manifests::certificate::{entries_naming, first_in};
@@ -19,7 +20,8 @@ findings! {
     pub CertificateInSecret { secret: String, problem: CertificateProblem } = "certificate-in-secret"
         => format!("the Secret {secret} {}", described(problem));
     DefaultCertificate = "default-certificate"
-        => "clients get the controller's default certificate: the Ingress names no Secret with a certificate for this host and its key";
+        => "clients get the controller's default certificate: the Ingress names no Secret with a certificate for this \
+            host and its key";
     ServedCertificate { problem: CertificateProblem } = "served-certificate"
         => format!("the server {}", described(problem));
 }

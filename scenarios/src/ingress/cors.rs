@@ -13,7 +13,10 @@ findings! {
     CorsNotEnabled { annotation: String } = "cors-not-enabled"
         => format!("{annotation} has no effect without enable-cors: \"true\", and no CORS header is sent");
     OriginRefused { origin: String, allowed: Option<String> } = "origin-refused"
-        => format!("{origin} is not allowed: Access-Control-Allow-Origin is {}", allowed.as_deref().unwrap_or("absent"));
+        => format!(
+            "{origin} is not allowed: Access-Control-Allow-Origin is {}",
+            allowed.as_deref().unwrap_or("absent")
+        );
     OriginAllowed { origin: String, allowed: String } = "origin-allowed"
         => format!("{origin} is allowed although no annotation lists it: Access-Control-Allow-Origin is {allowed}");
     OtherMethods { origin: String, allowed: String, meant: String } = "other-methods"

@@ -14,17 +14,18 @@ use gauntlet_core::{CheckKind, pattern};
 use serde_json::Value;
 
 /// The annotations that the other modules implement. `backend-protocol` is implemented for some values.
-const IMPLEMENTED: &str = "affinity auth-secret auth-secret-type auth-type cors-allow-methods cors-allow-origin enable-cors \
-    force-ssl-redirect limit-burst-multiplier limit-rps proxy-body-size proxy-connect-timeout proxy-read-timeout \
-    proxy-send-timeout rewrite-target service-upstream session-cookie-name session-cookie-path ssl-protocols ssl-redirect \
-    use-regex";
+const IMPLEMENTED: &str = "affinity auth-secret auth-secret-type auth-type cors-allow-methods cors-allow-origin \
+    enable-cors force-ssl-redirect limit-burst-multiplier limit-rps proxy-body-size proxy-connect-timeout \
+    proxy-read-timeout proxy-send-timeout rewrite-target service-upstream session-cookie-name session-cookie-path \
+    ssl-protocols ssl-redirect use-regex";
 
 /// Patterns of settings and the checks that they can affect; the first match counts. Any other setting can affect all.
 const AFFECTED: [(&str, &[CheckKind]); 7] = [
     (
-        "*buffer* *-log *log-* *opentelemetry* *gzip* *brotli* allow-snippet-annotations annotations-risk-level auth-realm \
-         cors-allow-credentials cors-allow-headers cors-expose-headers cors-max-age hsts* mirror-* proxy-body-size \
-         proxy-cookie-* proxy-redirect-* server-alias server-tokens websocket-services x-forwarded-prefix",
+        "*buffer* *-log *log-* *opentelemetry* *gzip* *brotli* allow-snippet-annotations annotations-risk-level \
+         auth-realm cors-allow-credentials cors-allow-headers cors-expose-headers cors-max-age hsts* mirror-* \
+         proxy-body-size proxy-cookie-* proxy-redirect-* server-alias server-tokens websocket-services \
+         x-forwarded-prefix",
         &[],
     ),
     ("limit-* global-rate-limit*", &[RATE_LIMITED]),

@@ -1,5 +1,5 @@
-//! The configuration of an nginx that serves routes as ingress-nginx does, with the annotations that decide whether and for how
-//! long a request gets through. Pure.
+//! The configuration of an nginx that serves routes as ingress-nginx does, with the annotations that decide whether and
+//! for how long a request gets through. Pure.
 //!
 //! Rules: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations, and the same for its defaults.
 
@@ -33,7 +33,8 @@ fn certificate(server: &str) -> String {
 
 /// All routes, a server for each host. Of two equal paths the first one counts.
 ///
-/// Only `ssl_protocols` limits the TLS versions: above security level 0, OpenSSL 3 fails every handshake older than 1.2.
+/// Only `ssl_protocols` limits the TLS versions: above security level 0,
+/// OpenSSL 3 fails every handshake older than 1.2.
 pub fn configuration(routes: &[Route], tls: &Tls) -> String {
     let mut hosts: BTreeMap<Option<&str>, Vec<&Route>> = BTreeMap::new();
     for route in routes {

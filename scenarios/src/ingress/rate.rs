@@ -10,8 +10,10 @@ findings! {
         let within = milliseconds(*within_us);
         format!("{refused} of {of} requests within {within} were refused; the limit is {per_second} per second")
     };
-    SlowRequests { sent: u32, within_us: u64, per_second: u32 } = "slow-requests" => format!(
-            "none of {sent} requests within {} was refused: they were sent too slowly to exceed {per_second} per second",
+    SlowRequests { sent: u32, within_us: u64, per_second: u32 } = "slow-requests"
+        => format!(
+            "none of {sent} requests within {} was refused: they were sent too slowly to exceed \
+             {per_second} per second",
             milliseconds(*within_us)
         );
     LimitNotNumber { limit: String } = "limit-not-number"
@@ -129,7 +131,8 @@ impl Limit {
     pub fn judge(self, sent: &Burst) -> (Outcome, Finding) {
         let count = self.above();
         let allowed = u64::from(self.burst) + 1 + u64::from(self.rate) * sent.ms.div_ceil(1000);
-        // Where more come than the rate, as many as the rate have to pass. A client that pauses meanwhile uses less of it.
+        // Where more come than the rate, as many as the rate have to pass.
+        // A client that pauses meanwhile uses less of it.
         let in_time = u64::from(self.rate) * sent.ms / 1000;
         let passed = u64::from(count.saturating_sub(sent.refused));
         match sent.refused {

@@ -1,6 +1,7 @@
 //! The redirect from HTTP to HTTPS: when ingress-nginx sends one, and whether an answer is one. Pure.
 //!
-//! Rule: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations, "Server-side HTTPS enforcement through redirect".
+//! Rule: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations, "Server-side HTTPS enforcement
+//! through redirect".
 
 use super::proxy::{PLAIN_PORT, Response};
 use super::table::{Annotations, Route, boolean, means_no};

@@ -1,6 +1,6 @@
-//! `ingress.routes`: every route of every Ingress is requested through the deployment's own controller, or else through an
-//! nginx in place of the cluster's. A pod must answer, and WebSockets must stay open where the contract says so. Certificates and annotations must work as
-//! configured.
+//! `ingress.routes`: every route of every Ingress is requested through the deployment's own controller, or else through
+//! an nginx in place of the cluster's. A pod must answer, and WebSockets must stay open where the contract says so.
+//! Certificates and annotations must work as configured.
 
 use super::answers::{OtherStatus, SilentRoutes, silent, undeclared};
 use super::kinds::{ROUTES_ANSWER, SLOW_RESPONSE_ARRIVES, WEBSOCKET_STAYS};
@@ -41,7 +41,8 @@ impl Scenario for IngressRoutes {
     fn info(&self) -> Info {
         Info {
             name: "ingress.routes",
-            summary: "every route of every Ingress is requested through its controller, or a proxy in its place: a pod answers",
+            summary: "every route of every Ingress is requested through its controller, \
+                      or a proxy in its place: a pod answers",
             deadline: HumanDuration::from_secs(600),
             needs_contract: false,
             disturbs_nothing: true,
@@ -146,8 +147,8 @@ impl IngressRoutes {
     }
 }
 
-/// Requests the routes that a controller of the deployment serves, and takes them out of `routes`. Returns whether there
-/// were any. Routes that lead nowhere stay, and are reported like others.
+/// Requests the routes that a controller of the deployment serves, and takes them out of `routes`.
+/// Returns whether there were any. Routes that lead nowhere stay, and are reported like others.
 async fn through_own_controller(ctx: &ScenarioContext, routes: &mut Vec<Route>) -> Result<bool, Error> {
     let own: Vec<Endpoint> = ctx.endpoints.iter().filter(|endpoint| endpoint.entrance.is_some()).cloned().collect();
     if own.is_empty() {

@@ -47,8 +47,8 @@ findings! {
 /// Earlier requests count against the rate limit for a while.
 const FORGOTTEN_WITHIN: Duration = Duration::from_secs(20);
 
-/// Judges the annotations of an Ingress on routes where pods answer. `no_silence` is why no connection is to be left silent
-/// for more than a minute.
+/// Judges the annotations of an Ingress on routes where pods answer. `no_silence` is why no connection is to be left
+/// silent for more than a minute.
 pub async fn annotations(
     ctx: &ScenarioContext,
     proxy: &Proxy<'_>,

@@ -218,7 +218,12 @@ pub(super) mod tests {
 
     #[test]
     fn a_subject_has_the_namespace_only_where_the_name_is_not_unique() {
-        let object = |kind: &str, namespace: &str, name: &str| json!({"kind": kind, "metadata": {"name": name, "namespace": namespace}});
+        let object = |kind: &str, namespace: &str, name: &str| {
+            json!({
+                "kind": kind,
+                "metadata": {"name": name, "namespace": namespace},
+            })
+        };
         for (other, expected) in [
             (object("Ingress", "b", "shop"), "a/shop"),
             (object("Ingress", "b", "blog"), "shop"),

@@ -32,8 +32,8 @@ pub fn is_valid(versions: &str) -> bool {
     !versions.trim().is_empty() && versions.split_whitespace().all(|version| KNOWN.contains(&version))
 }
 
-/// Whether the versions that nginx `accepted` in handshakes are the wanted ones. The finding says whether they come from
-/// the manifests or from the controller's default.
+/// Whether the versions that nginx `accepted` in handshakes are the wanted ones.
+/// The finding says whether they come from the manifests or from the controller's default.
 ///
 /// # Errors
 /// The configured value is invalid, or nginx refused a version that it is configured with: the handshakes then say
@@ -59,7 +59,8 @@ fn described(found: &str, is_default: bool, wanted: Option<&str>) -> String {
     match (wanted, is_default) {
         (None, false) => format!("only {found} are accepted, as the controller's ConfigMap sets"),
         (None, true) => format!(
-            "only {found} are accepted, by the controller's default: the manifests do not set this, and a cluster's controller may differ"
+            "only {found} are accepted, by the controller's default: the manifests do not set this, \
+             and a cluster's controller may differ"
         ),
         (Some(wanted), false) => {
             format!("{wanted} is expected, but {found} are accepted, as the controller's ConfigMap sets")

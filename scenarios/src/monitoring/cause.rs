@@ -20,7 +20,8 @@ pub struct Example {
     pub cause: Course,
 }
 
-/// The series under which an alert has to fire. `None`: its expression is not simple enough, and the contract has no examples.
+/// The series under which an alert has to fire. `None`: its expression is not simple enough,
+/// and the contract has no examples.
 pub fn examples(alert: &Alert) -> Option<Vec<Example>> {
     let mut healthy = alert.silent_when.clone();
     let mut cause = alert.fires_when.clone();
@@ -41,7 +42,8 @@ pub fn examples(alert: &Alert) -> Option<Vec<Example>> {
 }
 
 /// A counter that grows a little slower, and then a little faster, than the limit on its `rate` or `increase` allows.
-/// That of [`examples`] grows so fast that the alert's wait begins at once, and also exceeds a limit that is far too high.
+/// That of [`examples`] grows so fast that the alert's wait begins at once, and also exceeds a limit that
+/// is far too high.
 pub fn near_limit(alert: &Alert) -> Option<Example> {
     let (left, operator, right) = comparison(&alert.expression).filter(|_| alert.fires_when.is_empty())?;
     let limit = number(right).filter(|it| *it > 0.0 && matches!(operator, Operator::Above | Operator::AtLeast))?;
@@ -52,8 +54,8 @@ pub fn near_limit(alert: &Alert) -> Option<Example> {
     Some(Example { name: series(selector)?, healthy: growing(0.75), cause: growing(1.25) })
 }
 
-/// The `up` series of the targets that Prometheus has `seen`: first only those of other monitors are down, and then only
-/// those of `monitor`. `None` if it has no targets.
+/// The `up` series of the targets that Prometheus has `seen`: first only those of other monitors are down,
+/// and then only those of `monitor`. `None` if it has no targets.
 pub fn loss_of(monitor: &str, seen: &Value) -> Option<Vec<Example>> {
     let up = |target: &Value| {
         let labels = target["labels"].as_object().into_iter().flatten();

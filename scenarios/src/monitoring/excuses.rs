@@ -10,7 +10,10 @@ use std::collections::BTreeSet;
 
 findings! {
     RelabelingsLeftOut { labels: Vec<String> } = "relabelings-left-out"
-        => format!("relabelings that read {} were left out, since the values are unknown", gauntlet_core::words::list(labels));
+        => format!(
+            "relabelings that read {} were left out, since the values are unknown",
+            gauntlet_core::words::list(labels)
+        );
 }
 
 /// The label that holds the name of a metric.

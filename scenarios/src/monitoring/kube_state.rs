@@ -85,8 +85,8 @@ fn was_killed(pod: &Pod) -> bool {
 }
 
 /// The supported `wanted` metrics for objects in these namespaces, in Prometheus text format. Pods that have neither
-/// finished nor become ready are omitted, since in the steady state they are starting jobs. So are pods that terminate or
-/// were killed by a signal, which earlier faults leave behind.
+/// finished nor become ready are omitted, since in the steady state they are starting jobs.
+/// So are pods that terminate or were killed by a signal, which earlier faults leave behind.
 pub fn metrics(snapshot: &Snapshot, namespaces: &BTreeSet<&str>, wanted: &BTreeSet<&str>) -> String {
     let mut series = Series::default();
     let is_settled = |pod: &Pod| {
@@ -108,7 +108,11 @@ mod tests {
     fn snapshot() -> Snapshot {
         let pod = |namespace: &str, name: &str, phase: &str, ready: &str| {
             let containers = json!([{"name": "web", "image": "i", "imageID": "", "ready": true, "restartCount": 2}]);
-            let status = json!({"phase": phase, "conditions": [{"type": "Ready", "status": ready}], "containerStatuses": containers});
+            let status = json!({
+                "phase": phase,
+                "conditions": [{"type": "Ready", "status": ready}],
+                "containerStatuses": containers,
+            });
             Arc::new(from_value(json!({"metadata": {"namespace": namespace, "name": name}, "status": status})).unwrap())
         };
         let spec = json!({"replicas": 3, "selector": {}, "template": {}});

@@ -11,14 +11,17 @@ use std::sync::LazyLock;
 
 findings! {
     MonitorRejected { endpoint: usize, field: String, rule: usize, cause: InvalidRelabeling } = "monitor-rejected"
-        => format!("the Prometheus Operator rejects the monitor: endpoint {endpoint}, {field}[{rule}]: {}", described(cause));
+        => format!(
+            "the Prometheus Operator rejects the monitor: endpoint {endpoint}, {field}[{rule}]: {}",
+            described(cause)
+        );
 }
 
 /// Labels that the operator sets for every monitor.
 const STANDARD: [&str; 6] = ["job", "namespace", "service", "pod", "container", "endpoint"];
 
-/// The parts of a pattern that Go and the `regex` crate may read differently: quoted text, escapes, character classes and
-/// opening braces.
+/// The parts of a pattern that Go and the `regex` crate may read differently: quoted text, escapes,
+/// character classes and opening braces.
 static DIALECT: LazyLock<Regex> = LazyLock::new(|| {
     let parts = [
         r"\\Q.*?(?:\\E|$)",
@@ -176,8 +179,8 @@ fn changed_labels(rule: &Value) -> Changes {
     label.map_or(Changes::UnknownLabels, |label| Changes::Label(label.to_owned()))
 }
 
-/// Converts the operator's `RelabelConfig` to Prometheus's field names. Empty fields are omitted, so that their defaults
-/// apply; only `separator` and `replacement` may be empty.
+/// Converts the operator's `RelabelConfig` to Prometheus's field names. Empty fields are omitted,
+/// so that their defaults apply; only `separator` and `replacement` may be empty.
 fn relabel_config(rule: &Value) -> Value {
     let is_set = |(name, value): &(&String, &Value)| match value {
         Value::Null => false,

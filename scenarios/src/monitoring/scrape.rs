@@ -288,7 +288,14 @@ mod tests {
 
     #[test]
     fn targets_that_do_not_answer_are_named_with_the_reason() {
-        let target = |pool: &str, pod: &str, health: &str, error: &str| json!({"scrapePool": pool, "labels": {"pod": pod}, "health": health, "lastError": error});
+        let target = |pool: &str, pod: &str, health: &str, error: &str| {
+            json!({
+                "scrapePool": pool,
+                "labels": {"pod": pod},
+                "health": health,
+                "lastError": error,
+            })
+        };
         let seen = json!({"activeTargets": [
             target("web/0", "web-1", "up", ""),
             target("web/1", "web-2", "down", "connection refused"),

@@ -65,7 +65,8 @@ pub fn targets(objects: &[Value], live: &Live<'_>) -> Vec<Target> {
     by_services.chain(by_pods).collect()
 }
 
-/// The settings of a monitor that are left out here and can decide whether a scrape succeeds, such as credentials and limits.
+/// The settings of a monitor that are left out here and can decide whether a scrape succeeds,
+/// such as credentials and limits.
 pub fn unimplemented_settings(monitor: &Value) -> Vec<Setting> {
     const OF_MONITOR: [&str; 7] = [
         "selector",
@@ -315,12 +316,23 @@ mod tests {
 
     #[test]
     fn a_monitor_targets_every_pod_behind_the_selected_services() {
-        let service = |name: &str, namespace: &str| json!({"kind": "Service", "metadata": {"name": name, "namespace": namespace, "labels": {"app": "web"}}});
+        let service = |name: &str, namespace: &str| {
+            json!({
+                "kind": "Service",
+                "metadata": {"name": name, "namespace": namespace, "labels": {"app": "web"}},
+            })
+        };
         let slice = |service: &str, port: &str| {
             let endpoint = json!({"addresses": ["10.0.0.1"], "targetRef": {"name": "web-0"}, "conditions": {}});
             let metadata =
                 json!({"name": service, "namespace": "shop", "labels": {"kubernetes.io/service-name": service}});
-            from_value(json!({"metadata": metadata, "addressType": "IPv4", "endpoints": [endpoint], "ports": [{"name": port, "port": 9090}]})).unwrap()
+            from_value(json!({
+                "metadata": metadata,
+                "addressType": "IPv4",
+                "endpoints": [endpoint],
+                "ports": [{"name": port, "port": 9090}],
+            }))
+            .unwrap()
         };
         let slices: [EndpointSlice; 2] = [slice("web", "metrics"), slice("other", "http")];
         let live = Live { slices: &slices, pods: &[] };
@@ -386,8 +398,12 @@ mod tests {
         let containers = json!([{"name": "exporter", "ports": [{"name": "metrics", "containerPort": 80}]}]);
         let pod = json!({"metadata": metadata(json!({"app": "back", "job": "other"})),
             "spec": {"containers": containers}, "status": {"podIP": "a"}});
-        let slice = json!({"metadata": metadata(json!({"kubernetes.io/service-name": "web"})), "addressType": "IPv4",
-            "ports": [{"name": "metrics", "port": 80}], "endpoints": [{"addresses": ["a"], "targetRef": {"name": "web"}}]});
+        let slice = json!({
+            "metadata": metadata(json!({"kubernetes.io/service-name": "web"})),
+            "addressType": "IPv4",
+            "ports": [{"name": "metrics", "port": 80}],
+            "endpoints": [{"addresses": ["a"], "targetRef": {"name": "web"}}],
+        });
         let slices: [EndpointSlice; 1] = [from_value(slice).unwrap()];
         let pods: [Arc<Pod>; 1] = [Arc::new(from_value(pod).unwrap())];
         for (kind, mut spec, label, expected) in [
@@ -472,7 +488,11 @@ mod tests {
                 format!("{{name: web, foundBy: {found_by}, workload: web, portName: m, port: 70, path: /stats}}");
             let promised: policy::Target = gauntlet_core::yaml::parse("system.yaml", &promised).unwrap();
             let containers = json!([{"name": "web", "ports": [{"containerPort": 80}, {"containerPort": 81}]}]);
-            let pod = json!({"metadata": {"annotations": annotations}, "spec": {"containers": containers}, "status": {"podIP": "a"}});
+            let pod = json!({
+                "metadata": {"annotations": annotations},
+                "spec": {"containers": containers},
+                "status": {"podIP": "a"},
+            });
             let found = without_monitor(&promised, &from_value(pod).unwrap());
             let urls: Vec<String> =
                 found.iter().map(|it| format!("{}://{}{}", it.scheme, it.address, it.path)).collect();

@@ -226,7 +226,8 @@ mod tests {
     fn promtool_output_determines_the_finding() {
         let failed = |question: &str| {
             format!(
-                "  FAILED:\n    expr: \"count(x) > bool 0 {question}\", time: 7m,\n        exp: nil\n        got: {{}} 1E+00\n"
+                "  FAILED:\n    expr: \"count(x) > bool 0 {question}\", time: 7m,\n        exp: nil\n        \
+                 got: {{}} 1E+00\n"
             )
         };
         let check = Check::new("monitoring.scrape", "alert-waits", "monitoring");

@@ -103,8 +103,11 @@ mod tests {
 
     fn refused(workload: &str, pod: &str, address: Option<&str>) -> Refused {
         let labels = json!({"app": workload, "pod-template-hash": "abc"});
-        let pod = json!({"metadata": {"name": pod, "namespace": "shop", "labels": labels},
-            "spec": {"containers": [], "serviceAccountName": "clerk", "nodeName": "node-1"}, "status": {"podIP": address}});
+        let pod = json!({
+            "metadata": {"name": pod, "namespace": "shop", "labels": labels},
+            "spec": {"containers": [], "serviceAccountName": "clerk", "nodeName": "node-1"},
+            "status": {"podIP": address},
+        });
         Refused { workload: workload.to_owned(), pod: Arc::new(from_value(pod).unwrap()), why: "refused".to_owned() }
     }
 

@@ -59,7 +59,8 @@ impl Scenario for NetworkMatrix {
     fn info(&self) -> Info {
         Info {
             name: "network.matrix",
-            summary: "every source tries every destination and port: documented connections succeed, the rest are blocked",
+            summary: "every source tries every destination and port: documented connections succeed, \
+                      the rest are blocked",
             needs: &[Capability::EnterPods],
             deadline: HumanDuration::from_secs(600),
             disturbs_nothing: true,

@@ -206,7 +206,8 @@ fn labels_of(map: &Value) -> Labels {
     entries.map(|(key, value)| (key.clone(), value.as_str().unwrap_or_default().to_owned())).collect()
 }
 
-/// Whether a Service would send traffic to a stand-in pod with these labels: only one that publishes pods that are not ready.
+/// Whether a Service would send traffic to a stand-in pod with these labels:
+/// only one that publishes pods that are not ready.
 pub fn would_receive(service: &Value, labels: &Labels) -> bool {
     let selector = labels_of(&service["spec"]["selector"]);
     service["spec"]["publishNotReadyAddresses"] == true && !selector.is_empty() && selector::carries(labels, &selector)
@@ -277,7 +278,11 @@ mod tests {
 
     #[test]
     fn only_a_service_with_not_ready_addresses_would_reach_a_stand_in() {
-        let service = |publishes: bool, app: &str| json!({"spec": {"publishNotReadyAddresses": publishes, "selector": {"app": app}}});
+        let service = |publishes: bool, app: &str| {
+            json!({
+                "spec": {"publishNotReadyAddresses": publishes, "selector": {"app": app}},
+            })
+        };
         for (service, receives) in [
             (service(true, "backup"), true),
             (service(false, "backup"), false),

@@ -108,8 +108,10 @@ impl Plan {
         for (source, from) in sources.iter().enumerate() {
             for (destination, to) in destinations.iter().enumerate() {
                 // A harness pod can always reach itself, regardless of policies.
-                if matches!(&to.what, DestinationKind::Pods(who) if *who == from.who && !matches!(who, ProbeIdentity::Pods(_)))
-                {
+                if matches!(
+                    &to.what,
+                    DestinationKind::Pods(who) if *who == from.who && !matches!(who, ProbeIdentity::Pods(_))
+                ) {
                     continue;
                 }
                 for (port, protocol) in to.ports.iter().copied() {

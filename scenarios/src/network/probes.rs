@@ -123,8 +123,8 @@ impl MatrixProbePlan<'_> {
         controls
     }
 
-    /// Why a cell has nothing to probe although all probers are in place: no source connects to itself, and a Service need
-    /// not have every port of its pods.
+    /// Why a cell has nothing to probe although all probers are in place: no source connects to itself,
+    /// and a Service need not have every port of its pods.
     pub fn not_probed(&self, cell: &Planned) -> Option<NotProbed> {
         let resolved = &self.resolved[cell.destination];
         let offers = |way: &targets::Way| way.ports.as_ref().is_none_or(|ports| ports.contains_key(&cell.port));

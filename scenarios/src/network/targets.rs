@@ -130,8 +130,8 @@ fn host(service: &Service, pod: Option<&str>) -> String {
     address.unwrap_or_else(named)
 }
 
-/// The ports of the pods behind a Service, each with the one on which it is reached. A headless Service only names the pods, so
-/// their own ports count.
+/// The ports of the pods behind a Service, each with the one on which it is reached.
+/// A headless Service only names the pods, so their own ports count.
 fn ports(service: &Service, subject: Option<&Subject>) -> BTreeMap<u16, u16> {
     let is_headless = service.spec.as_ref().is_some_and(|spec| spec.cluster_ip.as_deref() == Some("None"));
     let ports = service.spec.iter().flat_map(|spec| spec.ports.iter().flatten());

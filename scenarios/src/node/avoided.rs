@@ -57,8 +57,8 @@ impl AfterNotice {
         Self { endpoints, window: TimeWindow { from_us, to_us: now_us() } }
     }
 
-    /// Checks that hardly any request failed to Services that had a ready pod all the time. Where a contract limits how many may fail while
-    /// nodes are lost, that is checked elsewhere.
+    /// Checks that hardly any request failed to Services that had a ready pod all the time.
+    /// Where a contract limits how many may fail while nodes are lost, that is checked elsewhere.
     pub fn check(&self, ctx: &ScenarioContext, histories: &Histories, situation: &Situation) {
         let Some(history) = histories.get(SERVICES) else { return };
         let kept_a_pod = |it| ctx.longest_without_pods(it, self.window).is_some_and(|gap| gap.to_us == gap.from_us);

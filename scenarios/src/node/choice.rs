@@ -124,7 +124,15 @@ mod tests {
 
     #[test]
     fn only_a_running_pod_without_controller_and_restarts_is_irreplaceable() {
-        let job = |controller| json!([{"apiVersion": "batch/v1", "kind": "Job", "name": "job", "uid": "1", "controller": controller}]);
+        let job = |controller| {
+            json!([{
+                "apiVersion": "batch/v1",
+                "kind": "Job",
+                "name": "job",
+                "uid": "1",
+                "controller": controller,
+            }])
+        };
         for (owners, policy, phase, expected) in [
             (json!(null), "Never", "Running", true),
             (json!(null), "Never", "Succeeded", false),

@@ -54,7 +54,8 @@ impl Scenario for NodeLoss {
             name: self.name,
             summary: self.summary,
             needs: &[NodeOutage::NEEDS],
-            // After drains and failovers pods are not where they were deployed: most members of a store may be on one node.
+            // After drains and failovers pods are not where they were deployed:
+            // most members of a store may be on one node.
             cluster: ClusterNeed::Own,
             deadline: HumanDuration::from_secs(1500),
             needs_contract: false,

@@ -72,7 +72,8 @@ impl Scenario for StorePowerLoss {
     fn info(&self) -> Info {
         Info {
             name: "store.power-loss",
-            summary: "all nodes of the stores lose their power at once: they serve again, with what they had to write to disk",
+            summary: "all nodes of the stores lose their power at once: they serve again, \
+                      with what they had to write to disk",
             needs: &[NodeOutage::NEEDS, Capability::LoseUnsynced, Capability::MakeVolumes],
             deadline: HumanDuration::from_secs(1800),
             expected: HumanDuration::from_secs(80),

@@ -46,7 +46,8 @@ impl Scenario for ZoneLoss {
     fn info(&self) -> Info {
         Info {
             name: "zone.loss",
-            summary: "all nodes of a zone are stopped and come back: Services with several replicas answer from other zones",
+            summary: "all nodes of a zone are stopped and come back: Services with several replicas answer \
+                      from other zones",
             needs: &[NodeOutage::NEEDS],
             cluster: ClusterNeed::Zones,
             deadline: HumanDuration::from_secs(1500),

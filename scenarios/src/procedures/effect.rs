@@ -182,8 +182,16 @@ workloads:
     fn pod(uid: &str) -> Arc<Pod> {
         let owner =
             json!({"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web-1", "uid": "r", "controller": true});
-        let pod = json!({"metadata": {"name": uid, "namespace": "shop", "uid": uid, "labels": {"pod-template-hash": "1"},
-            "ownerReferences": [owner]}, "spec": {"nodeName": "one", "containers": []}});
+        let pod = json!({
+            "metadata": {
+                "name": uid,
+                "namespace": "shop",
+                "uid": uid,
+                "labels": {"pod-template-hash": "1"},
+                "ownerReferences": [owner],
+            },
+            "spec": {"nodeName": "one", "containers": []},
+        });
         Arc::new(serde_json::from_value(pod).unwrap())
     }
 

@@ -107,8 +107,8 @@ impl<'a> Commands<'a> {
         Ok(Self { ctx, kubectl, nodes, before, templates, last, pods, has_failed: AtomicBool::new(false) })
     }
 
-    /// Follows a procedure once, or for one node after the other. It stops where an operator would: after a failed step,
-    /// and if the system does not recover.
+    /// Follows a procedure once, or for one node after the other. It stops where an operator would:
+    /// after a failed step, and if the system does not recover.
     async fn follow_all(&self, procedure: &Procedure) -> Result<(), Error> {
         let mut pass = Pass { procedure, node: self.nodes.first().map(String::as_str) };
         let mut further = self.nodes.iter().skip(1).filter(|_| procedure.needs(RunValue::EachNode));

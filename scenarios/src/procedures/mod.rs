@@ -48,7 +48,8 @@ impl Scenario for ProceduresPrinted {
     fn info(&self) -> Info {
         Info {
             name: "procedures.printed",
-            summary: "documented commands are run as they are printed: each succeeds and does what it says, Services answer",
+            summary: "documented commands are run as they are printed: each succeeds and does what it says, \
+                      Services answer",
             needs: &[Capability::DrainNodes],
             deadline: HumanDuration::from_secs(1800),
             ..Info::USUAL

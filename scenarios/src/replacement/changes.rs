@@ -3,7 +3,8 @@
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// The paths of the innermost fields that differ, each beginning with `path`. A list that changes its length is one field.
+/// The paths of the innermost fields that differ, each beginning with `path`.
+/// A list that changes its length is one field.
 pub(super) fn changed_fields(path: &str, old: &Value, new: &Value) -> Vec<String> {
     match (old, new) {
         _ if old == new => vec![],

@@ -1,5 +1,5 @@
-//! The ConfigMaps, Secrets and pod templates of a deployment at one moment, as the API has them. Manifests do not show what a
-//! release changes: a chart may generate values, or look them up.
+//! The ConfigMaps, Secrets and pod templates of a deployment at one moment, as the API has them.
+//! Manifests do not show what a release changes: a chart may generate values, or look them up.
 
 use super::changes::changed_fields;
 use gauntlet_cluster::startup::WorkloadRef;

@@ -29,7 +29,8 @@ findings! {
 
 pub struct ReleaseMigration;
 
-/// Why there is no migration to interrupt. If one is promised and none can be among the manifests, the promise is broken.
+/// Why there is no migration to interrupt. If one is promised and none can be among the manifests,
+/// the promise is broken.
 fn without_migration(ctx: &ScenarioContext) -> Finding {
     let is_named = ctx.deployment().contract.images.iter().flat_map(|image| &image.jobs).any(JobPart::ends);
     let may_migrate = |it: &Value| it["kind"] == "Job" || it.pointer("/spec/template/spec/initContainers/0").is_some();

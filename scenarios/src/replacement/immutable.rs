@@ -1,5 +1,5 @@
-//! Names the changes for which the API refuses an update. Its message names a whole structure, or for a StatefulSet only the
-//! fields that may change.
+//! Names the changes for which the API refuses an update. Its message names a whole structure,
+//! or for a StatefulSet only the fields that may change.
 
 use super::changes::changed_fields;
 use gauntlet_cluster::apply::{self, Refusal, name_of};
@@ -26,7 +26,8 @@ const MUTABLE: [(&str, &[&str]); 2] = [
     ("PersistentVolumeClaim", &["spec.resources.requests", "spec.volumeAttributesClassName"]),
 ];
 
-/// The API's message, after the immutable fields in which the two releases of the object differ. `None` for other refusals.
+/// The API's message, after the immutable fields in which the two releases of the object differ.
+/// `None` for other refusals.
 pub(super) fn explained(refusal: &Refusal, before: &[Value], after: &[Value]) -> Option<String> {
     let [old, new] = [before, after].map(|objects| objects.iter().find(|it| name_of(it) == refusal.object));
     let fields = refused_fields(&refusal.message, old?, new?);
@@ -49,7 +50,8 @@ fn refused_fields(message: &str, old: &Value, new: &Value) -> Vec<String> {
     fields
 }
 
-/// The object without differences that are no change: the run's label, and a StatefulSet's defaults that are spelled out.
+/// The object without differences that are no change: the run's label, and a StatefulSet's defaults that
+/// are spelled out.
 fn comparable(object: &Value) -> Value {
     let mut object = object.clone();
     apply::label(&mut object, "");
@@ -81,7 +83,8 @@ mod tests {
         for (kind, message, expected) in [
             (
                 "StatefulSet",
-                "is invalid: spec: Forbidden: updates to statefulset spec for fields other than 'replicas' are forbidden",
+                "is invalid: spec: Forbidden: updates to statefulset spec for fields other than \
+                 'replicas' are forbidden",
                 &["spec.volumeClaimTemplates[0].metadata.labels.chart"][..],
             ),
             (

@@ -54,7 +54,8 @@ impl Scenario for ReleaseMigrate {
     fn info(&self) -> Info {
         Info {
             name: "release.migrate",
-            summary: "the old overlay is replaced by the documented steps: its data is migrated, none of its pods still serves",
+            summary: "the old overlay is replaced by the documented steps: its data is migrated, \
+                      none of its pods still serves",
             cluster: ClusterNeed::PreviousRelease,
             deadline: HumanDuration::from_secs(2400),
             migrates: true,

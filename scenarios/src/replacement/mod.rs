@@ -67,8 +67,8 @@ async fn keeping_quorums(
     Ok(())
 }
 
-/// A fault that replaces pods, and the expectations under it. The limit of unavailability only covers the time for clients to
-/// switch to other pods.
+/// A fault that replaces pods, and the expectations under it. The limit of unavailability only covers the time for
+/// clients to switch to other pods.
 struct Replacement {
     faults: Faults,
     situation: Situation,

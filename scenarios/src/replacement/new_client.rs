@@ -1,5 +1,5 @@
-//! A client that starts after a release, and so takes a store's credentials as a new pod would. Running clients keep the
-//! credentials from before, which may work when the new ones do not.
+//! A client that starts after a release, and so takes a store's credentials as a new pod would.
+//! Running clients keep the credentials from before, which may work when the new ones do not.
 
 use crate::backup::dataset::TestDataset;
 use crate::driver::{self, Members};
@@ -45,8 +45,8 @@ pub(super) async fn connect<'a>(
     Ok(served.map(|()| client).map_err(|late| late.last_seen))
 }
 
-/// Checks that a store that served clients before a release serves a new one, and returns that. `changed` are the Secrets
-/// that the release has changed.
+/// Checks that a store that served clients before a release serves a new one, and returns that.
+/// `changed` are the Secrets that the release has changed.
 pub(super) async fn check_access<'a>(
     ctx: &'a ScenarioContext,
     check: &Check,

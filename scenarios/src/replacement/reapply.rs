@@ -1,5 +1,5 @@
-//! `release.reapply`: the release that runs is applied again, and its pods are restarted. New clients must find their access
-//! and their data.
+//! `release.reapply`: the release that runs is applied again, and its pods are restarted.
+//! New clients must find their access and their data.
 
 use super::configuration::Configuration;
 use super::moved_data::check_dataset;

@@ -1,5 +1,6 @@
 //! `release.rollback`: bad releases are rolled out and rolled back in turn: three whose pods do not start, one that
-//! starts, and one whose database migration fails halfway. Quorums that the contract promises during rollouts must stay ready.
+//! starts, and one whose database migration fails halfway. Quorums that the contract promises during rollouts
+//! must stay ready.
 
 use super::database_migration::release_name;
 use super::{SERVED, SERVED_WITHIN, keeping_quorums};
@@ -37,7 +38,8 @@ impl Scenario for ReleaseRollback {
     fn info(&self) -> Info {
         Info {
             name: "release.rollback",
-            summary: "a release does not start: the old pods go on serving, and a rollback restores everything without loss",
+            summary: "a release does not start: the old pods go on serving, \
+                      and a rollback restores everything without loss",
             deadline: HumanDuration::from_secs(1800),
             needs_contract: false,
             takes_long: true,
@@ -77,8 +79,8 @@ impl ReleaseRollback {
     }
 }
 
-/// A step for each defect, and a last one for migrations that fail halfway. To undo those, a Deployment is rolled back, and a Job
-/// is deleted.
+/// A step for each defect, and a last one for migrations that fail halfway. To undo those, a Deployment is rolled back,
+/// and a Job is deleted.
 struct BadReleases {
     released: Vec<Arc<v1::Deployment>>,
     /// The namespaces and names of the Deployments that the current step changes.

@@ -12,9 +12,13 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 findings! {
-    pub StaleSettings { object: String, keys: Vec<String>, workload: String, through: KeyUse } = "stale-settings" => format!(
-        "{object} changed ({}), but the pods of {workload} were not restarted: {}", keys.join(", "), through.consequence()
-    ) => "{finding}";
+    pub StaleSettings { object: String, keys: Vec<String>, workload: String, through: KeyUse } = "stale-settings"
+        => format!(
+            "{object} changed ({}), but the pods of {workload} were not restarted: {}",
+            keys.join(", "),
+            through.consequence()
+        )
+        => "{finding}";
     LeftToController { annotation: String } = "left-to-controller"
         => format!("its settings changed, and the annotation {annotation} leaves the restart to a controller");
 }
@@ -222,7 +226,10 @@ mod tests {
             json!({"envFrom": imports, "env": [{"name": "a", "value": value}]})
         };
         let renamed = json!({"configMap": {"name": "web", "items": [{"key": "a", "path": "etc/x"}]}});
-        let volumes = json!([{"name": "all", "configMap": {"name": "web"}}, {"name": "some", "projected": {"sources": [renamed]}}]);
+        let volumes = json!([
+            {"name": "all", "configMap": {"name": "web"}},
+            {"name": "some", "projected": {"sources": [renamed]}},
+        ]);
         for (mut spec, expected) in [
             (json!({"containers": [variable("a")]}), Broken),
             (json!({"containers": [variable("b")]}), Held),

@@ -123,8 +123,8 @@ impl ReleaseUpgrade {
     }
 }
 
-/// Whether an object is new or differs, such as a ConfigMap or the Job of a migration. Such a release is tested even if it
-/// changes no workload.
+/// Whether an object is new or differs, such as a ConfigMap or the Job of a migration.
+/// Such a release is tested even if it changes no workload.
 fn changes_anything(before: &[Value], after: &[Value]) -> bool {
     let is_same = |old: &Value, new: &Value| name_of(old) == name_of(new) && changed_fields("", old, new).is_empty();
     after.iter().any(|new| !before.iter().any(|old| is_same(old, new)))
@@ -275,7 +275,13 @@ mod tests {
                 "status": {"conditions": [{"type": "Ready", "status": status}]}});
             Arc::new(serde_json::from_value(pod).unwrap())
         };
-        let service = |selector: Value| json!({"kind": "Service", "metadata": {"name": "db", "namespace": "shop"}, "spec": {"selector": selector}});
+        let service = |selector: Value| {
+            json!({
+                "kind": "Service",
+                "metadata": {"name": "db", "namespace": "shop"},
+                "spec": {"selector": selector},
+            })
+        };
         let old = WorkloadRef::new("StatefulSet", "shop", "old-db");
         for (pods, selector, expected) in [
             (vec![pod("old-db", true)], json!({"app": "db"}), 1),

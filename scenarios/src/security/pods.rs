@@ -36,15 +36,21 @@ check_kinds! {
 }
 
 findings! {
-    ImageWithoutSleep { container: String } = "image-without-sleep" => format!(
-            "the image of container {container} has no `sleep`: with `runAsUser` and `runAsGroup` set, it is inspected without that"
+    ImageWithoutSleep { container: String } = "image-without-sleep"
+        => format!(
+            "the image of container {container} has no `sleep`: with `runAsUser` and `runAsGroup` set, \
+             it is inspected without that"
         );
     SharedProcesses { pod: String } = "shared-processes" => format!(
             "the containers of {pod} share a process namespace, so their processes cannot be distinguished"
         );
     HiddenContainers { errors: BTreeMap<String, String> } = "hidden-containers" => {
         let each = errors.iter().map(|(container, why)| format!("{container} cannot be inspected: {why}"));
-        if errors.is_empty() { "its containers were not observed".to_owned() } else { each.collect::<Vec<_>>().join("; ") }
+        if errors.is_empty() {
+            "its containers were not observed".to_owned()
+        } else {
+            each.collect::<Vec<_>>().join("; ")
+        }
     };
     NoPodSecurityPromised = "no-pod-security-promised" => "the contract promises no security of pods";
 }
@@ -81,7 +87,8 @@ impl Scenario for SecurityPods {
     fn info(&self) -> Info {
         Info {
             name: "security.pods",
-            summary: "processes in pods have the promised user and no more privileges than promised, and attempts at more are refused",
+            summary: "processes in pods have the promised user and no more privileges than promised, \
+                      and attempts at more are refused",
             needs: &[Capability::EnterPods],
             deadline: HumanDuration::from_secs(540),
             disturbs_nothing: true,
@@ -357,7 +364,16 @@ mod tests {
 
     fn pod(spec: &Value) -> Pod {
         let running = json!({"running": {}});
-        let status = |name: &str, state: &Value| json!({"name": name, "state": state, "image": "i", "imageID": "", "ready": true, "restartCount": 0});
+        let status = |name: &str, state: &Value| {
+            json!({
+                "name": name,
+                "state": state,
+                "image": "i",
+                "imageID": "",
+                "ready": true,
+                "restartCount": 0,
+            })
+        };
         let ended = json!({"terminated": {"exitCode": 0}});
         from_value(json!({
             "metadata": {"name": "web-0", "namespace": "shop"},
@@ -379,7 +395,10 @@ mod tests {
             "containers": [{"name": "web", "volumeMounts": mounts("vault")}],
             "initContainers": [{"name": "migrate"}, {"name": "proxy", "volumeMounts": mounts("api")}],
             "ephemeralContainers": [{"name": "debugger"}],
-            "volumes": [{"name": "vault", "projected": volume(json!("vault"))}, {"name": "api", "projected": volume(Value::Null)}],
+            "volumes": [
+                {"name": "vault", "projected": volume(json!("vault"))},
+                {"name": "api", "projected": volume(Value::Null)},
+            ],
         });
         let to_inspect = to_inspect(&pod(&spec)).unwrap();
         let found: Vec<(&str, &str, Option<&str>)> = to_inspect

@@ -33,7 +33,11 @@ check_kinds! {
 
 findings! {
     NotServed { requests: BTreeMap<String, Unserved> } = "not-served"
-        => requests.iter().map(|(request, what)| format!("{request}: {}", described(what))).collect::<Vec<_>>().join("; ");
+        => requests
+            .iter()
+            .map(|(request, what)| format!("{request}: {}", described(what)))
+            .collect::<Vec<_>>()
+            .join("; ");
     pub TokensNotChecked = "tokens-not-checked"
         => "the program that checks tokens does not run: a stand-in answers every request";
     NoTokensPromised = "no-tokens-promised" => "the contract does not say which requests need a token";
@@ -54,7 +58,8 @@ impl Scenario for SecurityTokens {
     fn info(&self) -> Info {
         Info {
             name: "security.tokens",
-            summary: "requests without a token, or with one that is not valid, are refused, and those with a valid one served",
+            summary: "requests without a token, or with one that is not valid, are refused, \
+                      and those with a valid one served",
             deadline: HumanDuration::from_secs(420),
             disturbs_nothing: true,
             expected: HumanDuration::from_secs(5),

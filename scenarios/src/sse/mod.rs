@@ -1,6 +1,6 @@
-//! `sse.streams`: a stream of server-sent events is opened on every pod of a pipeline, over forwarded ports. The streams
-//! must stay open. Then each pod gets a job, whose event must reach the streams that the contract names. Last, a
-//! note says whether a client that reconnects, as after a restart, gets the events that it has missed.
+//! `sse.streams`: a stream of server-sent events is opened on every pod of a pipeline, over forwarded ports.
+//! The streams must stay open. Then each pod gets a job, whose event must reach the streams that the contract names.
+//! Last, a note says whether a client that reconnects, as after a restart, gets the events that it has missed.
 
 use crate::security::tokens::TokensNotChecked;
 use futures::future::{join_all, try_join_all};
@@ -50,7 +50,8 @@ impl Scenario for SseStreams {
     fn info(&self) -> Info {
         Info {
             name: "sse.streams",
-            summary: "every pod streams server-sent events: streams stay open, and announce the jobs of that pod or of all",
+            summary: "every pod streams server-sent events: streams stay open, \
+                      and announce the jobs of that pod or of all",
             deadline: HumanDuration::from_secs(420),
             disturbs_nothing: true,
             expected: HumanDuration::from_secs(40),

@@ -1,4 +1,5 @@
-//! Confirms on a cluster that inferred stores are what they looked like in the manifests. Clients use only those that are.
+//! Confirms on a cluster that inferred stores are what they looked like in the manifests.
+//! Clients use only those that are.
 
 use super::section::SECTION;
 use crate::clients::tool::ToolPod;
@@ -99,8 +100,8 @@ async fn with_live_settings(ctx: &ScenarioContext, planned: &Store) -> Result<Op
     Ok(contract.stores.into_iter().find(is_same))
 }
 
-/// A proxy speaks the protocol too, and may lead to a store that the run has not deployed. In an image without a shell, the
-/// command or the image has to name the server.
+/// A proxy speaks the protocol too, and may lead to a store that the run has not deployed. In an image without a shell,
+/// the command or the image has to name the server.
 async fn runs_server(ctx: &ScenarioContext, pod: &Pod, signs: &Inferred) -> Result<(), String> {
     let namespace = pod.namespace().unwrap_or_default();
     let name = pod.name_any();

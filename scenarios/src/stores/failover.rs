@@ -1,5 +1,5 @@
-//! The primary of a store is killed and kept down, alone or with its node. A replica must take over in time, and the old primary
-//! must come back as a replica in sync.
+//! The primary of a store is killed and kept down, alone or with its node. A replica must take over in time,
+//! and the old primary must come back as a replica in sync.
 
 use crate::clients::{Histories, Load, now_us};
 use crate::driver::Members;
@@ -22,8 +22,8 @@ pub const MIN_SUCCESSES: u64 = 50;
 
 /// What a kind of store knows of the roles of its members. `check` is that a replica takes over.
 pub trait Roles: Send + Sync {
-    /// Waits until clients are served by a new primary, and records `check`. Returns whether there is one, even if late. It runs
-    /// while the old primary is still down, so that failures can be inspected.
+    /// Waits until clients are served by a new primary, and records `check`. Returns whether there is one,
+    /// even if late. It runs while the old primary is still down, so that failures can be inspected.
     fn check_takeover(
         &self,
         on: &Stage<'_>,

@@ -1,5 +1,5 @@
-//! `store.partition`: a primary is cut off from its peers and not from its clients; then a primary is frozen and resumes. The store must
-//! return to one primary, and lose no more than its settings allow.
+//! `store.partition`: a primary is cut off from its peers and not from its clients; then a primary is frozen and
+//! resumes. The store must return to one primary, and lose no more than its settings allow.
 
 use crate::clients::{Load, checks, now_us};
 use crate::dependency::calls;
@@ -24,7 +24,8 @@ use kube::ResourceExt;
 use std::time::Duration;
 
 findings! {
-    NotFrozen { store: String } = "not-frozen" => format!("not tested: a frozen primary of {store}, since its node cannot be frozen");
+    NotFrozen { store: String } = "not-frozen"
+        => format!("not tested: a frozen primary of {store}, since its node cannot be frozen");
     NoSuccessor { primary: String, store: String } = "no-successor"
         => format!("no other member of {store} took over from {primary}, so the fault tested no change of the primary");
 }
@@ -32,7 +33,8 @@ findings! {
 /// Longer than Sentinel, a Redis Cluster and Patroni take by default to replace a primary.
 const REPLACED_WITHIN: Duration = Duration::from_secs(60);
 
-/// How long the fault goes on once the old primary should have stopped accepting writes, so that it shows if it has not.
+/// How long the fault goes on once the old primary should have stopped accepting writes,
+/// so that it shows if it has not.
 const BEYOND_LIMIT: Duration = Duration::from_secs(5);
 
 /// Writes of this time before a fault may not have reached an asynchronous replica.
@@ -47,7 +49,8 @@ impl Scenario for StorePartition {
     fn info(&self) -> Info {
         Info {
             name: "store.partition",
-            summary: "a primary is cut off from its peers, then one is frozen: one primary remains, with no more losses than allowed",
+            summary: "a primary is cut off from its peers, then one is frozen: one primary remains, \
+                      with no more losses than allowed",
             needs: &[CutTraffic::NEEDS],
             // After other faults, most members may be on the node that is frozen.
             cluster: ClusterNeed::Own,
@@ -182,7 +185,8 @@ impl Experiment for Partition<'_> {
         tokio::time::sleep_until(limit_ends.max(tokio::time::Instant::now()) + BEYOND_LIMIT).await;
         if step == CUT_OFF && self.limit.is_none() {
             let several = self.leadership.primaries(self.members).await.into_iter().find(|shard| shard.len() > 1);
-            let hint = "let a primary refuse writes without a replica: `min-replicas-to-write` of Redis, synchronous commits of PostgreSQL";
+            let hint = "let a primary refuse writes without a replica: `min-replicas-to-write` of Redis, \
+                        synchronous commits of PostgreSQL";
             several.into_iter().for_each(|members| {
                 on.ctx.record(self.check(self.hit(step)).warning(Finding::from(Primaries { members }).hint(hint)))
             });

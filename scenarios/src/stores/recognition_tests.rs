@@ -33,10 +33,11 @@ fn proposed(text: &str) -> (String, Contract) {
 
 fn store(name: &str, image: &str, replicas: u64, args: &str, further: &str) -> String {
     format!(
-        "apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {{name: {name}, namespace: db}}\nspec:\n  replicas: {replicas}\n  \
-         selector: {{matchLabels: {{app: {name}}}}}\n  template:\n    metadata: {{labels: {{app: {name}}}}}\n    spec:\n      \
-         containers: [{{name: main, image: \"{image}\", args: {args}, ports: [{{containerPort: 6379}}]}}]\n---\n\
-         {{apiVersion: v1, kind: Service, metadata: {{name: {name}, namespace: db}}, spec: {{selector: {{app: {name}}}, ports: [{{port: 6379}}]}}}}\n{further}"
+        "apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {{name: {name}, namespace: db}}\nspec:\n  \
+         replicas: {replicas}\n  selector: {{matchLabels: {{app: {name}}}}}\n  template:\n    \
+         metadata: {{labels: {{app: {name}}}}}\n    spec:\n      containers: [{{name: main, image: \"{image}\", \
+         args: {args}, ports: [{{containerPort: 6379}}]}}]\n---\n{{apiVersion: v1, kind: Service, metadata: \
+         {{name: {name}, namespace: db}}, spec: {{selector: {{app: {name}}}, ports: [{{port: 6379}}]}}}}\n{further}"
     )
 }
 
@@ -136,12 +137,11 @@ fn replicated(image: &str, selector: &str, pooled_host: &str) -> String {
     let servers = servers.replace("6379", "5432");
     format!(
         "{servers}---\n{{apiVersion: v1, kind: Service, metadata: {{name: db-leader, namespace: db}}, \
-         spec: {{{selector} ports: [{{port: 5432}}]}}}}\n---\n\
-         {{apiVersion: v1, kind: Service, metadata: {{name: pool, namespace: db}}, \
-         spec: {{selector: {{app: pool}}, ports: [{{port: 5432}}]}}}}\n---\n\
-         {{apiVersion: apps/v1, kind: Deployment, metadata: {{name: pool, namespace: db}}, spec: {{\
-         selector: {{matchLabels: {{app: pool}}}}, template: {{metadata: {{labels: {{app: pool}}}}, spec: {{containers: [\
-         {{name: pool, image: 'edoburu/pgbouncer:1', env: [{{name: DB_HOST, value: {pooled_host}}}]}}]}}}}}}}}\n"
+         spec: {{{selector} ports: [{{port: 5432}}]}}}}\n---\n{{apiVersion: v1, kind: Service, \
+         metadata: {{name: pool, namespace: db}}, spec: {{selector: {{app: pool}}, ports: [{{port: 5432}}]}}}}\n\
+         ---\n{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: pool, namespace: db}}, spec: {{selector: \
+         {{matchLabels: {{app: pool}}}}, template: {{metadata: {{labels: {{app: pool}}}}, spec: {{containers: \
+         [{{name: pool, image: 'edoburu/pgbouncer:1', env: [{{name: DB_HOST, value: {pooled_host}}}]}}]}}}}}}}}\n"
     )
 }
 

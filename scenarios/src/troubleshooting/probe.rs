@@ -247,7 +247,13 @@ mod tests {
 
     #[test]
     fn logs_are_read_also_of_containers_that_have_crashed() {
-        let status = |name: &str, state: &str, last: Value| json!({"name": name, "state": {state: {"exitCode": 1}}, "lastState": last});
+        let status = |name: &str, state: &str, last: Value| {
+            json!({
+                "name": name,
+                "state": {state: {"exitCode": 1}},
+                "lastState": last,
+            })
+        };
         let crashed = json!({"terminated": {"exitCode": 1}});
         let statuses =
             [status("a", "running", json!({})), status("b", "waiting", crashed), status("c", "waiting", json!({}))];

@@ -27,8 +27,8 @@ pub struct Symptom {
     pub overlays: OverlayFilter,
 }
 
-/// How a symptom shows. Where no workload is named, it shows on the one that the cause restarts, or else on the object that has the
-/// mistake.
+/// How a symptom shows. Where no workload is named, it shows on the one that the cause restarts,
+/// or else on the object that has the mistake.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Sign {

@@ -82,7 +82,8 @@ fn names_a_node(volume: &PersistentVolume) -> bool {
     requirements.any(|it| !it.key.ends_with("zone") && !it.key.ends_with("region"))
 }
 
-/// Recreates the claim's pod for other nodes, then for any node. Returns a result only if the check is broken or unknown.
+/// Recreates the claim's pod for other nodes, then for any node.
+/// Returns a result only if the check is broken or unknown.
 async fn stay(own: &OwnVolumes<'_>, check: &Check, claim: &str) -> Result<Option<CheckResult>, Error> {
     let broken = |state| Ok(Some(check.broken(state)));
     if let Err(late) = own.runs(claim).await {

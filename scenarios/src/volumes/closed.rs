@@ -23,8 +23,10 @@ findings! {
     NoClaim = "no-claim" => "there is no PersistentVolumeClaim";
     OwnerRefused { message: String } = "owner-refused"
         => format!("a pod that may mount the volume is refused, too: {message}");
-    NoPolicyEngine { policy: String } = "no-policy-engine" => format!(
-            "this cluster has no policy engine that enforces {policy}: only its text is compared, by deployment.conformance; a Kyverno policy is evaluated if the Kyverno CLI is installed"
+    NoPolicyEngine { policy: String } = "no-policy-engine"
+        => format!(
+            "this cluster has no policy engine that enforces {policy}: only its text is compared, \
+             by deployment.conformance; a Kyverno policy is evaluated if the Kyverno CLI is installed"
         );
     VolumeOpen { policy: String, policy_exists: bool } = "volume-open" => match policy_exists {
         true => format!("{policy} admits it"),
@@ -95,7 +97,8 @@ fn is_denial(message: &str) -> bool {
         .any(|(who, what)| message.contains(who) && message.contains(what))
 }
 
-/// Why the API server or `offline` would refuse a pod with these labels that mounts the claim; `None` if it is admitted.
+/// Why the API server or `offline` would refuse a pod with these labels that mounts the claim;
+/// `None` if it is admitted.
 async fn refusal(
     ctx: &ScenarioContext,
     offline: Option<&Kyverno<'_>>,

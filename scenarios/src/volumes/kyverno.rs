@@ -1,5 +1,5 @@
-//! Evaluates a Kyverno policy for a pod with `kyverno apply`, on clusters where Kyverno does not run. This shows what the
-//! policy says, and not that a cluster enforces it.
+//! Evaluates a Kyverno policy for a pod with `kyverno apply`, on clusters where Kyverno does not run.
+//! This shows what the policy says, and not that a cluster enforces it.
 
 use gauntlet_cluster::host::programs;
 use gauntlet_core::Error;

@@ -56,7 +56,8 @@ impl Scenario for VolumesPromises {
     fn info(&self) -> Info {
         Info {
             name: "volumes.promises",
-            summary: "volumes are shared by nodes or bound to one, outlive their claims and are closed to unauthorized pods, if promised",
+            summary: "volumes are shared by nodes or bound to one, outlive their claims and are closed to unauthorized \
+                      pods, if promised",
             needs: &[Capability::MakeVolumes],
             expected: HumanDuration::from_secs(30),
             ..Info::USUAL

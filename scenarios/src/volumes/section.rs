@@ -7,7 +7,8 @@ use gauntlet_core::manifests::selector::Labels;
 use gauntlet_core::yaml::Located;
 use serde::Deserialize;
 
-/// Claims, and the promises about their volumes. At least one of `shared`, `boundToNode`, `retained` and `closed` is set.
+/// Claims, and the promises about their volumes. At least one of `shared`, `boundToNode`,
+/// `retained` and `closed` is set.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct VolumePromise {

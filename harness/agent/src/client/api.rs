@@ -118,7 +118,8 @@ impl Api {
         Ok(())
     }
 
-    /// Repeats the steps that log in, unless that is under way. If it fails, the next requests do too, and are recorded.
+    /// Repeats the steps that log in, unless that is under way. If it fails, the next requests do too,
+    /// and are recorded.
     pub async fn log_in(&self) {
         let Ok(_alone) = self.login.try_lock() else { return };
         for step in self.config.prepare.iter().filter(|step| step.login) {
@@ -141,7 +142,8 @@ impl Api {
         Ok(())
     }
 
-    /// Sends a request with these further values. Returns its response, which is a success or says that something is missing.
+    /// Sends a request with these further values. Returns its response, which is a success or says that
+    /// something is missing.
     ///
     /// # Errors
     /// There is no such response. If the session has ended, the client logs in again for later requests.

@@ -15,7 +15,8 @@ use super::recorder::Recorder;
 /// Between two lookups of a name, and how long one may take.
 const EVERY: Duration = Duration::from_secs(1);
 
-/// Records lookups of the names until the client stops. While all operations succeed it leaves DNS and its caches alone.
+/// Records lookups of the names until the client stops. While all operations succeed it leaves DNS and
+/// its caches alone.
 ///
 /// # Errors
 /// The history cannot be written.

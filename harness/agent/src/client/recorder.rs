@@ -308,7 +308,8 @@ mod tests {
     #[test]
     fn history_spans_client_restarts() {
         let folder = tempfile::tempdir().unwrap();
-        std::fs::write(folder.path().join("c-0.jsonl"), "{\"kind\":\"invoke\",\"client\":\"c-0\",\"process\":0,\"id\":1,\"at\":{\"mono_us\":1,\"wall_us\":1},\"op\":{\"type\":\"http_probe\",\"target\":\"t\"}}\n{\"kind\":\"comp").unwrap();
+        std::fs::write(folder.path().join("c-0.jsonl"), "{\"kind\":\"invoke\",\"client\":\"c-0\",\"process\":0,\"id\":1,\"at\":{\"mono_us\":1,\"wall_us\":1},\"op\":{\"type\":\"http_probe\",\"target\":\"t\"}}\n\
+            {\"kind\":\"comp").unwrap();
         let recorder = Recorder::create(folder.path(), "c", false).unwrap();
         recorder.invoke(0, &group(), probe()).unwrap();
         let history = recorder.history().unwrap();

@@ -249,8 +249,8 @@ impl ServicesClient {
     /// A gRPC health check. A server without the health service counts as ok, and one that returns `UNAVAILABLE` as
     /// failed.
     ///
-    /// A call that the server provably never saw is sent once more, as gRPC's own libraries do whatever their settings ("transparent
-    /// retries", gRFC A6). Otherwise no server could shut down without failing calls.
+    /// A call that the server provably never saw is sent once more, as gRPC's own libraries do whatever their settings
+    /// ("transparent retries", gRFC A6). Otherwise no server could shut down without failing calls.
     async fn check(&self, service: &ServiceConfig, kept: Option<Channel>) -> Completion {
         let channel = match kept.map_or_else(|| self.tls.channel(service), Ok) {
             Ok(channel) => channel,
@@ -283,8 +283,8 @@ impl ServicesClient {
         }
     }
 
-    /// A request is sent once more if its kept connection closes at that moment, as browsers and proxies do (RFC 9112, 9.3.1). No
-    /// server can close an idle connection without that race.
+    /// A request is sent once more if its kept connection closes at that moment, as browsers and proxies do (RFC 9112,
+    /// 9.3.1). No server can close an idle connection without that race.
     async fn get(&self, service: &ServiceConfig, keeps: bool) -> Completion {
         let (clients, url) = match service.url.split_once("://") {
             Some(("h2c", rest)) => (&self.http2, format!("http://{rest}")),

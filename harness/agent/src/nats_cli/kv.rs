@@ -1,4 +1,5 @@
-//! `nats kv`. A bucket is the stream `KV_<bucket>`, and the value of a key is the last message on `$KV.<bucket>.<key>` (ADR-8 of NATS).
+//! `nats kv`. A bucket is the stream `KV_<bucket>`, and the value of a key is the last message on `$KV.<bucket>.<key>`
+//! (ADR-8 of NATS).
 
 use anyhow::{Context, Result, bail};
 use async_nats::HeaderMap;

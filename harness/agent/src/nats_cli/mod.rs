@@ -44,7 +44,8 @@ use crate::output;
 use api::{Api, refusal};
 
 /// The hint for an unimplemented command or option.
-pub(crate) const SUBSET_HINT: &str = "on an embedded cluster `nats` supports only a subset of its commands and options; `--cluster kind` runs the real one";
+pub(crate) const SUBSET_HINT: &str = "on an embedded cluster `nats` supports only a subset of its commands and \
+    options; `--cluster kind` runs the real one";
 
 /// The two files of a backup.
 const META: &str = "backup.json";

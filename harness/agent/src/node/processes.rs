@@ -107,7 +107,8 @@ fn owner(proc: &Path, pid: i32) -> Option<Owner> {
     Some(container.map_or(Owner::Node, |container| Owner::Container(Process { pid, container, state })))
 }
 
-/// Whether SIGSTOP was sent and has not yet reached the process. `ShdPnd:` is a mask with a bit for each signal, from 1.
+/// Whether SIGSTOP was sent and has not yet reached the process.
+/// `ShdPnd:` is a mask with a bit for each signal, from 1.
 fn has_pending_stop(status: &str) -> bool {
     let mask = status.lines().find_map(|line| u64::from_str_radix(line.strip_prefix("ShdPnd:")?.trim(), 16).ok());
     mask.is_some_and(|mask| mask & (1 << (Signal::SIGSTOP as i32 - 1)) != 0)

@@ -1,7 +1,8 @@
 //! The clients of stores, a folder for each protocol.
 //!
-//! Each has a client (`agent client PROTOCOL`), and commands that print JSON (`agent store PROTOCOL COMMAND`). `fill`, `dump`,
-//! `wipe` and `probe` are those of the test dataset. Servers and credentials come from the variables that the store's own clients use.
+//! Each has a client (`agent client PROTOCOL`), and commands that print JSON (`agent store PROTOCOL COMMAND`).
+//! `fill`, `dump`, `wipe` and `probe` are those of the test dataset. Servers and credentials come from the variables
+//! that the store's own clients use.
 
 pub mod etcd;
 pub mod mysql;

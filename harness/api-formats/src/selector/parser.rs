@@ -177,10 +177,10 @@ fn check_key(key: &str) -> Result<(), String> {
 fn check_value(value: &str) -> Result<(), String> {
     check_label_text(value).ok_or_else(|| {
         format!(
-            "unable to parse requirement: values[0][value]: Invalid value: \"{value}\": a valid label must be an empty \
-             string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric \
-             character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is \
-             '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"
+            "unable to parse requirement: values[0][value]: Invalid value: \"{value}\": \
+             a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', \
+             and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', \
+             regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"
         )
     })
 }

@@ -1,5 +1,5 @@
-//! Rolls out a migration that fails in the middle of a step, in every attempt. Scenarios check that the old release goes
-//! on serving, and that it can be restored.
+//! Rolls out a migration that fails in the middle of a step, in every attempt.
+//! Scenarios check that the old release goes on serving, and that it can be restored.
 
 use super::{DatabaseMigration, End, HALF_DONE_WITHIN, Release};
 use crate::disturbance::Disturbance;

@@ -24,7 +24,8 @@ use std::time::{Duration, Instant};
 
 findings! {
     pub MigrationKilled { pod: String } = "migration-killed" => format!("{pod} was killed in the middle of a step");
-    KilledTooLate { pod: String } = "killed-too-late" => format!("{pod} may have finished its step before it was killed");
+    KilledTooLate { pod: String } = "killed-too-late"
+        => format!("{pod} may have finished its step before it was killed");
 }
 
 /// The migration's pause at its midpoint: long enough to detect it and kill the pod.

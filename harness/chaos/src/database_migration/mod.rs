@@ -1,5 +1,5 @@
-//! Rolls out a release's database migrations and breaks them in the middle of a step. Stand-ins run the migrations, since
-//! there is no way to know when a real program is half done.
+//! Rolls out a release's database migrations and breaks them in the middle of a step. Stand-ins run the migrations,
+//! since there is no way to know when a real program is half done.
 //!
 //! - `interrupted`: the first run is killed, and a later one may complete them
 //! - `failing`: every run fails
@@ -290,8 +290,11 @@ mod tests {
             "spec": {"replicas": 2, "selector": {}, "template": {}}});
         let pod = |release: &str, ready: &str| {
             let init = json!([{"name": "migrate", "env": [{"name": RELEASE, "value": release}]}]);
-            let pod = json!({"metadata": {"name": "p", "namespace": "shop"}, "spec": {"initContainers": init, "containers": []},
-                "status": {"conditions": [{"type": "Ready", "status": ready}]}});
+            let pod = json!({
+                "metadata": {"name": "p", "namespace": "shop"},
+                "spec": {"initContainers": init, "containers": []},
+                "status": {"conditions": [{"type": "Ready", "status": ready}]},
+            });
             Arc::new(serde_json::from_value::<Pod>(pod).unwrap())
         };
         let text = str::to_owned;

@@ -80,7 +80,10 @@ mod tests {
             (json!({"backoffLimit": null}), json!({"volumes": object["volumes"]})),
             (
                 json!({"volumes": [{"name": "tls", "secret": {"secretName": "b"}}]}),
-                json!({"backoffLimit": 6, "volumes": [{"name": "tls", "secret": {"secretName": "b"}}, {"name": "tmp"}]}),
+                json!({
+                    "backoffLimit": 6,
+                    "volumes": [{"name": "tls", "secret": {"secretName": "b"}}, {"name": "tmp"}],
+                }),
             ),
             (
                 json!({"volumes": [{"name": "new"}]}),

@@ -67,8 +67,8 @@ const HTML: &str = "it answers with an HTML page, as a proxy or load balancer do
 pub const NOT_KUBERNETES: &str = "Failed to parse error data";
 
 /// Why an API server cannot be used, and a hint, to which the kubeconfig's name is appended. `cause` is the innermost
-/// error; `is_html` is whether the response was an HTML page; `expired` is the client certificate's expiry date, if that
-/// has passed.
+/// error; `is_html` is whether the response was an HTML page; `expired` is the client certificate's expiry date,
+/// if that has passed.
 pub fn explain(server: &str, cause: &str, is_html: bool, expired: Option<&str>) -> Option<(String, &'static str)> {
     let mentions = |texts: &[&str]| texts.iter().any(|text| cause.contains(text));
     if let Some(date) = expired.filter(|_| mentions(&REFUSES_CLIENT)) {
@@ -213,8 +213,9 @@ mod tests {
     async fn unusable_kubeconfig_is_explained_without_its_secrets() {
         let config = |server: &str| {
             format!(
-                "apiVersion: v1\nkind: Config\ncurrent-context: c\nusers: [{{name: u, user: {{token: hunter2}}}}]\n\
-                 clusters: [{{name: c, cluster: {{{server}}}}}]\ncontexts: [{{name: c, context: {{cluster: c, user: u}}}}]\n"
+                "apiVersion: v1\nkind: Config\ncurrent-context: c\n\
+                 users: [{{name: u, user: {{token: hunter2}}}}]\nclusters: [{{name: c, cluster: {{{server}}}}}]\n\
+                 contexts: [{{name: c, context: {{cluster: c, user: u}}}}]\n"
             )
         };
         let folder = tempfile::tempdir().unwrap();

@@ -1,5 +1,5 @@
-//! Turns what addresses have tried into edges between workloads. A policy is named only if no attempt passed, and its rules deny
-//! the connection. Pure.
+//! Turns what addresses have tried into edges between workloads. A policy is named only if no attempt passed,
+//! and its rules deny the connection. Pure.
 
 use embedded_traffic::activity::{Activity, Attempt};
 use gauntlet_core::connections::policies::{End, Policies, Subject};
@@ -18,7 +18,8 @@ findings! {
         => format!("its connections to {to} on port {port}/{protocol} were dropped by {by}");
     NoSuchPort { service: String, port: u16 } = "no-such-port"
         => format!("it called port {port} of Service {service}, which has no such port");
-    pub NotResolved { name: String } = "name-not-resolved" => format!("it looked up the name {name}, which does not resolve");
+    pub NotResolved { name: String } = "name-not-resolved"
+        => format!("it looked up the name {name}, which does not resolve");
     Denied { request: String, account: String } = "request-denied"
         => format!("the API denied its request to {request}, as ServiceAccount {account}");
 }

@@ -11,8 +11,8 @@ use kube::ResourceExt;
 use std::path::Path;
 
 /// Writes the last `room` bytes of the log of each of the pod's containers, and returns the bytes written. If a log
-/// cannot be read and has not been saved before, the error is written instead. A log never replaces a longer one: that of a pod
-/// which is going may already be empty, or be its successor's.
+/// cannot be read and has not been saved before, the error is written instead. A log never replaces a longer one:
+/// that of a pod which is going may already be empty, or be its successor's.
 pub async fn keep_logs(access: &Access, pod: &Pod, folder: &Path, redactor: &Redactor, room: usize) -> usize {
     let namespace = pod.namespace().unwrap_or_default();
     let name = pod.name_any();

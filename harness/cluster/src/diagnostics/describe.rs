@@ -200,15 +200,42 @@ mod tests {
 
     #[test]
     fn summary_details_only_unhealthy_state() {
-        let node = json!({"metadata": {"name": "n1"}, "spec": {"unschedulable": true, "taints": [{"key": "k", "effect": "NoSchedule"}]},
-            "status": {"nodeInfo": {"kubeletVersion": "v1"}, "conditions": [
-                {"type": "Ready", "status": "Unknown", "reason": "NodeStatusUnknown", "message": "silent", "lastTransitionTime": "t"},
-                {"type": "MemoryPressure", "status": "False"}]}});
-        let pod = json!({"metadata": {"namespace": "shop", "name": "db-0"}, "spec": {"nodeName": "n1"},
-            "status": {"phase": "Running", "podIP": "10.0.0.1", "containerStatuses": [{"name": "db", "ready": false, "restartCount": 2,
-                "state": {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off"}},
-                "lastState": {"terminated": {"exitCode": 137, "reason": "OOMKilled", "finishedAt": "t1"}}}],
-                "conditions": [{"type": "Ready", "status": "False", "reason": "ContainersNotReady"}, {"type": "PodScheduled", "status": "True"}]}});
+        let node = json!({
+            "metadata": {"name": "n1"},
+            "spec": {"unschedulable": true, "taints": [{"key": "k", "effect": "NoSchedule"}]},
+            "status": {
+                "nodeInfo": {"kubeletVersion": "v1"},
+                "conditions": [
+                    {
+                        "type": "Ready",
+                        "status": "Unknown",
+                        "reason": "NodeStatusUnknown",
+                        "message": "silent",
+                        "lastTransitionTime": "t",
+                    },
+                    {"type": "MemoryPressure", "status": "False"},
+                ],
+            },
+        });
+        let pod = json!({
+            "metadata": {"namespace": "shop", "name": "db-0"},
+            "spec": {"nodeName": "n1"},
+            "status": {
+                "phase": "Running",
+                "podIP": "10.0.0.1",
+                "containerStatuses": [{
+                    "name": "db",
+                    "ready": false,
+                    "restartCount": 2,
+                    "state": {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off"}},
+                    "lastState": {"terminated": {"exitCode": 137, "reason": "OOMKilled", "finishedAt": "t1"}},
+                }],
+                "conditions": [
+                    {"type": "Ready", "status": "False", "reason": "ContainersNotReady"},
+                    {"type": "PodScheduled", "status": "True"},
+                ],
+            },
+        });
         let out = summary(&found(&[("nodes", node), ("pods", pod)]));
         for expected in [
             "n1 kubelet v1",
@@ -225,14 +252,21 @@ mod tests {
 
     #[test]
     fn events_of_both_apis_are_sorted_together() {
-        let old = json!({"lastTimestamp": "2026-01-01T00:00:02Z", "type": "Warning", "reason": "Killing", "message": "b", "count": 3,
-            "involvedObject": {"kind": "Pod", "name": "db-0"}});
+        let old = json!({
+            "lastTimestamp": "2026-01-01T00:00:02Z",
+            "type": "Warning",
+            "reason": "Killing",
+            "message": "b",
+            "count": 3,
+            "involvedObject": {"kind": "Pod", "name": "db-0"},
+        });
         let new = json!({"eventTime": "2026-01-01T00:00:01.5Z", "type": "Normal", "reason": "Scheduled", "note": "a",
             "regarding": {"kind": "Pod", "name": "db-0"}});
         let out = events(&found(&[("events", old), ("events", new)]));
         assert_eq!(
             out,
-            "2026-01-01T00:00:01.5Z Normal Pod db-0 Scheduled: a\n2026-01-01T00:00:02Z Warning Pod db-0 Killing: b (3 times)\n"
+            "2026-01-01T00:00:01.5Z Normal Pod db-0 Scheduled: a\n\
+             2026-01-01T00:00:02Z Warning Pod db-0 Killing: b (3 times)\n"
         );
     }
 }

@@ -1,4 +1,5 @@
-//! Makes sure that this machine has the programs that a system and its scenarios need. `gauntlet-programs` fetches them.
+//! Makes sure that this machine has the programs that a system and its scenarios need.
+//! `gauntlet-programs` fetches them.
 
 pub mod programs;
 

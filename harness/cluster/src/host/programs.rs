@@ -140,7 +140,8 @@ pub fn use_busybox(objects: &[Value], real: &[String]) -> bool {
     packaged(objects, real).any(|image| of_tools.contains(&short_name(image)) || image.contains("-alpine"))
 }
 
-/// The packaged programs for an image, the main one first. One that only shares the last part of an official name has none.
+/// The packaged programs for an image, the main one first. One that only shares the last part of
+/// an official name has none.
 fn image_programs(image: &str) -> Vec<Program> {
     match short_name(image) {
         "redis" => REDIS.to_vec(),

@@ -1,5 +1,5 @@
-//! A proxy on loopback between one `kubectl` and the API. It keeps the cluster's credentials: `kubectl` gets a token that
-//! is good for this proxy alone.
+//! A proxy on loopback between one `kubectl` and the API. It keeps the cluster's credentials:
+//! `kubectl` gets a token that is good for this proxy alone.
 
 use super::scope::{Decision, Scope};
 use crate::access::{Access, RUN_LABEL, error_message};

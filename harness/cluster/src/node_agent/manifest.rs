@@ -31,7 +31,14 @@ pub fn objects(run: &str, image: &str) -> Vec<Value> {
             "name": CONTAINER,
             "image": image,
             "imagePullPolicy": "IfNotPresent",
-            "command": [PROGRAM, "agent", "node", "serve", format!("--run={run}"), format!("--lease-seconds={LEASE_SECONDS}")],
+            "command": [
+                PROGRAM,
+                "agent",
+                "node",
+                "serve",
+                format!("--run={run}"),
+                format!("--lease-seconds={LEASE_SECONDS}"),
+            ],
             // Needed to signal other pods' processes and to enter their network namespaces.
             "securityContext": {"privileged": true, "runAsUser": 0, "runAsGroup": 0},
             // Where `nft` is.

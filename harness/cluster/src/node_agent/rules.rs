@@ -133,8 +133,12 @@ mod tests {
             });
             Arc::new(serde_json::from_value(pod).unwrap())
         };
-        let node = json!({"metadata": {"name": "n2"},
-            "status": {"addresses": [{"type": "InternalIP", "address": "192.0.2.2"}, {"type": "Hostname", "address": "n2"}]}});
+        let node = json!({
+            "metadata": {"name": "n2"},
+            "status": {
+                "addresses": [{"type": "InternalIP", "address": "192.0.2.2"}, {"type": "Hostname", "address": "n2"}],
+            },
+        });
         Snapshot {
             pods: vec![
                 pod("a", "n1", "10.0.0.1", false),

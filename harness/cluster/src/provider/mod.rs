@@ -108,7 +108,8 @@ pub trait Provider: Send + Sync {
         Vec::new()
     }
 
-    /// How many clusters a run may use at once. Without a `requested` number, it uses only as many of them as this machine has room for.
+    /// How many clusters a run may use at once. Without a `requested` number, it uses only as many of them as this
+    /// machine has room for.
     ///
     /// # Errors
     /// This provider cannot supply as many.
@@ -164,8 +165,8 @@ pub trait Provider: Send + Sync {
     async fn discard(&self, id: &str) -> Result<(), Error>;
 }
 
-/// One running cluster. What it can do beyond the Kubernetes API is grouped by concern in [`beyond_api`]; a cluster without
-/// the capability returns an error that says so.
+/// One running cluster. What it can do beyond the Kubernetes API is grouped by concern in [`beyond_api`];
+/// a cluster without the capability returns an error that says so.
 #[async_trait]
 pub trait Cluster: Send + Sync {
     fn id(&self) -> &str;

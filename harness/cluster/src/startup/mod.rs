@@ -120,7 +120,8 @@ impl Startup {
         Self { standstill: Standstill::new(is_simulated, within / 2), ..Self::default() }
     }
 
-    /// Unknown programs may take long to start. Beside a crash they have the time of a job, and otherwise all of `within`.
+    /// Unknown programs may take long to start. Beside a crash they have the time of a job,
+    /// and otherwise all of `within`.
     #[must_use]
     pub fn with_unknown_programs(mut self, has_some: bool) -> Self {
         self.standstill.has_unknown_programs = has_some;
@@ -208,8 +209,8 @@ impl Startup {
         }
     }
 
-    /// Jobs that never end, once everything else is up. On a simulated cluster also workloads that wait for nothing but probes which do
-    /// not succeed, or init containers that do not end.
+    /// Jobs that never end, once everything else is up. On a simulated cluster also workloads that wait for nothing but
+    /// probes which do not succeed, or init containers that do not end.
     pub fn stalled_problems(
         &mut self,
         now: Instant,

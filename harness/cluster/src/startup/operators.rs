@@ -98,7 +98,12 @@ impl Operators<'_> {
             {
                 let metadata = json!({"name": live.metadata.name, "namespace": live.metadata.namespace,
                     "labels": live.metadata.labels, "ownerReferences": live.metadata.owner_references});
-                let object = json!({"apiVersion": resource.api_version, "kind": kind, "metadata": metadata, "spec": live.data["spec"]});
+                let object = json!({
+                    "apiVersion": resource.api_version,
+                    "kind": kind,
+                    "metadata": metadata,
+                    "spec": live.data["spec"],
+                });
                 let live = Manifest { object, file: String::new() };
                 created.extend(custom::is_created(&live, self.manifests, &self.namespaces).then_some(live));
             }

@@ -1,4 +1,5 @@
-//! Objects that pods refer to and cannot start without, and which of them exist; and workloads whose pods the API refuses.
+//! Objects that pods refer to and cannot start without, and which of them exist;
+//! and workloads whose pods the API refuses.
 
 use crate::access::Access;
 use k8s_openapi::api::core::v1::{

@@ -12,8 +12,8 @@ use std::time::Duration;
 /// about to exit.
 const RUNS_FOR: Duration = Duration::from_secs(5);
 
-/// Everything that keeps these workloads from their steady state; empty when they are in order. `now` is compared with the
-/// times that the cluster reports.
+/// Everything that keeps these workloads from their steady state; empty when they are in order.
+/// `now` is compared with the times that the cluster reports.
 pub fn unmet_conditions(workloads: &[WorkloadRef], snapshot: &Snapshot, now: Timestamp) -> Vec<String> {
     let unready = workloads.iter().filter(|workload| workload.is_unready(snapshot));
     let lacks: Vec<String> = unready.map(|workload| lacking_workload(workload, snapshot)).collect();
@@ -66,8 +66,16 @@ mod tests {
     use std::sync::Arc;
 
     fn deployment_of(name: &str, wanted: i32, ready: i32, observed: i64) -> Value {
-        json!({"metadata": {"name": name, "namespace": "cordum", "generation": 2}, "spec": {"replicas": wanted, "selector": {}, "template": {}},
-               "status": {"observedGeneration": observed, "replicas": wanted, "updatedReplicas": wanted, "readyReplicas": ready}})
+        json!({
+            "metadata": {"name": name, "namespace": "cordum", "generation": 2},
+            "spec": {"replicas": wanted, "selector": {}, "template": {}},
+            "status": {
+                "observedGeneration": observed,
+                "replicas": wanted,
+                "updatedReplicas": wanted,
+                "readyReplicas": ready,
+            },
+        })
     }
 
     fn ready_pod(name: &str) -> Arc<Pod> {
@@ -97,7 +105,12 @@ mod tests {
     fn a_deployment_that_lacks_pods_names_the_ready_ones_and_the_refusal() {
         let mut object = deployment_of("cordum-api-gateway", 2, 2, 2);
         object["spec"]["replicas"] = 7.into();
-        object["status"]["conditions"] = json!([{"type": "ReplicaFailure", "status": "True", "reason": "FailedCreate", "message": "exceeded quota"}]);
+        object["status"]["conditions"] = json!([{
+            "type": "ReplicaFailure",
+            "status": "True",
+            "reason": "FailedCreate",
+            "message": "exceeded quota",
+        }]);
         let expected = "deployment cordum-api-gateway 2/7 ready (exceeded quota)";
         assert_eq!(lack_of_gateway(object).as_deref(), Some(expected));
     }
@@ -114,8 +127,11 @@ mod tests {
             let state = json!({"running": {"startedAt": "2026-01-01T00:00:10Z"}});
             let status =
                 json!({"name": "main", "image": "i", "imageID": "", "ready": false, "restartCount": 1, "state": state});
-            let pod = json!({"metadata": {"name": "worker-0"}, "spec": {"containers": [{"name": "main", "readinessProbe": probe}]},
-                "status": {"containerStatuses": [status]}});
+            let pod = json!({
+                "metadata": {"name": "worker-0"},
+                "spec": {"containers": [{"name": "main", "readinessProbe": probe}]},
+                "status": {"containerStatuses": [status]},
+            });
             serde_json::from_value::<Pod>(pod).unwrap()
         };
         let at = |time: &str| time.parse::<Timestamp>().unwrap();
@@ -146,8 +162,13 @@ mod tests {
     #[test]
     fn a_daemon_set_that_its_controller_has_not_seen_is_not_ready() {
         for (observed, expected) in [(None, 1), (Some(1), 0)] {
-            let status = json!({"observedGeneration": observed, "currentNumberScheduled": 0, "desiredNumberScheduled": 0,
-                "numberMisscheduled": 0, "numberReady": 0});
+            let status = json!({
+                "observedGeneration": observed,
+                "currentNumberScheduled": 0,
+                "desiredNumberScheduled": 0,
+                "numberMisscheduled": 0,
+                "numberReady": 0,
+            });
             let object = json!({"metadata": {"name": "agent", "namespace": "shop", "generation": 1}, "status": status});
             let set = Arc::new(serde_json::from_value(object).unwrap());
             let snapshot = Snapshot { daemon_sets: vec![set], ..Snapshot::default() };

@@ -23,7 +23,12 @@ fn snapshot(container: &Value, is_db_ready: bool) -> Snapshot {
         json!({"name": POD, "namespace": "shop", "labels": {"pod-template-hash": "5d"}, "ownerReferences": [owner]});
     let pod = json!({"metadata": metadata, "spec": {"containers": []}, "status": {"containerStatuses": [container]}});
     let owner = json!({"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "db-5d", "uid": "u"});
-    let metadata = json!({"name": "db-5d-a", "namespace": "shop", "labels": {"pod-template-hash": "5d"}, "ownerReferences": [owner]});
+    let metadata = json!({
+        "name": "db-5d-a",
+        "namespace": "shop",
+        "labels": {"pod-template-hash": "5d"},
+        "ownerReferences": [owner],
+    });
     let ready = json!([{"type": "Ready", "status": if is_db_ready { "True" } else { "False" }}]);
     let db = json!({"metadata": metadata, "spec": {"containers": []}, "status": {"conditions": ready}});
     let deployments = vec![deployment("web", 0), deployment("db", i32::from(is_db_ready))];
@@ -367,8 +372,10 @@ fn with_migration(mut snapshot: Snapshot, migration: Migration) -> Snapshot {
         let status =
             json!({"name": "main", "image": "", "imageID": "", "ready": true, "restartCount": 0, "state": state});
         let ready = json!({"type": "Ready", "status": if phase == "Running" { "True" } else { "False" }});
-        let pod = json!({"metadata": {"name": format!("migrate-{number}"), "namespace": "shop", "ownerReferences": [owner]},
-            "status": {"phase": phase, "conditions": [ready], "containerStatuses": [status]}});
+        let pod = json!({
+            "metadata": {"name": format!("migrate-{number}"), "namespace": "shop", "ownerReferences": [owner]},
+            "status": {"phase": phase, "conditions": [ready], "containerStatuses": [status]},
+        });
         Arc::new(serde_json::from_value::<Pod>(pod).unwrap())
     };
     let mut job = json!({"metadata": {"name": "migrate", "namespace": "shop"}});

@@ -151,8 +151,8 @@ impl Pair<'_> {
     }
 }
 
-/// Compares `new` with `old`. `level` is the probability of any false alarm over all metrics together. Scenarios that were
-/// not run are left out.
+/// Compares `new` with `old`. `level` is the probability of any false alarm over all metrics together.
+/// Scenarios that were not run are left out.
 pub fn compare(old: &[Measurement], new: &[Measurement], level: f64) -> Vec<MetricComparison> {
     let before = by_key(old);
     let now = by_key(new);

@@ -1,5 +1,5 @@
-//! The exact rank test of Wilcoxon, Mann and Whitney, one-sided, with ties: the probability that new values rank as high
-//! among all values as they do, or higher, were they no different from the old ones.
+//! The exact rank test of Wilcoxon, Mann and Whitney, one-sided, with ties: the probability that new values rank as
+//! high among all values as they do, or higher, were they no different from the old ones.
 
 /// The probability, between 0 and 1; 1 where one side is empty.
 ///

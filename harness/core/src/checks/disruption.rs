@@ -25,7 +25,9 @@ findings! {
     Granted { granted: u32, allowed: u32, replicas: u32, within_us: u64, other_pods: Vec<String> } = "evictions-granted"
         => format!("{granted} granted at once, {allowed} allowed")
         => match granted {
-            0 => format!("no pod of {{subject}} could be evicted while all {replicas} were ready; its budget allows {allowed}"),
+            0 => format!(
+                "no pod of {{subject}} could be evicted while all {replicas} were ready; its budget allows {allowed}"
+            ),
             _ if granted > allowed && !other_pods.is_empty() => format!(
                 "{granted} pods of {{subject}} were evicted at once, since its budget also counts other pods: {}",
                 list(other_pods)
@@ -217,7 +219,8 @@ pub enum DrainResult {
     NotEmpty {
         left: String,
     },
-    /// A pod was left whose disruption budget allows no eviction although all of its pods are ready: more time would not have helped.
+    /// A pod was left whose disruption budget allows no eviction although all of its pods are ready:
+    /// more time would not have helped.
     Blocked {
         budget: String,
     },

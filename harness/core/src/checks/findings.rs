@@ -1,4 +1,5 @@
-//! What checks of clients' histories find. The engine reads some of the values, to tell whether overload may be the cause.
+//! What checks of clients' histories find. The engine reads some of the values,
+//! to tell whether overload may be the cause.
 
 use crate::findings;
 use crate::words::{self, count, list, milliseconds, number, seconds, seconds_beside, was};
@@ -32,7 +33,8 @@ findings! {
         0 => format!("all of {}", count(*acknowledged)),
         _ => sentences::examples(anomalies),
     };
-    pub CleanControl { operations: u64 } = "clean-control" => format!("{operations} operations without the fault, and nothing lost");
+    pub CleanControl { operations: u64 } = "clean-control"
+        => format!("{operations} operations without the fault, and nothing lost");
     /// The longest time without a successful operation while the client was trying.
     #[derive(Deserialize)]
     pub Unavailable { client: String, group: Option<OperationGroup>, us: u64, limit_us: u64 } = "unavailable"
@@ -56,13 +58,17 @@ findings! {
             let allowed = seconds(*limit_us);
             let stale = seconds(*stale_us);
             format!(
-                "DNS lacked the new address of {name} for {stale} after its pod was ready again, so that clients did not \
-                 reach {client} for {took}; {allowed} are allowed"
+                "DNS lacked the new address of {name} for {stale} after its pod was ready again, \
+                 so that clients did not reach {client} for {took}; {allowed} are allowed"
             )
         };
     /// Requests whose connection the server closed before responding.
     pub CutRequests { cut: u64, of: u64, limit: u64 } = "cut-requests"
-        => format!("{} of {} requests were interrupted and have an unknown outcome, {limit} allowed", count(*cut), count(*of))
+        => format!(
+            "{} of {} requests were interrupted and have an unknown outcome, {limit} allowed",
+            count(*cut),
+            count(*of)
+        )
         => "pods of {subject} ended in the middle of requests: {finding}";
     #[derive(Deserialize)]
     pub FailedRequests {
@@ -92,10 +98,15 @@ findings! {
         };
     /// Outcomes of publishes that must not be acknowledged. The unanswered ones timed out or lost their connection.
     pub PublishOutcomes { refused: u64, unanswered: u64, acknowledged: u64 } = "publish-outcomes"
-        => format!("{} of {} publishes were acknowledged", count(*acknowledged), count(acknowledged + refused + unanswered))
+        => format!(
+            "{} of {} publishes were acknowledged",
+            count(*acknowledged),
+            count(acknowledged + refused + unanswered)
+        )
         => "{finding}{during}; none may be";
     /// Requests that must not succeed, and how many did.
-    pub MustFail { succeeded: u64, of: u64 } = "must-fail" => format!("{} of {} requests succeeded", count(*succeeded), count(*of));
+    pub MustFail { succeeded: u64, of: u64 } = "must-fail"
+        => format!("{} of {} requests succeeded", count(*succeeded), count(*of));
     /// The longest time in which no pod of a Service was ready.
     pub WithoutPods { us: u64 } = "without-pods"
         => format!("none for {}", seconds(*us))

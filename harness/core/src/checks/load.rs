@@ -388,8 +388,8 @@ impl Failures {
 
 /// The hint for requests that were, or may have been, routed to terminating pods.
 pub const PRE_STOP_PAUSE: &str = "\
-Services send requests to a terminating pod for a second or more. Delay SIGTERM in each container that serves, for longer \
-than that and its slowest request, and keep terminationGracePeriodSeconds above the delay:
+Services send requests to a terminating pod for a second or more. Delay SIGTERM in each container that serves, \
+for longer than that and its slowest request, and keep terminationGracePeriodSeconds above the delay:
   lifecycle:
     preStop:
       sleep: {seconds: 5}";

@@ -24,7 +24,8 @@ findings! {
         => format!("it calls {call}, but Service {service} is headless and does not forward to its pods' port {port}");
     NoPodName { call: String, set: String } = "no-pod-name"
         => format!("it calls {call}, but that Service is not the serviceName of StatefulSet {set}");
-    pub CallBlocked { call: String, by: String } = "call-blocked" => format!("it calls {call}, which is blocked by {by}");
+    pub CallBlocked { call: String, by: String } = "call-blocked"
+        => format!("it calls {call}, which is blocked by {by}");
 }
 
 /// Everything in the manifests that runs pods.
@@ -101,7 +102,8 @@ impl<'a> Calls<'a, '_> {
         self.workloads.iter().find(|it| (it.kind, it.name) == ("StatefulSet", set))
     }
 
-    /// Whether the name is meant for a Service of these manifests, not for one of another deployment or an external host.
+    /// Whether the name is meant for a Service of these manifests, not for one of another deployment or
+    /// an external host.
     fn is_expected(&self, caller: &Workload<'a>, name: &ServiceName<'_>, host: &str) -> bool {
         let is_own = self.workloads.iter().any(|it| it.namespace == name.namespace);
         if address::is_qualified(host) {
@@ -175,7 +177,8 @@ impl<'a> Calls<'a, '_> {
         Some(CallBlocked { call: call.to_owned(), by }.into())
     }
 
-    /// Whether an egress rule lets the workload call more than fixed addresses. The names may be in Secrets or in its image.
+    /// Whether an egress rule lets the workload call more than fixed addresses.
+    /// The names may be in Secrets or in its image.
     fn is_meant_to_call(&self, caller: &Workload<'a>) -> bool {
         let policies = self.manifests.by_kind("NetworkPolicy").filter(|it| it.namespace() == caller.namespace);
         let own = policies.map(|it| &it.object["spec"]).filter(|spec| caller.is_selected(&spec["podSelector"]));

@@ -135,8 +135,8 @@ fn port_beside(name: &str, variables: &BTreeMap<String, String>) -> Option<u16> 
     ["PORT", "PORT_NUMBER"].iter().find_map(|ending| variables.get(&format!("{stem}{ending}"))?.parse().ok())
 }
 
-/// The server in a connection string that is no URL: `host=db port=5432` of libpq and ADO.NET, or `@tcp(db:3306)/` of Go's
-/// MySQL driver.
+/// The server in a connection string that is no URL: `host=db port=5432` of libpq and ADO.NET,
+/// or `@tcp(db:3306)/` of Go's MySQL driver.
 fn in_connection_string(text: &str) -> Option<(&str, u16)> {
     let pairs = || address::words(text).filter_map(|word| word.split_once('='));
     let value_of = |keys: &[&str]| Some(pairs().find(|(key, _)| keys.iter().any(|it| key.eq_ignore_ascii_case(it)))?.1);

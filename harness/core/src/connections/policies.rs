@@ -77,7 +77,8 @@ pub struct Policies {
 }
 
 impl Policies {
-    /// The NetworkPolicies and Namespaces among these objects. Other namespaces may have any label, except `kube-system`.
+    /// The NetworkPolicies and Namespaces among these objects. Other namespaces may have any label,
+    /// except `kube-system`.
     pub fn from_objects<'a>(objects: impl IntoIterator<Item = &'a Value>) -> Self {
         let mut items = Vec::new();
         let mut namespaces = BTreeMap::from([("kube-system".to_owned(), Labels::new())]);

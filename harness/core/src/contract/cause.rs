@@ -20,7 +20,8 @@ pub struct Cause {
     /// What is wrong in its labels and annotations.
     #[serde(default)]
     pub metadata: Value,
-    /// What is wrong in the `data` of a ConfigMap or a Secret; that of a Secret is in Base64. `null` stands for a key that is missing.
+    /// What is wrong in the `data` of a ConfigMap or a Secret; that of a Secret is in Base64.
+    /// `null` stands for a key that is missing.
     #[serde(default)]
     pub data: Value,
     /// Objects that are part of the mistake: they are created before it, and deleted once it is corrected.

@@ -1,30 +1,33 @@
-//! The `kubectl` commands that a contract may have. Subcommands and options are allowed by name, so that a command cannot
-//! choose a cluster or credentials, start a program, or use a file outside of the contract's folder.
+//! The `kubectl` commands that a contract may have. Subcommands and options are allowed by name, so that a command
+//! cannot choose a cluster or credentials, start a program, or use a file outside of the contract's folder.
 
 use std::collections::BTreeSet;
 use std::path::{Component, Path};
 
 /// Subcommands that only send requests to the API, and do so whatever follows them.
-const VERBS: &str = "annotate api-resources api-versions apply autoscale cordon delete describe drain events exec explain \
-    expose get label logs patch replace rollout run scale set taint top uncordon version wait";
+const VERBS: &str = "annotate api-resources api-versions apply autoscale cordon delete describe drain events exec \
+                     explain expose get label logs patch replace rollout run scale set taint top uncordon version wait";
 
 /// The same for `create`, which starts a plugin for a word that it does not know.
-const CREATED: &str = "clusterrole clusterrolebinding cj cm configmap cronjob deploy deployment ing ingress job namespace ns \
-    pdb poddisruptionbudget priorityclass quota role rolebinding sa secret service serviceaccount svc";
+const CREATED: &str = "clusterrole clusterrolebinding cj cm configmap cronjob deploy deployment ing ingress job \
+                       namespace ns pdb poddisruptionbudget priorityclass quota role rolebinding sa secret service \
+                       serviceaccount svc";
 
 /// Options that take no value, or one only after `=`.
-const SWITCHES: &str = "all all-containers all-namespaces all-pods attach cascade command containers delete-emptydir-data \
-    disable-eviction dry-run follow force force-conflicts ignore-daemonsets ignore-not-found list no-headers now overwrite \
-    prefix previous prune quiet record recursive rm save-config server-side show-kind show-labels show-managed-fields stdin \
-    timestamps tty validate wait watch client";
+const SWITCHES: &str = "all all-containers all-namespaces all-pods attach cascade command containers \
+                        delete-emptydir-data disable-eviction dry-run follow force force-conflicts ignore-daemonsets \
+                        ignore-not-found list no-headers now overwrite prefix previous prune quiet record recursive \
+                        rm save-config server-side show-kind show-labels show-managed-fields stdin timestamps tty \
+                        validate wait watch client";
 
 /// Options that take a value.
 const VALUED: &str = "cluster-ip clusterrole container cpu cpu-percent current-replicas docker-email docker-password \
-    docker-server docker-username env field-manager field-selector for from from-literal grace-period image keys label-columns \
-    labels limits max max-unavailable memory min min-available name namespace output overrides patch pod-running-timeout \
-    pod-selector port protocol raw replicas request-timeout requests resource resource-name restart revision role rule schedule \
-    selector serviceaccount since skip-wait-for-delete-timeout sort-by subresource tail target-port timeout to-revision type \
-    types verb";
+                      docker-server docker-username env field-manager field-selector for from from-literal \
+                      grace-period image keys label-columns labels limits max max-unavailable memory min min-available \
+                      name namespace output overrides patch pod-running-timeout pod-selector port protocol raw \
+                      replicas request-timeout requests resource resource-name restart revision role rule schedule \
+                      selector serviceaccount since skip-wait-for-delete-timeout sort-by subresource tail target-port \
+                      timeout to-revision type types verb";
 
 /// Options whose value is a file or a folder.
 const FILES: &str = "cert filename from-env-file from-file key kustomize patch-file";

@@ -97,8 +97,8 @@ mod tests {
 
     fn deployment(metadata: &str, replicas: u32) -> String {
         format!(
-            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{{metadata}}}, spec: {{replicas: {replicas}, template: \
-             {{metadata: {{labels: {{app: web}}}}, spec: {{containers: [{{name: web, image: web}}]}}}}}}}}"
+            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{{metadata}}}, spec: {{replicas: {replicas}, \
+             template: {{metadata: {{labels: {{app: web}}}}, spec: {{containers: [{{name: web, image: web}}]}}}}}}}}"
         )
     }
 

@@ -20,8 +20,8 @@
 //! - [`deployment`]: the contract as one overlay deploys it
 //! - [`accepted`]: known failures that do not affect the verdict
 //! - [`section`]: the keys that scenarios own
-//! - `schema`: the JSON schema of values that are parsed from text. The schema and the reference page are generated from the
-//!   doc comments of the types, which are therefore written for users
+//! - `schema`: the JSON schema of values that are parsed from text. The schema and the reference page are generated
+//!   from the doc comments of the types, which are therefore written for users
 
 pub mod accepted;
 pub mod candidate;
@@ -57,8 +57,8 @@ use crate::yaml::{self, Document};
 use section::Section;
 
 impl Contract {
-    /// Parses and checks the kernel of a contract: other top-level keys and the kinds of stores are not read. `file` is its name
-    /// in messages.
+    /// Parses and checks the kernel of a contract: other top-level keys and the kinds of stores are not read.
+    /// `file` is its name in messages.
     ///
     /// ```
     /// use gauntlet_core::Contract;

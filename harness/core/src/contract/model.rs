@@ -45,8 +45,8 @@ pub struct Contract {
     /// What runs in place of images that are not available.
     #[serde(default)]
     pub images: Vec<Image>,
-    /// Embedded clusters run packaged programs for images such as `redis`, and ask no registry and no local engine, so that the
-    /// result is the same on every machine. `--pull` and `--image` override it.
+    /// Embedded clusters run packaged programs for images such as `redis`, and ask no registry and no local engine,
+    /// so that the result is the same on every machine. `--pull` and `--image` override it.
     #[serde(default)]
     pub packaged_programs: bool,
     /// Security contexts that pods must have.

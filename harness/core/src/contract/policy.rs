@@ -202,7 +202,8 @@ pub struct Monitoring {
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Target {
-    /// The name by which alerts and reports refer to it. Of several ServiceMonitors for the port, the one of this name counts.
+    /// The name by which alerts and reports refer to it. Of several ServiceMonitors for the port,
+    /// the one of this name counts.
     pub name: String,
     /// How Prometheus finds the pods.
     #[serde(default)]

@@ -29,7 +29,8 @@ pub struct Records {
     /// Lists records, so that duplicates are found: all at once, those with one `{value}`, or each `{page}` from 1.
     #[serde(default)]
     pub list: Option<Located<Request>>,
-    /// Requests that each client sends first, in order. Cookies are kept. `{client}` is a name that no other client has.
+    /// Requests that each client sends first, in order. Cookies are kept.
+    /// `{client}` is a name that no other client has.
     #[serde(default)]
     pub prepare: Vec<Located<Request>>,
     /// Headers of all requests. One with a placeholder that `prepare` has not yet saved is left out.
@@ -41,8 +42,8 @@ pub struct Records {
     /// Placeholders whose values are in Secrets, in the namespace of the Service that `write` goes to.
     #[serde(default)]
     pub secrets: BTreeMap<String, SecretKey>,
-    /// How long after its acknowledgement a record may become visible, up to 30 s. With a delay, a fault may hold a record back for
-    /// longer, as long as it is there after the recovery.
+    /// How long after its acknowledgement a record may become visible, up to 30 s.
+    /// With a delay, a fault may hold a record back for longer, as long as it is there after the recovery.
     #[serde(default)]
     pub visible_within: HumanDuration,
     /// The rate of writes, from 1 to 200. Each is followed by a read.

@@ -12,8 +12,8 @@ static PLACEHOLDER: LazyLock<Regex> =
 /// The values of placeholders, by their names.
 pub type Values = BTreeMap<String, String>;
 
-/// One HTTP request. It has one of `get`, `post`, `put` and `url`, and at most one of `json`, `form` and `body`. Placeholders such
-/// as `{value}` are replaced in all of them, and in headers.
+/// One HTTP request. It has one of `get`, `post`, `put` and `url`, and at most one of `json`, `form` and `body`.
+/// Placeholders such as `{value}` are replaced in all of them, and in headers.
 #[derive(Debug, Clone, Default, Deserialize, Serialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Request {
@@ -50,13 +50,14 @@ pub struct Request {
     /// For a request that reads: the statuses that mean that there is no such record or job. Defaults to 404 and 410.
     #[serde(default)]
     pub missing: Vec<u16>,
-    /// For a request that writes: where the response has the id that the server chose. It is a JSON pointer such as `/id`,
-    /// `header:NAME`, `regex:PATTERN` for the first group of a pattern, or `body`. Without it, the client chooses `{id}`.
+    /// For a request that writes: where the response has the id that the server chose.
+    /// It is a JSON pointer such as `/id`, `header:NAME`, `regex:PATTERN` for the first group of a pattern, or `body`.
+    /// Without it, the client chooses `{id}`.
     #[serde(default)]
     #[schemars(with = "Option<String>")]
     pub id: Option<Part>,
-    /// For a request that reads: where the response has the record's value or the job's state, written as `id` is. Without it, a
-    /// record's value may be anywhere in the body.
+    /// For a request that reads: where the response has the record's value or the job's state, written as `id` is.
+    /// Without it, a record's value may be anywhere in the body.
     #[serde(default)]
     #[schemars(with = "Option<String>")]
     pub value: Option<Part>,

@@ -126,7 +126,8 @@ mod tests {
 
     fn parse(more: &str) -> Result<Contract, String> {
         let text = format!(
-            "name: a\noverlays: {{b: {{path: b, default: true}}, c: {{path: c}}}}\npromises: [{{id: p, says: s}}]\n{more}"
+            "name: a\noverlays: {{b: {{path: b, default: true}}, c: {{path: c}}}}\n\
+             promises: [{{id: p, says: s}}]\n{more}"
         );
         Contract::parse_with("file", &text, &[Section::new::<Alarm>()]).map_err(|problems| problems.to_string())
     }

@@ -60,8 +60,8 @@ impl TryFrom<String> for Series {
         });
         parsed.ok_or_else(|| {
             format!(
-                "`{text}` is not a series with its values; write `redis_up{{job=\"redis\"}} 0`, `errors_total 0+10` for one \
-                 that rises by 10 each minute, or `up _` for one that is absent"
+                "`{text}` is not a series with its values; write `redis_up{{job=\"redis\"}} 0`, \
+                 `errors_total 0+10` for one that rises by 10 each minute, or `up _` for one that is absent"
             )
         })
     }

@@ -87,7 +87,8 @@ mod tests {
     fn a_token_follows_bearer_in_the_usual_header_alone() {
         for (header, value) in [("", "Bearer t"), ("header: authorization, ", "Bearer t"), ("header: X-Token, ", "t")] {
             let text = format!(
-                "{{name: api, workload: shop, port: 80, paths: [/], {header}issuer: i, keys: 'https://i/keys', promise: p}}"
+                "{{name: api, workload: shop, port: 80, paths: [/], {header}issuer: i, \
+                 keys: 'https://i/keys', promise: p}}"
             );
             let check: TokenCheck = crate::yaml::parse("t", &text).unwrap();
             assert_eq!(check.header_value("t"), value, "{header}");

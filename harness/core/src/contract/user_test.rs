@@ -14,8 +14,8 @@ use std::collections::BTreeMap;
 pub struct UserTest {
     /// The name in reports.
     pub name: Located<String>,
-    /// The container as in a pod, without a name: `image`, and fields such as `command`, `env` and `resources`. It gets the variable
-    /// `GAUNTLET_WHEN`.
+    /// The container as in a pod, without a name: `image`, and fields such as `command`, `env` and `resources`.
+    /// It gets the variable `GAUNTLET_WHEN`.
     pub container: Value,
     /// Files that the container finds in `/tests`, by their names.
     #[serde(default)]
@@ -23,7 +23,8 @@ pub struct UserTest {
     /// When it runs. Defaults to `before` and `after`. With an empty list, only `experiments` run it.
     #[serde(default = "before_and_after")]
     pub when: Vec<When>,
-    /// It runs in the scenarios whose name contains one of these, as with `--only`; empty means in all that inject a fault.
+    /// It runs in the scenarios whose name contains one of these, as with `--only`;
+    /// empty means in all that inject a fault.
     #[serde(default)]
     pub scenarios: Vec<Located<String>>,
     /// The namespace of its pod. Defaults to that of the first workload.

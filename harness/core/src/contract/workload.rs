@@ -160,8 +160,8 @@ pub struct Image {
     /// The image's own program, which runs in place of a stand-in on an embedded cluster whose machine has it.
     #[serde(default)]
     pub program: Option<OwnProgram>,
-    /// The nearest program that speaks the same protocol. It runs on an embedded cluster whose machine has it, and `runs` on others.
-    /// Clusters that pull images have the image itself.
+    /// The nearest program that speaks the same protocol. It runs on an embedded cluster whose machine has it,
+    /// and `runs` on others. Clusters that pull images have the image itself.
     #[serde(default)]
     pub nearest: Option<NearestProgram>,
     /// The roles of a listener in processing jobs. Another stand-in may only have `migrate`: a listener then runs in

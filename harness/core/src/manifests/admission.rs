@@ -2,7 +2,8 @@
 
 use crate::error::Error;
 
-/// Each object as an API server stores it or the reason for refusing it, or why none could be asked. A skipped one is null.
+/// Each object as an API server stores it or the reason for refusing it, or why none could be asked.
+/// A skipped one is null.
 pub type Answers = Result<Vec<Result<serde_json::Value, String>>, Error>;
 
 /// Why an object without a name cannot be applied.

@@ -59,7 +59,11 @@ mod tests {
             let affinity = json!({"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [rule]}});
             let template =
                 json!({"metadata": {"labels": {"app": "db"}}, "spec": {"affinity": affinity, "containers": []}});
-            json!({"kind": "StatefulSet", "metadata": {"name": "db"}, "spec": {"replicas": replicas, "template": template}})
+            json!({
+                "kind": "StatefulSet",
+                "metadata": {"name": "db"},
+                "spec": {"replicas": replicas, "template": template},
+            })
         };
         for (object, nodes) in [
             (set(5, "db", "kubernetes.io/hostname"), 6),

@@ -1,4 +1,5 @@
-//! What a container is given: its variables, its command line, and the files that it mounts from Secrets and ConfigMaps.
+//! What a container is given: its variables, its command line, and the files that it mounts from
+//! Secrets and ConfigMaps.
 
 use super::workload::Workload;
 use super::{Manifest, Manifests, image, list};
@@ -74,8 +75,8 @@ impl<'a> Container<'a> {
         names.iter().find_map(|name| self.set(name).filter(has_value).or_else(|| of_file(name).filter(has_value)))
     }
 
-    /// The value of an option on the command line, or else in a variable or a mounted file. The last one in each counts, and
-    /// a reference to a variable or a file is followed.
+    /// The value of an option on the command line, or else in a variable or a mounted file.
+    /// The last one in each counts, and a reference to a variable or a file is followed.
     pub fn option(&self, name: &str) -> Option<ConfigValue> {
         const VALUE: &str = r#""[^"\n]*"|'[^'\n]*'|\$\([^)\n]*\)|\$\{\w+\}|[^\s,;}"']+"#;
         let key = regex::escape(name);
@@ -102,7 +103,8 @@ impl<'a> Container<'a> {
         self.texts().into_iter().filter_map(|it| it.text).any(|text| text.contains(part))
     }
 
-    /// Whether its pods have a volume claim that is not only another container's. An unmounted claim was meant for this one.
+    /// Whether its pods have a volume claim that is not only another container's.
+    /// An unmounted claim was meant for this one.
     pub fn has_claim(&self) -> bool {
         let templates = list(&self.workload.manifest.object["spec"], "volumeClaimTemplates");
         let claims = list(self.workload.spec(), "volumes").filter(|it| it["persistentVolumeClaim"].is_object());

@@ -44,8 +44,8 @@ pub fn endpoints(objects: &[Value], direct: &[Endpoint], is_real: impl Fn(&Value
     found
 }
 
-/// The workload that may watch Ingresses and has a Service for HTTP, if the class of the Ingress is among the manifests.
-/// Of several, the one whose name resembles that of the class.
+/// The workload that may watch Ingresses and has a Service for HTTP, if the class of the Ingress is among
+/// the manifests. Of several, the one whose name resembles that of the class.
 fn controller<'a, 'm>(
     manifests: &'m Manifests<'a>,
     ingress: &Manifest,

@@ -11,8 +11,8 @@ pub struct Field {
     pub kind: String,
     pub namespace: String,
     pub name: String,
-    /// Keys joined by dots, with the name or the index of a list's item in brackets: `containers[web].livenessProbe`. Outer keys
-    /// may be left out. Empty for the whole object.
+    /// Keys joined by dots, with the name or the index of a list's item in brackets: `containers[web].livenessProbe`.
+    /// Outer keys may be left out. Empty for the whole object.
     pub path: String,
     /// Its rendered value, which tells a patch from what it overrides. It is not recorded, since it may be secret.
     #[serde(skip)]

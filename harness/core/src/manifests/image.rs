@@ -27,8 +27,8 @@ pub fn without_tag(image: &str) -> &str {
     }
 }
 
-/// The name of an image without its tag, and without Docker's registry and library: `redis` for `docker.io/library/redis:7`, and
-/// `acme/redis` for a third-party image.
+/// The name of an image without its tag, and without Docker's registry and library:
+/// `redis` for `docker.io/library/redis:7`, and `acme/redis` for a third-party image.
 pub fn short_name(image: &str) -> &str {
     let name = without_tag(image);
     let name = name.strip_prefix("docker.io/").unwrap_or(name);

@@ -27,7 +27,8 @@ pub fn is_available_locally(image: &str) -> bool {
     BUILT_IN.contains(&short_name(image))
 }
 
-/// Whether a package has the program of this image. The `nats` of nats-box is Gauntlet's own, so a contract must ask for it.
+/// Whether a package has the program of this image. The `nats` of nats-box is Gauntlet's own,
+/// so a contract must ask for it.
 pub fn is_packaged(image: &str) -> bool {
     is_available_locally(image) && short_name(image) != "natsio/nats-box"
 }
@@ -37,8 +38,8 @@ pub fn is_official(image: &str) -> bool {
     is_available_locally(image) || OFFICIAL.contains(&short_name(image))
 }
 
-/// Well-known official images of Docker Hub. Short names and common words are absent, since programs of deployments have names that
-/// resemble them.
+/// Well-known official images of Docker Hub. Short names and common words are absent, since programs of deployments
+/// have names that resemble them.
 const OFFICIAL: [&str; 24] = [
     "alpine",
     "busybox",

@@ -1,5 +1,5 @@
-//! Finds the line on which an object, or one of its fields, is written. It reads text and parses no YAML, so that it works on the
-//! templates of charts too.
+//! Finds the line on which an object, or one of its fields, is written. It reads text and parses no YAML,
+//! so that it works on the templates of charts too.
 
 use super::field::Field;
 use serde::{Deserialize, Serialize};
@@ -64,8 +64,8 @@ pub fn line_of(text: &str, object: [&str; 3]) -> Option<usize> {
     best.map(|document| document.named_on)
 }
 
-/// The line of a field, or else that of the nearest key above it. `sources` has patches before what they patch. `None` if the
-/// object is in no source, or may be in several.
+/// The line of a field, or else that of the nearest key above it. `sources` has patches before what they patch.
+/// `None` if the object is in no source, or may be in several.
 pub fn locate(sources: &[Source], field: &Field) -> Option<Line> {
     let candidates = candidates(sources, field);
     let line = |source: &Source, number| Line { file: source.file.clone(), number };
@@ -121,7 +121,8 @@ fn documents<'a>(text: &'a str, [kind, name, namespace]: [&str; 3]) -> Vec<Docum
     of_kind.filter_map(document).collect()
 }
 
-/// The least indented name from the outermost `metadata` on. Others are those of labels, containers or referenced objects.
+/// The least indented name from the outermost `metadata` on. Others are those of labels,
+/// containers or referenced objects.
 fn own_name<'a>(lines: &[Numbered<'a>]) -> Option<Numbered<'a>> {
     let has_metadata = |at: &usize| values(lines[*at].1, "metadata").next().is_some();
     let start = (0..lines.len()).filter(has_metadata).min_by_key(|at| indent(lines[*at].1))?;
@@ -157,7 +158,8 @@ fn follow(document: &Document<'_>, field: &Field) -> (usize, bool) {
     }
 }
 
-/// The index after the lines that belong to the key or the list item at `start`; that of the whole document if `is_all`.
+/// The index after the lines that belong to the key or the list item at `start`;
+/// that of the whole document if `is_all`.
 fn block_end(lines: &[Numbered<'_>], start: usize, is_all: bool) -> usize {
     let own = indent(lines[start].1);
     let is_item = lines[start].1.trim_start().starts_with('-');
@@ -216,7 +218,8 @@ mod tests {
 
     #[test]
     fn an_object_is_found_by_its_kind_and_name() {
-        let text = "# both\nkind: Service\nmetadata:\n  name: web\n---\nmetadata:\n  name: web\nkind: Deployment\n---\n{kind: Secret, metadata: {name: web}}\n";
+        let text = "# both\nkind: Service\nmetadata:\n  name: web\n---\nmetadata:\n  name: web\nkind: Deployment\n---\n\
+                    {kind: Secret, metadata: {name: web}}\n";
         for (kind, line) in [("Service", Some(4)), ("Deployment", Some(7)), ("Secret", Some(10)), ("Pod", None)] {
             assert_eq!(line_of(text, [kind, "web", "default"]), line, "{kind}");
         }
@@ -227,7 +230,8 @@ mod tests {
 
     #[test]
     fn an_object_in_json_is_found() {
-        let scaler = "{\n  \"kind\": \"HorizontalPodAutoscaler\",\n  \"metadata\": {\n    \"name\": \"web\"\n  },\n  \"spec\": {\"scaleTargetRef\": {\n    \"kind\": \"Deployment\", \"name\": \"web\"\n  }}\n}\n";
+        let scaler = "{\n  \"kind\": \"HorizontalPodAutoscaler\",\n  \"metadata\": {\n    \"name\": \"web\"\n  },\n  \
+                      \"spec\": {\"scaleTargetRef\": {\n    \"kind\": \"Deployment\", \"name\": \"web\"\n  }}\n}\n";
         let deployment = "{\n  \"kind\": \"Deployment\",\n  \"metadata\": {\n    \"name\": \"web\"\n  }\n}\n";
         let text = format!("{scaler}---\n{deployment}---\n{{\"kind\":\"Secret\",\"metadata\":{{\"name\":\"web\"}}}}\n");
         for (kind, line) in [("HorizontalPodAutoscaler", 4), ("Deployment", 14), ("Secret", 18)] {
@@ -310,7 +314,8 @@ spec:
 
     #[test]
     fn a_kind_in_braces_is_that_of_a_reference() {
-        let binding = "kind: RoleBinding\nmetadata: {name: a}\nroleRef: {kind: Role, name: a}\nsubjects: [{kind: ServiceAccount}]";
+        let binding = "kind: RoleBinding\nmetadata: {name: a}\nroleRef: {kind: Role, name: a}\n\
+                       subjects: [{kind: ServiceAccount}]";
         let line = |kind| line_of(binding, [kind, "a", ""]);
         assert_eq!(["RoleBinding", "Role", "ServiceAccount"].map(line), [Some(2), None, None]);
     }

@@ -1,8 +1,8 @@
 //! Analysis of manifests: objects with their source files, the Services in front of workloads, their database
 //! connections, and the nodes that they need.
 //!
-//! Other modules and crates take Kubernetes objects apart with [`workload`], [`pod_template`], [`image`], [`quantity`] and
-//! [`selector`], and have no parsers of their own.
+//! Other modules and crates take Kubernetes objects apart with [`workload`], [`pod_template`], [`image`],
+//! [`quantity`] and [`selector`], and have no parsers of their own.
 
 pub mod admission;
 pub mod apart;

@@ -70,8 +70,12 @@ mod tests {
     fn only_namespaced_objects_without_a_namespace_get_the_default() {
         let definition = |kind: &str, scope: &str| {
             let spec = json!({"group": "example.com", "scope": scope, "names": {"kind": kind}});
-            json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": kind},
-                "spec": spec})
+            json!({
+                "apiVersion": "apiextensions.k8s.io/v1",
+                "kind": "CustomResourceDefinition",
+                "metadata": {"name": kind},
+                "spec": spec,
+            })
         };
         for (version, kind, stated, expected) in [
             ("v1", "ConfigMap", None, Some("shop")),
@@ -104,8 +108,12 @@ mod tests {
 
     #[test]
     fn subjects_of_bindings_stay_as_they_are() {
-        let binding = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": {"name": "web"},
-            "subjects": [{"kind": "ServiceAccount", "name": "web"}]});
+        let binding = json!({
+            "apiVersion": "rbac.authorization.k8s.io/v1",
+            "kind": "RoleBinding",
+            "metadata": {"name": "web"},
+            "subjects": [{"kind": "ServiceAccount", "name": "web"}],
+        });
         let placed = with_default_namespace(vec![manifest(binding.clone())], Some("shop"));
         assert_eq!(placed[0].object["subjects"], binding["subjects"]);
     }

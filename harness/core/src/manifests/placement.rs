@@ -127,7 +127,10 @@ mod tests {
         let selector = json!({"pool": "gpu", "kubernetes.io/os": "linux", "kubernetes.io/arch": "s390x"});
         let (spec, removed) = placed(json!({"nodeSelector": selector, "containers": [container]}));
         assert_eq!(removed, ["kubernetes.io/arch=s390x", "nvidia.com/gpu", "pool=gpu"]);
-        let left = json!({"nodeSelector": {"kubernetes.io/os": "linux"}, "containers": [{"resources": {"limits": {"cpu": 1}}}]});
+        let left = json!({
+            "nodeSelector": {"kubernetes.io/os": "linux"},
+            "containers": [{"resources": {"limits": {"cpu": 1}}}],
+        });
         assert_eq!(spec, left);
         let of_place =
             |name: &str| placed(json!({"nodeSelector": {"kubernetes.io/hostname": name}, "containers": []})).1;

@@ -65,8 +65,8 @@ pub fn spec_path(object: &Value) -> Option<&'static str> {
         .then(|| Place::for_kind(kind).spec_path())
 }
 
-/// The ServiceAccount of the pods with this spec, as the API server chooses it: `serviceAccountName`, or else its deprecated
-/// alias `serviceAccount`, or else `default`. An empty name counts as none.
+/// The ServiceAccount of the pods with this spec, as the API server chooses it: `serviceAccountName`,
+/// or else its deprecated alias `serviceAccount`, or else `default`. An empty name counts as none.
 pub fn service_account(spec: &Value) -> &str {
     let mut named = ["serviceAccountName", "serviceAccount"].into_iter().filter_map(|key| spec[key].as_str());
     named.find(|name| !name.is_empty()).unwrap_or("default")

@@ -144,8 +144,8 @@ fn after_command(tokens: &[Token]) -> Option<&[Token]> {
     Some(&tokens[end..]).filter(|after| after.first() != Some(&Bracket))
 }
 
-/// The condition of a loop that waits for one command to succeed, and what follows the loop. `None` for loops of other kinds and in the
-/// background.
+/// The condition of a loop that waits for one command to succeed, and what follows the loop.
+/// `None` for loops of other kinds and in the background.
 fn waiting(tokens: &[Token]) -> Option<(Vec<&str>, &[Token])> {
     let condition = match tokens {
         [Word(until), condition @ ..] if until == "until" => condition,

@@ -147,7 +147,8 @@ fn is_sentinel(container: &Value) -> bool {
 
 /// Kafka's controllers vote, where it has any; its brokers do not.
 fn kafka(settings: &Settings, members: u64) -> Known {
-    let copies = "the required number of brokers depends on the replication factor of their topics, which manifests do not specify";
+    let copies = "the required number of brokers depends on the replication factor of their topics, \
+                  which manifests do not specify";
     let are_controllers = settings.value("process.roles").map(|roles| roles.contains("controller"));
     let voters = settings.value("controller.quorum.voters").map(|voters| voters.matches('@').count() as u64);
     match (are_controllers, voters) {

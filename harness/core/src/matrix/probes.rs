@@ -12,13 +12,18 @@ findings! {
     #[derive(Deserialize)]
     pub Reached { allowed: u32, denied: u32, not_judged: u32, unexpected: Vec<Cell>, more: u32 } = "reached"
         => {
-            let lines = unexpected.iter().map(super::sentences::unexpected).chain((*more > 0).then(|| format!("and {more} more")));
+            let lines = unexpected
+                .iter()
+                .map(super::sentences::unexpected)
+                .chain((*more > 0).then(|| format!("and {more} more")));
             match unexpected.is_empty() {
                 true => format!("{allowed} allowed and answered, {denied} denied and silent, {not_judged} not judged"),
                 false => lines.collect::<Vec<String>>().join("\n"),
             }
         }
-        => unexpected.first().map_or(String::new(), |first| super::sentences::reached(first, unexpected.len() - 1 + *more as usize));
+        => unexpected
+            .first()
+            .map_or(String::new(), |first| super::sentences::reached(first, unexpected.len() - 1 + *more as usize));
 }
 
 /// Maximum number of cells listed in a result; the matrix has all of them.

@@ -1,12 +1,12 @@
-//! The messages of findings. Their own wording often looks like a secret, as in `API token of web: mounted`, so patterns are
-//! only looked for in the values from which a message was made.
+//! The messages of findings. Their own wording often looks like a secret, as in `API token of web: mounted`,
+//! so patterns are only looked for in the values from which a message was made.
 
 use serde_json::{Map, Value};
 
 type Redact<'a> = &'a dyn Fn(&str) -> String;
 
-/// Applies `all` to every string, except that a finding whose values have no secret loses only `known` values from its sentences,
-/// and that a finding keeps its code.
+/// Applies `all` to every string, except that a finding whose values have no secret loses only `known` values from its
+/// sentences, and that a finding keeps its code.
 pub fn each_string(value: &mut Value, known: Redact<'_>, all: Redact<'_>) {
     match value {
         Value::String(text) => *text = all(text),

@@ -59,7 +59,8 @@ fn candidates(word: &str) -> Vec<&str> {
     tokens::values(word).filter(|value| !is_padding(value)).last().into_iter().collect()
 }
 
-/// Whether a number is called a version: by the word right `before` it, by the key of its value, or else by the `name` of all.
+/// Whether a number is called a version: by the word right `before` it, by the key of its value,
+/// or else by the `name` of all.
 fn is_named_version(name: &str, before: &str) -> bool {
     let key = before.trim_end_matches(|letter| !tokens::is_end(letter));
     let is_filler =

@@ -6,25 +6,45 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
 fn pod() -> Value {
-    json!({"kind": "Pod",
-        "metadata": {"name": "talker-0", "labels": {"app": "talker"}, "annotations": {
-            "example.com/api-token": "planted-01", "example.com/auth-secret": "orders-login",
-            "kubectl.kubernetes.io/last-applied-configuration":
-                "{\"spec\":{\"containers\":[{\"env\":[{\"name\":\"OLD_PASSWORD\",\"value\":\"planted-02\"}]}]}}"}},
-        "spec": {"containers": [{
-            "name": "talker", "image": "busybox:1",
-            "env": [
-                {"name": "DATABASE_PASSWORD", "value": "planted-03"}, {"name": "SLASH_PASSWORD", "value": "/planted-04"},
-                {"name": "DOLLAR_PASSWORD", "value": "$$planted-05"}, {"name": "PCT_TOKEN", "value": "%planted-06"},
-                {"name": "STAR_TOKEN", "value": "*planted-07"}, {"name": "PGPASS", "value": "planted-08"},
-                {"name": "SMTP_CREDS", "value": "planted-09"}, {"name": "COOKIE_SALT", "value": "planted-10"},
-                {"name": "DSN", "value": "app:planted-11@tcp(db:3306)/x"}, {"name": "OTHER_DSN", "value": "planted-12"},
-                {"name": "CACHE", "value": "redis://:planted-13@redis:6379"},
-                {"name": "TOKEN_PATH_TOKEN", "value": "/var/run/secrets/token"},
-                {"name": "SORT_KEY", "value": "created_at"}, {"name": "TLS_KEY", "value": "/etc/tls/client/tls.key"},
-                {"name": "APP_PASSWORD", "value": "talker"}, {"name": "FIRST_AUTH", "value": "enabled"}],
-            "command": ["sh", "-c", "serve --token planted-14"],
-            "args": ["--password", "/planted-15", "--requirepass", "planted-16"]}]}})
+    json!({
+        "kind": "Pod",
+        "metadata": {
+            "name": "talker-0",
+            "labels": {"app": "talker"},
+            "annotations": {
+                "example.com/api-token": "planted-01",
+                "example.com/auth-secret": "orders-login",
+                "kubectl.kubernetes.io/last-applied-configuration": "{\"spec\":{\"containers\":\
+                    [{\"env\":[{\"name\":\"OLD_PASSWORD\",\"value\":\"planted-02\"}]}]}}",
+            },
+        },
+        "spec": {
+            "containers": [{
+                "name": "talker",
+                "image": "busybox:1",
+                "env": [
+                    {"name": "DATABASE_PASSWORD", "value": "planted-03"},
+                    {"name": "SLASH_PASSWORD", "value": "/planted-04"},
+                    {"name": "DOLLAR_PASSWORD", "value": "$$planted-05"},
+                    {"name": "PCT_TOKEN", "value": "%planted-06"},
+                    {"name": "STAR_TOKEN", "value": "*planted-07"},
+                    {"name": "PGPASS", "value": "planted-08"},
+                    {"name": "SMTP_CREDS", "value": "planted-09"},
+                    {"name": "COOKIE_SALT", "value": "planted-10"},
+                    {"name": "DSN", "value": "app:planted-11@tcp(db:3306)/x"},
+                    {"name": "OTHER_DSN", "value": "planted-12"},
+                    {"name": "CACHE", "value": "redis://:planted-13@redis:6379"},
+                    {"name": "TOKEN_PATH_TOKEN", "value": "/var/run/secrets/token"},
+                    {"name": "SORT_KEY", "value": "created_at"},
+                    {"name": "TLS_KEY", "value": "/etc/tls/client/tls.key"},
+                    {"name": "APP_PASSWORD", "value": "talker"},
+                    {"name": "FIRST_AUTH", "value": "enabled"},
+                ],
+                "command": ["sh", "-c", "serve --token planted-14"],
+                "args": ["--password", "/planted-15", "--requirepass", "planted-16"],
+            }],
+        },
+    })
 }
 
 fn config() -> Value {

@@ -53,7 +53,11 @@ pub const REDACTED: &str = "REDACTED";
 /// use serde_json::json;
 ///
 /// let redactor = Redactor::default();
-/// redactor.learn([&json!({"kind": "Secret", "metadata": {"name": "redis"}, "stringData": {"password": "correct-horse"}})]);
+/// redactor.learn([&json!({
+///     "kind": "Secret",
+///     "metadata": {"name": "redis"},
+///     "stringData": {"password": "correct-horse"},
+/// })]);
 /// assert_eq!(redactor.text("connected with correct-horse"), "connected with REDACTED");
 /// ```
 #[derive(Debug, Clone, Default)]

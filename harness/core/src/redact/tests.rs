@@ -120,15 +120,29 @@ fn objects_are_redacted_by_position() {
     let redactor = Redactor::default();
     let pod = json!({
         "kind": "Pod",
-        "metadata": {"name": "p", "managedFields": [1], "annotations": {
-            "kubectl.kubernetes.io/last-applied-configuration": "x-1", "example.com/api-token": "x-2", "note": "password=x-3"}},
-        "spec": {"containers": [{
-            "env": [
-                {"name": "REDIS_PASSWORD", "value": "x-4"}, {"name": "SIGNING_KEY", "value": "x-5"},
-                {"name": "URL", "value": "redis://:x-6@redis"}, {"name": "PASSWORD", "value": "$(OTHER)"},
-                {"name": "TOKEN", "valueFrom": {"secretKeyRef": {"name": "orders", "key": "token"}}}],
-            "command": ["redis-cli", "-a", "x-7", "PING"], "args": ["--requirepass", "x-8", "--token=x-9", "--port", "1"]}],
-            "volumes": [{"projected": {"sources": [{"serviceAccountToken": {"path": "token"}}]}}]},
+        "metadata": {
+            "name": "p",
+            "managedFields": [1],
+            "annotations": {
+                "kubectl.kubernetes.io/last-applied-configuration": "x-1",
+                "example.com/api-token": "x-2",
+                "note": "password=x-3",
+            },
+        },
+        "spec": {
+            "containers": [{
+                "env": [
+                    {"name": "REDIS_PASSWORD", "value": "x-4"},
+                    {"name": "SIGNING_KEY", "value": "x-5"},
+                    {"name": "URL", "value": "redis://:x-6@redis"},
+                    {"name": "PASSWORD", "value": "$(OTHER)"},
+                    {"name": "TOKEN", "valueFrom": {"secretKeyRef": {"name": "orders", "key": "token"}}},
+                ],
+                "command": ["redis-cli", "-a", "x-7", "PING"],
+                "args": ["--requirepass", "x-8", "--token=x-9", "--port", "1"],
+            }],
+            "volumes": [{"projected": {"sources": [{"serviceAccountToken": {"path": "token"}}]}}],
+        },
     });
     let redacted = redactor.object(pod);
     let text = redacted.to_string();
@@ -157,8 +171,13 @@ fn arguments_and_headers_lose_their_secrets() {
 fn nothing_of_a_secret_object_is_left() {
     let last = json!({"kubectl.kubernetes.io/last-applied-configuration": "s3cret"});
     for kind in [json!("Secret"), Value::Null] {
-        let secret = json!({"kind": kind, "type": "Opaque", "metadata": {"name": "s", "annotations": last, "managedFields": []},
-            "data": {"API_KEY": "czNjcmV0"}, "stringData": {"OTHER": "s3cret"}});
+        let secret = json!({
+            "kind": kind,
+            "type": "Opaque",
+            "metadata": {"name": "s", "annotations": last, "managedFields": []},
+            "data": {"API_KEY": "czNjcmV0"},
+            "stringData": {"OTHER": "s3cret"},
+        });
         let text = Redactor::default().object(secret).to_string();
         assert!(!text.contains("s3cret") && !text.contains("czNjcmV0"), "{text}");
         assert!(text.contains("API_KEY"), "which keys there are is no secret: {text}");

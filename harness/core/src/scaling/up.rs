@@ -36,8 +36,8 @@ impl ScaleUp {
         }
     }
 
-    /// The first deviation up to `now`. `course` has each number of pods with the time when it was first seen, and begins before the
-    /// load; at `loaded` the autoscaler had seen that load.
+    /// The first deviation up to `now`. `course` has each number of pods with the time when it was first seen,
+    /// and begins before the load; at `loaded` the autoscaler had seen that load.
     pub fn judge(
         &self,
         course: &[(Duration, u32)],

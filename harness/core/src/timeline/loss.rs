@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 /// No scenario lasts so long: the history has wrong times.
 const LONGEST_US: u64 = 86_400_000_000;
 
-/// The acknowledged writes of one client that are lost. Times are those of acknowledgements, in milliseconds since 1970.
+/// The acknowledged writes of one client that are lost. Times are those of acknowledgements,
+/// in milliseconds since 1970.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Loss {
@@ -25,7 +26,8 @@ pub struct Loss {
 }
 
 impl Loss {
-    /// `lost_us` are the times at which the lost writes were acknowledged. `None` if there are none, or they are more than a day apart.
+    /// `lost_us` are the times at which the lost writes were acknowledged. `None` if there are none,
+    /// or they are more than a day apart.
     pub fn from_history(history: &History, lost_us: &[u64]) -> Option<Self> {
         let lost: BTreeSet<u64> = lost_us.iter().copied().collect();
         let first = *lost.first()?;

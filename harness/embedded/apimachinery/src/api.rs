@@ -17,7 +17,8 @@ pub trait Api: Send + Sync {
 
     async fn create(&self, resource: &GroupResource, object: &Value) -> Result<Object>;
 
-    /// Replaces an object, or with the `subresource` `status` only that. It conflicts if its `resourceVersion` is stale.
+    /// Replaces an object, or with the `subresource` `status` only that.
+    /// It conflicts if its `resourceVersion` is stale.
     async fn update(&self, resource: &GroupResource, subresource: &str, object: &Value) -> Result<Object>;
 
     /// Deletes an object without a grace period. It conflicts if another object has its name by now.

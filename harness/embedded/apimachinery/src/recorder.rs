@@ -98,8 +98,8 @@ fn involved(about: &Value, field_path: &str) -> Value {
     involved
 }
 
-/// `<object>.<16 hexadecimal digits>`. The digits grow with time, so that Events of an object list in the order in which
-/// they were written.
+/// `<object>.<16 hexadecimal digits>`. The digits grow with time, so that Events of an object list in the order in
+/// which they were written.
 fn event_name(about: &Value) -> String {
     static LAST: AtomicU64 = AtomicU64::new(0);
     let now = u64::try_from(chrono::Utc::now().timestamp_nanos_opt().unwrap_or(0)).unwrap_or(0);

@@ -1,5 +1,5 @@
-//! Pulls for a running cluster. Its processes cannot read the user's credentials, engines or archives, so they ask a process
-//! of the user, with a line of JSON each way.
+//! Pulls for a running cluster. Its processes cannot read the user's credentials, engines or archives,
+//! so they ask a process of the user, with a line of JSON each way.
 
 use std::io;
 
@@ -47,7 +47,8 @@ pub async fn serve(puller: &Puller, mut cluster: UnixStream) -> io::Result<()> {
     }
 }
 
-/// The cluster's side: passes requests on, and calls `answered` for each. If the service has ended, every image is unavailable.
+/// The cluster's side: passes requests on, and calls `answered` for each. If the service has ended,
+/// every image is unavailable.
 pub async fn forward_requests(
     mut service: UnixStream,
     mut requests: mpsc::UnboundedReceiver<Request>,
@@ -64,7 +65,10 @@ pub async fn forward_requests(
                 let _ = send(&mut to_service, &request).await;
             }
             line = answers.next_line() => {
-                let Some(answer) = line.ok().flatten().and_then(|line| serde_json::from_str::<Answer>(&line).ok()) else { break };
+                let Some(answer) = line.ok().flatten().and_then(|line| serde_json::from_str::<Answer>(&line).ok())
+                else {
+                    break;
+                };
                 open.retain(|name| *name != answer.0);
                 answered(answer);
             }

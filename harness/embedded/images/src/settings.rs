@@ -89,7 +89,8 @@ impl FromStr for Mirror {
     fn from_str(text: &str) -> Result<Self, String> {
         let parts = text.split_once('=').filter(|(registry, to)| !registry.is_empty() && !to.is_empty());
         let (registry, to) = parts.filter(|_| !text.contains("://") && !text.contains('@')).ok_or(
-            "expected REGISTRY=HOST[:PORT][/PATH], without a scheme or a user; --insecure-registry HOST allows plain HTTP",
+            "expected REGISTRY=HOST[:PORT][/PATH], without a scheme or a user; \
+             --insecure-registry HOST allows plain HTTP",
         )?;
         let (host, path) = to.split_once('/').unwrap_or((to, ""));
         let prefix = path.split('/').filter(|part| !part.is_empty()).map(|part| format!("{part}/")).collect();

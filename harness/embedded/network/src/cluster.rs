@@ -387,7 +387,8 @@ fn set_up_cluster() -> Result<RouteSocket> {
     }
     // Without a route, local packets to Services would be refused before they reach the rules that redirect them.
     socket.add_link_route((SERVICE_NETWORK, SERVICE_PREFIX), LOOPBACK, CONTROL_PLANE)?;
-    // Each pod has a route of its own. Without this one, packets for pods that are gone would not reach the rules either.
+    // Each pod has a route of its own. Without this one, packets for pods that are gone would not reach
+    // the rules either.
     socket.route_passing((POD_NETWORK, POD_PREFIX), LOOPBACK, GONE_PODS_TABLE)?;
     Ok(socket)
 }

@@ -1,7 +1,7 @@
 //! Real hosts outside of the cluster: the ones that pods may reach, and the ones that they have looked for in vain.
 //!
-//! An allowed host gets an address inside the cluster's namespace, and its TCP connections are relayed from there. So no packet
-//! of a pod leaves the cluster, and NetworkPolicies apply as to any other address outside of it.
+//! An allowed host gets an address inside the cluster's namespace, and its TCP connections are relayed from there.
+//! So no packet of a pod leaves the cluster, and NetworkPolicies apply as to any other address outside of it.
 
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
@@ -23,7 +23,8 @@ const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(100);
 /// How many names are recorded for one pod.
 const MOST_NAMES: usize = 8;
 
-/// A port of a host that pods may reach, written `HOST:PORT`, or `HOST:PORT=OTHER:PORT` if another server answers for it.
+/// A port of a host that pods may reach, written `HOST:PORT`, or `HOST:PORT=OTHER:PORT` if another
+/// server answers for it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AllowedHost {
     /// A name in lower case, or an IPv4 address.
@@ -94,8 +95,8 @@ impl Egress {
         }
     }
 
-    /// The names outside of the cluster that a pod has asked DNS for and that are not allowed; and the allowed hosts that this
-    /// machine cannot reach, whichever pod has tried.
+    /// The names outside of the cluster that a pod has asked DNS for and that are not allowed;
+    /// and the allowed hosts that this machine cannot reach, whichever pod has tried.
     pub fn missed(&self, namespace: &str, pod: &str) -> Vec<String> {
         let asked = self.missed.lock().get(&[namespace, pod].map(str::to_owned)).cloned().unwrap_or_default();
         asked.union(&self.unreachable.lock()).cloned().collect()

@@ -59,7 +59,8 @@ pub(crate) struct ControlPlane {
 }
 
 impl ControlPlane {
-    /// Prepares it for the API server at the URL `server`. The receiver gets the error of a program that ends by itself.
+    /// Prepares it for the API server at the URL `server`. The receiver gets the error of a program
+    /// that ends by itself.
     pub async fn new(config: &Config, network: NetNs, server: &str) -> Result<(Self, mpsc::UnboundedReceiver<Error>)> {
         let folder = config.paths().control_plane();
         let programs = &config.kubernetes;

@@ -1,7 +1,7 @@
 //! The certificates and keys of one control plane, as files in its folder.
 //!
-//! There are two authorities. The cluster's signs servers and users, and whatever is approved through the API. The other
-//! signs only the API server's identity towards nodes and aggregated APIs, so that no user can get that identity.
+//! There are two authorities. The cluster's signs servers and users, and whatever is approved through the API. The
+//! other signs only the API server's identity towards nodes and aggregated APIs, so that no user can get that identity.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

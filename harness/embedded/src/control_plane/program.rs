@@ -38,7 +38,8 @@ impl Program {
         Self { name, path: path.to_owned(), flags, place: place.clone(), running: Mutex::default() }
     }
 
-    /// Starts it unless it runs. The kernel kills it when the calling thread ends, so call it on a runtime's own thread.
+    /// Starts it unless it runs. The kernel kills it when the calling thread ends,
+    /// so call it on a runtime's own thread.
     pub async fn start(&self) -> Result<()> {
         let mut running = self.running.lock().await;
         if running.is_some() {

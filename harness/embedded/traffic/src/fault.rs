@@ -41,10 +41,11 @@ pub enum Party {
 pub enum Effect {
     /// All are dropped.
     Cut,
-    /// As if the process on these ports were down: new connections and datagrams are refused, and open connections are reset.
+    /// As if the process on these ports were down: new connections and datagrams are refused,
+    /// and open connections are reset.
     Refuse,
-    /// Connections to these ports are reset when they are next used, and new ones right after their handshake. With `both_ways`, the
-    /// first request on an open connection arrives, and its answer is lost.
+    /// Connections to these ports are reset when they are next used, and new ones right after their handshake.
+    /// With `both_ways`, the first request on an open connection arrives, and its answer is lost.
     Reset,
     /// Each is dropped with this probability.
     Loss { percent: u8 },

@@ -29,8 +29,8 @@ pub fn drops(fault: &TrafficFault, addresses: &str, limit: &str) -> Vec<String> 
     ports(fault).into_iter().map(rule).collect()
 }
 
-/// A rejection resets only the sender of a packet. To reset both ends, a client's data passes and the server's reply is rejected. The
-/// server's kernel then answers the client's retransmission with a reset of its own.
+/// A rejection resets only the sender of a packet. To reset both ends, a client's data passes and the server's reply is
+/// rejected. The server's kernel then answers the client's retransmission with a reset of its own.
 fn rejections(fault: &TrafficFault, addresses: &str) -> Vec<String> {
     const RESET: &str = "reject with tcp reset";
     let ports = port_set(fault);
@@ -92,7 +92,8 @@ mod tests {
                 ["dport", "sport"]
                     .map(|end| {
                         format!(
-                            "A {l4} th {end} {{ 80 }} counter name seen numgen random mod 100 < 5 counter name dropped drop"
+                            "A {l4} th {end} {{ 80 }} counter name seen numgen random mod 100 < 5 counter \
+                             name dropped drop"
                         )
                     })
                     .to_vec(),

@@ -15,8 +15,8 @@ findings! {
 pub(crate) struct Controls(Mutex<BTreeMap<String, Finding>>);
 
 impl ScenarioContext {
-    /// The clean control that an earlier scenario had for this `load`, or else the result of `run`. The description of the load
-    /// must name everything that the control depends on.
+    /// The clean control that an earlier scenario had for this `load`, or else the result of `run`.
+    /// The description of the load must name everything that the control depends on.
     ///
     /// # Errors
     /// Those of `run`.

@@ -14,7 +14,8 @@ use std::time::Duration;
 
 impl ScenarioContext {
     /// Changes the outcome to unknown if the check is broken only because these pods' probes timed out on an overloaded
-    /// machine since the scenario began, or after a minute of extreme pressure. Otherwise adds why a container was killed.
+    /// machine since the scenario began, or after a minute of extreme pressure.
+    /// Otherwise adds why a container was killed.
     pub async fn unless_overloaded(
         &self,
         result: CheckResult,
@@ -49,8 +50,8 @@ impl ScenarioContext {
         if result.is_broken() { self.processors.unless_pods_starved(result) } else { result }
     }
 
-    /// The result for a Job that has not succeeded `within` its time: broken, with its cause and log. It is not judged if the Job
-    /// might succeed elsewhere: with its real image and Secrets, or with hosts outside of the cluster.
+    /// The result for a Job that has not succeeded `within` its time: broken, with its cause and log. It is not judged
+    /// if the Job might succeed elsewhere: with its real image and Secrets, or with hosts outside of the cluster.
     pub async fn judge_failed_job(&self, check: &Check, job: &WorkloadRef, within: Duration) -> CheckResult {
         let start = Start {
             scenario: self.info.name,
@@ -72,7 +73,8 @@ impl ScenarioContext {
         }
     }
 
-    /// The values that Gauntlet invented and that may be the cause of a problem: see [`crate::invented::unless_invented`].
+    /// The values that Gauntlet invented and that may be the cause of a problem:
+    /// see [`crate::invented::unless_invented`].
     pub fn invented_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
         self.release.system.invented_values(problem, snapshot)
     }

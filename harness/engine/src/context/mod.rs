@@ -141,8 +141,8 @@ impl ScenarioContext {
         Self { omitted_phases: phases, ..self.clone() }
     }
 
-    /// If the run is going to pause at a failure: a copy of the context on which checks can be tried before the fault is healed. A
-    /// broken one makes the run pause; nothing is reported or counted.
+    /// If the run is going to pause at a failure: a copy of the context on which checks can be tried before the fault
+    /// is healed. A broken one makes the run pause; nothing is reported or counted.
     pub fn preview(&self) -> Option<Self> {
         self.pause.as_ref().filter(|pause| !pause.has_begun())?;
         Some(Self { emitter: Emitter::muted(), observations: Arc::default(), is_preview: true, ..self.clone() })
@@ -298,7 +298,8 @@ impl ScenarioContext {
         self.wait_for_steady_state(deadline).await.map_err(|late| Error::harness(late.to_string()))?
     }
 
-    /// Like [`Self::steady_state`], for callers that record the timeout as a result. The inner error names a failed Job.
+    /// Like [`Self::steady_state`], for callers that record the timeout as a result.
+    /// The inner error names a failed Job.
     ///
     /// # Errors
     /// The deadline passed.

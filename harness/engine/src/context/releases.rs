@@ -91,7 +91,8 @@ impl ScenarioContext {
         learn_secrets(self.access(), &self.redactor, &namespaces).await.map_err(Error::harness)
     }
 
-    /// The objects of a release that the API would refuse. Those of charts are left to Helm: a hook may make way for them.
+    /// The objects of a release that the API would refuse. Those of charts are left to Helm:
+    /// a hook may make way for them.
     ///
     /// # Errors
     /// The API does not answer.
@@ -111,8 +112,8 @@ impl ScenarioContext {
         self.release.charts().iter().any(|it| (&it.name, it.namespace()) == (&chart.name, chart.namespace()))
     }
 
-    /// The fault that rolls a release out, which may be the deployed one: charts by `helm upgrade`, and other objects by
-    /// applying them with those `beside`. [`Self::check_release`] records how that has ended.
+    /// The fault that rolls a release out, which may be the deployed one: charts by `helm upgrade`,
+    /// and other objects by applying them with those `beside`. [`Self::check_release`] records how that has ended.
     pub fn upgrade_to(&self, release: &Arc<Release>, beside: Vec<Value>) -> Upgrade {
         self.rollout(release, Step::Upgrade, [self.without_charts(release), beside].concat())
     }

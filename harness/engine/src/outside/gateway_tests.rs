@@ -7,11 +7,17 @@ fn gateway(conditions: &Value) -> Value {
     json!({
         "kind": "Gateway",
         "metadata": {"name": "edge", "namespace": "infra"},
-        "spec": {"listeners": [
-            {"name": "http", "hostname": "*.example"},
-            {"name": "https", "hostname": "shop.example", "tls": {"certificateRefs": [{"name": "shop-tls"}]}},
-            {"name": "cart", "hostname": "cart.example", "tls": {"certificateRefs": [{"name": "c", "namespace": "shop"}]}},
-        ]},
+        "spec": {
+            "listeners": [
+                {"name": "http", "hostname": "*.example"},
+                {"name": "https", "hostname": "shop.example", "tls": {"certificateRefs": [{"name": "shop-tls"}]}},
+                {
+                    "name": "cart",
+                    "hostname": "cart.example",
+                    "tls": {"certificateRefs": [{"name": "c", "namespace": "shop"}]},
+                },
+            ],
+        },
         "status": {"addresses": [{"type": "IPAddress", "value": "10.0.0.9"}], "conditions": conditions},
     })
 }

@@ -1,4 +1,5 @@
-//! Requests that failed while the cluster was late in updating its Service rules, and routed them to pods that were gone.
+//! Requests that failed while the cluster was late in updating its Service rules,
+//! and routed them to pods that were gone.
 
 use super::EVERY;
 use gauntlet_cluster::Cluster;

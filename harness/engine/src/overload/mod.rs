@@ -29,10 +29,16 @@ use tokio::time::MissedTickBehavior;
 use tokio_util::task::AbortOnDropHandle;
 
 findings! {
-    BusyProcessors { pods: Vec<String>, waited_percent: u32, stolen_percent: u32, runnable: u32, processors: u32 } = "busy-processors"
+    BusyProcessors {
+        pods: Vec<String>,
+        waited_percent: u32,
+        stolen_percent: u32,
+        runnable: u32,
+        processors: u32,
+    } = "busy-processors"
         => format!(
-            "the machine was too busy for {} to answer probes in time: tasks waited for a processor {waited_percent} % of the \
-             time, {runnable} were runnable on {processors}, and CPU steal was {stolen_percent} %; {RELIEF}",
+            "the machine was too busy for {} to answer probes in time: tasks waited for a processor {waited_percent} % \
+             of the time, {runnable} were runnable on {processors}, and CPU steal was {stolen_percent} %; {RELIEF}",
             list(pods)
         );
 }
@@ -170,7 +176,11 @@ mod tests {
         let overloaded = 21;
         let runs = json!({"running": {}});
         let none = json!({});
-        let ended = |code: i32, reason: &str| json!({"terminated": {"exitCode": code, "reason": reason, "finishedAt": "1970-01-01T00:00:41Z"}});
+        let ended = |code: i32, reason: &str| {
+            json!({
+                "terminated": {"exitCode": code, "reason": reason, "finishedAt": "1970-01-01T00:00:41Z"},
+            })
+        };
         let late = event("Warning", "Unhealthy", TIMEOUT);
         let killed = event("Normal", "Killing", "Container main failed liveness probe, will be restarted");
         let refused =

@@ -28,7 +28,8 @@ pub struct Reading {
 }
 
 impl Reading {
-    /// From `/proc/pressure/cpu`, which not every kernel has, and `/proc/stat`. `None` where the latter is not as expected.
+    /// From `/proc/pressure/cpu`, which not every kernel has, and `/proc/stat`.
+    /// `None` where the latter is not as expected.
     pub fn parse(at_us: u64, pressure: &str, stat: &str) -> Option<Self> {
         let some = pressure.lines().find(|line| line.starts_with("some "));
         let total = some.and_then(|line| line.rsplit_once("total=")?.1.trim().parse().ok());
@@ -99,8 +100,8 @@ impl Readings {
         self.0.first().is_some_and(|first| first.at_us <= at_us)
     }
 
-    /// The pressure between these times, in microseconds since 1970, or in the last ten seconds before `to_us` where that is longer. `None`
-    /// where too little of it was measured.
+    /// The pressure between these times, in microseconds since 1970, or in the last ten seconds before `to_us` where
+    /// that is longer. `None` where too little of it was measured.
     pub fn during(&self, from_us: u64, to_us: u64) -> Option<Pressure> {
         let from_us = from_us.min(to_us.saturating_sub(SHORTEST_US));
         let first = self.0.partition_point(|reading| reading.at_us <= from_us).saturating_sub(1);

@@ -61,7 +61,8 @@ pub struct InterruptedJobs {
 }
 
 impl InterruptedJobs {
-    /// Adds the jobs of a history, where `done` is the state of a successful job. Returns whether the system reports runs.
+    /// Adds the jobs of a history, where `done` is the state of a successful job.
+    /// Returns whether the system reports runs.
     pub fn add_history(&mut self, history: &History, faults: &[TimeWindow], done: &str) -> bool {
         let mut by_job: BTreeMap<&str, (&str, bool, &[JobRun])> = BTreeMap::new();
         for seen in &history.observations {
@@ -87,8 +88,9 @@ impl InterruptedJobs {
     }
 
     /// A system may give up on some jobs, as its final states allow, but not on all. A job's time-out may pass while
-    /// the workers are down, or after a later kill hit the worker that it was redelivered to; the history shows neither.
-    /// If success is the only final state, every job must be repeated: [`jobs`](super::jobs) judges unfinished ones.
+    /// the workers are down, or after a later kill hit the worker that it was redelivered to;
+    /// the history shows neither. If success is the only final state, every job must be repeated:
+    /// [`jobs`](super::jobs) judges unfinished ones.
     pub fn outcome(&self) -> Outcome {
         if self.skipped > 0 {
             Outcome::Broken

@@ -1,7 +1,8 @@
-//! Checks the records that an HTTP API acknowledged against what it returned meanwhile, and what it returns and lists in the end.
+//! Checks the records that an HTTP API acknowledged against what it returned meanwhile,
+//! and what it returns and lists in the end.
 //!
-//! A record that is missing in the end is *lost*. One that was missing earlier and is there in the end was *stale*. A write with an
-//! unknown outcome may be there or not, but only once.
+//! A record that is missing in the end is *lost*. One that was missing earlier and is there in the end was *stale*.
+//! A write with an unknown outcome may be there or not, but only once.
 
 use std::collections::HashMap;
 
@@ -59,7 +60,8 @@ struct ValueHistory<'a> {
     listed: u32,
 }
 
-/// Judges every write; at least `needed` must be acknowledged and read. With `only_final_state`, reads before the end do not count.
+/// Judges every write; at least `needed` must be acknowledged and read. With `only_final_state`,
+/// reads before the end do not count.
 pub fn check(history: &History, needed: u64, only_final_state: bool) -> Report {
     let mut report = Report::default();
     let mut by_value = seen(history, only_final_state);

@@ -165,7 +165,8 @@ pub struct JobRun {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Observation {
-    /// The value of a key, or `None` if it does not exist. `revision` is that of its last write, where the store has any.
+    /// The value of a key, or `None` if it does not exist. `revision` is that of its last write,
+    /// where the store has any.
     Value {
         key: String,
         value: Option<String>,

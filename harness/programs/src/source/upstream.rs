@@ -132,7 +132,8 @@ pub(crate) mod tests {
     use std::sync::Arc;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    /// Upstream's release of `file` on a mirror on loopback, which publishes the checksum of `signed`. Counts downloads.
+    /// Upstream's release of `file` on a mirror on loopback, which publishes the checksum of `signed`.
+    /// Counts downloads.
     pub async fn serving(file: &str, content: Vec<u8>, signed: &[u8]) -> (Box<Upstream>, Arc<AtomicUsize>) {
         let sum: String = Sha256::digest(signed).iter().map(|byte| format!("{byte:02x}")).collect();
         let sums = format!("{sum}  {file}\n");

@@ -13,10 +13,11 @@ fn policies_become_unconfirmed_rows_and_unsupported_parts_are_reported() {
         "- {from: [web], to: [dns], ports: [53], protocols: [udp], unconfirmed: true}",
         "- {from: [web], to: [bus], ports: [4222], unconfirmed: true}",
         "- {from: [web], to: [outside], ports: [443], unconfirmed: true}",
-        "Is access to the cloud metadata service intended?\n    - {from: [web], to: [metadata], ports: [443], unconfirmed: true}",
+        "Is access to the cloud metadata service intended?\n    \
+         - {from: [web], to: [metadata], ports: [443], unconfirmed: true}",
         "# Not understood, so add a row if needed: NetworkPolicy web in deploy/all.yaml: port {port: 9} of web",
-        "open:\n    - {from: [web], to: [anywhere], protocols: [tcp, udp],\n       \
-         reference: \"not understood, so left open: peer {ipBlock: {cidr: \\\"10.1.0.0/16\\\"}} of NetworkPolicy web\", unconfirmed: true}",
+        "open:\n    - {from: [web], to: [anywhere], protocols: [tcp, udp],\n       reference: \"not understood, \
+         so left open: peer {ipBlock: {cidr: \\\"10.1.0.0/16\\\"}} of NetworkPolicy web\", unconfirmed: true}",
     ] {
         assert!(text.contains(row), "{row}\nis not in\n{text}");
     }

@@ -97,7 +97,8 @@ fn an_applications_own_cache_is_no_store_unless_a_service_reaches_it() {
         let web = deployment("web", "replicas: 3,")
             .replace("}]}]}}", "}]}, {name: c, image: redis:7, ports: [{containerPort: 6379}]}]}}");
         let service = format!(
-            "---\n{{apiVersion: v1, kind: Service, metadata: {{name: web, namespace: a}}, spec: {{selector: {{app: web}}, ports: [{{port: {service}}}]}}}}\n"
+            "---\n{{apiVersion: v1, kind: Service, metadata: {{name: web, namespace: a}}, \
+             spec: {{selector: {{app: web}}, ports: [{{port: {service}}}]}}}}\n"
         );
         proposed(&format!("{web}{service}")).1.quorums.len()
     };

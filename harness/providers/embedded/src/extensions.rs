@@ -59,7 +59,11 @@ mod tests {
             (service, json!({"cert-manager.io/inject-ca-from": "default/hook"}), false),
         ] {
             let metadata = json!({"name": "a", "annotations": annotations});
-            let webhook = json!({"kind": "ValidatingWebhookConfiguration", "metadata": metadata, "webhooks": [{"clientConfig": client}]});
+            let webhook = json!({
+                "kind": "ValidatingWebhookConfiguration",
+                "metadata": metadata,
+                "webhooks": [{"clientConfig": client}],
+            });
             let conversion = json!({"strategy": "Webhook", "webhook": {"clientConfig": client}});
             let definition =
                 json!({"kind": "CustomResourceDefinition", "metadata": metadata, "spec": {"conversion": conversion}});

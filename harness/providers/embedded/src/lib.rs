@@ -76,8 +76,8 @@ pub fn clusters_at_once(with_stores: bool) -> usize {
 /// Minimum interval between updates of Service rules: kube-proxy's default `minSyncPeriod`.
 const MIN_SYNC_PERIOD_SECONDS: u32 = 1;
 
-/// Maximum time from a change of a pod until the rules of an idle kube-proxy follow. On Kubernetes 1.34 with nftables, 30
-/// changes took 36 to 131 ms, with a median of 66.
+/// Maximum time from a change of a pod until the rules of an idle kube-proxy follow. On Kubernetes 1.34 with nftables,
+/// 30 changes took 36 to 131 ms, with a median of 66.
 const SYNC_LATENCY_MILLISECONDS: u32 = 130;
 
 /// Maximum delay until NetworkPolicies admit a newly started pod, as measured with kube-router.
@@ -296,8 +296,8 @@ pub struct Listed {
 }
 
 impl Embedded {
-    /// Gets images into the cache, and lets all later clusters pull further ones with the same settings. Returns the names
-    /// of those that run as themselves. Only the first call counts.
+    /// Gets images into the cache, and lets all later clusters pull further ones with the same settings.
+    /// Returns the names of those that run as themselves. Only the first call counts.
     ///
     /// # Errors
     /// The cache cannot be used. Invalid input: an archive is damaged or unsafe.
@@ -445,7 +445,10 @@ mod tests {
     fn only_stand_ins_are_moved_off_the_host_network() {
         let set = |command: Value| {
             let container = json!({"command": command, "ports": [{"containerPort": 9100, "hostPort": 9100}]});
-            json!({"kind": "DaemonSet", "spec": {"template": {"spec": {"hostNetwork": true, "containers": [container]}}}})
+            json!({
+                "kind": "DaemonSet",
+                "spec": {"template": {"spec": {"hostNetwork": true, "containers": [container]}}},
+            })
         };
         let stand_in = on_pod_network(set(json!([PROGRAM, "agent", "listener", "9100"])));
         let spec = &stand_in["spec"]["template"]["spec"];

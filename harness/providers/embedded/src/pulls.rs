@@ -117,7 +117,8 @@ impl Pulled {
         self.images.iter().filter(|(_, pulled)| pulled.is_ok()).map(|(name, _)| name.clone()).collect()
     }
 
-    /// What a cluster runs for the images that `entries` give no stand-in: the image, or with `None` its packaged program.
+    /// What a cluster runs for the images that `entries` give no stand-in: the image,
+    /// or with `None` its packaged program.
     pub fn for_cluster(&self, entries: &[Entry]) -> BTreeMap<String, Option<Image>> {
         let runs = |(name, pulled): (&String, &Result<Image, Failure>)| match pulled {
             Ok(image) => Some((name.clone(), Some(image.clone()))),
@@ -174,7 +175,11 @@ mod tests {
             json!({"kind": "Secret", "metadata": at("market", "own"), "stringData": {".dockerconfigjson": "foreign"}}),
             json!({"kind": "Secret", "metadata": at("shop", "own"), "stringData": {".dockerconfigjson": "own"}}),
             json!({"kind": "Secret", "metadata": at("shop", "shared"), "data": {".dockercfg": "c2hhcmVk"}}),
-            json!({"kind": "ServiceAccount", "metadata": at("shop", "default"), "imagePullSecrets": [{"name": "shared"}]}),
+            json!({
+                "kind": "ServiceAccount",
+                "metadata": at("shop", "default"),
+                "imagePullSecrets": [{"name": "shared"}],
+            }),
         ];
         for (spec, expected) in [(json!({"imagePullSecrets": [{"name": "own"}]}), "own"), (json!({}), "shared")] {
             let pod = json!({"kind": "Pod", "metadata": at("shop", "web"), "spec": spec});

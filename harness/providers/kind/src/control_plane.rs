@@ -1,8 +1,8 @@
 //! The control plane of a kind cluster: kubeadm's static pods on each of its nodes, with a stacked etcd. Every
 //! operation is a shell script on a node, since the Kubernetes API may be down.
 //!
-//! The restore follows the Kubernetes documentation ("Operating etcd clusters for Kubernetes"): all API servers stop, all
-//! members get the same snapshot, and everything starts again.
+//! The restore follows the Kubernetes documentation ("Operating etcd clusters for Kubernetes"): all API servers stop,
+//! all members get the same snapshot, and everything starts again.
 
 use crate::outage::{run_docker, run_script};
 use crate::record::Record;

@@ -1,5 +1,6 @@
-//! Pod metrics for autoscalers, which kind lacks. The usage that kubelets measure is written as `PodMetrics` of a custom
-//! resource, which the autoscaler's controller reads as it would those of a metrics server. A simulated load replaces it.
+//! Pod metrics for autoscalers, which kind lacks. The usage that kubelets measure is written as `PodMetrics`
+//! of a custom resource, which the autoscaler's controller reads as it would those of a metrics server.
+//! A simulated load replaces it.
 //!
 //! Nothing is installed until the cluster has an autoscaler, or if the deployment brings its own metrics server.
 
@@ -170,8 +171,8 @@ impl Load {
     }
 }
 
-/// The `PodMetrics` of a pod, from the kubelet's statistics; `None` until they cover each of its containers. The pod owns
-/// them, so that they are deleted with it.
+/// The `PodMetrics` of a pod, from the kubelet's statistics; `None` until they cover each of its containers.
+/// The pod owns them, so that they are deleted with it.
 fn metrics(pod: &Pod, stats: &Value, load: Option<&Load>) -> Option<Value> {
     let spec = pod.spec.as_ref()?;
     let is_sidecar = |container: &&Container| container.restart_policy.as_deref() == Some("Always");

@@ -38,8 +38,8 @@ struct Needed {
     remedy: &'static str,
 }
 
-const GET_DOCKER: &str = "install Docker Engine (https://docs.docker.com/engine/install/), start it, and make sure that \
-                          `docker version` shows a server";
+const GET_DOCKER: &str = "install Docker Engine (https://docs.docker.com/engine/install/), start it, \
+    and make sure that `docker version` shows a server";
 const GET_KIND: &str = "install kind from https://kind.sigs.k8s.io/docs/user/quick-start/#installation";
 const GET_KUBECTL: &str = "install kubectl from https://kubernetes.io/docs/tasks/tools/";
 
@@ -151,8 +151,8 @@ mod tests {
                 &kind,
                 "kind v0.30.0 go1.24.6 linux/amd64\n",
                 Some(
-                    "kind 0.30.0 is too old: 0.33.0 or later is needed (the node image was built for it; --kubernetes and \
-                     --node-image choose another)",
+                    "kind 0.30.0 is too old: 0.33.0 or later is needed (the node image was built for it; \
+                     --kubernetes and --node-image choose another)",
                 ),
             ),
             (&kubectl, r#"{"clientVersion": {"major": "1", "gitVersion": "v1.36.2"}}"#, None),

@@ -59,8 +59,8 @@ impl<'a> Inputs<'a> {
         changes
     }
 
-    /// Whether both have deployed the same. A commit alone may change what no run records, such as the image behind a tag on a
-    /// cluster that pulls it, unless the digests of all images are known.
+    /// Whether both have deployed the same. A commit alone may change what no run records,
+    /// such as the image behind a tag on a cluster that pulls it, unless the digests of all images are known.
     pub fn is_same(&self, other: &Self) -> bool {
         let any_commit = self.knows_images && other.knows_images;
         let is_known = self.objects.is_some() || self.overlay == other.overlay;

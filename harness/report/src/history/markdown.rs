@@ -32,7 +32,10 @@ pub fn render(histories: &[History]) -> String {
                 [run.id.clone(), run.commit.clone().unwrap_or_default(), run.changes.join("; ")].map(|it| escaped(&it));
             let _ = writeln!(text, "| {number} | {id} | {} | {commit} | {changes} |", run.date);
         }
-        text.push_str("\n<details><summary>Trends</summary>\n\n| scenario | metric | median before | last | change |\n|---|---|---|---|---|\n");
+        text.push_str(
+            "\n<details><summary>Trends</summary>\n\n| scenario | metric | median before | last | change |\n\
+             |---|---|---|---|---|\n",
+        );
         for (row, trend) in history.scenarios.iter().flat_map(|row| row.metrics.iter().map(move |trend| (row, trend))) {
             let Some(summary) = trend.summary() else { continue };
             let _ =

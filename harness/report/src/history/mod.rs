@@ -220,8 +220,8 @@ impl History {
 }
 
 impl Trend {
-    /// The median of the earlier values, the last value, and the change in percent. `None` without two values, if the last run
-    /// has none, or if all are zero.
+    /// The median of the earlier values, the last value, and the change in percent. `None` without two values,
+    /// if the last run has none, or if all are zero.
     pub fn summary(&self) -> Option<[String; 3]> {
         let mut earlier: Vec<f64> = self.values.iter().flatten().copied().collect();
         self.values.last()?.as_ref()?;

@@ -1,5 +1,5 @@
-//! The graph of connections as a drawing and a table. Callers are on the left and their peers on the right, so no line passes
-//! through a box, whatever cycles there are.
+//! The graph of connections as a drawing and a table. Callers are on the left and their peers on the right,
+//! so no line passes through a box, whatever cycles there are.
 
 use gauntlet_core::connections::{Edge, Graph, Peer};
 use gauntlet_core::words::shortened;

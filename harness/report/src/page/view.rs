@@ -281,7 +281,12 @@ fn is_only_configured(run: &RunModel, held: &[&CheckResult]) -> bool {
 fn is_unconfirmed(run: &RunModel) -> bool {
     let mut judged =
         run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. })).peekable();
-    let nothing = |verdict: &Verdict| matches!(verdict, Verdict::Inconclusive { reasons } if *reasons == [Reason::NothingConfirmed]);
+    let nothing = |verdict: &Verdict| {
+        matches!(
+            verdict,
+            Verdict::Inconclusive { reasons } if *reasons == [Reason::NothingConfirmed]
+        )
+    };
     judged.peek().is_some() && judged.all(|outcome| nothing(&outcome.verdict))
 }
 

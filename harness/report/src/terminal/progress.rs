@@ -50,8 +50,8 @@ impl Progress {
         (all > 0).then(|| format!("{} of {all} done{left}", self.done))
     }
 
-    /// The expected time of the rest, at the pace of the run so far, and at least that of its longest scenario. The pace counts
-    /// only as it becomes known: the start of the first cluster says little.
+    /// The expected time of the rest, at the pace of the run so far, and at least that of its longest scenario.
+    /// The pace counts only as it becomes known: the start of the first cluster says little.
     fn left_ms(&self, now_ms: u64) -> u64 {
         const ASSUMED_MS: f64 = 120_000.0;
         // One that is overdue is taken to be nearly done.

@@ -19,8 +19,8 @@ pub fn word(result: &CheckResult) -> &'static str {
     }
 }
 
-/// Summarizes a broken check in one sentence, for readers who know neither the check nor the scenario. `None` if the promise's
-/// own text is clearer.
+/// Summarizes a broken check in one sentence, for readers who know neither the check nor the scenario.
+/// `None` if the promise's own text is clearer.
 pub fn summary(result: &CheckResult) -> Option<String> {
     let not_started = result.finding.read::<NotStarted>().map(|it| it.summary(&result.check));
     match (result.seen_outcome(), result.outcome) {

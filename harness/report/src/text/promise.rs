@@ -105,7 +105,8 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
     (!promises.is_empty()).then_some(headline)
 }
 
-/// The ids of all promises, with one line for each result, smallest group first. The last group is only counted if it is long.
+/// The ids of all promises, with one line for each result, smallest group first.
+/// The last group is only counted if it is long.
 pub fn by_result(promises: &[JudgedPromise<'_>]) -> Vec<String> {
     /// About as many ids as fit on a line.
     const LISTED: usize = 10;

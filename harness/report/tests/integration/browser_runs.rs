@@ -40,7 +40,8 @@ fn a_run_that_died_in_its_set_up_says_why_on_its_first_screen() {
     let started: Vec<Record> = records().into_iter().take(8).collect();
     let at_ms = started[7].at_ms;
     let records: Vec<Record> = started.into_iter().chain([Record::new(at_ms, error)]).collect();
-    let script = "({ badge: text('.verdict .badge'), first: text('.failures li'), bottom: document.querySelector('.failures li').getBoundingClientRect().bottom })";
+    let script = "({ badge: text('.verdict .badge'), first: text('.failures li'), \
+                  bottom: document.querySelector('.failures li').getBoundingClientRect().bottom })";
     let seen = seen(&records, &["--window-size=1280,800"], script);
     assert_eq!(seen["badge"], "inconclusive");
     let first = seen["first"].as_str().unwrap();
@@ -75,7 +76,9 @@ fn repetitions() -> Vec<Record> {
 }
 
 fn repetitions_that_differ_stand_side_by_side_and_lead_to_their_scenarios() {
-    let script = "({ rate: text('section[aria-labelledby=repeats] p'), repetitions: [...document.querySelectorAll('.repetitions tbody tr')].map((row) => [row.querySelector('a').hash, row.querySelector('.badge').textContent]) })";
+    let script = "({ rate: text('section[aria-labelledby=repeats] p'), repetitions: \
+                  [...document.querySelectorAll('.repetitions tbody tr')].map((row) => [row.querySelector('a').hash, \
+                  row.querySelector('.badge').textContent]) })";
     let seen = seen(&repetitions(), &[], script);
     assert!(seen["rate"].as_str().unwrap().starts_with("redis.failover: 1 of 2 passed: 50 %"), "{seen}");
     let repetitions =
@@ -99,7 +102,9 @@ fn metrics_against_a_baseline_are_shown_with_their_change() {
     let comparison = Comparison { baseline: "baseline.jsonl".into(), level: 0.05, fails: true, metrics: vec![metric] };
     let compared = Record::new(records().last().unwrap().at_ms, Event::BaselineCompared(comparison));
     let records: Vec<Record> = records().into_iter().chain([compared]).collect();
-    let script = "({ summary: text('section[aria-labelledby=baseline] p'), row: [...document.querySelectorAll('.compared tbody tr > *')].map((cell) => cell.textContent), visible: document.querySelector('.compared').getBoundingClientRect().height > 20 })";
+    let script = "({ summary: text('section[aria-labelledby=baseline] p'), \
+                  row: [...document.querySelectorAll('.compared tbody tr > *')].map((cell) => cell.textContent), \
+                  visible: document.querySelector('.compared').getBoundingClientRect().height > 20 })";
     let seen = seen(&records, &[], script);
     assert!(seen["summary"].as_str().unwrap().starts_with("1 regressed; against baseline.jsonl"), "{seen}");
     let row: Vec<&str> = seen["row"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
@@ -131,7 +136,8 @@ fn a_link_to_a_skipped_scenario_opens_the_table_that_says_why() {
 }
 
 fn the_first_failure_is_on_the_first_screen() {
-    let script = "(() => { const box = document.querySelector('.failures .what').getBoundingClientRect(); return { top: box.top, bottom: box.bottom, high: innerHeight, says: text('.failures .what') }; })()";
+    let script = "(() => { const box = document.querySelector('.failures .what').getBoundingClientRect(); return \
+                  { top: box.top, bottom: box.bottom, high: innerHeight, says: text('.failures .what') }; })()";
     let seen = seen(&records(), &["--window-size=1280,800"], script);
     assert!(seen["high"].as_f64().unwrap() <= 800.0, "{seen}");
     assert!(seen["top"].as_f64().unwrap() > 0.0 && seen["bottom"].as_f64().unwrap() <= 800.0, "{seen}");

@@ -96,7 +96,8 @@ mod tests {
     async fn a_run_is_ended_once_it_is_decided_and_cleans_up() {
         // Without the signal it would go on for an hour.
         let script = format!(
-            "trap 'kill -KILL $!; echo '\\''{INTERRUPTED}'\\''; exit 130' TERM; sleep 3600 >&- & echo '{INTERRUPTED}'; wait"
+            "trap 'kill -KILL $!; echo '\\''{INTERRUPTED}'\\''; exit 130' TERM; \
+             sleep 3600 >&- & echo '{INTERRUPTED}'; wait"
         );
         let output = events_of(shell(&script), |records| records.len() == 1, &CancellationToken::new()).await.unwrap();
         assert!(output.is_ended_early);

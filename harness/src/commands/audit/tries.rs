@@ -60,7 +60,8 @@ impl Target {
 /// Plans one run per mutant, and `healthy` runs of the same scenarios on the mutants' base overlays and of `scenarios`
 /// on the default overlay; quickest first.
 ///
-/// A scenario without `effort` is not run on the healthy deployment: that would be rolled out over itself, which changes nothing.
+/// A scenario without `effort` is not run on the healthy deployment: that would be rolled out over itself,
+/// which changes nothing.
 pub fn tries(
     contract: &Contract,
     mutants: &[Mutant],

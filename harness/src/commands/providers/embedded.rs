@@ -1,4 +1,5 @@
-//! Embedded clusters: the images of the system are fetched first, and this machine must have the programs for the others.
+//! Embedded clusters: the images of the system are fetched first, and this machine must have
+//! the programs for the others.
 
 use super::{CommandLineProvider, Details, PreparedRun, kind, orphans};
 use async_trait::async_trait;

@@ -4,7 +4,8 @@ use crate::support::Place;
 use gauntlet_core::event::{Event, Record};
 use serde_json::json;
 
-/// A shop without a migration, an autoscaler or a certificate. Its policy closes one port, and its rate limit exempts all clients.
+/// A shop without a migration, an autoscaler or a certificate. Its policy closes one port,
+/// and its rate limit exempts all clients.
 const SHOP: &str = "
 apiVersion: apps/v1
 kind: Deployment

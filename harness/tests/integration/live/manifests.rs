@@ -150,7 +150,8 @@ fn a_mistake_is_reported_at_its_source_line() {
     write("production/kustomization.yaml", "resources: [../base]\npatches:\n  - path: port.yaml\n");
     write(
         "production/port.yaml",
-        "apiVersion: v1\nkind: Service\nmetadata: {name: web, namespace: shop}\nspec: {ports: [{port: 80, targetPort: htp}]}\n",
+        "apiVersion: v1\nkind: Service\nmetadata: {name: web, namespace: shop}\n\
+         spec: {ports: [{port: 80, targetPort: htp}]}\n",
     );
     write("base/shop.yaml", &shop("setings"));
     let of_patch = "production/port.yaml:3: Service shop/web: no container of its pods has a port named htp";
@@ -172,8 +173,9 @@ fn an_upgrade_is_judged_against_the_previous_release() {
     let old = shop("settings");
     let job = |word: &str| {
         format!(
-            "---\n{{apiVersion: batch/v1, kind: Job, metadata: {{name: migrate, namespace: shop}}, spec: {{template: \
-             {{spec: {{restartPolicy: Never, containers: [{{name: m, image: busybox, command: [echo, {word}]}}]}}}}}}}}\n"
+            "---\n{{apiVersion: batch/v1, kind: Job, metadata: {{name: migrate, namespace: shop}}, \
+             spec: {{template: {{spec: {{restartPolicy: Never, \
+             containers: [{{name: m, image: busybox, command: [echo, {word}]}}]}}}}}}}}\n"
         )
     };
     std::fs::write(place.path("old.yaml"), format!("{old}{}", job("one"))).expect("it can be written");
@@ -301,7 +303,8 @@ fn pods_write_to_this_machine_only_where_that_is_allowed() {
 fn images_of_tools_have_what_scripts_use() {
     live_test::require_root();
     let place = Place::new();
-    let cron = "echo '* * * * * true' >> /etc/crontabs/root; crontab -l | grep true; timeout 1 /usr/sbin/crond -f -d 8 || [ $? = 124 ]";
+    let cron = "echo '* * * * * true' >> /etc/crontabs/root; crontab -l | grep true; \
+                timeout 1 /usr/sbin/crond -f -d 8 || [ $? = 124 ]";
     let jobs = [
         ("alpine", format!("cat /etc/alpine-release; /sbin/apk update; {cron}")),
         ("redis:7-alpine", "/bin/ash -c true; command -v nc; command -v wget".to_owned()),
@@ -316,7 +319,8 @@ fn failing_job(fields: &str) -> String {
     let pod =
         format!("{{restartPolicy: Never, containers: [{{name: main, image: busybox, command: {command}, {fields}}}]}}");
     format!(
-        "{{apiVersion: batch/v1, kind: Job, metadata: {{name: init}}, spec: {{backoffLimit: 0, template: {{spec: {pod}}}}}}}"
+        "{{apiVersion: batch/v1, kind: Job, metadata: {{name: init}}, \
+         spec: {{backoffLimit: 0, template: {{spec: {pod}}}}}}}"
     )
 }
 

@@ -12,8 +12,9 @@ fn mismatches_with_contract_or_cluster_are_reported_before_a_cluster_starts() {
         changed
     });
     let base = system.join("deploy/k8s/base.yaml");
-    let extension = "\n---\napiVersion: apiregistration.k8s.io/v1\nkind: APIService\nmetadata: {name: v1.example.com, annotations: {cert-manager.io/inject-ca-from: a/b}}\n\
-                     spec: {service: {namespace: a, name: b}, group: example.com, version: v1, groupPriorityMinimum: 1, versionPriority: 1}\n";
+    let extension = "\n---\napiVersion: apiregistration.k8s.io/v1\nkind: APIService\nmetadata: {name: v1.example.com, \
+                     annotations: {cert-manager.io/inject-ca-from: a/b}}\nspec: {service: {namespace: a, name: b}, \
+                     group: example.com, version: v1, groupPriorityMinimum: 1, versionPriority: 1}\n";
     let text = std::fs::read_to_string(&base).expect("the base is there");
     std::fs::write(&base, text + extension).expect("the base can be written");
     let system = system.to_str().expect("a temporary path is text");
@@ -34,9 +35,9 @@ fn a_contract_without_promises_is_compared_with_the_manifests_too() {
     let place = Place::new();
     let web = |replicas: u32| {
         format!(
-            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web, namespace: shop}}, spec: {{replicas: {replicas}, \
-             selector: {{matchLabels: {{app: web}}}}, template: {{metadata: {{labels: {{app: web}}}}, \
-             spec: {{containers: [{{name: web, image: example.com/web:1}}]}}}}}}}}\n"
+            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web, namespace: shop}}, \
+             spec: {{replicas: {replicas}, selector: {{matchLabels: {{app: web}}}}, template: {{metadata: \
+             {{labels: {{app: web}}}}, spec: {{containers: [{{name: web, image: example.com/web:1}}]}}}}}}}}\n"
         )
     };
     std::fs::write(place.path("shop.yaml"), web(3)).expect("the manifests can be written");

@@ -1,6 +1,6 @@
-//! `backup.faulty`: backups are taken while parts of their store are down and on a volume too small for them, and one is
-//! restored after half of an artefact went missing. Nothing incomplete may report success, or leave what looks like a
-//! backup.
+//! `backup.faulty`: backups are taken while parts of their store are down and on a volume too small for them,
+//! and one is restored after half of an artefact went missing. Nothing incomplete may report success,
+//! or leave what looks like a backup.
 //!
 //! - [`room`]: a backup on a separate volume of a chosen size
 //! - [`checks`]: how a job ended, and what it left

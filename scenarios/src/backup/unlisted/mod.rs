@@ -1,5 +1,5 @@
-//! `backup.jobs`: a CronJob that runs a store's dump program, and that no contract lists as a backup, is run twice. It must
-//! leave a dump, and must fail while the store is down. One that is only named like a backup must succeed.
+//! `backup.jobs`: a CronJob that runs a store's dump program, and that no contract lists as a backup, is run twice.
+//! It must leave a dump, and must fail while the store is down. One that is only named like a backup must succeed.
 //!
 //! - `script`: what a CronJob runs
 //! - `files`: what it has written
@@ -40,8 +40,10 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 findings! {
-    NoUnlistedCronJob = "no-unlisted-cron-job" => "this overlay has no CronJob that may be a backup, beside those under `backups`";
-    NoDump { cron_job: String } = "no-dump" => format!("the CronJob {cron_job} names no dump program of the deployment's stores");
+    NoUnlistedCronJob = "no-unlisted-cron-job"
+        => "this overlay has no CronJob that may be a backup, beside those under `backups`";
+    NoDump { cron_job: String } = "no-dump"
+        => format!("the CronJob {cron_job} names no dump program of the deployment's stores");
     CronJobSuspended { cron_job: String } = "cron-job-suspended" => format!("the CronJob {cron_job} is suspended");
     DumpByStandIn { cron_job: String } = "dump-by-stand-in" => format!("a stand-in runs in the CronJob {cron_job}");
     DumpSucceeded { cron_job: String } = "dump-succeeded" => format!("a job of {cron_job} succeeded without a fault");
@@ -49,7 +51,11 @@ findings! {
         => format!("the job failed, but may need a program for which a stand-in runs: {seen}");
     DumpJobFailed { message: String } = "dump-job-failed" => format!("the job failed ({message})");
     PartialDumpLeft { cron_job: String, files: Vec<String> } = "partial-dump-left"
-        => format!("a job of {cron_job} failed, but left {} under the name of a backup\nhint: write to another name, and rename the complete file", words::list(files))
+        => format!(
+            "a job of {cron_job} failed, but left {} under the name of a backup\n\
+             hint: write to another name, and rename the complete file",
+            words::list(files)
+        )
         => "{finding}";
     MayDumpElsewhere = "may-dump-elsewhere"
         => "the job succeeded, but it names no Service of the store and may have saved another one";
@@ -208,7 +214,8 @@ impl<'a> Trial<'a> {
         (name, job)
     }
 
-    /// Runs the job without a fault, and returns the files that it is known to have written. `None` if the trial ends here.
+    /// Runs the job without a fault, and returns the files that it is known to have written.
+    /// `None` if the trial ends here.
     async fn control(&self) -> Result<Option<Vec<Entry>>, Error> {
         let ctx = self.ctx;
         let (name, mut job) = self.job("control");

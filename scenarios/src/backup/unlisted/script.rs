@@ -1,4 +1,5 @@
-//! What a CronJob runs, as far as the manifests show it: its commands, and the scripts in ConfigMaps that they name. Pure.
+//! What a CronJob runs, as far as the manifests show it: its commands, and the scripts in ConfigMaps that
+//! they name. Pure.
 
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifests, list};
@@ -76,7 +77,12 @@ mod tests {
 
     #[test]
     fn a_dump_is_found_in_commands_and_in_the_scripts_that_they_reach() {
-        let data = json!({"dump.sh": "pg_dump db", "all.sh": ". ./dump.sh", "load.sh": "# of pg_dump\npsql", "key": "pg_dump"});
+        let data = json!({
+            "dump.sh": "pg_dump db",
+            "all.sh": ". ./dump.sh",
+            "load.sh": "# of pg_dump\npsql",
+            "key": "pg_dump",
+        });
         let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "scripts"}, "data": data});
         for (command, expected) in [
             ("/usr/bin/pg_dump|gzip", true),

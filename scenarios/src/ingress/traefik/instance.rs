@@ -84,9 +84,12 @@ mod tests {
         let container = json!({"name": "proxy", "image": image, "args": args});
         let template = json!({"metadata": {"labels": {"app": "edge"}}, "spec": {"containers": [container]}});
         let metadata = json!({"name": "edge", "namespace": "edge"});
-        let objects = [
-            json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {"template": template}}),
-        ];
+        let objects = [json!({
+            "apiVersion": "apps/v1",
+            "kind": "Deployment",
+            "metadata": metadata,
+            "spec": {"template": template},
+        })];
         Instance::from_manifests(&Manifests::new(&Manifest::rendered(&objects)))
     }
 
@@ -107,7 +110,11 @@ mod tests {
             ("traefik", "traefik.io", "websecure", false),
             ("nginx", "traefik.io", "websecure", true),
         ] {
-            let route = json!({"apiVersion": format!("{group}/v1alpha1"), "kind": "IngressRoute", "spec": {"entryPoints": [entry_point]}});
+            let route = json!({
+                "apiVersion": format!("{group}/v1alpha1"),
+                "kind": "IngressRoute",
+                "spec": {"entryPoints": [entry_point]},
+            });
             let route = Manifest { object: route, file: String::new() };
             let served = instance(image, &["--entryPoints.web.address=:80"]).serves(&route);
             assert_eq!(served.is_ok(), is_served, "{image} {group} {entry_point}: {served:?}");

@@ -383,7 +383,13 @@ mod tests {
 
     /// Configuration for a route to a TraefikService with two Services that select a Rollout's pods.
     fn canary(is_running: bool) -> (RuleStatus, String) {
-        let service = |name: &str| json!({"kind": "Service", "metadata": {"name": name}, "spec": {"selector": {"app": "web"}, "ports": [{"port": 80}]}});
+        let service = |name: &str| {
+            json!({
+                "kind": "Service",
+                "metadata": {"name": name},
+                "spec": {"selector": {"app": "web"}, "ports": [{"port": 80}]},
+            })
+        };
         let weighted = json!([{"name": "stable", "port": 80, "weight": 9}, {"name": "canary", "port": 80}]);
         let route = json!({"match": "Host(`a.example`)", "services": [{"kind": "TraefikService", "name": "both"}]});
         let objects = [
@@ -391,7 +397,11 @@ mod tests {
             service("canary"),
             json!({"apiVersion": "argoproj.io/v1alpha1", "kind": "Rollout", "metadata": {"name": "web"},
                 "spec": {"template": {"metadata": {"labels": {"app": "web"}}}}}),
-            json!({"kind": "TraefikService", "metadata": {"name": "both"}, "spec": {"weighted": {"services": weighted}}}),
+            json!({
+                "kind": "TraefikService",
+                "metadata": {"name": "both"},
+                "spec": {"weighted": {"services": weighted}},
+            }),
             json!({"kind": "IngressRoute", "metadata": {"name": "shop"}, "spec": {"routes": [route]}}),
         ];
         let manifests = Manifest::rendered(&objects);
@@ -437,7 +447,11 @@ mod tests {
     fn routes_with_one_name_in_two_namespaces_have_their_own_rules_and_middlewares() {
         let route = |namespace: &str| {
             let rule = json!({"match": "Host(`a.example`)", "middlewares": [{"name": "limit"}]});
-            json!({"kind": "IngressRoute", "metadata": {"name": "shop", "namespace": namespace}, "spec": {"routes": [rule]}})
+            json!({
+                "kind": "IngressRoute",
+                "metadata": {"name": "shop", "namespace": namespace},
+                "spec": {"routes": [rule]},
+            })
         };
         let manifests = Manifest::rendered(&[route("a"), route("b")]);
         let table = read(&Manifests::new(&manifests), &Instance::default(), &|_, _| false);

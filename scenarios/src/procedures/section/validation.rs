@@ -116,15 +116,18 @@ procedures:
             ),
             ("{says: s, commands: [kubectl get pods], expect: {rolled-out: [web]}, promise: q}", Some("called `q`")),
             (
-                "{says: s, commands: [kubectl get pods], values: {v1: new-tag}, expect: {rolled-out: [web]}, promise: p}",
+                "{says: s, commands: [kubectl get pods], values: {v1: new-tag}, \
+                 expect: {rolled-out: [web]}, promise: p}",
                 Some("in no command"),
             ),
             (
-                "{says: s, commands: [kubectl drain N, a | sh], restartsNode: a | sh, values: {N: node}, expect: drained, promise: p}",
+                "{says: s, commands: [kubectl drain N, a | sh], restartsNode: a | sh, values: {N: node}, \
+                 expect: drained, promise: p}",
                 None,
             ),
             (
-                "{says: s, commands: [kubectl drain N], restartsNode: reboot, values: {N: node}, expect: drained, promise: p}",
+                "{says: s, commands: [kubectl drain N], restartsNode: reboot, values: {N: node}, \
+                 expect: drained, promise: p}",
                 Some("not one of `commands`"),
             ),
             (

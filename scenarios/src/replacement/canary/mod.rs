@@ -61,7 +61,8 @@ impl Scenario for ReleaseCanary {
     fn info(&self) -> Info {
         Info {
             name: "release.canary",
-            summary: "a new version of an Argo Rollout is released: at each pause it gets the promised share of requests",
+            summary: "a new version of an Argo Rollout is released: at each pause it gets the promised \
+                      share of requests",
             deadline: HumanDuration::from_secs(7200),
             expected: HumanDuration::from_secs(180),
             ..Info::USUAL

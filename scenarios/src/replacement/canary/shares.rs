@@ -129,8 +129,11 @@ mod tests {
     fn share(routes: &[Value]) -> String {
         let pod = |hash: &str| {
             let metadata = json!({"namespace": "shop", "labels": {"app": "web", HASH_LABEL: hash}});
-            let pod = json!({"metadata": metadata, "spec": {"containers": [{"name": "web", "ports": [{"containerPort": 80}]}]},
-                "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
+            let pod = json!({
+                "metadata": metadata,
+                "spec": {"containers": [{"name": "web", "ports": [{"containerPort": 80}]}]},
+                "status": {"conditions": [{"type": "Ready", "status": "True"}]},
+            });
             Arc::new(serde_json::from_value(pod).unwrap())
         };
         let weights =

@@ -1,5 +1,5 @@
-//! Observes how pods terminate during a rollout. Requests through a Service meet a pod that has left too early only by luck,
-//! so a second client sends its requests to one pod directly.
+//! Observes how pods terminate during a rollout. Requests through a Service meet a pod that has left too early only by
+//! luck, so a second client sends its requests to one pod directly.
 //!
 //! - [`requests`]: whether that pod serves for as long as Services may send it requests
 //! - [`pods`]: when pods began to terminate, and whether they had to be killed

@@ -13,13 +13,19 @@ check_kinds! {
 
 findings! {
     KilledAfterGrace { pod: String, container: String, seconds: i64 } = "killed-after-grace"
-        => format!("the container {container} of {pod} did not exit on SIGTERM within its grace period of {seconds} s, and was killed")
-        => format!("the container {container} of {{subject}} did not exit on SIGTERM, and was killed after {seconds} s");
+        => format!(
+            "the container {container} of {pod} did not exit on SIGTERM within its grace period of {seconds} \
+             s, and was killed"
+        )
+        => format!(
+            "the container {container} of {{subject}} did not exit on SIGTERM, and was killed after {seconds} s"
+        );
     EndNotSeen { pod: String } = "end-not-seen" => format!("{pod} was not seen to end");
 }
 
-const HANDLE_SIGTERM: &str = "the first process of a container ignores SIGTERM unless it handles it, and a shell does not pass it on: \
-                              start the program with `exec`, and handle the signal. If it needs longer, raise terminationGracePeriodSeconds";
+const HANDLE_SIGTERM: &str = "the first process of a container ignores SIGTERM unless it handles it, \
+    and a shell does not pass it on: start the program with `exec`, and handle the signal. \
+    If it needs longer, raise terminationGracePeriodSeconds";
 
 /// The exit code after SIGKILL.
 const KILLED: i32 = 137;
@@ -101,13 +107,21 @@ mod tests {
             json!({"name": "c", "image": "i", "imageID": "", "ready": false, "restartCount": 0, "state": state});
         let metadata = json!({"uid": "u", "deletionGracePeriodSeconds": grace,
             "deletionTimestamp": format!("1970-01-01T00:00:{}Z", 10 + grace)});
-        let pod = json!({"metadata": metadata, "spec": {"containers": [{"name": "c"}]}, "status": {"containerStatuses": [status]}});
+        let pod = json!({
+            "metadata": metadata,
+            "spec": {"containers": [{"name": "c"}]},
+            "status": {"containerStatuses": [status]},
+        });
         serde_json::from_value(pod).unwrap()
     }
 
     #[test]
     fn only_a_kill_at_the_end_of_the_grace_period_is_a_warning() {
-        let ended = |code: i32, second: u8| json!({"terminated": {"exitCode": code, "finishedAt": format!("1970-01-01T00:00:{second}Z")}});
+        let ended = |code: i32, second: u8| {
+            json!({
+                "terminated": {"exitCode": code, "finishedAt": format!("1970-01-01T00:00:{second}Z")},
+            })
+        };
         let runs = json!({"running": {}});
         for (state, counts, expected) in [
             (ended(137, 40), true, Outcome::Warning),

@@ -19,8 +19,8 @@ findings! {
         => format!("{pod} did not answer requests to its own address up to its termination");
 }
 
-/// How long Services may send new connections to a terminating pod, even on a small and idle cluster: kube-proxy updates its
-/// rules at most once a second.
+/// How long Services may send new connections to a terminating pod, even on a small and idle cluster:
+/// kube-proxy updates its rules at most once a second.
 const ROUTED_FOR_US: u64 = 1_000_000;
 
 /// How much sooner than Gauntlet a node may learn of the termination.

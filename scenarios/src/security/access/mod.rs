@@ -42,7 +42,8 @@ impl Scenario for SecurityAccess {
     fn info(&self) -> Info {
         Info {
             name: "security.access",
-            summary: "service accounts have exactly the promised Kubernetes API permissions, according to the API server",
+            summary: "service accounts have exactly the promised Kubernetes API permissions, \
+                      according to the API server",
             needs: &[Capability::ReviewAccess],
             deadline: HumanDuration::from_secs(300),
             disturbs_nothing: true,

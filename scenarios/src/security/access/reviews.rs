@@ -21,7 +21,8 @@ pub struct User {
 }
 
 impl User {
-    /// A ServiceAccount, as the API server knows it by its token. Reviews look up no groups, and roles may be bound to these.
+    /// A ServiceAccount, as the API server knows it by its token. Reviews look up no groups,
+    /// and roles may be bound to these.
     pub fn account(namespace: &str, name: &str) -> Self {
         let of_namespace = format!("system:serviceaccounts:{namespace}");
         let groups = ["system:serviceaccounts", &of_namespace, "system:authenticated"].map(str::to_owned).to_vec();

@@ -54,7 +54,8 @@ impl<'a> IdlePod<'a> {
         Some(Self { ctx, object: json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}) })
     }
 
-    /// Creates the pod, and waits until its containers run. The inner error names a container whose image has no `sleep`.
+    /// Creates the pod, and waits until its containers run. The inner error names a container whose
+    /// image has no `sleep`.
     ///
     /// # Errors
     /// The pod was refused, or does not run.

@@ -36,8 +36,8 @@ pub(super) fn names(objects: &[Value], pod: &Pod, port: u16) -> Vec<String> {
     names
 }
 
-/// The host names by which the routes of a NATS server lead to this port of its own pod. Its peers are taken to have the
-/// same commands and ConfigMaps. There are none if it accepts any name of a peer.
+/// The host names by which the routes of a NATS server lead to this port of its own pod.
+/// Its peers are taken to have the same commands and ConfigMaps. There are none if it accepts any name of a peer.
 pub(super) fn routes(objects: &[Value], pod: &Pod, port: u16) -> BTreeSet<String> {
     let all = Manifest::rendered(objects);
     let pod = Manifest { object: json!(pod), file: String::new() };

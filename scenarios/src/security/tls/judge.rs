@@ -222,8 +222,8 @@ mod tests {
 
     #[test]
     fn refusals_count_where_the_right_certificate_is_served() {
-        // Replies to clients without TLS, without a certificate, with one of another authority and with the right one, and to
-        // one without TLS on another port.
+        // Replies to clients without TLS, without a certificate, with one of another authority and with the right one,
+        // and to one without TLS on another port.
         for (replies, outcome) in [
             ([refused(), refused(), refused(), served(), refused()], Outcome::Held),
             ([refused(), refused(), refused(), served(), silent()], Outcome::Held),

@@ -1,5 +1,6 @@
-//! Members of a store that votes are lost or cut off, one loss after the other. With a quorum, clients must be served again in
-//! time; without one, nothing may be acknowledged. No other member may restart, and all must catch up afterwards.
+//! Members of a store that votes are lost or cut off, one loss after the other.
+//! With a quorum, clients must be served again in time; without one, nothing may be acknowledged.
+//! No other member may restart, and all must catch up afterwards.
 
 mod survivors;
 
@@ -28,7 +29,8 @@ pub trait Voters: Send + Sync {
     /// A check under the promise of the limits.
     fn check(&self, ctx: &ScenarioContext, kind: CheckKind) -> Check;
 
-    /// Checks that the members are one healthy cluster, and returns the pod of its leader. `None` if a result says that they are not.
+    /// Checks that the members are one healthy cluster, and returns the pod of its leader.
+    /// `None` if a result says that they are not.
     fn leader(&self, on: &Stage<'_>) -> impl Future<Output = Result<Option<String>, Error>> + Send;
 
     /// Checks that all members catch up and that the steady state returns, and returns whether both hold.
@@ -195,7 +197,8 @@ impl<V: Voters> Experiment for Consensus<'_, V> {
             Loss::Quorum(_) | Loss::FromPeers(_) => self.survivors.await_restart().await,
             Loss::FromClients(pod) => {
                 let others = on.fleet.await_service_of(|client| client != pod, successes, patience);
-                // The client that is pinned to it waits long for each response, while the others are served within a second.
+                // The client that is pinned to it waits long for each response, while the others are served
+                // within a second.
                 tokio::join!(others, on.fleet.await_publishes(pod, REFUSALS_NEEDED, patience)).0?;
             }
         }

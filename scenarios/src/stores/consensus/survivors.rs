@@ -10,9 +10,9 @@ use k8s_openapi::api::core::v1::Probe;
 use kube::ResourceExt;
 use std::time::Duration;
 
-/// The longest that a leader may go on without a majority. That of NATS checks every 10 s whether it heard from one in the last
-/// 10 s, and steps down if not (nats-server, `raft.go`, `lostQuorumCheck` and `lostQuorumInterval`). Until then it keeps confirming,
-/// and its health check shows nothing.
+/// The longest that a leader may go on without a majority. That of NATS checks every 10 s whether it heard from one
+/// in the last 10 s, and steps down if not (nats-server, `raft.go`, `lostQuorumCheck` and `lostQuorumInterval`).
+/// Until then it keeps confirming, and its health check shows nothing.
 pub const LOST_QUORUM: Duration = Duration::from_secs(20);
 
 /// How long to observe a server that has no liveness probe.

@@ -98,7 +98,8 @@ impl Scenario for MemberLoss {
     fn info(&self) -> Info {
         Info {
             name: "etcd.member-loss",
-            summary: "the leader of an etcd is lost, then its quorum: writes go on, or none is acknowledged, and nothing is lost",
+            summary: "the leader of an etcd is lost, then its quorum: writes go on, or none is acknowledged, \
+                      and nothing is lost",
             needs: &[HoldContainer::NEEDS],
             needs_contract: false,
             expected: HumanDuration::from_secs(90),

@@ -25,7 +25,8 @@ pub const SCENARIOS: &[&dyn Scenario] = &[
     &member_loss::MemberLoss,
     &BackupScenario {
         name: "backup.etcd",
-        summary: "an etcd is saved under load, lost, and restored: keys have value and revisions again, damaged snapshots are refused",
+        summary: "an etcd is saved under load, lost, and restored: keys have value and revisions again, \
+                  damaged snapshots are refused",
         kind: "etcd",
         is_meant: driver::is::<Etcd>,
         tries_outage: false,

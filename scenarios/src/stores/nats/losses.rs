@@ -53,7 +53,8 @@ pub const QUORUM_LOSS: Losses = Losses {
 
 pub const PARTITION: Losses = Losses {
     name: "nats.partition",
-    summary: "servers are cut off from peers, then from clients: the minority acknowledges nothing, the majority goes on",
+    summary: "servers are cut off from peers, then from clients: the minority acknowledges nothing, \
+              the majority goes on",
     needs: &[CutTraffic::NEEDS],
     // One client is pinned to each server, and one uses all. Each reads the whole stream back at the end.
     load: Load { pinned: true, pause_ms: 100, ..LOAD },

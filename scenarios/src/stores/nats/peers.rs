@@ -4,7 +4,8 @@ use crate::certificate_names::NameNotCovered;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The lag, in Raft entries, that writes in flight may cause. Clients keep only a few in flight; lags of 1 and 2 are usual.
+/// The lag, in Raft entries, that writes in flight may cause. Clients keep only a few in flight;
+/// lags of 1 and 2 are usual.
 const IN_FLIGHT: u64 = 8;
 
 /// The members with their server names, and every stream as its leader reports it.

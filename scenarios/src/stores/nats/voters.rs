@@ -1,5 +1,6 @@
-//! What must hold while a JetStream cluster loses peers: publishers and consumers are served again within a budget that follows
-//! from NATS's election timeouts, no acknowledged message is lost or duplicated, and all replicas become current again.
+//! What must hold while a JetStream cluster loses peers: publishers and consumers are served again within
+//! a budget that follows from NATS's election timeouts, no acknowledged message is lost or duplicated,
+//! and all replicas become current again.
 
 use super::JetStream;
 use super::peers::{self, CaughtUp, NatsStatus};
@@ -134,8 +135,8 @@ impl<'a> Peers<'a> {
         NatsStatus::parse(&on.fleet.query_client(self.name(), "peers").await?)
     }
 
-    /// Queries every member until all have reported their names. Returns `None` and records a broken check if a member's
-    /// certificate lacks the name that clients use.
+    /// Queries every member until all have reported their names. Returns `None` and records a broken check if
+    /// a member's certificate lacks the name that clients use.
     async fn pods_by_server(&self, on: &Stage<'_>) -> Result<Option<BTreeMap<String, String>>, Error> {
         let look = async || {
             let answer = self.query_status(on).await?;
@@ -152,7 +153,8 @@ impl<'a> Peers<'a> {
         Ok(pods.map_err(|late| Error::harness(late.to_string()))?.map_err(record).ok())
     }
 
-    /// Waits until all replicas are current, and checks that each of the contract's streams has as many as are promised.
+    /// Waits until all replicas are current, and checks that each of the contract's streams has as many
+    /// as are promised.
     async fn check_stream_replicas(&self, on: &Stage<'_>) -> Result<NatsStatus, Error> {
         let answer = self.await_current(on, HEALTHY_WITHIN).await;
         let answer =
@@ -183,7 +185,8 @@ impl<'a> Peers<'a> {
         on.ctx.poll_until("every replica of every stream to be current", within, look).await
     }
 
-    /// Checks that clients without a quorum got no acknowledgement, and that those of the majority were served meanwhile.
+    /// Checks that clients without a quorum got no acknowledgement, and that those of the majority were
+    /// served meanwhile.
     fn check_minority(&self, ctx: &ScenarioContext, histories: &Histories, window: &Window) {
         let check = |kind| self.check(ctx, kind).when(window.loss.situation());
         let minority = match &window.loss {

@@ -1,6 +1,6 @@
-//! `postgres.failover` and `postgres.node-failover`: the primary of a replicated PostgreSQL is killed and kept down, alone or with its
-//! node. A replica must take over in time, nothing acknowledged may be lost, there must never be two primaries, and the old one must
-//! come back as a replica.
+//! `postgres.failover` and `postgres.node-failover`: the primary of a replicated PostgreSQL is killed and kept down,
+//! alone or with its node. A replica must take over in time, nothing acknowledged may be lost,
+//! there must never be two primaries, and the old one must come back as a replica.
 
 use super::Postgres;
 use super::roles::{self, State, TopologyProblem};
@@ -55,7 +55,8 @@ pub struct PostgresFailover {
 
 pub const SERVER: PostgresFailover = PostgresFailover {
     name: "postgres.failover",
-    summary: "the primary of a database is killed and kept down: a replica takes over in time with all that was committed",
+    summary: "the primary of a database is killed and kept down: a replica takes over in time with all \
+              that was committed",
     needs: &[HoldContainer::NEEDS],
     loss: Loss::Server,
 };
@@ -79,8 +80,8 @@ struct Terms<'a> {
     allowance: Option<Allowance>,
 }
 
-/// The failover requirements of each database. A contract with promises must promise failover explicitly. Without a contract, a
-/// replicated database is only a store if something manages its failover.
+/// The failover requirements of each database. A contract with promises must promise failover explicitly.
+/// Without a contract, a replicated database is only a store if something manages its failover.
 fn terms(deployment: Deployment<'_>) -> Vec<Terms<'_>> {
     let has_replicas = |store: &&Store| {
         let workload = deployment.workload(&store.workload.value);

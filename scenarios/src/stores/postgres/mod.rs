@@ -152,7 +152,8 @@ impl TestData for Postgres {
             dump: r#"pg_dump --no-password --format=custom --username="$1" --dbname="$2""#,
             restore: r#"pg_restore --no-password --single-transaction --clean --if-exists --username="$1" --dbname="$2" "$backup""#,
             refuses: &Damage::ALL,
-            // The compressed data ends with a zlib checksum, and a terminator of five bytes follows it. The table of contents has none.
+            // The compressed data ends with a zlib checksum, and a terminator of five bytes follows it.
+            // The table of contents has none.
             checksum_from_end: 6,
         })
     }

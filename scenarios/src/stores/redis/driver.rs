@@ -196,8 +196,8 @@ impl Driver for Single {
         self.append_only.then_some(SYNC_INTERVAL)
     }
 
-    /// Without an append-only file it keeps nothing. With one and no objective, its promise of durability allows no loss but
-    /// that of unsynced writes.
+    /// Without an append-only file it keeps nothing. With one and no objective, its promise of durability allows no
+    /// loss but that of unsynced writes.
     fn allowance<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
         let keeps = self.append_only && (store.durability().is_some() || (store.is_inferred() && !store.is_cache()));
         self.objective(deployment, store).or(keeps.then(|| (NO_LOSS, driver::durability(store))))
@@ -306,7 +306,8 @@ impl Driver for Sentinel {
     }
 }
 
-/// The allowance of primaries with so many replicas. An inferred store with an append-only file keeps what they confirmed.
+/// The allowance of primaries with so many replicas. An inferred store with an append-only file keeps
+/// what they confirmed.
 fn replicated<'a>(
     deployment: Deployment<'a>,
     store: &'a Store,
@@ -318,8 +319,8 @@ fn replicated<'a>(
     objective(deployment, store, |_| true).or(inferred)
 }
 
-/// Redis replicates asynchronously, so some writes are lost by design: as many as the objective for a failover allows, or else
-/// that for drains if it `covers` the store.
+/// Redis replicates asynchronously, so some writes are lost by design: as many as the objective for a failover allows,
+/// or else that for drains if it `covers` the store.
 fn objective<'a>(
     deployment: Deployment<'a>,
     store: &Store,

@@ -44,8 +44,8 @@ impl Leadership for Cluster {
         by_first_slot.into_values().collect()
     }
 
-    /// Redis Cluster specification, "Write safety". A node suspects a peer a node timeout after its ping, which it sends at the
-    /// latest half a timeout after the last answer.
+    /// Redis Cluster specification, "Write safety". A node suspects a peer a node timeout after its ping,
+    /// which it sends at the latest half a timeout after the last answer.
     async fn acknowledges_alone_for(&self, members: Members<'_>, primary: &str) -> Option<Duration> {
         Some(Nodes(members).node_timeout(primary).await.ok()? * 3 / 2 + NOTICED_WITHIN)
     }

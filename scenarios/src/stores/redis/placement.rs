@@ -1,7 +1,7 @@
 //! On which Kubernetes nodes the members of a Redis Cluster run, and whether it fails over when one of them is lost.
 //!
-//! Anti-affinity spreads pods without knowing their roles, and `redis-cli --cluster create` assigns roles by address. So
-//! a primary may share a node with its replica, or with most other primaries.
+//! Anti-affinity spreads pods without knowing their roles, and `redis-cli --cluster create` assigns roles by address.
+//! So a primary may share a node with its replica, or with most other primaries.
 
 use super::live::Nodes;
 use super::replication;

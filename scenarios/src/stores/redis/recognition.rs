@@ -44,7 +44,8 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
         candidate.doubt = Some(UNKNOWN_PRIMARY.to_owned());
         candidate.obstacle = candidate.doubt.clone().filter(|_| candidate.endpoints.is_empty());
     } else if !append_only {
-        let why = "without `appendonly yes`, or with `appendfsync no`, it may lose acknowledged writes, so nothing is promised";
+        let why = "without `appendonly yes`, or with `appendfsync no`, it may lose acknowledged writes, \
+                   so nothing is promised";
         candidate.doubt = Some(why.to_owned());
     }
     if directive("tls-port").is_some() {
@@ -67,8 +68,14 @@ fn as_cluster(server: &Container<'_>, candidate: &mut Candidate, append_only: bo
     if primaries < 3 || !pods.is_multiple_of(replicas + 1) {
         candidate.doubt = Some(format!("{pods} members are not three or more primaries with {replicas} replicas each"));
     }
-    candidate.kind = json!({"redis-cluster":
-        {"primaries": primaries, "replicasPerPrimary": replicas, "nodeTimeoutMs": timeout_ms, "appendOnly": append_only}});
+    candidate.kind = json!({
+        "redis-cluster": {
+            "primaries": primaries,
+            "replicasPerPrimary": replicas,
+            "nodeTimeoutMs": timeout_ms,
+            "appendOnly": append_only,
+        },
+    });
     candidate.init_job = job.map(|(name, _)| name.to_owned());
     if let Some(members) = members(server, candidate.port) {
         candidate.endpoints = members;

@@ -23,8 +23,8 @@ findings! {
 /// Longer than the initial sync of a small dataset.
 const WITHIN: Duration = Duration::from_secs(30);
 
-/// Returns whether the replicas are in sync. Records `promise` as broken if they are not or a primary has too few, and as
-/// unknown if the nodes do not report it.
+/// Returns whether the replicas are in sync. Records `promise` as broken if they are not or a primary has too few,
+/// and as unknown if the nodes do not report it.
 pub async fn check(nodes: &Nodes<'_>, per_primary: u32, promise: &str) -> bool {
     let ctx = nodes.0.ctx;
     let synced = ctx.poll_until("every replica to sync with its primary", WITHIN, || look(nodes, per_primary)).await;
@@ -100,7 +100,8 @@ fn has_enough(view: &Topology, per_primary: u32, pod_of: impl Fn(&Node) -> Optio
 mod tests {
     use super::*;
 
-    /// Two primaries, `a` and `b`, and these replicas by their flags and their primary. Their addresses are `1`, `2`, ….
+    /// Two primaries, `a` and `b`, and these replicas by their flags and their primary.
+    /// Their addresses are `1`, `2`, ….
     fn view(replicas: &[(&str, &str)]) -> Topology {
         let mut lines =
             "a a:6379@1 master - 0 0 1 connected 0-9\nb b:6379@1 master - 0 0 1 connected 10-16383\n".to_owned();

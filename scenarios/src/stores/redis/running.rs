@@ -1,4 +1,5 @@
-//! Corrects an inferred Redis by what its servers report: manifests need not show how it persists data, or how many primaries it has.
+//! Corrects an inferred Redis by what its servers report: manifests need not show how it persists data,
+//! or how many primaries it has.
 
 use super::{Cluster, Sentinel, Single};
 use crate::driver::{self, bind};

@@ -1,4 +1,5 @@
-//! `redis.failover` for Redis with Sentinel: the primary's server is killed and kept down, while all Sentinels keep running.
+//! `redis.failover` for Redis with Sentinel: the primary's server is killed and kept down,
+//! while all Sentinels keep running.
 
 use super::Sentinel;
 use super::live::Nodes;

@@ -15,8 +15,8 @@ use super::record::{Record, values_in};
 use crate::client::api::{ConnectionMode, Failure, retry_during_startup};
 use crate::client::recorder::Recorder;
 
-/// How long a missing record is looked for, beyond `visibleWithin` and after the last one appeared: one that is only late is stale,
-/// not lost.
+/// How long a missing record is looked for, beyond `visibleWithin` and after the last one appeared:
+/// one that is only late is stale, not lost.
 pub(super) const LAGS_AT_MOST: Duration = Duration::from_secs(5);
 pub(super) const PAUSE: Duration = Duration::from_millis(250);
 

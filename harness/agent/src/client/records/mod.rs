@@ -1,5 +1,5 @@
-//! The records client: writes unique values through an HTTP API at a steady rate, reads each back over a new connection, and reads
-//! all of them again at the end.
+//! The records client: writes unique values through an HTTP API at a steady rate, reads each back over a new
+//! connection, and reads all of them again at the end.
 //!
 //! - `record`: values, ids, and what a response says of a record (pure)
 //! - `trial`: tries the templates before the first operation
@@ -92,7 +92,8 @@ impl RecordsClient {
         Ok(())
     }
 
-    /// After a write that is not acknowledged, an earlier record is read: an API must not deny it while it cannot write.
+    /// After a write that is not acknowledged, an earlier record is read:
+    /// an API must not deny it while it cannot write.
     async fn write_and_read(self: Arc<Self>, recorder: Arc<Recorder>) -> Result<()> {
         let record = Record::new();
         let name = &self.config.name;

@@ -192,7 +192,8 @@ impl EtcdLink {
         self.post_any::<Done>("kv/put", &put_body(key, value)).await.map(drop)
     }
 
-    /// The revision in which a key was last written, by a linearizable read of one member. `None` where there is no such key.
+    /// The revision in which a key was last written, by a linearizable read of one member.
+    /// `None` where there is no such key.
     ///
     /// # Errors
     /// The member does not respond, or cannot reach a quorum.
@@ -246,7 +247,11 @@ impl EtcdLink {
         let members = self.endpoints.iter().enumerate().map(async |(member, endpoint)| {
             match self.post::<Status>(member, "maintenance/status", &json!({})).await {
                 Ok(Status { header: Header { cluster_id, member_id, revision }, leader }) => json!({
-                    "endpoint": endpoint, "cluster": cluster_id, "id": member_id, "leader": leader, "revision": revision,
+                    "endpoint": endpoint,
+                    "cluster": cluster_id,
+                    "id": member_id,
+                    "leader": leader,
+                    "revision": revision,
                 }),
                 Err(failure) => json!({"endpoint": endpoint, "error": failure.to_string()}),
             }

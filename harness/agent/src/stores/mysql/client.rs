@@ -26,8 +26,8 @@ const WORKERS: u32 = 2;
 /// `ER_NO_SUCH_TABLE`
 const NO_SUCH_TABLE: u16 = 1146;
 
-/// Errors after which the row is certainly not there: a missing table, `ER_OPTION_PREVENTS_STATEMENT` of a read-only server, and
-/// `ER_TABLEACCESS_DENIED_ERROR`. Others, such as those of a shutdown, may follow a commit.
+/// Errors after which the row is certainly not there: a missing table, `ER_OPTION_PREVENTS_STATEMENT` of a read-only
+/// server, and `ER_TABLEACCESS_DENIED_ERROR`. Others, such as those of a shutdown, may follow a commit.
 const REFUSALS: [u16; 3] = [NO_SUCH_TABLE, 1290, 1142];
 
 #[derive(Deserialize)]

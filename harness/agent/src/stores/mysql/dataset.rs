@@ -68,7 +68,8 @@ fn statements(cycle: u32) -> [String; 5] {
     [
         format!("CREATE TABLE {OWN}_of_cycle_{cycle} (id int PRIMARY KEY)"),
         format!(
-            "CREATE TABLE {OWN}_owners (id int PRIMARY KEY, name varchar(50) UNIQUE, seen timestamp(6) NULL) CHARSET utf8mb4"
+            "CREATE TABLE {OWN}_owners (id int PRIMARY KEY, name varchar(50) UNIQUE, seen timestamp(6) NULL) \
+             CHARSET utf8mb4"
         ),
         format!(
             "CREATE TABLE {OWN}_things (id bigint AUTO_INCREMENT PRIMARY KEY, owner int NOT NULL, bytes varbinary(32),

@@ -20,7 +20,8 @@ const REACHED_WITHIN: Duration = Duration::from_secs(20);
 const OTHERS: &str = "SELECT count(*) FROM pg_stat_activity
     WHERE usesysid IS NOT NULL AND datid IS NOT NULL AND application_name IS DISTINCT FROM 'gauntlet'";
 
-/// Opens connections until `needed` are open, those of others included, or the server refuses one. All are closed again.
+/// Opens connections until `needed` are open, those of others included, or the server refuses one.
+/// All are closed again.
 ///
 /// # Errors
 /// The environment does not name the server, or not even one connection could be opened and used.

@@ -24,8 +24,8 @@ pub fn settings(connect_timeout: Duration) -> Result<Config> {
     Ok(config)
 }
 
-/// The server of a system's own database. `place` is the name of the variable that has its URL, or a URL in which `{NAME}` stands for
-/// the value of a variable.
+/// The server of a system's own database. `place` is the name of the variable that has its URL,
+/// or a URL in which `{NAME}` stands for the value of a variable.
 ///
 /// # Errors
 /// A variable is not set, or the result is not a PostgreSQL URL.

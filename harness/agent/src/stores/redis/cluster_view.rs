@@ -186,7 +186,8 @@ mod tests {
 
     #[test]
     fn replica_is_read_with_its_link_and_its_own_offset() {
-        let replication = "# Replication\r\nrole:slave\r\nmaster_link_status:down\r\nslave_repl_offset:42\r\nmaster_repl_offset:7\r\n";
+        let replication = "# Replication\r\nrole:slave\r\nmaster_link_status:down\r\nslave_repl_offset:42\r\n\
+                           master_repl_offset:7\r\n";
         let view = read("a:1", replication, "cluster_state:fail\r\ncluster_slots_ok:10923\r\n", "", Some(5000));
         assert_eq!((view.role.as_str(), view.master_link_status.as_deref()), ("slave", Some("down")));
         assert_eq!((view.replication_offset, view.slots_ok, view.node_timeout_ms), (42, 10_923, Some(5000)));

@@ -49,7 +49,8 @@ pub struct Timeouts {
 }
 
 impl RedisSettings {
-    /// From `REDIS_URL`, `REDIS_CLUSTER_ADDRESSES`, `REDIS_SENTINEL_*`, `REDIS_PASSWORD` and `REDIS_TLS_*`, as `get` gives them.
+    /// From `REDIS_URL`, `REDIS_CLUSTER_ADDRESSES`, `REDIS_SENTINEL_*`, `REDIS_PASSWORD` and `REDIS_TLS_*`,
+    /// as `get` gives them.
     ///
     /// # Errors
     /// As [`TlsFiles::from_env`].

@@ -12,7 +12,8 @@ use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 
-/// If there are `members`, nothing is written unless every primary is one of them: Sentinels and cluster nodes may name any address.
+/// If there are `members`, nothing is written unless every primary is one of them:
+/// Sentinels and cluster nodes may name any address.
 pub async fn probe(members: &[String]) -> Result<()> {
     let settings = RedisSettings::from_env(env)?;
     let router = Router::new(settings.clone(), Timeouts { connect: TIMEOUT, response: TIMEOUT });

@@ -96,8 +96,14 @@ impl Helm<'_> {
         command.args(self.access.context.iter().map(|context| format!("--kube-context={context}")));
         command.arg(format!("--timeout={}s", self.timeout.as_secs()));
         if matches!(self.step, Step::Install | Step::Upgrade) {
-            let plugin = json!({"apiVersion": "v1", "type": "postrenderer/v1", "name": "gauntlet", "version": "1.0.0",
-                "runtime": "subprocess", "runtimeConfig": {"platformCommand": [{"command": "/bin/sh", "args": ["-c", RELAY]}]}});
+            let plugin = json!({
+                "apiVersion": "v1",
+                "type": "postrenderer/v1",
+                "name": "gauntlet",
+                "version": "1.0.0",
+                "runtime": "subprocess",
+                "runtimeConfig": {"platformCommand": [{"command": "/bin/sh", "args": ["-c", RELAY]}]},
+            });
             write(&folder.join("plugins/gauntlet/plugin.yaml"), plugin.to_string().as_bytes())?;
             // Every release that Helm 3 has installed is patched on the client's side.
             command.args(["--post-renderer=gauntlet", "--skip-crds", "--server-side=false"]);

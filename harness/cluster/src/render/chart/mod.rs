@@ -159,7 +159,8 @@ pub fn is_chart(path: &Path) -> bool {
 /// Renders a chart. The release is named after the chart, and the namespace defaults to `default`.
 ///
 /// # Errors
-/// Helm is not installed, the chart cannot be fetched or does not render, or a link leads out of it: Helm would follow it.
+/// Helm is not installed, the chart cannot be fetched or does not render, or a link leads out of it:
+/// Helm would follow it.
 pub async fn render(chart: &Path, settings: &Settings, namespace: Option<&str>) -> Result<Chart, Error> {
     let shown = chart.display().to_string();
     let failed = |error: Error| error.doing(format!("{shown} does not render"));

@@ -7,7 +7,8 @@ use serde_json::Value;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
-/// Whether this is no file, and a name under which Helm fetches a chart: `REPOSITORY/CHART`, `oci://…` or an archive's URL.
+/// Whether this is no file, and a name under which Helm fetches a chart: `REPOSITORY/CHART`,
+/// `oci://…` or an archive's URL.
 pub fn is_remote(name: &Path) -> bool {
     !name.exists() && name.to_str().and_then(url_of_chart).is_some()
 }

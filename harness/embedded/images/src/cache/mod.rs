@@ -2,7 +2,8 @@
 //!
 //! ```text
 //! layers/DIGITS/      the files; they belong to the ids of the clusters, and other users cannot enter
-//! index/DIGITS        locked shared while the layer is used, and exclusively to remove it; its time is that of the last use
+//! index/DIGITS        locked shared while the layer is used, and exclusively to remove it;
+//!                     its time is that of the last use
 //! index/DIGITS.size   locked while the layer is written; has its size in bytes once it is complete
 //! names/DIGITS        an image that was pulled, by the digest of its name
 //! ```
@@ -221,8 +222,8 @@ fn size_of(lock: &Path) -> Option<u64> {
     text.trim().parse().ok()
 }
 
-/// Copies a blob, which must have the announced size. The last piece is held back until that is known, so that the worker
-/// cannot complete a layer from a wrong blob.
+/// Copies a blob, which must have the announced size. The last piece is held back until that is known,
+/// so that the worker cannot complete a layer from a wrong blob.
 async fn send(
     mut content: Content,
     mut to: tokio::process::ChildStdin,

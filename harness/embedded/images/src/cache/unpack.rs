@@ -1,6 +1,7 @@
 //! Writes the entries of a layer below `/`, with whiteouts in the form that overlayfs reads in a user namespace.
 //!
-//! Rules: github.com/opencontainers/image-spec, "Image Layer Filesystem Changeset"; docs.kernel.org/filesystems/overlayfs.
+//! Rules: github.com/opencontainers/image-spec, "Image Layer Filesystem Changeset";
+//! docs.kernel.org/filesystems/overlayfs.
 
 use std::fs::{self, File, Permissions};
 use std::io::{self, BufReader, BufWriter, Read};

@@ -107,7 +107,8 @@ impl Archive {
         self.images.iter().flat_map(|image| &image.names).map(String::as_str)
     }
 
-    /// Gives an image whose name is a tag alone, as is usual in a layout, the name of the only wanted image with that tag.
+    /// Gives an image whose name is a tag alone, as is usual in a layout, the name of the only wanted
+    /// image with that tag.
     pub fn complete_names(&mut self, wanted: &[Reference]) {
         for name in self.images.iter_mut().flat_map(|image| &mut image.names) {
             if let [only] = wanted.iter().filter(|wanted| wanted.tag() == Some(name)).collect::<Vec<_>>()[..] {

@@ -69,9 +69,10 @@ fn table_of(name: &str, fault: &TrafficFault, sides: &Sides, way: Option<&Way>) 
 
 /// Keeps a connection unanswered that a Service has sent into a cut, also when the Service has other endpoints by then.
 ///
-/// On a real cluster conntrack on the client's node sends retransmissions of a SYN to the pod that was chosen first, for two minutes
-/// (`nf_conntrack_tcp_timeout_syn_sent`). Here all nodes share one conntrack table, which keeps no entry for a packet that is dropped. So
-/// such connections are remembered in a set, and their packets are dropped before a Service chooses again.
+/// On a real cluster conntrack on the client's node sends retransmissions of a SYN to the pod that was chosen first,
+/// for two minutes (`nf_conntrack_tcp_timeout_syn_sent`). Here all nodes share one conntrack table,
+/// which keeps no entry for a packet that is dropped. So such connections are remembered in a set,
+/// and their packets are dropped before a Service chooses again.
 fn add_unanswered(text: &mut String) {
     let key = "ipv4_addr . inet_service . ipv4_addr . inet_service";
     let _ = writeln!(text, "\tset unanswered {{\n\t\ttype {key}\n\t\tflags dynamic, timeout\n\t\ttimeout 2m\n\t}}");

@@ -1,4 +1,5 @@
-//! NetworkPolicies: compiled to one nftables table, changed in one transaction when a policy, a namespace or a pod does.
+//! NetworkPolicies: compiled to one nftables table, changed in one transaction when a policy,
+//! a namespace or a pod does.
 //!
 //! - [`model`]: the compiler's input
 //! - [`compile()`]: the rules for a cluster (pure), whose meaning [`rules`] defines
@@ -8,10 +9,11 @@
 //!
 //! Where Kubernetes leaves a choice:
 //! - A change affects established connections: every packet from the initiating side is evaluated.
-//! - What comes from the cluster's own namespace, which holds all nodes, counts as the pod's own node and passes: probes,
-//!   pods with `hostNetwork`, the API server's proxy. What it sends through a Service, such as calls of webhooks, comes from
-//!   the control plane's address and is judged. Pods reach their own node's address too.
-//! - `ipBlock` means addresses, those of pods too. The API server is an address like others: the one behind its Service.
+//! - What comes from the cluster's own namespace, which holds all nodes, counts as the pod's own node and passes:
+//!   probes, pods with `hostNetwork`, the API server's proxy. What it sends through a Service, such as calls of
+//!   webhooks, comes from the control plane's address and is judged. Pods reach their own node's address too.
+//! - `ipBlock` means addresses, those of pods too. The API server is an address like others:
+//!   the one behind its Service.
 //! - DNS, which is no pod here, is judged as one in `kube-system` with the label `k8s-app: kube-dns`.
 //!
 //! A pod is never briefly open: addresses that were not compiled are denied, and attaching a pod waits until it is

@@ -2,8 +2,8 @@
 //!
 //! Pods pass `forward` on their way to each other, and `input` on their way to what the cluster's namespace itself
 //! holds: nodes, the API server, DNS, hosts outside. What comes from there passes `output`, where only the control
-//! plane's connections to pods are judged: the rest counts as the pod's own node. Packets are seen with the addresses behind Services, since destinations are
-//! changed before either hook.
+//! plane's connections to pods are judged: the rest counts as the pod's own node.
+//! Packets are seen with the addresses behind Services, since destinations are changed before either hook.
 //!
 //! Every packet from the initiating side of a connection is evaluated, and only those: replies pass, and a change of
 //! policies affects established connections.

@@ -45,7 +45,8 @@ pub struct Machine {
     pub host_paths: HostPaths,
     pub synced: Arc<SyncedFiles>,
     pub attached: AttachedVolumes,
-    /// What a container writes to a persistent volume would count as its memory, so pods with claims get no memory limits.
+    /// What a container writes to a persistent volume would count as its memory,
+    /// so pods with claims get no memory limits.
     pub has_volumes_in_memory: bool,
     pub pulls: Pulls,
     pub speeds: Speeds,

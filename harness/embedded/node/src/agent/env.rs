@@ -15,8 +15,8 @@ pub trait Lookup {
     fn services(&self) -> Vec<Object>;
 }
 
-/// The variables of a container: those of Services, then `envFrom`, then `env`, later ones winning. The error is the text
-/// of `CreateContainerConfigError`.
+/// The variables of a container: those of Services, then `envFrom`, then `env`, later ones winning.
+/// The error is the text of `CreateContainerConfigError`.
 pub fn resolve(
     pod: &Value,
     container: &Value,

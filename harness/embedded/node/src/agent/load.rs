@@ -68,7 +68,10 @@ mod tests {
         let load = Load { namespace: "shop".into(), labels, percent: 200, memory_percent: Some(50) };
         let pod = |namespace: &str, app: &str| {
             let container = json!({"name": "c", "resources": {"requests": {"cpu": "100m", "memory": "2Ki"}}});
-            json!({"metadata": {"namespace": namespace, "labels": {"app": app, "x": "y"}}, "spec": {"containers": [container]}})
+            json!({
+                "metadata": {"namespace": namespace, "labels": {"app": app, "x": "y"}},
+                "spec": {"containers": [container]},
+            })
         };
         let web = pod("shop", "web");
         assert_eq!(load.usage(&web, "c", "cpu"), Some(200));

@@ -3,7 +3,8 @@
 //! - [`worker`]: one task per pod; `sync`: starts it; `stop`: terminates it; `launch`: starts one container
 //! - [`status`]: the pod's status, a pure function; `reporter`: writes it; [`slot`]: the state of each container
 //! - [`pulls`]: how long image pulls take; [`speed`]: how quickly nodes start pods
-//! - `env`, `fields`, `security`, `ids`, `mounts`, [`volumes`], `tokens`, `images`: the parts of a container's configuration
+//! - `env`, `fields`, `security`, `ids`, `mounts`, [`volumes`], `tokens`, `images`:
+//!   the parts of a container's configuration
 //! - `storage`: limits of a pod's files, and the eviction of those that exceed them
 //! - `hooks`: lifecycle hooks; `backoff`: waits between restarts
 //! - [`power`], `switch`, `faults`: nodes that are stopped, frozen, disconnected and brought back, containers that are

@@ -44,8 +44,8 @@ impl References {
         Self(all)
     }
 
-    /// Waits until the store has those that exist. Each resource has a watch of its own, so that a pod can be seen before
-    /// an older Secret; if that is optional, the pod would start without it.
+    /// Waits until the store has those that exist. Each resource has a watch of its own,
+    /// so that a pod can be seen before an older Secret; if that is optional, the pod would start without it.
     pub async fn await_cached(&self, machine: &Machine, namespace: &str) {
         for (resource, name) in &self.0 {
             let is_cached = |store: &Store| store.get(resource, namespace, name).is_some();

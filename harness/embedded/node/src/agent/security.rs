@@ -31,7 +31,8 @@ pub fn user(pod: &Value, container: &Value, image_user: &str, accounts: &Account
         return Err(match asked {
             Some(_) => format!("container's runAsUser breaks non-root policy {who}"),
             None if number.is_none() => format!(
-                "container has runAsNonRoot and image has non-numeric user ({user}), cannot verify user is non-root {who}"
+                "container has runAsNonRoot and image has non-numeric user ({user}), \
+                 cannot verify user is non-root {who}"
             ),
             None => format!("container has runAsNonRoot and image will run as root {who}"),
         });

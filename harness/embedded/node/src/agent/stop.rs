@@ -109,7 +109,8 @@ impl Worker {
             tokio::select! {
                 () = &mut hooks, if !signalled => {
                     signalled = true;
-                    least = Some((Instant::now() + MIN_GRACE).min(begun + MIN_GRACE.max(self.kill_time(begun) - begun)));
+                    least =
+                        Some((Instant::now() + MIN_GRACE).min(begun + MIN_GRACE.max(self.kill_time(begun) - begun)));
                     self.signal(&left, |slot| slot.stop_signal).await;
                 }
                 message = self.inbox.recv() => match message {

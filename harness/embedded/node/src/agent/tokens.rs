@@ -1,4 +1,5 @@
-//! The service account tokens of a pod's projected volumes. As a kubelet does, it renews each after 80 % of its lifetime.
+//! The service account tokens of a pod's projected volumes. As a kubelet does, it renews each after 80 %
+//! of its lifetime.
 
 use std::collections::HashMap;
 use std::time::{Duration, Instant};

@@ -4,8 +4,8 @@ use super::base::{PATH, image};
 use super::{ImageSpec, busybox};
 
 /// Where Debian has the programs of PostgreSQL, the newest release first.
-pub(super) const POSTGRES_PATH: &str = "/usr/lib/postgresql/18/bin:/usr/lib/postgresql/17/bin:/usr/lib/postgresql/16/bin:\
-                             /usr/lib/postgresql/15/bin";
+pub(super) const POSTGRES_PATH: &str = "/usr/lib/postgresql/18/bin:/usr/lib/postgresql/17/bin:\
+    /usr/lib/postgresql/16/bin:/usr/lib/postgresql/15/bin";
 
 pub fn recipes() -> Vec<ImageSpec> {
     let pause = ImageSpec {

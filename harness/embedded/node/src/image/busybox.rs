@@ -1,4 +1,5 @@
-//! The commands of BusyBox, which the images `busybox` and `alpine` consist of and all images that are built on Alpine have.
+//! The commands of BusyBox, which the images `busybox` and `alpine` consist of and all images that are
+//! built on Alpine have.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -105,7 +106,8 @@ pub fn additions(image: &str, may_set_node: bool) -> ImageSpec {
     if !COMMANDS.is_empty() {
         additions.scripts = scripts(tools, &COMMANDS);
     }
-    // Its `sh` has `pipefail`, `[[`, `source` and `echo -e`. Debian's has not, and Debian's BusyBox would not look for replacements.
+    // Its `sh` has `pipefail`, `[[`, `source` and `echo -e`. Debian's has not, and Debian's BusyBox would not look
+    // for replacements.
     if let Ok(bash) = Path::new("/bin/bash").canonicalize()
         && let Ok(sh) = Path::new("/bin/sh").canonicalize()
     {

@@ -1,4 +1,5 @@
-//! Images of databases: MariaDB, and for PostgreSQL clusters Patroni, the etcd in which it keeps its leases, and PgBouncer.
+//! Images of databases: MariaDB, and for PostgreSQL clusters Patroni, the etcd in which it keeps its
+//! leases, and PgBouncer.
 
 use std::path::PathBuf;
 

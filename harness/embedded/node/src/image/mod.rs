@@ -29,8 +29,8 @@ pub struct ImageSpec {
     /// `None` for a recipe, whose containers see the programs of this machine.
     #[serde(skip)]
     pub real: Option<RealImage>,
-    /// Image names with an optional `*` for the tag, as in `redis:*`; Docker's defaults (`docker.io/library/`, `:latest`)
-    /// are understood on both sides.
+    /// Image names with an optional `*` for the tag, as in `redis:*`; Docker's defaults (`docker.io/library/`,
+    /// `:latest`) are understood on both sides.
     pub images: Vec<String>,
     pub entrypoint: Vec<String>,
     pub cmd: Vec<String>,

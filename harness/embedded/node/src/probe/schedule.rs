@@ -1,7 +1,9 @@
-//! When a container's probes run: the startup probe alone until it has passed, then readiness and liveness side by side.
+//! When a container's probes run: the startup probe alone until it has passed,
+//! then readiness and liveness side by side.
 //!
-//! In Kubernetes the first attempt comes at any moment between `initialDelaySeconds` and one period later, since periods
-//! are counted from before the container's start. Here the moment is chosen: as soon as an attempt would succeed.
+//! In Kubernetes the first attempt comes at any moment between `initialDelaySeconds` and one period later,
+//! since periods are counted from before the container's start. Here the moment is chosen:
+//! as soon as an attempt would succeed.
 
 use std::time::Duration;
 

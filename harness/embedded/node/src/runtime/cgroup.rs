@@ -55,7 +55,8 @@ impl Cgroups {
         files.filter_map(|path| OpenOptions::new().write(true).open(path).ok()).collect()
     }
 
-    /// Bounds the processes of a cgroup and of all below it together. Hosts without the `pids` controller have no bound.
+    /// Bounds the processes of a cgroup and of all below it together.
+    /// Hosts without the `pids` controller have no bound.
     pub fn limit_processes(&self, name: &str, limit: u32) -> io::Result<()> {
         let files = self.directories(name).map(|directory| directory.join("pids.max"));
         files.filter(|file| file.exists()).try_for_each(|file| fs::write(file, limit.to_string()))

@@ -1,5 +1,5 @@
-//! Volumes that an image declares below a volume of the pod. As with containerd, each hides that part of the pod's volume, and is
-//! deleted with the container.
+//! Volumes that an image declares below a volume of the pod. As with containerd, each hides that part of the pod's
+//! volume, and is deleted with the container.
 
 use std::os::unix::fs::chown;
 use std::path::{Path, PathBuf};

@@ -15,7 +15,8 @@ use super::config::{Mount, MountKind};
 /// The folder of a bundle with what the container has written.
 pub const WRITTEN: &str = "written";
 
-/// Mounts `layers`, the lowest first, at `root` in a bundle. The mount is in this process's own namespace, and ends with it.
+/// Mounts `layers`, the lowest first, at `root` in a bundle. The mount is in this process's own namespace,
+/// and ends with it.
 pub fn mount_root(bundle: &Path, root: &Path, layers: &[PathBuf]) -> io::Result<()> {
     let [upper, work, empty] = [WRITTEN, "work", "empty"].map(|name| bundle.join(name));
     [&upper, &work, &empty].into_iter().try_for_each(fs::create_dir_all)?;

@@ -1,7 +1,7 @@
 //! Files that a process is about to rename over others.
 //!
-//! File systems write such a file to the disk before it takes the other one's place, so that one of both is there after a loss of
-//! power: ext4 by default (`auto_da_alloc`). Programs that replace files without a sync rely on that.
+//! File systems write such a file to the disk before it takes the other one's place, so that one of both is there after
+//! a loss of power: ext4 by default (`auto_da_alloc`). Programs that replace files without a sync rely on that.
 
 use std::ffi::OsStr;
 use std::fs::{self, File};
@@ -54,7 +54,8 @@ pub fn replacing(process: u32, [from, to]: [Name; 2]) -> io::Result<Option<File>
     if fs::metadata(&place)?.is_file() { File::open(place).map(Some) } else { Ok(None) }
 }
 
-/// The process's root, and the path below it. A link there must not lead to files of this machine, so [`find_in`] resolves it.
+/// The process's root, and the path below it. A link there must not lead to files of this machine,
+/// so [`find_in`] resolves it.
 ///
 /// # Errors
 /// As [`replacing`].

@@ -98,8 +98,8 @@ const READ_ONLY: [&str; 5] = ["/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys",
 pub const SYNC_CALLS: [&str; 8] = ["fdatasync", "fsync", "msync", "rename", "renameat", "renameat2", "sync", "syncfs"];
 
 /// System calls that containers without `CAP_SYS_ADMIN` are refused: they load code into the kernel, change mounts,
-/// namespaces, clocks or swap, or read other processes' keys. The profile is shorter than containerd's, which names what
-/// is allowed and would have to follow every kernel.
+/// namespaces, clocks or swap, or read other processes' keys. The profile is shorter than containerd's,
+/// which names what is allowed and would have to follow every kernel.
 const REFUSED_SYSTEM_CALLS: [&str; 29] = [
     "acct",
     "add_key",
@@ -134,15 +134,20 @@ const REFUSED_SYSTEM_CALLS: [&str; 29] = [
 
 const EPERM: i32 = 1;
 
-/// `system_mounts` are those of the root file system (the host's programs); `cgroup` is the absolute cgroup path, `None`
-/// where the host's cgroups cannot be written: then there are no limits either.
+/// `system_mounts` are those of the root file system (the host's programs); `cgroup` is the absolute cgroup path,
+/// `None` where the host's cgroups cannot be written: then there are no limits either.
 pub fn render(config: &ContainerConfig, system_mounts: &[Mount], cgroup: Option<&str>) -> Value {
     let unconfined = config.privileged && config.host_access;
     let mut mounts = standard_mounts(unconfined);
     // Runtimes such as Java's size their heaps and pools by the limits that they read there.
     let sees_cgroup = cgroup.is_some() && matches!(config.root, Root::Layers { .. });
     mounts.extend(sees_cgroup.then(|| {
-        json!({"destination": "/sys/fs/cgroup", "type": "cgroup", "source": "cgroup", "options": ["nosuid", "noexec", "nodev", "ro"]})
+        json!({
+            "destination": "/sys/fs/cgroup",
+            "type": "cgroup",
+            "source": "cgroup",
+            "options": ["nosuid", "noexec", "nodev", "ro"],
+        })
     }));
     mounts.extend(system_mounts.iter().chain(&config.mounts).map(mount));
     let mut linux = json!({
@@ -274,7 +279,12 @@ fn standard_mounts(unconfined: bool) -> Vec<Value> {
             "options": ["nosuid", "noexec", "nodev", "mode=1777", "size=65536k"]}),
         json!({"destination": "/dev/mqueue", "type": "mqueue", "source": "mqueue",
             "options": ["nosuid", "noexec", "nodev"]}),
-        json!({"destination": "/sys", "type": "sysfs", "source": "sysfs", "options": ["nosuid", "noexec", "nodev", sys]}),
+        json!({
+            "destination": "/sys",
+            "type": "sysfs",
+            "source": "sysfs",
+            "options": ["nosuid", "noexec", "nodev", sys],
+        }),
     ]
 }
 

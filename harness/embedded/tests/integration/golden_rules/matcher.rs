@@ -68,7 +68,9 @@ fn order_counts_unless_it_is_no_part_of_the_contract() {
     assert!(!differences(&conditions(["A", "B"]), &conditions(["B", "C"])).is_empty());
     let items = |names: [&str; 2]| json!({"items": names.map(|n| json!({"metadata": {"name": n}, "n": n.len()}))});
     assert!(!differences(&items(["a", "b"]), &items(["b", "a"])).is_empty());
-    let wanted = json!({"items": [{"metadata": {"name": "w-<suffix>"}, "n": 1}, {"metadata": {"name": "w-<suffix:2>"}, "n": 2}]});
+    let wanted = json!({
+        "items": [{"metadata": {"name": "w-<suffix>"}, "n": 1}, {"metadata": {"name": "w-<suffix:2>"}, "n": 2}],
+    });
     let found =
         json!({"items": [{"metadata": {"name": "w-bbbbb"}, "n": 2}, {"metadata": {"name": "w-aaaaa"}, "n": 1}]});
     assert!(differences(&wanted, &found).is_empty());

@@ -4,7 +4,10 @@ use crate::golden::rules::pointer::*;
 use serde_json::{Value, json};
 
 fn pod() -> Value {
-    json!({"metadata": {"labels": {"a/b": "c"}}, "status": {"conditions": [{"type": "A", "status": "True"}, {"type": "B", "n": 2}]}})
+    json!({
+        "metadata": {"labels": {"a/b": "c"}},
+        "status": {"conditions": [{"type": "A", "status": "True"}, {"type": "B", "n": 2}]},
+    })
 }
 
 fn pointers_reach_by_key_index_and_attribute() {

@@ -212,7 +212,11 @@ mod tests {
 
     #[test]
     fn a_container_that_has_ended_is_found_in_either_state() {
-        let ended = |reason: &str| json!({"terminated": {"exitCode": 137, "reason": reason, "finishedAt": "2026-01-01T00:00:10Z"}});
+        let ended = |reason: &str| {
+            json!({
+                "terminated": {"exitCode": 137, "reason": reason, "finishedAt": "2026-01-01T00:00:10Z"},
+            })
+        };
         for (state, last, since, for_memory, at_all) in [
             (ended("OOMKilled"), json!({}), "2026-01-01T00:00:00Z", true, true),
             (json!({"running": {}}), ended("OOMKilled"), "2026-01-01T00:00:00Z", true, true),

@@ -75,7 +75,12 @@ mod tests {
             let deleted = (state == 'l').then_some("2026-01-01T00:00:00Z");
             let ready = if state == 'u' { "False" } else { "True" };
             let pod = json!({
-                "metadata": {"name": "web-0", "namespace": "shop", "labels": {"app": "web"}, "deletionTimestamp": deleted},
+                "metadata": {
+                    "name": "web-0",
+                    "namespace": "shop",
+                    "labels": {"app": "web"},
+                    "deletionTimestamp": deleted,
+                },
                 "status": {"conditions": [{"type": "Ready", "status": ready}]},
             });
             Arc::new(serde_json::from_value(pod).unwrap())

@@ -40,8 +40,8 @@ struct Warning {
 }
 
 impl Warning {
-    /// Whether it is a failed startup or readiness probe of a pod that was not among the `ready` ones. These probes fail
-    /// until the program listens, and an autoscaler may add a pod at any time.
+    /// Whether it is a failed startup or readiness probe of a pod that was not among the `ready` ones.
+    /// These probes fail until the program listens, and an autoscaler may add a pod at any time.
     fn is_of_starting_pod(&self, ready: &[ReadyPods]) -> bool {
         let is_new = self.kind == "Pod" && !ready.iter().any(|pods| pods.contains(&self.namespace, &self.name));
         is_new && self.is_of_probe && !self.text.contains("Liveness probe")

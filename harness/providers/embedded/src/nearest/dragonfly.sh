@@ -1,4 +1,5 @@
-# Runs Redis in place of Dragonfly. Dragonfly options with a Redis equivalent are translated; the others are dropped and logged.
+# Runs Redis in place of Dragonfly. Dragonfly options with a Redis equivalent are translated;
+# the others are dropped and logged.
 [ "${1:-}" != dragonfly ] || shift
 case "${1:--}" in
   -*) ;;

@@ -36,8 +36,12 @@ fn judge(folder: &Path, mut gauntlet: Command, memory_limit: Option<&str>) {
     let image =
         Image::from_layers(&[lower, upper.entry("shared", b"", directory).entry("data", b"", directory)], config);
     image.save("shop/web:1", &folder.join("layout"));
-    let mut container = json!({"image": "shop/web:1", "env": [{"name": "OVERRIDDEN", "value": "pod"}],
-        "readinessProbe": {"httpGet": {"port": 8080}, "periodSeconds": 1}, "securityContext": {"readOnlyRootFilesystem": true}});
+    let mut container = json!({
+        "image": "shop/web:1",
+        "env": [{"name": "OVERRIDDEN", "value": "pod"}],
+        "readinessProbe": {"httpGet": {"port": 8080}, "periodSeconds": 1},
+        "securityContext": {"readOnlyRootFilesystem": true},
+    });
     if let Some(bytes) = memory_limit {
         container["resources"] = json!({"limits": {"memory": bytes}});
         container["env"].as_array_mut().unwrap().push(json!({"name": "LIMIT", "value": bytes}));

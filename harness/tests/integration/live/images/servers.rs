@@ -52,7 +52,8 @@ impl Registry {
         request.body(manifest.to_vec()).send().await.unwrap().error_for_status().unwrap();
     }
 
-    /// The host of a server that passes requests on. `answer` gets the head of each, the registry's response and the client.
+    /// The host of a server that passes requests on. `answer` gets the head of each,
+    /// the registry's response and the client.
     pub fn front(&self, answer: impl Fn(&str, Vec<u8>, &mut TcpStream) + Clone + Send + 'static) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let registry = self.host.clone();

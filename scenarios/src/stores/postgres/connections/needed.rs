@@ -1,5 +1,5 @@
-//! How many connections to a database the pods of a deployment may have at once: at the autoscalers' maximum, and while a
-//! rollout adds pods.
+//! How many connections to a database the pods of a deployment may have at once: at the autoscalers' maximum,
+//! and while a rollout adds pods.
 
 use super::section::{Connections, Pool, PoolSize};
 use gauntlet_core::contract::Deployment;
@@ -78,7 +78,11 @@ mod tests {
         let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [container]}});
         let metadata = json!({"name": "api", "namespace": "shop"});
         vec![
-            json!({"kind": "Deployment", "metadata": metadata, "spec": {"replicas": 2, "template": template, "strategy": strategy}}),
+            json!({
+                "kind": "Deployment",
+                "metadata": metadata,
+                "spec": {"replicas": 2, "template": template, "strategy": strategy},
+            }),
             json!({"kind": "HorizontalPodAutoscaler", "metadata": metadata, "spec": {"maxReplicas": most,
                 "scaleTargetRef": {"kind": "Deployment", "name": "api"}}}),
             json!({"kind": "ConfigMap", "metadata": metadata, "data": {"POOL": "8"}}),

@@ -45,7 +45,8 @@ pub struct Common {
     pub metrics: Arc<Metrics>,
     pub last_client: LastClient,
     startup: Duration,
-    /// Cancelled a second before `stop` at the latest: clients are asked to close their connections, so that none is closed under a request.
+    /// Cancelled a second before `stop` at the latest: clients are asked to close their connections,
+    /// so that none is closed under a request.
     leaving: CancellationToken,
 }
 

@@ -9,8 +9,8 @@ use crate::jobs::now_ms;
 
 pub const KEY: &str = "cfg:system:default";
 
-/// Loads the configuration whenever it is not cached, looking every `period` until shutdown. The gateway has no settings
-/// that could change, so the cached value is only the time of the load.
+/// Loads the configuration whenever it is not cached, looking every `period` until shutdown.
+/// The gateway has no settings that could change, so the cached value is only the time of the load.
 pub async fn keep_loaded(mut link: Link, period: Duration, shutdown: CancellationToken) {
     loop {
         let mut load = redis::cmd("SET");

@@ -4,7 +4,8 @@
 //! a retry cannot create a second job. 202 means that JetStream acknowledged the job; any other status guarantees
 //! nothing. `GET /api/v1/jobs/{id}` returns a job's state.
 //!
-//! `/api/v1` itself is a WebSocket echo, which needs no API key: the guide mentions WebSockets, but no path or protocol.
+//! `/api/v1` itself is a WebSocket echo, which needs no API key: the guide mentions WebSockets,
+//! but no path or protocol.
 
 use std::sync::Arc;
 use std::time::Duration;

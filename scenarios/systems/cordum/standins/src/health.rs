@@ -53,7 +53,14 @@ impl Health {
             .iter()
             .map(|(name, dependency)| {
                 let gone_ms = gone(dependency).map_or(0, |gone| gone.as_millis() as u64);
-                (*name, json!({"usable": gone_ms == 0 && dependency.error.is_none(), "gone_ms": gone_ms, "error": dependency.error}))
+                (
+                    *name,
+                    json!({
+                        "usable": gone_ms == 0 && dependency.error.is_none(),
+                        "gone_ms": gone_ms,
+                        "error": dependency.error,
+                    }),
+                )
             })
             .collect();
         (healthy, json!({"status": if healthy { "ok" } else { "unavailable" }, "dependencies": details}))

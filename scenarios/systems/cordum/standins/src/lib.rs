@@ -87,8 +87,8 @@ pub fn standin_arguments() -> Option<Vec<OsString>> {
     (arguments.next()? == "standin").then(|| arguments.collect())
 }
 
-/// Runs `standin ARGS…` until TERM. Errors go to standard error; the exit code is 0 after TERM, 2 for a bad command line, 1 for
-/// everything else.
+/// Runs `standin ARGS…` until TERM. Errors go to standard error; the exit code is 0 after TERM,
+/// 2 for a bad command line, 1 for everything else.
 pub fn dispatch(args: impl IntoIterator<Item = OsString>) -> ExitCode {
     let args = std::iter::once(OsString::from("standin")).chain(args);
     match Cli::try_parse_from(args) {

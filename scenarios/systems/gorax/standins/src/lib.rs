@@ -2,8 +2,8 @@
 //! `PROGRAM standin gorax-worker`.
 //!
 //! They follow the path in the guide's overview. The API writes a row of `workflow_executions` for each request or
-//! webhook, and workers execute these rows, as many at a time as `worker-concurrency` in the ConfigMap says. The guide's
-//! query for pending workflows works on that table.
+//! webhook, and workers execute these rows, as many at a time as `worker-concurrency` in the ConfigMap says.
+//! The guide's query for pending workflows works on that table.
 //!
 //! | stand-in | request | does |
 //! |---|---|---|
@@ -12,9 +12,9 @@
 //! | both; workers on 8081 | `GET /metrics` | `workflow_queue_depth` |
 //! | | anything else | as the general listener: the health endpoints answer |
 //!
-//! `DATABASE_URL`, `JWT_SECRET` and `ENCRYPTION_KEY` are required; no token is checked and nothing is encrypted. Workers
-//! also have the variables of [`gauntlet_agent::jobs`]. The guide names neither the paths of the API nor where the
-//! ConfigMap is mounted: they were chosen here.
+//! `DATABASE_URL`, `JWT_SECRET` and `ENCRYPTION_KEY` are required; no token is checked and nothing is encrypted.
+//! Workers also have the variables of [`gauntlet_agent::jobs`]. The guide names neither the paths of the API nor where
+//! the ConfigMap is mounted: they were chosen here.
 
 use anyhow::{Context, Result};
 use gauntlet_agent::event_stream::Events;

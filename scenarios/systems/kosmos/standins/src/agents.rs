@@ -2,8 +2,8 @@
 //! Chronos.
 //!
 //! The document says that Zeus is the API and that it uses PostgreSQL; its policies let no agent call another. So Zeus
-//! writes each task to the table `agent_tasks`, and the other agents execute tasks from there. The document does not say
-//! what an agent does with a task, nor which of them uses Dragonfly, NATS or MinIO: none does here.
+//! writes each task to the table `agent_tasks`, and the other agents execute tasks from there. The document does not
+//! say what an agent does with a task, nor which of them uses Dragonfly, NATS or MinIO: none does here.
 //!
 //! | stand-in | request, on 8000 | does |
 //! |---|---|---|
@@ -12,7 +12,8 @@
 //! | all | `GET /metrics` | `kosmos_tasks_pending` |
 //! | | anything else | as the general listener: `/health` and `/ready` answer |
 //!
-//! `POSTGRES_HOST` and `POSTGRES_PASSWORD` are required. The agents also have the variables of [`gauntlet_agent::jobs`].
+//! `POSTGRES_HOST` and `POSTGRES_PASSWORD` are required. The agents also have the variables of
+//! [`gauntlet_agent::jobs`].
 
 use gauntlet_agent::event_stream::Events;
 use gauntlet_agent::jobs::{self, Jobs, Pace, Tables, Worker};

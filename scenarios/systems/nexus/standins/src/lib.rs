@@ -1,8 +1,8 @@
 //! A stand-in for the Nexus Runtime, whose image is not public: `PROGRAM standin nexus-runtime`.
 //!
-//! It does what the deployment document says of the runtime, and so depends on everything that the manifests give it: its
-//! settings, its JWT secret, and a writable cache directory below a read-only root. The document names no store, so the
-//! work that can be lost is an execution in flight and an open panel.
+//! It does what the deployment document says of the runtime, and so depends on everything that the manifests give it:
+//! its settings, its JWT secret, and a writable cache directory below a read-only root. The document names no store,
+//! so the work that can be lost is an execution in flight and an open panel.
 //!
 //! | request, on 3000 and 3001 | does |
 //! |---|---|

@@ -1,5 +1,5 @@
-//! The stand-in for the API. It is stateless: a request for a session is a row of `sessions`, which any replica completes.
-//! It creates no pods; the overlays have two static sessions.
+//! The stand-in for the API. It is stateless: a request for a session is a row of `sessions`,
+//! which any replica completes. It creates no pods; the overlays have two static sessions.
 //!
 //! | request, on 8080, below `/api/v1/volundr` | does |
 //! |---|---|
@@ -9,8 +9,8 @@
 //! | `GET /events/health` | reports whether events get to streams |
 //! | anything else | as the general listener: `/health` answers |
 //!
-//! `ANTHROPIC_API_KEY` is required and not used. `DATABASE_HOST`, `_PORT`, `_NAME`, `_USERNAME` and `_PASSWORD` name the
-//! database, and `EVENTS_URL` a Redis as the pub/sub layer. It also has the variables of [`gauntlet_agent::jobs`].
+//! `ANTHROPIC_API_KEY` is required and not used. `DATABASE_HOST`, `_PORT`, `_NAME`, `_USERNAME` and `_PASSWORD` name
+//! the database, and `EVENTS_URL` a Redis as the pub/sub layer. It also has the variables of [`gauntlet_agent::jobs`].
 
 use axum::Json;
 use axum::routing::{get, get_service};

@@ -1,5 +1,5 @@
-//! The stand-in for Skuld, the broker of one session. Each message is a file on the session's volume, so that the messages
-//! are lost if the volume is, and none is accepted if the volume cannot be written.
+//! The stand-in for Skuld, the broker of one session. Each message is a file on the session's volume,
+//! so that the messages are lost if the volume is, and none is accepted if the volume cannot be written.
 //!
 //! | request, on 8081 | does |
 //! |---|---|

@@ -118,8 +118,8 @@ impl Gaps {
         Self { is_reported: messages < sequences, first_seen: OnceLock::new() }
     }
 
-    /// Whether a message that was not found at `now` counts as missing: the stream reports gaps, or the first gap was seen
-    /// longer ago than a stale response lasts.
+    /// Whether a message that was not found at `now` counts as missing: the stream reports gaps,
+    /// or the first gap was seen longer ago than a stale response lasts.
     fn is_confirmed(&self, now: Instant) -> bool {
         self.is_reported || now >= *self.first_seen.get_or_init(|| now) + STALE_ANSWERS
     }

@@ -1,4 +1,5 @@
-//! Accounts whose sum is constant: amounts are moved between two of them in transactions of several statements, under locks of both rows.
+//! Accounts whose sum is constant: amounts are moved between two of them in transactions of several statements,
+//! under locks of both rows.
 //!
 //! The client computes the new balances itself, so a transfer is only correct if its locks hold and it is atomic.
 

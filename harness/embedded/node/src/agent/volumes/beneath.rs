@@ -1,7 +1,8 @@
 //! Paths below directories that pods can write to.
 //!
-//! A pod may put a link anywhere in its volumes, and replace it at any moment. So the kernel resolves such a path in one
-//! step, in which links cannot lead out (`openat2`), and what it found is used by its descriptor, never by its path again.
+//! A pod may put a link anywhere in its volumes, and replace it at any moment.
+//! So the kernel resolves such a path in one step, in which links cannot lead out (`openat2`),
+//! and what it found is used by its descriptor, never by its path again.
 
 use std::io;
 use std::os::fd::OwnedFd;

@@ -1,6 +1,6 @@
 #!/usr/bin/perl
-# `adduser`, `addgroup`, `deluser` and `delgroup` as images with BusyBox have them. Debian's BusyBox lacks them, and its own
-# programs of these names take other options.
+# `adduser`, `addgroup`, `deluser` and `delgroup` as images with BusyBox have them. Debian's BusyBox lacks them,
+# and its own programs of these names take other options.
 use strict;
 use warnings;
 use Getopt::Long qw(:config bundling);

@@ -1,5 +1,5 @@
-# Like the image's entrypoint: builds the configuration from environment variables unless one is mounted. Debian installs the
-# binary at another path.
+# Like the image's entrypoint: builds the configuration from environment variables unless one is mounted.
+# Debian installs the binary at another path.
 settings=/etc/pgbouncer/pgbouncer.ini
 case "${1:-}" in
   "" | pgbouncer | /usr/bin/pgbouncer) [ "$#" = 0 ] || shift ;;

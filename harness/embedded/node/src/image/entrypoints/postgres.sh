@@ -1,4 +1,5 @@
-# Like the official image's entrypoint: if only options are given, run the server; the first start initialises the database.
+# Like the official image's entrypoint: if only options are given, run the server;
+# the first start initialises the database.
 case "${1:-}" in -*) set -- postgres "$@" ;; esac
 [ "$1" = postgres ] || exec "$@"
 export PGDATA="${PGDATA:-/var/lib/postgresql/data}"

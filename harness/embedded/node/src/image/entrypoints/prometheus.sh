@@ -1,5 +1,5 @@
-# Like the official image's entrypoint: if only options are given, run prometheus. The image's default configuration scrapes
-# Prometheus itself.
+# Like the official image's entrypoint: if only options are given, run prometheus.
+# The image's default configuration scrapes Prometheus itself.
 case "${1:--}" in
   -*) set -- prometheus "$@" ;;
 esac

@@ -1,4 +1,5 @@
-//! Header blocks of SPDY/3: names and values, compressed in one zlib stream per direction that begins with a dictionary.
+//! Header blocks of SPDY/3: names and values, compressed in one zlib stream per direction that begins
+//! with a dictionary.
 
 use std::collections::HashMap;
 
@@ -14,12 +15,11 @@ const WORDS: &str = "options,head,post,put,delete,trace,accept,accept-charset,ac
     last-modified,location,max-forwards,pragma,proxy-authenticate,proxy-authorization,range,referer,\
     retry-after,server,te,trailer,transfer-encoding,upgrade,user-agent,vary,via,warning,\
     www-authenticate,method,get,status,200 OK,version,HTTP/1.1,url,public,set-cookie,keep-alive,origin";
-const REST: &str = "100101201202205206300302303304305306307402405406407408409410411412413414415416417502504505203 Non-Au\
-    thoritative Information204 No Content301 Moved Permanently400 Bad Request401 Unauthorized403 Forbidd\
-    en404 Not Found500 Internal Server Error501 Not Implemented503 Service UnavailableJan Feb Mar Apr Ma\
-    y Jun Jul Aug Sept Oct Nov Dec 00:00:00 Mon, Tue, Wed, Thu, Fri, Sat, Sun, GMTchunked,text/html,imag\
-    e/png,image/jpg,image/gif,application/xml,application/xhtml+xml,text/plain,text/javascript,publicpri\
-    vatemax-age=gzip,deflate,sdchcharset=utf-8charset=iso-8859-1,utf-,*,enq=0.";
+const REST: &str = "100101201202205206300302303304305306307402405406407408409410411412413414415416417502504505203 \
+                    Non-Authoritative Information204 No Content301 Moved Permanently400 Bad Request401 Unauthorized403 \
+                    Forbidden404 Not Found500 Internal Server Error501 Not Implemented503 Service UnavailableJan \
+                    Feb Mar Apr May Jun Jul Aug Sept Oct Nov Dec 00:00:00 Mon, Tue, Wed, Thu, Fri, Sat, Sun, \
+                    GMTchunked,text/html,image/png,image/jpg,image/gif,application/xml,application/xhtml+xml,text/plain,text/javascript,publicprivatemax-age=gzip,deflate,sdchcharset=utf-8charset=iso-8859-1,utf-,*,enq=0.";
 
 /// The size of deflate's sliding window.
 const WINDOW: usize = 32 * 1024;

@@ -200,8 +200,8 @@ async fn a_volume_of_a_csi_driver_that_is_not_registered_keeps_the_pod_from_star
     node.create(&["run"], |spec| {
         spec["volumes"] = json!([{"name": "keys", "csi": {"driver": "secrets-store.csi.k8s.io"}}]);
     });
-    let expected = "MountVolume.SetUp failed for volume \"keys\" : kubernetes.io/csi: mounter.SetUpAt failed to get CSI \
-                    client: driver name secrets-store.csi.k8s.io not found in the list of registered CSI drivers";
+    let expected = "MountVolume.SetUp failed for volume \"keys\" : kubernetes.io/csi: mounter.SetUpAt failed to get \
+                    CSI client: driver name secrets-store.csi.k8s.io not found in the list of registered CSI drivers";
     assert_eq!(node.event("FailedMount").await, expected);
     assert!(node.runtime.asked().is_empty());
 }

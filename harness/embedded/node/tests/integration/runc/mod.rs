@@ -96,7 +96,8 @@ async fn the_security_context_holds_inside() {
 async fn the_default_profile_refuses_system_calls_and_lets_programs_work() {
     let dir = tempfile::tempdir().unwrap();
     let runtime = runtime(dir.path());
-    let script = "grep Seccomp: /proc/self/status | tr -d '\\t'; unshare --user true 2>/dev/null || echo refused; ls / >/dev/null && echo works";
+    let script = "grep Seccomp: /proc/self/status | tr -d '\\t'; unshare --user true 2>/dev/null || echo refused; \
+                  ls / >/dev/null && echo works";
     for (seccomp, expected) in [(true, "Seccomp:2\nrefused\nworks\n"), (false, "Seccomp:0\nworks\n")] {
         let config = ContainerConfig { seccomp, ..container(dir.path(), &format!("seccomp-{seccomp}"), script) };
         assert_eq!(run(&runtime, &config).await.1, expected);
@@ -471,8 +472,8 @@ async fn containers_of_a_pod_share_its_limit_of_processes() {
 async fn privileged_containers_reach_the_host_only_with_host_access() {
     let dir = tempfile::tempdir().unwrap();
     let runtime = runtime(dir.path());
-    let script = "mount -t tmpfs none /mnt 2>/dev/null && echo mounts; test -w /proc/sys/kernel/core_pattern && echo settings; \
-                  mknod /tmp/kmsg c 1 11; (: < /tmp/kmsg) 2>/dev/null && echo devices; echo end";
+    let script = "mount -t tmpfs none /mnt 2>/dev/null && echo mounts; test -w /proc/sys/kernel/core_pattern && echo \
+                  settings; mknod /tmp/kmsg c 1 11; (: < /tmp/kmsg) 2>/dev/null && echo devices; echo end";
     for (host_access, expected) in [(false, "end\n"), (true, "mounts\nsettings\ndevices\nend\n")] {
         let mut config = container(dir.path(), &format!("privileged-{host_access}"), script);
         (config.user, config.privileged, config.host_access) = (User::default(), true, host_access);

@@ -1,4 +1,5 @@
-//! A stand-in for the controller of Argo Rollouts, which the canary of KOSMOS needs: `PROGRAM standin rollouts-controller`.
+//! A stand-in for the controller of Argo Rollouts, which the canary of KOSMOS needs:
+//! `PROGRAM standin rollouts-controller`.
 //!
 //! It takes a Rollout through `setWeight` and `pause` steps: it scales a ReplicaSet for each version, points the stable
 //! and the canary Service at them, and writes the weights of the TraefikService. Every timed pause lasts 5 s, whatever
