@@ -5,6 +5,7 @@
 mod cycles;
 mod dependencies;
 mod documents;
+mod layout;
 mod scenario_pages;
 
 use std::collections::BTreeMap;
@@ -305,5 +306,12 @@ pub fn tests() -> Vec<live_test::Test> {
         programs_that_list_their_tests_have_no_test_attribute,
         every_code_of_a_finding_is_declared_once,
     ];
-    live_test::concat([own, cycles::tests(), dependencies::tests(), documents::tests(), scenario_pages::tests()])
+    live_test::concat([
+        own,
+        cycles::tests(),
+        dependencies::tests(),
+        documents::tests(),
+        layout::tests(),
+        scenario_pages::tests(),
+    ])
 }
