@@ -26,12 +26,12 @@ mod workload;
 
 pub use rules::admitted_resources;
 
+use gauntlet_core::admission::Answers;
 use gauntlet_core::check::{Check, CheckKind, CheckResult, Situation, Subject};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Serving;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::finding::Finding;
-use gauntlet_core::manifests::admission::Answers;
 use gauntlet_core::manifests::{Manifest, Manifests, quantity};
 use gauntlet_core::property::{ABSENT, Compared, PropertyDifference, or_absent};
 use serde_json::Value;

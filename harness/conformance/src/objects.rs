@@ -2,9 +2,9 @@
 
 use super::matching::{Assumed, Matching, below};
 use super::{Comparison, Context, effective, identity};
+use gauntlet_core::admission::Answers;
 use gauntlet_core::check::{CheckResult, Subject};
 use gauntlet_core::contract::object::ObjectFields;
-use gauntlet_core::manifests::admission::Answers;
 use gauntlet_core::manifests::pod_template::spec_path;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::property::or_absent;

@@ -5,6 +5,7 @@
 //! - [`scenario`]: scenario metadata, and selection of scenarios on the command line
 //! - [`capability`]: capabilities that a provider may have and a scenario may need
 //! - [`manifests`]: objects with their files, workloads, Services and their relations
+//! - [`admission`]: what an API server makes of manifests
 //! - [`confinement`]: whether the processes of containers are confined as a contract says
 //! - [`check`], [`finding`]: one result of one check, as data; [`names`]: ids of metrics
 //! - [`property`], [`startup`]: findings about compared properties, and about workloads that do not start
@@ -38,6 +39,7 @@
 
 pub mod accepted;
 pub mod address;
+pub mod admission;
 pub mod baseline;
 pub mod bytes;
 pub mod capability;

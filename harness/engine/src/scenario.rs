@@ -3,9 +3,9 @@
 use crate::context::ScenarioContext;
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
+use gauntlet_core::admission::Answers;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
-use gauntlet_core::manifests::admission::Answers;
 use gauntlet_core::{Capability, CheckResult, Contract, Error, Finding, Info, Subject};
 use serde_json::Value;
 use std::collections::BTreeSet;

@@ -36,9 +36,9 @@ pub use policies::NoIngressAllowed;
 pub use quotas::{RoomAtMaximum, default_of, room_at_maximum};
 
 use creators::{Wanted, supplies};
+use gauntlet_core::admission::{Answers, WITHOUT_NAME};
 use gauntlet_core::expectation::{ACCEPTED, Expectation};
 use gauntlet_core::finding::Finding;
-use gauntlet_core::manifests::admission::{Answers, WITHOUT_NAME};
 use gauntlet_core::manifests::pod_template::Place;
 use gauntlet_core::manifests::selector::selects;
 use gauntlet_core::manifests::workload::Workload;

@@ -1,8 +1,8 @@
 //! Tests the message of each mistake that `gauntlet lint` finds, by breaking a small, valid deployment in one way.
 
 use crate::mistakes;
+use gauntlet_core::admission::WITHOUT_NAME;
 use gauntlet_core::expectation::{ACCEPTED, REFERS, SERVES, STARTS};
-use gauntlet_core::manifests::admission::WITHOUT_NAME;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::yaml;
 

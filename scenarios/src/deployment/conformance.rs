@@ -3,9 +3,9 @@
 
 use super::store_settings;
 use crate::driver;
+use gauntlet_core::admission::Answers;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::manifests::admission::Answers;
 use gauntlet_core::{CheckResult, Error, Finding, Info, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use serde_json::Value;

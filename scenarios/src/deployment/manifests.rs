@@ -1,12 +1,12 @@
 //! `deployment.manifests`: mistakes in the manifests that show without a cluster. It needs no contract.
 
+use gauntlet_core::admission::Answers;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::prerequisites::Claim;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::{self, ACCEPTED, Expectation, REFERS};
 use gauntlet_core::finding::{AsExpected, by_name};
 use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::admission::Answers;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, check_kinds, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use gauntlet_lint::{Findings, Mistake};

@@ -15,6 +15,7 @@ use gauntlet_cluster::startup::{
     Existing, Problem, WorkloadRef, late_policies, may_be_too_early, met_delays, problems, unmet_conditions, unready,
 };
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::admission::Answers;
 use gauntlet_core::checks::findings::NoLongerReady;
 use gauntlet_core::checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, STAYS_READY, WORKLOAD_STARTS};
 use gauntlet_core::contract::Deployment;
@@ -22,7 +23,6 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::AsExpected;
-use gauntlet_core::manifests::admission::Answers;
 use gauntlet_core::manifests::endpoint::{self, Endpoint, Members};
 use gauntlet_core::manifests::pod_template::Place;
 use gauntlet_core::manifests::selector;

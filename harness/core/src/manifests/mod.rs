@@ -4,7 +4,6 @@
 //! Other modules and crates take Kubernetes objects apart with [`workload`], [`pod_template`], [`image`],
 //! [`quantity`] and [`selector`], and have no parsers of their own.
 
-pub mod admission;
 pub mod apart;
 pub mod autoscaler;
 pub mod budget;

@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use gauntlet_cluster::validation::{self, Validator};
 use gauntlet_cluster::{Access, Kubernetes};
 use gauntlet_core::Error;
-use gauntlet_core::manifests::admission::Answers;
+use gauntlet_core::admission::Answers;
 use gauntlet_embedded::{LoneApiServer, Programs};
 use gauntlet_programs::{Finder, releases};
 use serde_json::Value;
