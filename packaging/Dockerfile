@@ -7,7 +7,8 @@ ARG BASE=debian:12-slim
 FROM ${BASE}
 COPY gauntlet_*.deb /tmp/
 RUN apt-get update \
-    && apt-get install --yes --no-install-recommends /tmp/gauntlet_*.deb ca-certificates redis-server redis-tools nats-server \
+    && apt-get install --yes --no-install-recommends /tmp/gauntlet_*.deb ca-certificates \
+      redis-server redis-tools nats-server \
     && rm --recursive /tmp/gauntlet_*.deb /var/lib/apt/lists/*
 # Containers of the embedded cluster lie here: a file system of its own, since the image's is an overlay.
 VOLUME /var/lib/gauntlet

@@ -115,7 +115,8 @@ jobs:
       - if: always()
         run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
-          cargo test --no-fail-fast --workspace --exclude gauntlet --exclude scenarios --all-features --tests -- --include-ignored
+          cargo test --no-fail-fast --workspace --exclude gauntlet --exclude scenarios --all-features --tests
+          -- --include-ignored
   # Checks that each mutant breaks the intended promise, which its test does not verify.
   audit:
     needs: build
@@ -124,7 +125,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [catalog, cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, pinboard, volundr, voting]
+        system:
+          [catalog, cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, pinboard, volundr, voting]
         shard: [1/4, 2/4, 3/4, 4/4]
     steps:
       - uses: actions/checkout@v5
@@ -146,7 +148,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [catalog, cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, pinboard, volundr, voting]
+        system:
+          [catalog, cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, pinboard, volundr, voting]
     steps:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/run

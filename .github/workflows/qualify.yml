@@ -32,7 +32,8 @@ on:
         type: number
         default: 1
       artifact:
-        description: The name of the artefact and of the history, before the version; must differ between calls in one workflow
+        description:
+          The name of the artefact and of the history, before the version; must differ between calls in one workflow
         type: string
         default: gauntlet
       history:

@@ -42,7 +42,8 @@ plan() {
   echo "$work/bin" >> "$GITHUB_PATH"
 
   # xargs knows quotes and backslashes, and expands nothing.
-  xargs --no-run-if-empty printf '%s\0' <<< "$INPUT_ARGS" > "$work/arguments" || refuse "a quote in 'args' is not closed"
+  xargs --no-run-if-empty printf '%s\0' <<< "$INPUT_ARGS" > "$work/arguments" ||
+    refuse "a quote in 'args' is not closed"
   mapfile -d '' words < "$work/arguments"
   for word in "${words[@]}"; do
     case "$previous=$word" in --cluster=*) cluster=$word ;; esac
@@ -76,7 +77,8 @@ plan() {
   # hashFiles sees only the workspace, and an action's own files are outside of it.
   local platform sum week
   platform=$({ uname -m; grep --extended-regexp '^(ID|VERSION_ID)=' /etc/os-release; } | digest)
-  sum=$(cd "$sources" && find Cargo.toml Cargo.lock harness kind scenarios -type f -print0 | LC_ALL=C sort --zero-terminated |
+  sum=$(cd "$sources" && find Cargo.toml Cargo.lock harness kind scenarios -type f -print0 |
+    LC_ALL=C sort --zero-terminated |
     xargs --null sha256sum | digest)
   output build-key "gauntlet-build/$platform/$sum"
   # A self-hosted runner keeps them on its disk. The caches start empty each week, which drops what is no longer used.
@@ -148,7 +150,8 @@ add_to_history() {
     tail --lines "+$((RUNS_IN_HISTORY + 1))" | cut --delimiter ' ' --fields 2- |
     xargs --no-run-if-empty --delimiter '\n' rm --recursive
   output added true
-  "$program" history "$work/history" --last "$RUNS_IN_HISTORY" --into "$INPUT_REPORT/history" --summary "$GITHUB_STEP_SUMMARY"
+  "$program" history "$work/history" --last "$RUNS_IN_HISTORY" --into "$INPUT_REPORT/history" \
+    --summary "$GITHUB_STEP_SUMMARY"
 }
 
 # actions/cache works as the runner's user. It could not read the layers of images, and would lose their owners,

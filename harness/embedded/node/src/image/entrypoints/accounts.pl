@@ -9,7 +9,8 @@ my $etc = '/etc';
 my ($applet) = $0 =~ m{([^/]+)$};
 my %options = (
     adduser => [
-        qw(home|h=s gecos|g=s shell|s=s ingroup|G=s system|S disabled-password|D empty-password no-create-home|H uid|u=i skel|k=s)
+        qw(home|h=s gecos|g=s shell|s=s ingroup|G=s system|S disabled-password|D empty-password
+           no-create-home|H uid|u=i skel|k=s)
     ],
     addgroup => [qw(gid|g=i system|S)],
     deluser => ['remove-home'],

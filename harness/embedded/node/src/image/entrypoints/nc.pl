@@ -23,7 +23,8 @@ die "nc: usage: nc [-nuvz] [-w SEC] [-i SEC] [-p PORT] HOST PORT, or nc -l[k] -p
 
 my $peer = $has{l} ? 'listening' : "$host ($host:$port)";
 my @type = (Type => $has{u} ? SOCK_DGRAM : SOCK_STREAM);
-my @local = ($has{s} ? (LocalHost => $has{s}) : (), $has{l} || $has{p} ? (LocalPort => $has{p} // 0, ReuseAddr => 1) : ());
+my @local = ($has{s} ? (LocalHost => $has{s}) : (),
+             $has{l} || $has{p} ? (LocalPort => $has{p} // 0, ReuseAddr => 1) : ());
 
 sub say_why { print STDERR "nc: $peer: $_[0]\n" if $has{v} }
 

@@ -5,6 +5,7 @@ case "${1:--}" in
 esac
 settings=/etc/prometheus/prometheus.yml
 if [ ! -e "$settings" ] && mkdir -p "${settings%/*}"; then
-  printf 'scrape_configs:\n  - job_name: prometheus\n    static_configs:\n      - targets: [localhost:9090]\n' > "$settings"
+  printf 'scrape_configs:\n  - job_name: prometheus\n    static_configs:\n      - targets: [localhost:9090]\n' \
+    > "$settings"
 fi
 exec "$@"
