@@ -61,12 +61,12 @@ impl SavedState {
 /// A patch that restores the Deployment's current images.
 fn images(deployment: &Deployment) -> Changed {
     let pods = deployment.spec.as_ref().and_then(|spec| spec.template.spec.as_ref());
-    let of = |containers: &[Container]| -> Vec<Value> {
+    let images = |containers: &[Container]| -> Vec<Value> {
         containers.iter().map(|container| json!({"name": container.name, "image": container.image})).collect()
     };
-    let mut spec = json!({"containers": of(pods.map_or(&[][..], |pods| pods.containers.as_slice()))});
+    let mut spec = json!({"containers": images(pods.map_or(&[][..], |pods| pods.containers.as_slice()))});
     if let Some(first) = pods.and_then(|pods| pods.init_containers.as_ref()) {
-        spec["initContainers"] = of(first).into();
+        spec["initContainers"] = images(first).into();
     }
     Changed {
         kind: CauseKind::Deployment,

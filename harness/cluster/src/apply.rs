@@ -440,10 +440,10 @@ mod tests {
             "volumeClaimTemplates": [{"metadata": {"name": "data"}}],
         }});
         label(&mut object, "r1");
-        let of = |path: &str| object.pointer(path).unwrap()["labels"].clone();
-        assert_eq!(of("/metadata"), json!({RUN_LABEL: "r1"}));
-        assert_eq!(of("/spec/template/metadata"), json!({"app": "db", RUN_LABEL: "r1"}));
-        assert_eq!(of("/spec/volumeClaimTemplates/0/metadata"), json!({RUN_LABEL: "r1"}));
+        let labels_at = |path: &str| object.pointer(path).unwrap()["labels"].clone();
+        assert_eq!(labels_at("/metadata"), json!({RUN_LABEL: "r1"}));
+        assert_eq!(labels_at("/spec/template/metadata"), json!({"app": "db", RUN_LABEL: "r1"}));
+        assert_eq!(labels_at("/spec/volumeClaimTemplates/0/metadata"), json!({RUN_LABEL: "r1"}));
         let mut cron = json!({"kind": "CronJob", "spec": {"jobTemplate": {"spec": {"template": {"spec": {}}}}}});
         label(&mut cron, "r1");
         assert_eq!(cron["spec"]["jobTemplate"]["spec"]["template"]["metadata"]["labels"][RUN_LABEL], "r1");
@@ -454,7 +454,7 @@ mod tests {
 
     #[test]
     fn transient_refusals_are_retried() {
-        let of = |account: &str| {
+        let refusal = |account: &str| {
             format!(
                 "pods \"a\" is forbidden: error looking up service account n/{account}: \
                  serviceaccount \"{account}\" not found"
@@ -462,8 +462,8 @@ mod tests {
         };
         let quota = "pods \"a\" is forbidden: exceeded quota: q, requested: pods=1, used: pods=50, limited: pods=50";
         for (why, expected) in [
-            (of("b"), None),
-            (of("default"), Some(ACCOUNT_COMES_WITHIN)),
+            (refusal("b"), None),
+            (refusal("default"), Some(ACCOUNT_COMES_WITHIN)),
             (quota.to_owned(), None),
             ("namespaces \"n\" not found".to_owned(), None),
         ] {

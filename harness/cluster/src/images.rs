@@ -445,8 +445,8 @@ mod tests {
         });
         let sidecar = json!({"image": "cordum-dashboard:v2", "restartPolicy": "Always"});
         let spec = json!({"initContainers": [container, sidecar], "containers": [container, {"image": "redis:7"}]});
-        let of = |kind: &str| json!({"kind": kind, "spec": {"template": {"spec": spec}}});
-        let objects = listening(vec![of("Deployment"), of("Job")], &images);
+        let workload = |kind: &str| json!({"kind": kind, "spec": {"template": {"spec": spec}}});
+        let objects = listening(vec![workload("Deployment"), workload("Job")], &images);
         json!(objects.iter().map(|object| object["spec"]["template"]["spec"].clone()).collect::<Vec<Value>>())
     }
 

@@ -104,13 +104,13 @@ mod tests {
             let spec = json!({"containers": [], "tolerations": tolerations});
             serde_json::from_value(json!({"metadata": {"name": "p"}, "spec": spec})).unwrap()
         };
-        let of = |key: &str| json!({"key": key, "operator": "Exists", "effect": "NoExecute"});
+        let for_ever = |key: &str| json!({"key": key, "operator": "Exists", "effect": "NoExecute"});
         let for_a_while = |key: &str| json!({"key": key, "operator": "Exists", "tolerationSeconds": 300});
         for (tolerations, given_up) in [
             (json!([]), true),
             (json!([for_a_while(UNREACHABLE)]), true),
-            (json!([of(UNREACHABLE)]), false),
-            (json!([of("node.kubernetes.io/not-ready")]), true),
+            (json!([for_ever(UNREACHABLE)]), false),
+            (json!([for_ever("node.kubernetes.io/not-ready")]), true),
             (json!([{"operator": "Exists"}]), false),
             (json!([{"operator": "Exists"}, for_a_while(UNREACHABLE)]), true),
             (json!([{"key": UNREACHABLE, "operator": "Exists", "effect": "NoSchedule"}]), true),

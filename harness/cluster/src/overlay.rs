@@ -62,14 +62,14 @@ mod tests {
             std::fs::create_dir_all(place.path().join(file).parent().unwrap()).unwrap();
             std::fs::write(place.path().join(file), "").unwrap();
         }
-        let of = |text: &str| yaml::parse::<Overlay>("system.yaml", text).unwrap();
+        let parsed = |text: &str| yaml::parse::<Overlay>("system.yaml", text).unwrap();
         for path in ["web.yaml", "../chart"] {
-            let given = of(&format!("{{path: {path}, loadRestrictor: LoadRestrictionsNone}}"));
+            let given = parsed(&format!("{{path: {path}, loadRestrictor: LoadRestrictionsNone}}"));
             let error = render(&folder, &given, LoadRestrictor::RootOnly).await.unwrap_err();
             assert!(error.message.starts_with("`loadRestrictor` is for kustomizations"), "{error}");
         }
-        assert!(values(&folder, &of("{path: ../chart, values: [../live.yaml]}")).is_ok());
-        let error = values(&folder, &of("{path: ../chart, values: [../../private.yaml]}")).unwrap_err();
+        assert!(values(&folder, &parsed("{path: ../chart, values: [../live.yaml]}")).is_ok());
+        let error = values(&folder, &parsed("{path: ../chart, values: [../../private.yaml]}")).unwrap_err();
         assert!(error.message.contains("private.yaml, outside of"), "{error}");
     }
 }

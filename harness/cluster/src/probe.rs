@@ -86,11 +86,11 @@ struct Answer {
 
 fn answers(text: &str, targets: &[Target]) -> Result<Vec<ProbeResult>, String> {
     let answers: Vec<Answer> = serde_json::from_str(text).map_err(|error| error.to_string())?;
-    let of = |target: &Target| {
+    let answer_for = |target: &Target| {
         let is_it = |answer: &&Answer| answer.protocol == target.protocol && answer.target == target.address;
         answers.iter().find(is_it).map(|answer| answer.outcome).ok_or_else(|| format!("no answer about {target}"))
     };
-    targets.iter().map(of).collect()
+    targets.iter().map(answer_for).collect()
 }
 
 /// Adds an ephemeral agent container to a running pod, as `kubectl debug` does: it shares only the pod's network. It

@@ -132,9 +132,9 @@ mod tests {
     #[test]
     fn only_changes_and_deletions_are_reported() {
         let seen = |state| PodObservation { namespace: "n".into(), pod: "p".into(), node: None, state, detail: None };
-        let of = |state| Pods::from([(("n".to_owned(), "p".to_owned()), seen(state))]);
-        assert_eq!(changed(&Pods::new(), &of(PodState::Ready)), [seen(PodState::Ready)]);
-        assert!(changed(&of(PodState::Ready), &of(PodState::Ready)).is_empty());
-        assert_eq!(changed(&of(PodState::Ready), &Pods::new()), [seen(PodState::Gone)]);
+        let pods_in = |state| Pods::from([(("n".to_owned(), "p".to_owned()), seen(state))]);
+        assert_eq!(changed(&Pods::new(), &pods_in(PodState::Ready)), [seen(PodState::Ready)]);
+        assert!(changed(&pods_in(PodState::Ready), &pods_in(PodState::Ready)).is_empty());
+        assert_eq!(changed(&pods_in(PodState::Ready), &Pods::new()), [seen(PodState::Gone)]);
     }
 }

@@ -332,18 +332,18 @@ audiences: [shop]";
             })
         };
         let published = Keys::new().unwrap().published();
-        let of = |runs: ImageSource, text: &str| {
+        let result_with = |runs: ImageSource, text: &str| {
             let contract = contract(runs);
             let objects = with_jwks(vec![map(text)], contract.deployment(None).unwrap(), &published);
             (changed(&objects, &published), objects[0]["data"]["a"].as_str().unwrap().to_owned())
         };
-        let (names, text) = of(ImageSource::Program, provider);
+        let (names, text) = result_with(ImageSource::Program, provider);
         let text: Value = serde_json::from_str(&text).unwrap();
         assert_eq!(names, ["shop/envoy"]);
         let expected =
             json!({"issuer": "https://login", "audiences": ["shop"], "local_jwks": {"inline_string": published}});
         assert_eq!(text, expected);
-        assert_eq!(of(ImageSource::Program, &other), (vec![], other.clone()));
-        assert_eq!(of(ImageSource::Listener(vec![80]), provider), (vec![], provider.to_owned()));
+        assert_eq!(result_with(ImageSource::Program, &other), (vec![], other.clone()));
+        assert_eq!(result_with(ImageSource::Listener(vec![80]), provider), (vec![], provider.to_owned()));
     }
 }

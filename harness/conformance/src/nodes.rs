@@ -77,13 +77,14 @@ fn claims_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
 
 /// A pod's resource requests. The limit is used if there is no request.
 fn requested(workload: &Workload<'_>) -> Capacity {
-    let of = |container: &Value, resource: &str| {
+    let stated_amount = |container: &Value, resource: &str| {
         let resources = &container["resources"];
         let stated = [&resources["requests"][resource], &resources["limits"][resource]];
         stated.into_iter().find(|amount| !amount.is_null()).and_then(quantity::amount).unwrap_or(0.0)
     };
-    let sum =
-        |resource: &str| -> f64 { workload.containers_and_sidecars().map(|container| of(container, resource)).sum() };
+    let sum = |resource: &str| -> f64 {
+        workload.containers_and_sidecars().map(|container| stated_amount(container, resource)).sum()
+    };
     Capacity { cpu: sum("cpu"), memory: sum("memory") }
 }
 

@@ -142,7 +142,7 @@ mod tests {
     #[test]
     fn important_files_get_larger_excerpts_up_to_half_of_the_total() {
         const KIB: u64 = 1024;
-        let of = |files: &[(&str, u64)]| -> Vec<u64> {
+        let sizes = |files: &[(&str, u64)]| -> Vec<u64> {
             let files: Vec<(PathBuf, u64)> = files.iter().map(|(path, kib)| (path.into(), kib * KIB)).collect();
             shares(&files).into_iter().map(|share| share / KIB).collect()
         };
@@ -154,11 +154,11 @@ mod tests {
             ("e/stores/redis.txt", 60),
             ("e/summary.txt", 3),
         ];
-        assert_eq!(of(&few), [24, 100, 128, 24, 60, 3]);
+        assert_eq!(sizes(&few), [24, 100, 128, 24, 60, 3]);
         let many: Vec<(String, u64)> = (0..20).map(|n| (format!("e/stores/{n:03}.txt"), 500)).collect();
         let many: Vec<(&str, u64)> = many.iter().map(|(path, kib)| (path.as_str(), *kib)).collect();
         let all: Vec<(&str, u64)> = many.iter().copied().chain([("z/a.log", 500)]).collect();
-        let given = of(&all);
+        let given = sizes(&all);
         assert_eq!(given[..7], [128, 128, 128, 128, 128, 128, 24], "half of 1536 is left to the others");
         assert_eq!(given.last(), Some(&24));
         assert!(given.iter().sum::<u64>() <= TOTAL_LIMIT / KIB, "{given:?}");

@@ -63,14 +63,15 @@ struct Unscheduled {
 /// Finds an unschedulable pod, provided that all other pods are ready or unschedulable too, so none is about to free
 /// capacity. Each pod is paired with its workload's name.
 fn unscheduled(pods: &[(&str, &Pod)]) -> Option<Unscheduled> {
-    let of = |(workload, pod): &(&str, &Pod)| {
+    let unscheduled_pod = |(workload, pod): &(&str, &Pod)| {
         let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
         let refused =
             conditions.find(|it| it.type_ == "PodScheduled" && it.reason.as_deref() == Some("Unschedulable"))?;
         let message = refused.message.clone().unwrap_or_default();
         Some(Unscheduled { workload: (*workload).to_owned(), pod: pod.name_any(), message })
     };
-    let unready: Option<Vec<Unscheduled>> = pods.iter().filter(|(_, pod)| !is_ready(pod)).map(of).collect();
+    let unready: Option<Vec<Unscheduled>> =
+        pods.iter().filter(|(_, pod)| !is_ready(pod)).map(unscheduled_pod).collect();
     unready?.into_iter().next()
 }
 

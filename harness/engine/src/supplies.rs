@@ -25,7 +25,7 @@ const ABSENT: [&str; 3] = ["command not found", "executable file not found", "no
 
 /// A problem for each container whose image does not exist.
 pub(crate) fn missing(release: &Release) -> Vec<Problem> {
-    let of = |object: &Value, container: &Value| {
+    let pull_problem = |object: &Value, container: &Value| {
         let image = container["image"].as_str()?;
         let Supply::Missing { message } = release.system.supplies.get(image)? else { return None };
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
@@ -41,7 +41,11 @@ pub(crate) fn missing(release: &Release) -> Vec<Problem> {
             },
         })
     };
-    release.objects.iter().flat_map(|object| images::containers(object).filter_map(move |it| of(object, it))).collect()
+    release
+        .objects
+        .iter()
+        .flat_map(|object| images::containers(object).filter_map(move |it| pull_problem(object, it)))
+        .collect()
 }
 
 /// The error for images that cannot be had and that pods need.

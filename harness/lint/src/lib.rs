@@ -241,8 +241,8 @@ fn located(manifest: &Manifest, problems: Vec<(Expectation, Problem)>) -> impl I
 /// The ports of Services to which the manifests' NetworkPolicies admit no client.
 pub fn closed_ports<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, u64)> {
     let lint = Lint::new(manifests);
-    let of = |service: &'a Manifest| lint.closed_ports(service).into_iter().map(move |port| (service, port));
-    manifests.by_kind("Service").flat_map(of).collect()
+    let service_ports = |service: &'a Manifest| lint.closed_ports(service).into_iter().map(move |port| (service, port));
+    manifests.by_kind("Service").flat_map(service_ports).collect()
 }
 
 /// Services whose pods are blocked on all their ports by the manifests' NetworkPolicies, each with its mistake.
@@ -285,13 +285,13 @@ struct Pods<'a> {
 
 /// The pods of every object that is a pod or has a pod template.
 fn pods<'a>(manifests: &Manifests<'a>) -> Vec<Pods<'a>> {
-    let of = |manifest: &&'a Manifest| {
+    let template_pods = |manifest: &&'a Manifest| {
         let template = Place::find(&manifest.object, &Place::ALL)?.template(&manifest.object);
         let labels = template["metadata"]["labels"].as_object().into_iter().flatten();
         let labels = labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
         Some(Pods { namespace: manifest.namespace(), labels: labels.collect(), spec: &template["spec"] })
     };
-    manifests.all.iter().filter_map(of).collect()
+    manifests.all.iter().filter_map(template_pods).collect()
 }
 
 /// What a rule sees besides its object.

@@ -196,14 +196,14 @@ fn containers_must_set_the_resources_that_a_quota_counts() {
 
 #[test]
 fn an_autoscaler_names_the_group_that_has_the_kind() {
-    let of = |version: &str| {
+    let mistakes_with = |version: &str| {
         let target = format!("scaleTargetRef: {{apiVersion: {version}, kind: Deployment, name: web}}");
         found(&SHOP.replace("scaleTargetRef: {kind: Deployment, name: web}", &target))
     };
-    assert_eq!(of("apps/v1"), [""; 0]);
+    assert_eq!(mistakes_with("apps/v1"), [""; 0]);
     let expected = "it scales nothing: extensions/v1beta1 has no kind Deployment, which is in apps/v1";
     assert_eq!(
-        of("extensions/v1beta1"),
+        mistakes_with("extensions/v1beta1"),
         [format!("kubernetes.refers-to-what-exists HorizontalPodAutoscaler: {expected}")]
     );
 }

@@ -103,14 +103,14 @@ pub fn endpoints(manifests: &Manifests<'_>) -> Vec<Value> {
         let uses_tls = Settings::from_workload(manifests, workload).has("tls");
         for container in workload.containers() {
             let Some((scheme, port)) = stores::protocol(container).filter(|_| !uses_tls) else { continue };
-            let of = |service: &Manifest| {
+            let service_endpoints = |service: &Manifest| {
                 let mut ports = list(&service.object["spec"], "ports");
                 let outside = ports.find(|it| workload.port(target_port(it)) == Some(port))?["port"].as_u64()?;
                 let is_unique = manifests.by_kind("Service").filter(|it| it.name() == service.name()).count() == 1;
                 let url = format!("{scheme}://{}.{}.svc:{outside}", service.name(), service.namespace());
                 is_unique.then(|| json!({"url": url}))
             };
-            asked.extend(manifests.services(workload).filter_map(of));
+            asked.extend(manifests.services(workload).filter_map(service_endpoints));
         }
     }
     asked

@@ -13,7 +13,7 @@ findings! {
 
 /// A remark that lists the untested properties, if there are any.
 pub fn unasked(known: &Manifests<'_>) -> Option<Finding> {
-    let of = |is_it: &dyn Fn(&Workload<'_>) -> bool| {
+    let workloads_where = |is_it: &dyn Fn(&Workload<'_>) -> bool| {
         let workloads = known
             .workloads
             .iter()
@@ -26,8 +26,8 @@ pub fn unasked(known: &Manifests<'_>) -> Option<Finding> {
         workload.replicas() > 1 && has_one && services.all(|service| service.object["spec"]["clusterIP"] == "None")
     };
     let is_volatile = |workload: &Workload<'_>| stores::is_store(known, workload) && !has_persistent_volume(workload);
-    let headless = of(&is_headless);
-    let without_volume = of(&is_volatile);
+    let headless = workloads_where(&is_headless);
+    let without_volume = workloads_where(&is_volatile);
     (!headless.is_empty() || !without_volume.is_empty())
         .then_some(Finding::from(NeedsContract { headless, without_volume }))
 }

@@ -46,7 +46,7 @@ pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
         let name = image::without_tag(container["image"].as_str().unwrap_or_default());
         images.iter().find(|image| pattern::matches(&image.name.value, name)).is_some_and(|it| it.stand_in().is_some())
     };
-    let of = |is_it: &dyn Fn(&Workload<'_>, &Value) -> bool| {
+    let workloads_where = |is_it: &dyn Fn(&Workload<'_>, &Value) -> bool| {
         let has_it = |workload: &&Workload<'_>| workload.containers().any(|it| is_replaced(it) && is_it(workload, it));
         known.workloads.iter().filter(has_it).map(|workload| workload.name.to_owned()).collect::<Vec<String>>()
     };
@@ -64,7 +64,12 @@ pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
         let is_served = known.services(workload).next().is_some();
         workload.replicas() > 1 && is_served && answers && container["lifecycle"]["preStop"].is_null()
     };
-    let lists = [of(&|workload, _| !workload.is_serving()), of(&by_command), of(&hooked), of(&unwarned)];
+    let lists = [
+        workloads_where(&|workload, _| !workload.is_serving()),
+        workloads_where(&by_command),
+        workloads_where(&hooked),
+        workloads_where(&unwarned),
+    ];
     let all_jobs = known.workloads.iter().filter(|workload| !workload.is_serving());
     let sidecars: Vec<JobSidecar> = all_jobs.flat_map(|job| awaited_servers(job, &is_replaced)).collect();
     let is_any = lists.iter().any(|workloads| !workloads.is_empty()) || !sidecars.is_empty();

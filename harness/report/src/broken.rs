@@ -31,7 +31,7 @@ pub fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> V
         }
     }
     results.sort_by_key(|result| (summary(result).is_none(), result.moment.is_none()));
-    let of = |id: &str| {
+    let promise_entry = |id: &str| {
         let mut of = results.iter().copied().filter(|result| result.check.promise == id);
         let says = run.promise(id).map(|promised| promised.says.as_str()).filter(|says| !says.is_empty());
         let explained =
@@ -39,7 +39,7 @@ pub fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> V
         let explanations = of.clone().filter_map(explained).collect();
         Some(Broken { says, reference: run.reference(id), lead: of.next()?, others: of.collect(), explanations })
     };
-    promises.into_iter().filter_map(of).collect()
+    promises.into_iter().filter_map(promise_entry).collect()
 }
 
 impl<'a> Broken<'a> {

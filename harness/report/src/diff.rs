@@ -79,8 +79,8 @@ fn headers(one: &RunModel, other: &RunModel) -> String {
     programs.sort();
     programs.dedup();
     for program in programs {
-        let of = |header: &RunHeader| header.versions.get(program).map_or("none".to_owned(), Clone::clone);
-        fact(program, &of(before), &of(after));
+        let version_in = |header: &RunHeader| header.versions.get(program).map_or("none".to_owned(), Clone::clone);
+        fact(program, &version_in(before), &version_in(after));
     }
     text
 }
@@ -201,7 +201,7 @@ mod tests {
 
     #[test]
     fn equal_runs_with_other_victims_do_not_differ() {
-        let of = |pods: &[(&str, Outcome)]| {
+        let run_with = |pods: &[(&str, Outcome)]| {
             let mut seen = observations(Outcome::Held);
             let result = |(pod, outcome): &(&str, Outcome)| {
                 let mut result = seen.checks[0].clone();
@@ -213,9 +213,9 @@ mod tests {
         };
         let held = Outcome::Held;
         let broken = Outcome::Broken;
-        let text = render(&of(&[("r-0", held), ("r-1", held)]), &of(&[("r-2", held), ("r-0", held)]));
+        let text = render(&run_with(&[("r-0", held), ("r-1", held)]), &run_with(&[("r-2", held), ("r-0", held)]));
         assert!(text.contains("  2 results are the same\n") && !text.contains("not checked"), "{text}");
-        let text = render(&of(&[("r-0", held), ("r-1", held)]), &of(&[("r-0", broken)]));
+        let text = render(&run_with(&[("r-0", held), ("r-1", held)]), &run_with(&[("r-0", broken)]));
         assert!(text.contains(": held → broken: ") && text.contains(": held → not checked\n"), "{text}");
     }
 }

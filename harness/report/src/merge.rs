@@ -209,11 +209,11 @@ mod tests {
 
     #[test]
     fn a_deployment_that_does_not_start_fails_once_and_is_never_hidden() {
-        let of = |own, exit| {
+        let merged_with = |own, exit| {
             merged(vec![part("1/2", &[("a", own)], exit), part("2/2", &[("b", None), ("a", BROKEN)], FAILED)]).0
         };
-        assert_eq!(of(BROKEN, FAILED), ["a failed", "b skipped"]);
-        assert_eq!(of(HELD, PASSED), ["a passed", "b skipped", "a#2 failed"]);
+        assert_eq!(merged_with(BROKEN, FAILED), ["a failed", "b skipped"]);
+        assert_eq!(merged_with(HELD, PASSED), ["a passed", "b skipped", "a#2 failed"]);
     }
 
     #[test]

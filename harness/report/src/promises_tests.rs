@@ -137,7 +137,7 @@ fn a_promise_of_an_absent_program_is_configured_or_broken() {
 #[test]
 fn observed_behaviour_proves_a_promise_of_an_external_program() {
     let setting = || Finding::from(Compared { properties: vec!["rule".into()], differences: vec![] });
-    let of = |findings: Vec<Finding>| {
+    let run_with = |findings: Vec<Finding>| {
         let Event::RunStarted(mut header) = header(&["a"]) else { unreachable!("a header") };
         header.promises[0].absent_program = Some("a policy engine".into());
         let mut seen = observations(Outcome::Held);
@@ -146,8 +146,8 @@ fn observed_behaviour_proves_a_promise_of_an_external_program() {
         let events = [Event::RunStarted(header), finished("a", seen.judge(), seen)];
         word_and_reason(&RunModel::from_records(&events.map(|event| Record::new(0, event)))).0
     };
-    assert_eq!(of(vec![setting()]), "configured, not proven");
-    assert_eq!(of(vec![setting(), Finding::quote("a pod was refused")]), "held");
+    assert_eq!(run_with(vec![setting()]), "configured, not proven");
+    assert_eq!(run_with(vec![setting(), Finding::quote("a pod was refused")]), "held");
 }
 
 #[test]

@@ -400,12 +400,13 @@ mod tests {
 
     #[test]
     fn the_longest_unavailability_comes_first_among_metrics_without_a_limit() {
-        let of = |id, name: &str, value| Metric { subject: Some(Subject::client(name)), ..Metric::seconds(id, value) };
+        let client_metric =
+            |id, name: &str, value| Metric { subject: Some(Subject::client(name)), ..Metric::seconds(id, value) };
         let mut outcome = every_verdict().outcomes.remove(0);
         outcome.metrics = vec![
-            of(names::LATENCY_P50, "ads", 3.0),
-            of(names::LONGEST_UNAVAILABILITY, "ads", 0.1),
-            of(names::LONGEST_UNAVAILABILITY, "web", 46.0),
+            client_metric(names::LATENCY_P50, "ads", 3.0),
+            client_metric(names::LONGEST_UNAVAILABILITY, "ads", 0.1),
+            client_metric(names::LONGEST_UNAVAILABILITY, "web", 46.0),
         ];
         assert_eq!(metrics(&outcome, 40), "longest unavailability (web) 46 s");
     }

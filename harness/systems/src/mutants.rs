@@ -100,8 +100,9 @@ fn names(root: &Path) -> Vec<(String, String)> {
         names.sort();
         names
     };
-    let of = |scenario: String| list(&root.join(&scenario)).into_iter().map(move |name| (scenario.clone(), name));
-    list(root).into_iter().flat_map(of).collect()
+    let scenario_mutants =
+        |scenario: String| list(&root.join(&scenario)).into_iter().map(move |name| (scenario.clone(), name));
+    list(root).into_iter().flat_map(scenario_mutants).collect()
 }
 
 #[cfg(test)]

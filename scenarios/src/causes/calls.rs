@@ -23,7 +23,7 @@ const NAMED: usize = 2;
 
 pub(super) fn failed(broken: &Broken<'_>) -> Vec<Cause> {
     let is_failing = broken.is_of_pods() || broken.result.check.is(SERVICE_ANSWERS);
-    let of = |workload: &Workload<'_>| {
+    let causes_for = |workload: &Workload<'_>| {
         let calls = broken.failure.facts.calls.iter();
         let own = calls
             .filter(|it| it.is_observed && it.from.name == workload.name && it.from.namespace == workload.namespace);
@@ -34,7 +34,7 @@ pub(super) fn failed(broken: &Broken<'_>) -> Vec<Cause> {
         };
         own.flat_map(|call| &call.obstacles).take(NAMED).map(cause).collect::<Vec<Cause>>()
     };
-    broken.workloads.iter().filter(|_| is_failing).flat_map(of).collect()
+    broken.workloads.iter().filter(|_| is_failing).flat_map(causes_for).collect()
 }
 
 /// The cause of a workload's request that the API has denied. `None` for any other finding.

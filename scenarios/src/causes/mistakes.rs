@@ -32,14 +32,14 @@ const KEYS: [(&[&str], &[&str]); 4] = [
 /// The fields of the mistakes that a check has listed.
 pub(super) fn in_manifests(broken: &Broken<'_>) -> Vec<Cause> {
     let Some(InManifests { mistakes }) = broken.result.finding.read() else { return vec![] };
-    let of = |manifest: &&Manifest| {
+    let causes_for = |manifest: &&Manifest| {
         let found = mistakes.get(&format!("{} {}", manifest.kind(), manifest.name())).into_iter().flatten();
         let cause = |mistake| {
             calls::denied(broken, manifest, mistake).unwrap_or_else(|| Cause::at(field_of(manifest, mistake)))
         };
         found.map(cause).collect::<Vec<Cause>>()
     };
-    broken.manifests.all.iter().flat_map(of).collect()
+    broken.manifests.all.iter().flat_map(causes_for).collect()
 }
 
 /// The budget that has refused a drain.

@@ -16,13 +16,13 @@ use serde_json::Value;
 pub(super) fn refused(broken: &Broken<'_>) -> Vec<Cause> {
     let finding = &broken.result.finding;
     let Some(messages) = finding.values.get("messages").filter(|_| finding.is::<NotAccepted>()) else { return vec![] };
-    let of = |manifest: &&Manifest| {
+    let cause_for = |manifest: &&Manifest| {
         let mut placed = manifest.object.clone();
         placed["metadata"]["namespace"] = manifest.namespace().into();
         let message = [&manifest.object, &placed].into_iter().find_map(|object| messages[name_of(object)].as_str())?;
         Some(Cause::at(Field::new(manifest, named_path(message).unwrap_or_default())))
     };
-    broken.manifests.all.iter().filter_map(of).collect()
+    broken.manifests.all.iter().filter_map(cause_for).collect()
 }
 
 /// Where a workload that was not restarted reads the settings that have changed.
@@ -36,13 +36,13 @@ pub(super) fn stale(broken: &Broken<'_>) -> Vec<Cause> {
 /// The keys of Secrets that a release has changed. Findings list each as `Secret db (password, token)`.
 pub(super) fn regenerated(broken: &Broken<'_>) -> Vec<Cause> {
     let changed = broken.result.finding.values.get("changed").and_then(Value::as_array).into_iter().flatten();
-    let of = |changed: &Value| {
+    let cause_for = |changed: &Value| {
         let mut words =
             changed.as_str()?.strip_prefix("Secret ")?.split([' ', '(', ',', ')']).filter(|word| !word.is_empty());
         let name = words.next()?;
         Some(Cause::at(Field::new(broken.manifests.by_kind("Secret").find(|it| it.name() == name)?, words.next()?)))
     };
-    changed.filter_map(of).collect()
+    changed.filter_map(cause_for).collect()
 }
 
 /// The strategy that starts a new pod while the old one holds its volume.

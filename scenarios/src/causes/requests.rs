@@ -31,7 +31,7 @@ pub(super) fn without_pods(broken: &Broken<'_>) -> Vec<Cause> {
         return vec![];
     }
     let is_rollout = matches!(check.situation, Some(Situation::Restarted | Situation::Upgraded));
-    let of = |it: &Workload<'_>| {
+    let cause_for = |it: &Workload<'_>| {
         let workload = format!("{} {}", it.kind, it.name);
         let replicas = it.replicas();
         if is_rollout {
@@ -48,7 +48,7 @@ pub(super) fn without_pods(broken: &Broken<'_>) -> Vec<Cause> {
         let field = Field::new(it.manifest, format!("template.spec.{}", key.unwrap_or("topologySpreadConstraints")));
         words.any(|word| word == node).then(|| Cause::new(AllOnOneNode { workload, node: node.clone() }, field))
     };
-    broken.workloads.iter().filter_map(of).collect()
+    broken.workloads.iter().filter_map(cause_for).collect()
 }
 
 /// Requests that have failed just as pods began to terminate.
@@ -60,7 +60,7 @@ pub(super) fn to_terminating_pods(broken: &Broken<'_>) -> Vec<Cause> {
     if !is_planned || !(in_bursts || finding.is::<FailedWhileTerminating>()) {
         return vec![];
     }
-    let of = |it: &Workload<'_>| {
+    let cause_for = |it: &Workload<'_>| {
         let serving =
             it.containers().find(|container| container["ports"].is_array()).or_else(|| it.containers().next())?;
         let container = serving["name"].as_str()?.to_owned();
@@ -68,5 +68,5 @@ pub(super) fn to_terminating_pods(broken: &Broken<'_>) -> Vec<Cause> {
         let field = container_field(it, serving, "lifecycle.preStop");
         serving["lifecycle"]["preStop"].is_null().then(|| Cause::new(NoPauseBeforeStop { container, workload }, field))
     };
-    broken.workloads.iter().filter_map(of).collect()
+    broken.workloads.iter().filter_map(cause_for).collect()
 }

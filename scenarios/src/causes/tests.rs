@@ -137,7 +137,7 @@ fn a_probe_is_blamed_only_if_its_container_does_not_crash_by_itself() {
         ["shop", "Pod/db-0", "Unhealthy", "Readiness probe failed: status 404"].map(str::to_owned);
     let events = vec![KubernetesEvent { namespace, about, reason, message, warning: true, count: 3 }];
     let result = check(WORKLOAD_STARTS, Subject::workload("db")).broken(Finding::quote("not ready"));
-    let of = |restarts| {
+    let causes_with = |restarts| {
         explained(
             &objects,
             result.clone(),
@@ -145,11 +145,11 @@ fn a_probe_is_blamed_only_if_its_container_does_not_crash_by_itself() {
         )
     };
     assert_eq!(
-        of(0),
+        causes_with(0),
         ["the readiness probe of the container db keeps it from being ready: \
           status 404 @ containers[db].readinessProbe"]
     );
-    assert_eq!(of(2), [""; 0]);
+    assert_eq!(causes_with(2), [""; 0]);
 }
 
 #[test]
@@ -196,12 +196,15 @@ fn failed_requests_lead_to_the_strategy_the_node_or_the_missing_hook() {
 #[test]
 fn a_silent_service_leads_to_its_target_port_only_if_no_container_has_it() {
     let result = check(SERVICE_ANSWERS, Subject::client("db")).broken(Finding::quote("refused"));
-    let of = |port| {
+    let causes_with = |port| {
         let objects = objects("Deployment", json!({}), json!({"ports": [{"name": port, "containerPort": 8080}]}));
         explained(&objects, result.clone(), &Facts::default())
     };
-    assert_eq!(of("web"), ["Service db: no container of its pods has a port named http @ spec.ports[0].targetPort"]);
-    assert_eq!(of("http"), [""; 0]);
+    assert_eq!(
+        causes_with("web"),
+        ["Service db: no container of its pods has a port named http @ spec.ports[0].targetPort"]
+    );
+    assert_eq!(causes_with("http"), [""; 0]);
 }
 
 #[test]

@@ -100,8 +100,9 @@ async fn start_parts<'a>(
 
 /// Records may be written slowly, and are read only after their delay.
 fn progress_timeout(ctx: &ScenarioContext) -> Duration {
-    let of = |it: &Records| it.visible_within.0 + Duration::from_secs(MIN_SUCCESSES) / it.writes_per_second.max(1);
-    MIN_SUCCESSES_WITHIN + ctx.deployment().records().map(of).max().unwrap_or_default()
+    let time_needed =
+        |it: &Records| it.visible_within.0 + Duration::from_secs(MIN_SUCCESSES) / it.writes_per_second.max(1);
+    MIN_SUCCESSES_WITHIN + ctx.deployment().records().map(time_needed).max().unwrap_or_default()
 }
 
 async fn run_control(ctx: &ScenarioContext, part: &str, load: Load) -> Result<Control, Error> {

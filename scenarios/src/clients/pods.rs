@@ -211,10 +211,10 @@ mod tests {
         };
         let pod = Endpoint { url: "tcp://10.244.1.2:5432".to_owned(), ..endpoint("db") };
         let endpoints = [endpoint("web"), pod, endpoint("db"), outside];
-        let of = |policies: &[Value]| policies_of_services(&endpoints, policies).len();
-        assert_eq!(of(&[policy(json!({"matchLabels": {"app": "db"}}), "Ingress")]), 1);
-        assert_eq!(of(&[policy(json!({}), "Ingress")]), 2);
-        assert_eq!(of(&[policy(json!({}), "Egress")]), 0);
+        let count = |policies: &[Value]| policies_of_services(&endpoints, policies).len();
+        assert_eq!(count(&[policy(json!({"matchLabels": {"app": "db"}}), "Ingress")]), 1);
+        assert_eq!(count(&[policy(json!({}), "Ingress")]), 2);
+        assert_eq!(count(&[policy(json!({}), "Egress")]), 0);
     }
 
     #[test]

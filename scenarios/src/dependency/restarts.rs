@@ -25,7 +25,7 @@ fn status<'a>(pod: &'a Pod, container: &Container) -> Option<&'a ContainerStatus
 /// if all its attempts fail.
 pub fn tolerance(pod: &Pod, now: Timestamp) -> Duration {
     let seconds = |number: Option<i32>, default| Duration::from_secs(number.map_or(default, |it| it.max(0) as u64));
-    let of = |container: &Container, probe: &Probe| {
+    let probe_time = |container: &Container, probe: &Probe| {
         let started = status(pod, container).and_then(|it| it.state.as_ref()?.running.as_ref()?.started_at.as_ref());
         let age = started.and_then(|at| Duration::try_from(now.duration_since(at.0)).ok()).unwrap_or_default();
         let period = seconds(probe.period_seconds, 10);
@@ -37,7 +37,7 @@ pub fn tolerance(pod: &Pod, now: Timestamp) -> Duration {
     let containers = pod.spec.iter().flat_map(containers_and_sidecars);
     let probes = containers
         .flat_map(|it| [&it.liveness_probe, &it.readiness_probe].into_iter().flatten().map(move |probe| (it, probe)));
-    probes.map(|(container, probe)| of(container, probe)).max().unwrap_or_default()
+    probes.map(|(container, probe)| probe_time(container, probe)).max().unwrap_or_default()
 }
 
 /// What has happened to one container so far.
@@ -70,7 +70,7 @@ fn pod_history(pod: &Pod, events: &[Event]) -> History {
         let fitting = own.filter(|event| event.message.as_ref().is_some_and(|message| message.starts_with(start)));
         fitting.map(|event| event.count.unwrap_or(1)).sum()
     };
-    let of = |container: &Container| {
+    let container_ends = |container: &Container| {
         let end = terminations(pod, &container.name).next().filter(|end| end.reason.as_deref() != Some("OOMKilled"));
         let ends = ContainerExits {
             restarts: status(pod, container).map_or(0, |status| status.restart_count),
@@ -81,7 +81,7 @@ fn pod_history(pod: &Pod, events: &[Event]) -> History {
         };
         ((pod.name_any(), container.name.clone()), ends)
     };
-    pod.spec.iter().flat_map(containers_and_sidecars).map(of).collect()
+    pod.spec.iter().flat_map(containers_and_sidecars).map(container_ends).collect()
 }
 
 /// The pods and containers that their liveness probe has killed between the two histories,

@@ -13,11 +13,11 @@ pub const REQUESTS_PER_SECOND: u32 = 5;
 
 /// An endpoint for each promised TCP port, on one ready pod of each long-running workload.
 pub fn promised(deployment: Deployment<'_>, snapshot: &Snapshot) -> Vec<Endpoint> {
-    let of = |workload: &WorkloadEntry| {
+    let workload_ports = |workload: &WorkloadEntry| {
         let ready = pods_of(workload, snapshot).into_iter().filter(|pod| is_ready(pod));
         pod_endpoints(workload, &*ready.min_by_key(|pod| pod.name_any())?)
     };
-    deployment.workloads().filter(|workload| workload.kind.is_serving()).filter_map(of).flatten().collect()
+    deployment.workloads().filter(|workload| workload.kind.is_serving()).filter_map(workload_ports).flatten().collect()
 }
 
 fn pod_endpoints(workload: &WorkloadEntry, pod: &Pod) -> Option<Vec<Endpoint>> {

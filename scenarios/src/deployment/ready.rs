@@ -368,14 +368,14 @@ fn reached(members: &Members, snapshot: &Snapshot) -> Vec<Endpoint> {
 impl Ready {
     /// Checks that the objects that CronJobs refer to exist, since their pods may not start during the run.
     async fn check_cron_jobs(&self, ctx: &ScenarioContext) {
-        let of = |object: &Value| {
+        let job_template = |object: &Value| {
             let template = Place::CronJob.template(object)["spec"].clone();
             let namespace = object["metadata"]["namespace"].as_str().unwrap_or("default").to_owned();
             let name = object["metadata"]["name"].as_str()?.to_owned();
             Some((namespace, name, serde_json::from_value::<PodSpec>(template).ok()?))
         };
         let cron_jobs = ctx.deployed_objects().iter().filter(|object| object["kind"] == "CronJob");
-        let cron_jobs: Vec<(String, String, PodSpec)> = cron_jobs.filter_map(of).collect();
+        let cron_jobs: Vec<(String, String, PodSpec)> = cron_jobs.filter_map(job_template).collect();
         let namespaces: BTreeSet<String> = cron_jobs.iter().map(|(namespace, ..)| namespace.clone()).collect();
         let existing = Existing::read(ctx.access(), &namespaces).await;
         for (namespace, name, spec) in cron_jobs {

@@ -328,14 +328,14 @@ Kfwo/rULCpT7t85fc6xpmivxJ56hRANCAAT2ZuO36cue88gTndGNCEGBqhU0j+F7
     #[test]
     fn clients_reject_the_default_certificate_and_one_that_is_expired_or_for_another_host() {
         let presented = CertificateDer::from_pem_slice(CERTIFICATE.as_bytes()).unwrap();
-        let of = |default: &str, host: &str, now: u64| {
+        let rejection_at = |default: &str, host: &str, now: u64| {
             rejection(&presented, default, host, UnixTime::since_unix_epoch(std::time::Duration::from_secs(now)))
         };
-        assert_eq!(of("", "shop.example", NOW), None);
-        assert_eq!(of(CERTIFICATE, "shop.example", NOW), Some(Finding::from(DefaultCertificate)));
+        assert_eq!(rejection_at("", "shop.example", NOW), None);
+        assert_eq!(rejection_at(CERTIFICATE, "shop.example", NOW), Some(Finding::from(DefaultCertificate)));
         let problem = CertificateProblem::Expired { days_ago: 2 };
-        assert_eq!(of("", "shop.example", 4_733_683_200), Some(Finding::from(ServedCertificate { problem })));
-        assert!(of("", "other.example", NOW).is_some());
+        assert_eq!(rejection_at("", "shop.example", 4_733_683_200), Some(Finding::from(ServedCertificate { problem })));
+        assert!(rejection_at("", "other.example", NOW).is_some());
     }
 
     #[test]

@@ -154,10 +154,14 @@ mod tests {
 
     #[test]
     fn preflights_follow_the_intended_origins() {
-        let of = |origins: &str| preflights(&annotations(&[("enable-cors", "true"), ("cors-allow-origin", origins)]));
-        assert_eq!(of("*"), [(FOREIGN.to_owned(), true)]);
+        let preflights_for =
+            |origins: &str| preflights(&annotations(&[("enable-cors", "true"), ("cors-allow-origin", origins)]));
+        assert_eq!(preflights_for("*"), [(FOREIGN.to_owned(), true)]);
         let expected = [("https://any.shop.example", true), ("https://b.example", true), (FOREIGN, false)];
-        assert_eq!(of("https://*.shop.example/, b.example"), expected.map(|(origin, is)| (origin.to_owned(), is)));
+        assert_eq!(
+            preflights_for("https://*.shop.example/, b.example"),
+            expected.map(|(origin, is)| (origin.to_owned(), is))
+        );
         assert!(preflights(&annotations(&[("enable-cors", "false")])).is_empty());
         assert!(preflights(&annotations(&[])).is_empty());
     }

@@ -272,18 +272,18 @@ mod tests {
 
     #[test]
     fn promised_annotations_override_differing_ones() {
-        let of = |pairs: &[(&str, &str)]| -> Annotations {
+        let annotated = |pairs: &[(&str, &str)]| -> Annotations {
             pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
         };
-        let promised = of(&[
+        let promised = annotated(&[
             ("nginx.ingress.kubernetes.io/enable-cors", "true"),
             ("nginx.ingress.kubernetes.io/limit-rps", "*"),
             ("other.example/x", "y"),
         ]);
         for (deployed, expected) in [
-            (of(&[("limit-rps", "10")]), of(&[("enable-cors", "true"), ("limit-rps", "10")])),
-            (of(&[("limit-rps", "0")]), of(&[("enable-cors", "true"), ("limit-rps", "*")])),
-            (of(&[("enable-cors", "yes")]), of(&[("enable-cors", "true"), ("limit-rps", "*")])),
+            (annotated(&[("limit-rps", "10")]), annotated(&[("enable-cors", "true"), ("limit-rps", "10")])),
+            (annotated(&[("limit-rps", "0")]), annotated(&[("enable-cors", "true"), ("limit-rps", "*")])),
+            (annotated(&[("enable-cors", "yes")]), annotated(&[("enable-cors", "true"), ("limit-rps", "*")])),
         ] {
             assert_eq!(wanted(&deployed, promised.iter()), expected);
         }

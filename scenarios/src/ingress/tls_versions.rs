@@ -78,14 +78,14 @@ mod tests {
 
     #[test]
     fn versions_come_from_the_config_map_of_the_controller() {
-        let of = |name: &str, data: Value| {
+        let config_map = |name: &str, data: Value| {
             let metadata = json!({"name": name, "namespace": "ingress-nginx"});
             configured(&[json!({"kind": "ConfigMap", "metadata": metadata, "data": data})])
         };
         let old = json!({"ssl-protocols": "TLSv1 TLSv1.2"});
-        assert_eq!(of("ingress-nginx-controller", old.clone()).as_deref(), Some("TLSv1 TLSv1.2"));
-        assert_eq!(of("ingress-nginx-controller", json!({"hsts": "true"})).as_deref(), Some(DEFAULT));
-        assert_eq!(of("other", old), None);
+        assert_eq!(config_map("ingress-nginx-controller", old.clone()).as_deref(), Some("TLSv1 TLSv1.2"));
+        assert_eq!(config_map("ingress-nginx-controller", json!({"hsts": "true"})).as_deref(), Some(DEFAULT));
+        assert_eq!(config_map("other", old), None);
     }
 
     #[test]

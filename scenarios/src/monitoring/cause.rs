@@ -154,10 +154,10 @@ fn comparison(expression: &str) -> Option<(&str, Operator, &str)> {
 
 /// Parses a Prometheus duration, which may also be in days or weeks.
 pub fn seconds(text: &str) -> Option<u64> {
-    let of = |number: &str, unit: u64| number.parse::<u64>().ok()?.checked_mul(unit);
+    let scaled = |number: &str, unit: u64| number.parse::<u64>().ok()?.checked_mul(unit);
     match (text.strip_suffix('d'), text.strip_suffix('w')) {
-        (Some(days), _) => of(days, 86_400),
-        (_, Some(weeks)) => of(weeks, 604_800),
+        (Some(days), _) => scaled(days, 86_400),
+        (_, Some(weeks)) => scaled(weeks, 604_800),
         _ => HumanDuration::parse(text).map(|time| time.0.as_secs()),
     }
 }

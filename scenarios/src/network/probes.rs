@@ -113,10 +113,11 @@ impl MatrixProbePlan<'_> {
                 for way in &resolved.ways {
                     let target = targets::target(way, port, protocol);
                     // If no source may use a Service, the pods behind it serve as its control.
-                    let of = |sweep: &BTreeMap<Target, ProbeResult>| {
+                    let result_in = |sweep: &BTreeMap<Target, ProbeResult>| {
                         std::iter::once(&target).chain(&behind).find_map(|target| sweep.get(target).copied())
                     };
-                    controls.insert(target.clone(), ControlProbes { before: of(&before), after: of(&after) });
+                    controls
+                        .insert(target.clone(), ControlProbes { before: result_in(&before), after: result_in(&after) });
                 }
             }
         }

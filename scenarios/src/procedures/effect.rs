@@ -208,21 +208,21 @@ workloads:
 
     #[test]
     fn a_rollout_is_complete_once_all_pods_are_replaced() {
-        let of = |image: &str, updated, uid: &str| Snapshot {
+        let snapshot_with = |image: &str, updated, uid: &str| Snapshot {
             deployments: vec![deployment(image, updated)],
             pods: vec![pod(uid)],
             ..Snapshot::default()
         };
-        let first = of("web:1", 1, "a");
-        let second = of("web:2", 1, "b");
+        let first = snapshot_with("web:1", 1, "a");
+        let second = snapshot_with("web:2", 1, "b");
         for (effect, before, after, is_met) in [
             ("{rolled-out: [web]}", &first, &first, false),
-            ("{rolled-out: [web]}", &first, &of("web:2", 0, "b"), false),
+            ("{rolled-out: [web]}", &first, &snapshot_with("web:2", 0, "b"), false),
             ("{rolled-out: [web]}", &first, &second, true),
             ("{rolled-back: [web]}", &second, &second, false),
             // A new release, not a rollback.
-            ("{rolled-back: [web]}", &second, &of("web:3", 1, "c"), false),
-            ("{rolled-back: [web]}", &second, &of("web:1", 1, "c"), true),
+            ("{rolled-back: [web]}", &second, &snapshot_with("web:3", 1, "c"), false),
+            ("{rolled-back: [web]}", &second, &snapshot_with("web:1", 1, "c"), true),
             ("{rolled-out: [web]}", &first, &Snapshot::default(), false),
         ] {
             assert_eq!(lacking(effect, before, after).is_empty(), is_met, "{effect}");
@@ -231,18 +231,18 @@ workloads:
 
     #[test]
     fn a_job_must_be_recreated_and_succeed() {
-        let of = |uid: &str, end: &str| {
+        let snapshot_with = |uid: &str, end: &str| {
             let conditions = json!([{"type": end, "status": "True"}]);
             let job: Value = json!({"metadata": {"name": "init", "namespace": "shop", "uid": uid},
                 "status": {"conditions": conditions}});
             Snapshot { jobs: vec![Arc::new(serde_json::from_value(job).unwrap())], ..Snapshot::default() }
         };
-        let before = of("a", "Complete");
+        let before = snapshot_with("a", "Complete");
         for (after, is_met) in [
-            (of("a", "Complete"), false),
-            (of("b", "Failed"), false),
-            (of("b", "Suspended"), false),
-            (of("b", "Complete"), true),
+            (snapshot_with("a", "Complete"), false),
+            (snapshot_with("b", "Failed"), false),
+            (snapshot_with("b", "Suspended"), false),
+            (snapshot_with("b", "Complete"), true),
             (Snapshot::default(), false),
         ] {
             assert_eq!(lacking("{job-succeeded: init}", &before, &after).is_empty(), is_met);
@@ -251,14 +251,16 @@ workloads:
 
     #[test]
     fn a_node_is_drained_once_its_pods_have_left_and_it_is_uncordoned() {
-        let of = |uid: &str, unschedulable: bool| {
+        let snapshot_with = |uid: &str, unschedulable: bool| {
             let node = json!({"metadata": {"name": "one"}, "spec": {"unschedulable": unschedulable},
                 "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
             let nodes = vec![Arc::new(serde_json::from_value(node).unwrap())];
             Snapshot { nodes, pods: vec![pod(uid)], ..Snapshot::default() }
         };
-        for (after, is_met) in [(of("a", false), false), (of("b", true), false), (of("b", false), true)] {
-            assert_eq!(lacking("drained", &of("a", false), &after).is_empty(), is_met);
+        for (after, is_met) in
+            [(snapshot_with("a", false), false), (snapshot_with("b", true), false), (snapshot_with("b", false), true)]
+        {
+            assert_eq!(lacking("drained", &snapshot_with("a", false), &after).is_empty(), is_met);
         }
     }
 }

@@ -428,7 +428,7 @@ mod tests {
 
     #[test]
     fn attempts_have_the_user_of_the_process_and_the_privileges_of_its_container() {
-        let of = |own: &Value, user: u32| {
+        let result_with = |own: &Value, user: u32| {
             let process = Process { users: vec![user; 4], groups: vec![8; 4], ..Process::default() };
             same_privileges(&from_value(own.clone()).unwrap(), &process)
         };
@@ -437,11 +437,11 @@ mod tests {
         for (own, user, expected) in
             [(strict, 7, json!([7, 8, true, false, capabilities])), (json!({}), 0, json!([0, 8, false, true, {}]))]
         {
-            let found = of(&own, user).unwrap();
+            let found = result_with(&own, user).unwrap();
             let fields = ["runAsUser", "runAsGroup", "runAsNonRoot", "allowPrivilegeEscalation", "capabilities"];
             assert_eq!(json!(fields.map(|field| found[field].clone())), expected, "{own}");
         }
-        assert_eq!(of(&json!({"privileged": true}), 0), None);
+        assert_eq!(result_with(&json!({"privileged": true}), 0), None);
     }
 
     #[test]

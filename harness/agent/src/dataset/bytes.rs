@@ -37,12 +37,12 @@ mod tests {
 
     #[test]
     fn digest_depends_on_part_boundaries() {
-        let of = |parts: &[&str]| {
+        let summarized = |parts: &[&str]| {
             let mut summary = Summary::default();
             parts.iter().for_each(|part| summary.add(part.as_bytes()));
             summary.finish()
         };
-        assert_ne!(of(&["ab", "c"]), of(&["a", "bc"]));
-        assert_eq!(of(&["ab"]).len(), 32);
+        assert_ne!(summarized(&["ab", "c"]), summarized(&["a", "bc"]));
+        assert_eq!(summarized(&["ab"]).len(), 32);
     }
 }

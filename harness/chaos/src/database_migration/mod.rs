@@ -190,15 +190,15 @@ impl Release {
         let namespace = text(&object["metadata"]["namespace"])?;
         let workload = text(&object["metadata"]["name"])?;
         let spec = &object["spec"]["template"]["spec"];
-        let of = |list: &str| spec[list].as_array()?.iter().position(migrates);
+        let migrator_in = |list: &str| spec[list].as_array()?.iter().position(migrates);
         let variables = [json!({"name": RELEASE, "value": release}), defect.clone()];
         let (migration, job) = match object["kind"].as_str()? {
             "Job" => {
-                let job = job_of_release(object, of("containers")?, run, &release, &variables);
+                let job = job_of_release(object, migrator_in("containers")?, run, &release, &variables);
                 (DatabaseMigration::Job { namespace, job: text(&job["metadata"]["name"])?, release }, Some(job))
             }
             "Deployment" => {
-                let container = text(&spec["initContainers"][of("initContainers")?]["name"])?;
+                let container = text(&spec["initContainers"][migrator_in("initContainers")?]["name"])?;
                 (DatabaseMigration::InitContainer { namespace, deployment: workload.clone(), container, release }, None)
             }
             _ => return None,

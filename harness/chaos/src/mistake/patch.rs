@@ -32,12 +32,12 @@ pub fn merged(object: &Value, patch: &Value) -> Value {
             kept.map(|(key, value)| (key.clone(), value.clone())).chain(changed).collect()
         }
         (Value::Array(object), Value::Array(patch)) if is_named(object) && is_named(patch) => {
-            let of = |items: &[Value], name: &Value| items.iter().find(|item| item["name"] == *name).cloned();
-            let changed = object.iter().map(|item| match of(patch, &item["name"]) {
+            let item_named = |items: &[Value], name: &Value| items.iter().find(|item| item["name"] == *name).cloned();
+            let changed = object.iter().map(|item| match item_named(patch, &item["name"]) {
                 Some(patch) => merged(item, &patch),
                 None => item.clone(),
             });
-            let added = patch.iter().filter(|item| of(object, &item["name"]).is_none());
+            let added = patch.iter().filter(|item| item_named(object, &item["name"]).is_none());
             changed.chain(added.cloned()).collect()
         }
         _ => patch.clone(),

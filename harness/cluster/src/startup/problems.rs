@@ -206,12 +206,12 @@ impl WorkloadRef {
     }
 
     fn problems(&self, snapshot: &Snapshot, existing: &Existing) -> Vec<Problem> {
-        let of = |pod: Option<&Pod>, container, cause| {
+        let problem = |pod: Option<&Pod>, container, cause| {
             let pod = pod.map(ResourceExt::name_any);
             Problem { workload: self.clone(), pod, container, cause }
         };
         if !self.exists(snapshot) {
-            return vec![of(
+            return vec![problem(
                 None,
                 None,
                 StartupCause::MissingObject { object: format!("{} {}", self.kind, self.name) },
@@ -220,9 +220,9 @@ impl WorkloadRef {
         let refused = self.refusal(snapshot).or_else(|| self.refused_pods(snapshot, existing));
         let refused = refused.map(|cause| match self.last_failure(snapshot) {
             Some((pod, container)) if matches!(cause, StartupCause::JobFailed { .. }) => {
-                of(Some(pod), Some(container), cause)
+                problem(Some(pod), Some(container), cause)
             }
-            _ => of(None, None, cause),
+            _ => problem(None, None, cause),
         });
         let pods = || self.pods(snapshot).filter(|pod| !is_ready(pod) && !is_finished(pod));
         let template = self.template(snapshot);
@@ -231,13 +231,13 @@ impl WorkloadRef {
         if !missing.is_empty() {
             // Any other problem is a consequence of the missing objects.
             let cause = |object| StartupCause::MissingObject { object };
-            return missing.into_iter().map(|object| of(None, None, cause(object))).collect();
+            return missing.into_iter().map(|object| problem(None, None, cause(object))).collect();
         }
         let of_pod = pods().flat_map(|pod| {
             let placing = unscheduled(pod).or_else(|| self.kept_volume(pod, snapshot, existing));
-            let placing = placing.map(|cause| of(Some(pod), None, cause));
+            let placing = placing.map(|cause| problem(Some(pod), None, cause));
             let containers = statuses(pod).filter_map(|status| Some((status.name.clone(), stuck(status)?)));
-            let containers = containers.map(|(name, cause)| of(Some(pod), Some(name), cause));
+            let containers = containers.map(|(name, cause)| problem(Some(pod), Some(name), cause));
             placing.into_iter().chain(containers).collect::<Vec<Problem>>()
         });
         refused.into_iter().chain(of_pod).collect()

@@ -102,14 +102,14 @@ fn follows_from_histories(control: &Control) -> bool {
 /// clean for reasons other than histories are left unchanged.
 fn replace(controls: &[&Control], faults: &mut [FaultRecord]) -> Vec<(Control, Control)> {
     let all = faults.len();
-    let of = |place: usize| match controls {
+    let control_at = |place: usize| match controls {
         [one] => Some(*one),
         many if many.len() == all => many.get(place).copied(),
         many => many.iter().copied().find(|control| !control.is_clean()),
     };
     let mut changes = Vec::new();
     for (place, fault) in faults.iter_mut().enumerate() {
-        let changed = match (fault.control.is_clean(), of(place)) {
+        let changed = match (fault.control.is_clean(), control_at(place)) {
             (true, Some(new)) if !new.is_clean() => Some(new),
             (false, Some(new)) if new.is_clean() && follows_from_histories(&fault.control) => Some(new),
             _ => None,

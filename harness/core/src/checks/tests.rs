@@ -358,14 +358,14 @@ fn messages() -> CheckInput {
 
 #[test]
 fn messages_that_are_gone_are_found() {
-    let of = |missing: u64| {
+    let result_with = |missing: u64| {
         let attempts = (1..=30).map(|n| publish(&format!("m{n}"), n, OperationOutcome::Ok)).collect();
         let there: Vec<Observation> =
             (1..=30).filter(|n| *n != missing).map(|n| message(n, &format!("m{n}"))).collect();
         history(attempts, there, stream())
     };
-    let whole = of(0);
-    let lossy = of(7);
+    let whole = result_with(0);
+    let lossy = result_with(7);
     assert_eq!(outcomes(&messages().check(|_| Some(&whole))), [Outcome::Held]);
     let result = messages().check(|_| Some(&lossy)).results.remove(0);
     assert_eq!(result.outcome, Outcome::Broken);

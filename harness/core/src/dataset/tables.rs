@@ -160,8 +160,9 @@ mod tests {
             (("d", at(7, true)), ("d", at(1, false)), Some(Change::changed(Property::Position, 7, 1))),
             (("d", at(1, true)), ("d", at(1, false)), Some(Change::changed(Property::Position, 1, 1))),
         ] {
-            let of = |(definition, contents): &(&str, Contents)| dump(&[("s.t", true, *definition, contents.clone())]);
-            let found = of(&before).against(&of(&after));
+            let dumped =
+                |(definition, contents): &(&str, Contents)| dump(&[("s.t", true, *definition, contents.clone())]);
+            let found = dumped(&before).against(&dumped(&after));
             let found: Vec<Change> = found.into_iter().map(|difference| difference.change).collect();
             assert_eq!(found, expected.into_iter().collect::<Vec<_>>(), "{before:?} {after:?}");
         }

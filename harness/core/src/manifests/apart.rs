@@ -79,16 +79,16 @@ mod tests {
 
     #[test]
     fn pods_with_the_same_host_port_need_separate_nodes() {
-        let of = |name: &str, kind: &str, replicas: u32, port: Value| {
+        let workload = |name: &str, kind: &str, replicas: u32, port: Value| {
             let spec = json!({"hostNetwork": port.get("hostPort").is_none(), "containers": [{"ports": [port]}]});
             let template = json!({"metadata": {"labels": {"app": name}}, "spec": spec});
             json!({"kind": kind, "metadata": {"name": name}, "spec": {"replicas": replicas, "template": template}})
         };
         let objects = [
-            of("a", "Deployment", 3, json!({"hostPort": 9000, "containerPort": 1})),
-            of("b", "StatefulSet", 2, json!({"containerPort": 9000})),
-            of("c", "DaemonSet", 1, json!({"hostPort": 9000, "containerPort": 2})),
-            of("d", "Deployment", 4, json!({"hostPort": 80, "containerPort": 1})),
+            workload("a", "Deployment", 3, json!({"hostPort": 9000, "containerPort": 1})),
+            workload("b", "StatefulSet", 2, json!({"containerPort": 9000})),
+            workload("c", "DaemonSet", 1, json!({"hostPort": 9000, "containerPort": 2})),
+            workload("d", "Deployment", 4, json!({"hostPort": 80, "containerPort": 1})),
         ];
         assert_eq!(nodes_needed(&objects), 6);
     }

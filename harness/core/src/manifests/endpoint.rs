@@ -93,7 +93,7 @@ pub struct Members {
 pub fn headless(objects: &[Value]) -> Vec<Members> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);
-    let of = |workload: &Workload<'_>, service: &Manifest| {
+    let to_endpoints = |workload: &Workload<'_>, service: &Manifest| {
         let is_known = |port: &u16| {
             workload.listed_ports().iter().any(|(_, listed)| listed == port)
                 || workload.probed_ports().any(|probed| probed == *port)
@@ -109,7 +109,7 @@ pub fn headless(objects: &[Value]) -> Vec<Members> {
     let serving = manifests.workloads.iter().filter(|workload| workload.is_serving());
     let found = serving.flat_map(|workload| {
         let services = manifests.services(workload).filter(|service| service.object["spec"]["clusterIP"] == "None");
-        services.filter_map(|service| of(workload, service)).collect::<Vec<Members>>()
+        services.filter_map(|service| to_endpoints(workload, service)).collect::<Vec<Members>>()
     });
     found.collect()
 }
@@ -181,7 +181,7 @@ pub fn endpoints(objects: &[Value]) -> Vec<Endpoint> {
 pub fn further_ports(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Endpoint> {
     /// Low, because these ports only get a connection check and some Services have a dozen.
     const REQUESTS_PER_SECOND: u32 = 5;
-    let of = |service: &Value| {
+    let to_endpoints = |service: &Value| {
         let metadata = &service["metadata"];
         let namespace = metadata["namespace"].as_str().unwrap_or("default");
         let is_its = |it: &&Endpoint| metadata["name"] == it.service.as_str() && namespace == it.namespace;
@@ -204,7 +204,7 @@ pub fn further_ports(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Endpoint>
         };
         ports.filter(|port| !is_asked(*port)).filter_map(further).collect::<Vec<Endpoint>>()
     };
-    objects.iter().filter(|object| object["kind"] == "Service").flat_map(of).collect()
+    objects.iter().filter(|object| object["kind"] == "Service").flat_map(to_endpoints).collect()
 }
 
 fn url(service: &Manifest, workload: &Workload<'_>) -> Option<String> {

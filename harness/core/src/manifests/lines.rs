@@ -84,10 +84,10 @@ fn candidates<'a>(sources: &'a [Source], field: &Field) -> Vec<(&'a Source, Docu
     let object = [field.kind.clone(), field.name.clone()];
     let is_known = sources.iter().any(|source| source.objects.contains(&object));
     let possible = sources.iter().filter(|source| !is_known || source.has_patches || source.objects.contains(&object));
-    let of = |source: &'a Source| {
+    let documents_in = |source: &'a Source| {
         documents(&source.text, [&field.kind, &field.name, &field.namespace]).into_iter().map(move |it| (source, it))
     };
-    let mut all: Vec<(&Source, Document<'_>)> = possible.flat_map(of).collect();
+    let mut all: Vec<(&Source, Document<'_>)> = possible.flat_map(documents_in).collect();
     let best = all.iter().map(|(_, document)| document.fit).max();
     all.retain(|(_, document)| Some(document.fit) == best);
     if all.iter().any(|(source, document)| !source.has_patches && document.has_namespace) {

@@ -140,7 +140,7 @@ mod tests {
 
     #[test]
     fn an_affinity_keeps_what_every_node_can_meet() {
-        let of = |terms: Value| {
+        let result_with = |terms: Value| {
             let required = json!({"nodeSelectorTerms": terms});
             let affinity = json!({"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": required}});
             let (spec, removed) = placed(json!({"affinity": affinity, "containers": []}));
@@ -149,10 +149,10 @@ mod tests {
         let pool = json!({"key": "pool", "operator": "In", "values": ["gpu"]});
         let zone = json!({"key": "topology.kubernetes.io/zone", "operator": "In", "values": ["zone-1"]});
         let not_spot = json!({"key": "spot", "operator": "DoesNotExist"});
-        let (left, removed) = of(json!([{"matchExpressions": [pool, zone, not_spot]}]));
+        let (left, removed) = result_with(json!([{"matchExpressions": [pool, zone, not_spot]}]));
         assert_eq!(left, json!({"nodeSelectorTerms": [{"matchExpressions": [zone, not_spot]}]}));
         assert_eq!(removed, ["pool"]);
-        assert_eq!(of(json!([{"matchExpressions": [pool]}, {"matchExpressions": [zone]}])).0, Value::Null);
+        assert_eq!(result_with(json!([{"matchExpressions": [pool]}, {"matchExpressions": [zone]}])).0, Value::Null);
     }
 
     #[test]

@@ -40,13 +40,13 @@ pub fn exceeds(pod: &Value, node: &Value) -> bool {
 
 /// A pod's effective request. Init containers run before the others, except for sidecars.
 fn requested(workload: &Workload<'_>, resource: &str) -> f64 {
-    let of = |holder: &Value| {
+    let stated_amount = |holder: &Value| {
         let amounts = &holder["resources"];
         amount(&amounts["requests"][resource]).or_else(|| amount(&amounts["limits"][resource])).unwrap_or(0.0)
     };
-    let together: f64 = workload.containers_and_sidecars().map(of).sum();
+    let together: f64 = workload.containers_and_sidecars().map(stated_amount).sum();
     // A pod may have pod-level resources.
-    list(workload.spec(), "initContainers").chain([workload.spec()]).map(of).fold(together, f64::max)
+    list(workload.spec(), "initContainers").chain([workload.spec()]).map(stated_amount).fold(together, f64::max)
 }
 
 #[cfg(test)]
@@ -57,16 +57,16 @@ mod tests {
     #[test]
     fn the_largest_pod_counts_with_all_containers_that_run_at_once() {
         const GI: f64 = 1024.0 * 1024.0 * 1024.0;
-        let of = |memory: &str| json!({"resources": {"requests": {"memory": memory}}});
+        let requesting = |memory: &str| json!({"resources": {"requests": {"memory": memory}}});
         let limited = json!({"resources": {"limits": {"memory": "3Gi"}}});
-        let mut sidecar = of("1Gi");
+        let mut sidecar = requesting("1Gi");
         sidecar["restartPolicy"] = "Always".into();
         for (spec, expected) in [
             (json!({"containers": [{}]}), 0.0),
-            (json!({"containers": [of("32Gi"), of("1Gi")]}), 33.0),
+            (json!({"containers": [requesting("32Gi"), requesting("1Gi")]}), 33.0),
             (json!({"containers": [limited]}), 3.0),
-            (json!({"containers": [of("2Gi")], "initContainers": [of("5Gi")]}), 5.0),
-            (json!({"containers": [of("2Gi")], "initContainers": [sidecar]}), 3.0),
+            (json!({"containers": [requesting("2Gi")], "initContainers": [requesting("5Gi")]}), 5.0),
+            (json!({"containers": [requesting("2Gi")], "initContainers": [sidecar]}), 3.0),
             (json!({"containers": [{}], "resources": {"requests": {"memory": "7Gi"}}}), 7.0),
         ] {
             let template = json!({"metadata": {"labels": {"app": "db"}}, "spec": spec});

@@ -183,8 +183,9 @@ impl<'a> Workload<'a> {
 
     /// The command and arguments of each container, one line per container.
     pub fn commands(&self) -> String {
-        let of = |container: &'a Value| ["command", "args"].into_iter().flat_map(|key| list(container, key));
-        let line = |container: &'a Value| of(container).filter_map(Value::as_str).collect::<Vec<&str>>().join(" ");
+        let arguments = |container: &'a Value| ["command", "args"].into_iter().flat_map(|key| list(container, key));
+        let line =
+            |container: &'a Value| arguments(container).filter_map(Value::as_str).collect::<Vec<&str>>().join(" ");
         self.all_containers().map(line).collect::<Vec<String>>().join("\n")
     }
 

@@ -94,17 +94,19 @@ impl MatrixProbes {
 
     /// A source's result, with the outcome of its worst cell.
     fn result(&self, cells: &[Cell]) -> Option<CheckResult> {
-        let of = |outcome: Option<Outcome>| cells.iter().filter(move |cell| cell.outcome == outcome);
-        let held = of(Some(Outcome::Held)).count();
-        let worst = [Outcome::Broken, Outcome::Unknown].into_iter().find(|outcome| of(Some(*outcome)).next().is_some());
+        let cells_with = |outcome: Option<Outcome>| cells.iter().filter(move |cell| cell.outcome == outcome);
+        let held = cells_with(Some(Outcome::Held)).count();
+        let worst =
+            [Outcome::Broken, Outcome::Unknown].into_iter().find(|outcome| cells_with(Some(*outcome)).next().is_some());
         let outcome = worst.or((held > 0).then_some(Outcome::Held))?;
-        let unexpected: Vec<Cell> = worst.into_iter().flat_map(|worst| of(Some(worst))).cloned().collect();
-        let allowed = of(Some(Outcome::Held)).filter(|cell| matches!(cell.expected, Expected::Allowed(_))).count();
+        let unexpected: Vec<Cell> = worst.into_iter().flat_map(|worst| cells_with(Some(worst))).cloned().collect();
+        let allowed =
+            cells_with(Some(Outcome::Held)).filter(|cell| matches!(cell.expected, Expected::Allowed(_))).count();
         let small = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
         let finding = Finding::from(Reached {
             allowed: small(allowed),
             denied: small(held - allowed),
-            not_judged: small(of(None).count()),
+            not_judged: small(cells_with(None).count()),
             more: small(unexpected.len().saturating_sub(EXAMPLES)),
             unexpected: unexpected.into_iter().take(EXAMPLES).collect(),
         });

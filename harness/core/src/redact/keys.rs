@@ -118,13 +118,13 @@ mod tests {
     fn shown(name: &str, value: &str) -> [String; 3] {
         let pod = json!({"kind": "Pod", "spec": {"containers": [{"env": [{"name": name, "value": value}]}]}});
         let map = json!({"kind": "ConfigMap", "data": {name: value}});
-        let of = |object: &serde_json::Value, place: &str| {
+        let result_for = |object: &serde_json::Value, place: &str| {
             let redactor = Redactor::default();
             redactor.learn([object]);
             (redactor.object(object.clone()).pointer(place).unwrap().as_str().unwrap().to_owned(), redactor.text(value))
         };
-        let (variable, log) = of(&pod, "/spec/containers/0/env/0/value");
-        let (entry, _) = of(&map, &format!("/data/{name}"));
+        let (variable, log) = result_for(&pod, "/spec/containers/0/env/0/value");
+        let (entry, _) = result_for(&map, &format!("/data/{name}"));
         [variable, entry, log]
     }
 

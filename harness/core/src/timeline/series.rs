@@ -49,11 +49,11 @@ pub fn series(history: &History, client: &str, part: &str) -> Vec<Series> {
     if by_group.len() > 1 {
         groups.extend(by_group.into_iter().filter_map(|(name, attempts)| Some((Some(name?.clone()), attempts))));
     }
-    let of = |(group, attempts): (Option<OperationGroup>, Vec<&Attempt>)| Series {
+    let to_series = |(group, attempts): (Option<OperationGroup>, Vec<&Attempt>)| Series {
         group,
         ..fold(&attempts, client, part, from_ms, steps)
     };
-    groups.into_iter().map(of).collect()
+    groups.into_iter().map(to_series).collect()
 }
 
 fn end_ms(attempt: &Attempt) -> u64 {

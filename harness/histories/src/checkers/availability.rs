@@ -86,8 +86,9 @@ pub fn check(history: &History, from_us: u64, to_us: u64, needed: u64, select: i
 pub fn check_workers(history: &History, from_us: u64, to_us: u64, select: impl Fn(&Attempt) -> bool) -> Report {
     let selected = history.attempts.iter().filter(|attempt| select(attempt));
     let workers: BTreeSet<u32> = selected.map(|attempt| attempt.process).collect();
-    let of = |worker| check(history, from_us, to_us, 0, |attempt| attempt.process == worker && select(attempt));
-    let worst = workers.into_iter().map(of).max_by_key(|report| report.overall.longest_gap.length_us());
+    let worker_report =
+        |worker| check(history, from_us, to_us, 0, |attempt| attempt.process == worker && select(attempt));
+    let worst = workers.into_iter().map(worker_report).max_by_key(|report| report.overall.longest_gap.length_us());
     worst.unwrap_or_else(|| check(history, from_us, to_us, 0, &select))
 }
 

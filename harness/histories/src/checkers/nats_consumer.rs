@@ -95,11 +95,11 @@ fn confirmed(given: &[(u64, &Attempt)], excused: &[TimeWindow]) -> BTreeMap<u64,
         }
     }
     let is_binding = |at: &u64| !is_excused(*at, excused);
-    let of = |at: Vec<u64>| {
+    let confirmation = |at: Vec<u64>| {
         let first_us = at.iter().copied().min()?;
         Some(Confirmed { first_us, binding_us: at.iter().copied().filter(is_binding).min() })
     };
-    times.into_iter().filter_map(|(sequence, at)| Some((sequence, of(at)?))).collect()
+    times.into_iter().filter_map(|(sequence, at)| Some((sequence, confirmation(at)?))).collect()
 }
 
 fn is_excused(at_us: u64, excused: &[TimeWindow]) -> bool {

@@ -233,8 +233,8 @@ mod tests {
     }
 
     fn stats(containers: &[&str]) -> Value {
-        let of = |name| json!({"name": name, "cpu": {"usageNanoCores": 7}, "memory": {"workingSetBytes": 9}});
-        json!({"containers": containers.iter().map(of).collect::<Vec<Value>>()})
+        let usage = |name| json!({"name": name, "cpu": {"usageNanoCores": 7}, "memory": {"workingSetBytes": 9}});
+        json!({"containers": containers.iter().map(usage).collect::<Vec<Value>>()})
     }
 
     #[test]

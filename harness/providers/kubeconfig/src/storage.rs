@@ -131,14 +131,20 @@ mod tests {
     #[test]
     fn every_replica_of_a_set_makes_a_claim_of_each_template() {
         let templates = json!([{"spec": {}}, {"spec": {"storageClassName": "fast"}}]);
-        let of = |class: Option<&str>, number| Claims { class: class.map(str::to_owned), number };
+        let expected_claims = |class: Option<&str>, number| Claims { class: class.map(str::to_owned), number };
         for (object, expected) in [
             (
                 json!({"kind": "StatefulSet", "spec": {"replicas": 3, "volumeClaimTemplates": templates}}),
-                vec![of(None, 3), of(Some("fast"), 3)],
+                vec![expected_claims(None, 3), expected_claims(Some("fast"), 3)],
             ),
-            (json!({"kind": "StatefulSet", "spec": {"volumeClaimTemplates": [{"spec": {}}]}}), vec![of(None, 1)]),
-            (json!({"kind": "PersistentVolumeClaim", "spec": {"storageClassName": ""}}), vec![of(Some(""), 1)]),
+            (
+                json!({"kind": "StatefulSet", "spec": {"volumeClaimTemplates": [{"spec": {}}]}}),
+                vec![expected_claims(None, 1)],
+            ),
+            (
+                json!({"kind": "PersistentVolumeClaim", "spec": {"storageClassName": ""}}),
+                vec![expected_claims(Some(""), 1)],
+            ),
             (json!({"kind": "Deployment", "spec": {"replicas": 2}}), vec![]),
         ] {
             assert_eq!(claims(&object), expected, "{object}");

@@ -126,15 +126,15 @@ impl Pair {
 /// Pairs the nth occurrence of each event in one run with the nth in the other.
 fn pairs(before: &Moments, after: &Moments) -> Vec<Pair> {
     let none = vec![];
-    let of = |moments: &Moments, what: &Happening, n: usize| moments.get(what).unwrap_or(&none).get(n).copied();
+    let nth_moment = |moments: &Moments, what: &Happening, n: usize| moments.get(what).unwrap_or(&none).get(n).copied();
     let all: BTreeSet<&Happening> = before.keys().chain(after.keys()).collect();
     let mut pairs: Vec<Pair> = Vec::new();
     for what in all {
         let count = |moments: &Moments| moments.get(what).map_or(0, Vec::len);
         pairs.extend((0..count(before).max(count(after))).map(|n| Pair {
             name: what.describe(),
-            before: of(before, what, n),
-            after: of(after, what, n),
+            before: nth_moment(before, what, n),
+            after: nth_moment(after, what, n),
         }));
     }
     pairs.sort_by_key(|pair| pair.before.or(pair.after));

@@ -116,15 +116,15 @@ fn row(run: &RunModel, id: &str, result: &PromiseResult<'_>) -> PromiseRow {
 
 /// How many of a promise's checks held; `None` without checks.
 fn count(checks: &[&CheckResult]) -> Option<String> {
-    let of = |wanted: Outcome| checks.iter().filter(|result| result.outcome == wanted).count();
-    let counted = checks.len() - of(Outcome::Unconfirmed);
+    let count_with = |wanted: Outcome| checks.iter().filter(|result| result.outcome == wanted).count();
+    let counted = checks.len() - count_with(Outcome::Unconfirmed);
     match (checks.len(), counted) {
         (0, _) => None,
         (all, 0) => {
             let looks_held = checks.iter().filter(|result| result.seen_outcome() == Outcome::Held).count();
             Some(format!("{looks_held} of {} would have held, and none counts", plural(all, "check")))
         }
-        _ => Some(format!("{} of {} held", of(Outcome::Held), plural(counted, "check"))),
+        _ => Some(format!("{} of {} held", count_with(Outcome::Held), plural(counted, "check"))),
     }
 }
 

@@ -5,8 +5,8 @@ use gauntlet_core::{Observations, Outcome, Verdict};
 
 /// Reasons why a scenario did not pass, one sentence each: errors and missing proofs, then checks that look broken.
 pub fn reasons(verdict: &Verdict, seen: &Observations) -> Vec<String> {
-    let of = |outcome: Outcome| seen.checks.iter().filter(move |result| result.outcome == outcome);
-    let broken = || of(Outcome::Broken).map(|result| format!("{}: {}", result.check.title(), result.finding));
+    let results_with = |outcome: Outcome| seen.checks.iter().filter(move |result| result.outcome == outcome);
+    let broken = || results_with(Outcome::Broken).map(|result| format!("{}: {}", result.check.title(), result.finding));
     match verdict {
         Verdict::Passed(_) => vec![],
         Verdict::Failed => broken().collect(),

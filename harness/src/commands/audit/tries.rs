@@ -144,9 +144,16 @@ objectives: {}
 
     #[test]
     fn healthy_runs_share_a_cluster_unless_there_are_faults() {
-        let of = |scenario| mutant(scenario, None, None);
+        let mutant_for = |scenario| mutant(scenario, None, None);
         let staging = Mutant { overlay: Some("staging".to_owned()), ..of("looks.a") };
-        let mutants = [of("fault.a"), of("fault.b"), of("looks.a"), of("looks.b"), of("looks.b"), staging];
+        let mutants = [
+            mutant_for("fault.a"),
+            mutant_for("fault.b"),
+            mutant_for("looks.a"),
+            mutant_for("looks.b"),
+            mutant_for("looks.b"),
+            staging,
+        ];
         let expected = [
             ("looks.a,looks.b", "production"),
             ("looks.a", "staging"),

@@ -54,8 +54,8 @@ impl<'a> Routing<'a> {
     fn backends(&self, own_namespace: &str, parent: &Value, part: f64, depth: u8) -> Vec<Backend<'a>> {
         let weight = |service: &Value| service["weight"].as_f64().unwrap_or(1.0);
         let total = list(parent, "services").map(weight).sum::<f64>().max(1.0);
-        let of = |service: &Value| self.backend(own_namespace, service, part * weight(service) / total, depth);
-        list(parent, "services").flat_map(of).collect()
+        let shares = |service: &Value| self.backend(own_namespace, service, part * weight(service) / total, depth);
+        list(parent, "services").flat_map(shares).collect()
     }
 
     fn backend(&self, own_namespace: &str, service: &Value, part: f64, depth: u8) -> Vec<Backend<'a>> {

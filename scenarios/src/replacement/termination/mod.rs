@@ -133,18 +133,21 @@ async fn check_requests(
 async fn check_ends(ctx: &ScenarioContext, before: &Snapshot, mut terminations: watch::Receiver<Terminations>) {
     let is_real = |container: &Container| !is_substitute(&json!(container), &ctx.deployment().contract.images);
     let has_program = |pod: &Pod| pod.spec.iter().flat_map(|spec| &spec.containers).any(is_real);
-    let of = |workload: &WorkloadRef, seen: &Terminations| -> Vec<Termination> {
+    let workload_ends = |workload: &WorkloadRef, seen: &Terminations| -> Vec<Termination> {
         workload.pods(before).filter(|pod| has_program(pod)).filter_map(|pod| seen.for_pod(pod).cloned()).collect()
     };
     let workloads: Vec<&WorkloadRef> = ctx.workloads.iter().filter(|it| it.is_serving()).collect();
     let are_decided = |seen: &Terminations| {
-        workloads.iter().map(|it| of(it, seen)).all(|pods| pods.is_empty() || pods.iter().any(Termination::has_ended))
+        workloads
+            .iter()
+            .map(|it| workload_ends(it, seen))
+            .all(|pods| pods.is_empty() || pods.iter().any(Termination::has_ended))
     };
     // Pods that still run afterwards are reported as not judged.
     drop(tokio::time::timeout(GONE_WITHIN, terminations.wait_for(are_decided)).await);
     for workload in &workloads {
         let check = ctx.check(STOPS_IN_TIME, expectation::STOPS.id).about(Subject::workload(&workload.name));
-        let seen = of(workload, &terminations.borrow());
+        let seen = workload_ends(workload, &terminations.borrow());
         if let Some(result) = pods::judge(&check.when(Situation::Restarted), &seen, is_real) {
             ctx.record(result);
         }

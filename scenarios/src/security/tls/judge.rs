@@ -280,11 +280,11 @@ mod tests {
             (vec![Some(year), None], Outcome::Unknown),
             (vec![], Outcome::Unknown),
         ] {
-            let of = |seconds: Option<u64>| {
+            let result_with = |seconds: Option<u64>| {
                 let lifetime = seconds.map(Duration::from_secs).ok_or_else(|| "closed".to_owned());
                 Served { pod: "a".to_owned(), port: 1, lifetime }
             };
-            let all: Vec<Served> = seconds.into_iter().map(of).collect();
+            let all: Vec<Served> = seconds.into_iter().map(result_with).collect();
             assert_eq!(lifetimes(&check(), 365, &all).outcome, outcome, "{all:?}");
         }
     }

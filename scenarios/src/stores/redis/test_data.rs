@@ -105,11 +105,12 @@ impl PartialOutages for Cluster {
 fn shards(view: &Topology) -> Vec<Vec<&Node>> {
     let mut primaries: Vec<&Node> = view.primaries().collect();
     primaries.sort_by(|a, b| a.slots.cmp(&b.slots));
-    let of = |primary: &Node| view.nodes.iter().filter(|node| node.primary.as_ref() == Some(&primary.id)).collect();
+    let replicas =
+        |primary: &Node| view.nodes.iter().filter(|node| node.primary.as_ref() == Some(&primary.id)).collect();
     primaries
         .into_iter()
         .map(|primary| {
-            let mut nodes: Vec<&Node> = of(primary);
+            let mut nodes: Vec<&Node> = replicas(primary);
             nodes.push(primary);
             nodes
         })

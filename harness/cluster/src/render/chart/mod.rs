@@ -110,11 +110,11 @@ impl Package {
 
     /// Records the objects of the documents, and leaves in those only the ones that are installed.
     fn sort(&mut self, documents: &mut [Document]) {
-        let of = |is_template: bool| -> Vec<Value> {
+        let selected_objects = |is_template: bool| -> Vec<Value> {
             documents.iter().filter(|it| it.is_template() == is_template).flat_map(|it| it.objects.clone()).collect()
         };
-        self.definitions = of(false);
-        let objects = self.placed(of(true)).into_iter().filter(|object| object["kind"] != "Namespace");
+        self.definitions = selected_objects(false);
+        let objects = self.placed(selected_objects(true)).into_iter().filter(|object| object["kind"] != "Namespace");
         (self.objects, self.later_hooks) = objects.partition(hooks::is_installed);
         documents.iter_mut().filter(|it| it.is_template()).for_each(|it| it.objects.retain(hooks::is_installed));
     }

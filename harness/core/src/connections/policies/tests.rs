@@ -47,15 +47,16 @@ fn both_ends_are_explained_by_the_policies_that_decide() {
     let db = pod("shop", "db", "10.0.0.3");
     let elsewhere = pod("other", "db", "10.0.0.4");
     let explain = |from: &End, to: &End, port: u16| policies.explain(from, to, port, Protocol::Tcp);
-    let of = |end, effect, policies: &[&str]| {
+    let policy_effect = |end, effect, policies: &[&str]| {
         let policies = policies.iter().map(|name| (*name).to_owned()).collect();
         PolicyEffect { end, effect, policies }
     };
     let source = ConnectionEnd::Source;
     let destination = ConnectionEnd::Destination;
-    let denied_and_allowed = [of(source, Effect::Denied, &["api-out"]), of(destination, Effect::Allowed, &["db-in"])];
+    let denied_and_allowed =
+        [policy_effect(source, Effect::Denied, &["api-out"]), policy_effect(destination, Effect::Allowed, &["db-in"])];
     assert_eq!(explain(&api, &db, 5432), denied_and_allowed);
-    let denied = of(destination, Effect::Denied, &["db-in", "db-nothing"]);
+    let denied = policy_effect(destination, Effect::Denied, &["db-in", "db-nothing"]);
     assert_eq!(explain(&web, &db, 5432), [PolicyEffect::not_selected(source), denied]);
     assert_eq!(explain(&web, &elsewhere, 1)[1], PolicyEffect::not_selected(destination));
     assert_eq!(explain(&api, &End::default(), 443).len(), 1, "policies select no end that is not a pod");

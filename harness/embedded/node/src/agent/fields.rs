@@ -54,10 +54,10 @@ fn lines(map: Option<&Value>) -> String {
 /// The value of a `resourceFieldRef` for a container: rounded up to whole divisors.
 pub fn resource(container: &Value, reference: &Value, facts: &NodeFacts) -> Option<String> {
     let (group, name) = object::str_at(reference, "/resource").split_once('.')?;
-    let of = |group: &str| object::str_at(container, &format!("/resources/{group}/{name}")).to_owned();
-    let mut text = of(group);
+    let amount_in = |group: &str| object::str_at(container, &format!("/resources/{group}/{name}")).to_owned();
+    let mut text = amount_in(group);
     if text.is_empty() && group == "requests" {
-        text = of("limits");
+        text = amount_in("limits");
     }
     let amount = match text.as_str() {
         "" if group == "limits" => Quantity::parse(object::str_at(&facts.allocatable, &format!("/{name}")))?,

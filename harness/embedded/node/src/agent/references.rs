@@ -68,7 +68,7 @@ mod tests {
 
     #[test]
     fn every_way_to_name_a_source_is_found() {
-        let of = |spec: Value| {
+        let references = |spec: Value| {
             let References(all) = References::from_pod(&json!({"metadata": {"name": "p"}, "spec": spec}));
             all.into_iter().collect::<Vec<_>>()
         };
@@ -79,7 +79,7 @@ mod tests {
             (json!({"projected": {"sources": [{"secret": {"name": "a"}}]}}), SECRETS),
             (json!({"persistentVolumeClaim": {"claimName": "a"}}), PERSISTENT_VOLUME_CLAIMS),
         ] {
-            assert_eq!(of(json!({"volumes": [volume]})), [(expected, "a".to_owned())], "{volume}");
+            assert_eq!(references(json!({"volumes": [volume]})), [(expected, "a".to_owned())], "{volume}");
         }
         for (container, expected) in [
             (json!({"envFrom": [{"configMapRef": {"name": "a"}}]}), CONFIG_MAPS),
@@ -88,9 +88,9 @@ mod tests {
             (json!({"env": [{"valueFrom": {"secretKeyRef": {"name": "a", "key": "k"}}}]}), SECRETS),
         ] {
             for list in ["initContainers", "containers", "ephemeralContainers"] {
-                assert_eq!(of(json!({list: [container]})), [(expected, "a".to_owned())], "{container}");
+                assert_eq!(references(json!({list: [container]})), [(expected, "a".to_owned())], "{container}");
             }
         }
-        assert!(of(json!({"containers": [{"env": [{"name": "A", "value": "b"}]}]})).is_empty());
+        assert!(references(json!({"containers": [{"env": [{"name": "A", "value": "b"}]}]})).is_empty());
     }
 }

@@ -55,8 +55,8 @@ pub fn user(pod: &Value, container: &Value, image_user: &str, accounts: &Account
 
 /// A setting of the container, or else of the pod.
 fn setting<'a>(pod: &'a Value, container: &'a Value, name: &str) -> Option<&'a Value> {
-    let of = |holder: &'a Value| holder.get("securityContext")?.get(name).filter(|value| !value.is_null());
-    of(container).or_else(|| of(pod.get("spec")?))
+    let setting_in = |holder: &'a Value| holder.get("securityContext")?.get(name).filter(|value| !value.is_null());
+    setting_in(container).or_else(|| setting_in(pod.get("spec")?))
 }
 
 pub fn capabilities(container: &Value) -> Capabilities {
@@ -146,13 +146,13 @@ mod tests {
     #[test]
     fn system_calls_are_filtered_where_a_profile_is_named() {
         let named = |kind: &str| json!({"seccompProfile": {"type": kind}});
-        let of = |pod_profile: Value, context: Value| {
+        let is_wanted = |pod_profile: Value, context: Value| {
             wants_seccomp(&pod(pod_profile), &json!({"name": "c", "securityContext": context}))
         };
-        assert!(of(named("RuntimeDefault"), json!({})));
-        assert!(!of(named("RuntimeDefault"), named("Unconfined")));
-        assert!(!of(json!({}), json!({})));
-        assert!(!of(named("RuntimeDefault"), json!({"privileged": true})));
+        assert!(is_wanted(named("RuntimeDefault"), json!({})));
+        assert!(!is_wanted(named("RuntimeDefault"), named("Unconfined")));
+        assert!(!is_wanted(json!({}), json!({})));
+        assert!(!is_wanted(named("RuntimeDefault"), json!({"privileged": true})));
     }
 
     #[test]

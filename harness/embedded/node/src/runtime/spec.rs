@@ -365,10 +365,10 @@ pub(crate) mod tests {
 
     #[test]
     fn a_container_sees_its_own_processes_or_anothers_or_all() {
-        let of = |processes| namespaces(&ContainerConfig { processes, ..config() }, false);
-        assert_eq!(of(Processes::Own)[0], json!({"type": "pid"}));
-        assert_eq!(of(Processes::Of(7))[0], json!({"type": "pid", "path": "/proc/7/ns/pid"}));
-        let of_all = of(Processes::Host);
+        let namespaces_with = |processes| namespaces(&ContainerConfig { processes, ..config() }, false);
+        assert_eq!(namespaces_with(Processes::Own)[0], json!({"type": "pid"}));
+        assert_eq!(namespaces_with(Processes::Of(7))[0], json!({"type": "pid", "path": "/proc/7/ns/pid"}));
+        let of_all = namespaces_with(Processes::Host);
         assert!(of_all.as_array().unwrap().iter().all(|namespace| namespace["type"] != "pid"), "{of_all}");
     }
 

@@ -211,10 +211,10 @@ mod tests {
         let names = json!({"kind": "Rule", "plural": "rules"});
         let definition =
             json!({"kind": "CustomResourceDefinition", "spec": {"group": "monitoring.example", "names": names}});
-        let of = |group: &str, kind: &str| defined(&definition, &GroupVersionKind::gvk(group, "v1", kind));
-        assert_eq!(of("monitoring.example", "Rule"), Some(("monitoring.example".to_owned(), "rules".to_owned())));
-        assert_eq!(of("monitoring.example", "Other"), None);
-        assert_eq!(of("other.example", "Rule"), None);
+        let lookup = |group: &str, kind: &str| defined(&definition, &GroupVersionKind::gvk(group, "v1", kind));
+        assert_eq!(lookup("monitoring.example", "Rule"), Some(("monitoring.example".to_owned(), "rules".to_owned())));
+        assert_eq!(lookup("monitoring.example", "Other"), None);
+        assert_eq!(lookup("other.example", "Rule"), None);
     }
 
     #[test]
