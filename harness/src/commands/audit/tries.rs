@@ -145,7 +145,7 @@ objectives: {}
     #[test]
     fn healthy_runs_share_a_cluster_unless_there_are_faults() {
         let mutant_for = |scenario| mutant(scenario, None, None);
-        let staging = Mutant { overlay: Some("staging".to_owned()), ..of("looks.a") };
+        let staging = Mutant { overlay: Some("staging".to_owned()), ..mutant_for("looks.a") };
         let mutants = [
             mutant_for("fault.a"),
             mutant_for("fault.b"),

@@ -132,7 +132,9 @@ mod tests {
     #[test]
     fn missing_dependencies_are_fetched_once_and_as_locked() {
         let dependency = |name: &str, version: &str| json!({"name": name, "repository": "@shop", "version": version});
-        let metadata = json!({"dependencies": [dependency("db", "1.x"), dependency("db", "1.x"), dependency("cache", "2.x"), dependency("web", "3.x")]});
+        let listed =
+            [dependency("db", "1.x"), dependency("db", "1.x"), dependency("cache", "2.x"), dependency("web", "3.x")];
+        let metadata = json!({"dependencies": listed});
         let lock = json!({"dependencies": [dependency("db", "1.2.0")]});
         assert_eq!(wanted(&metadata, &lock, "db, db, cache"), [dependency("db", "1.2.0"), dependency("cache", "2.x")]);
     }
