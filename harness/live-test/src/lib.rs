@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     fn conclusion(test: fn()) -> (u64, u64, u64) {
-        let arguments = Arguments { quiet: true, ..Arguments::default() };
+        let arguments = Arguments { logfile: Some("/dev/null".to_owned()), ..Arguments::default() };
         let test = trial("test", move || {
             test();
             Ok(())

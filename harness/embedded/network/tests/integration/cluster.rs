@@ -17,6 +17,12 @@ pub struct Cluster {
     shutdown: CancellationToken,
 }
 
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        self.shutdown.cancel();
+    }
+}
+
 impl Cluster {
     pub async fn start() -> Self {
         Self::start_with(Delays::default()).await
@@ -36,7 +42,11 @@ impl Cluster {
         let network = cluster.network.clone();
         let store = cluster.store.clone();
         let shutdown = cluster.shutdown.clone();
-        tokio::spawn(async move { network.run(store, delays, shutdown).await.unwrap() });
+        tokio::spawn(async move {
+            let result = network.run(store, delays, shutdown.clone()).await;
+            // The end of a test cancels the network's tasks.
+            assert!(result.is_ok() || shutdown.is_cancelled(), "{result:?}");
+        });
         cluster
     }
 
@@ -83,7 +93,7 @@ impl Cluster {
 
     pub async fn stop(self) {
         self.shutdown.cancel();
-        let errors = self.network.destroy().await;
+        let errors = self.network.clone().destroy().await;
         assert!(errors.is_empty(), "{errors:?}");
         assert!(!self.directory.path().exists());
     }
