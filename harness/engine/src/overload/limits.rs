@@ -21,6 +21,9 @@ const EXCEEDED_AT_MOST: f64 = 4.0;
 /// every machine is busy while all pods start.
 const SLOW_START_US: u64 = 60_000_000;
 
+/// A request times out because of the pressure after it was sent. A starved client took this long to give up.
+const IN_FLIGHT_US: u64 = 5_000_000;
+
 /// Extreme pressure that lasts this long makes probes restart stores, and their clients fail in turn.
 const SUSTAINED_US: u64 = 60_000_000;
 
@@ -69,10 +72,12 @@ fn excuse(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pres
         let from_us = at_us.saturating_sub(limit_us.unwrap_or(after_us));
         return readings.during(from_us, at_us).filter(Pressure::explains_any_delay);
     }
-    // The moment lies within the failed requests, or is when the last pod became unready.
+    // The moment is when one of the failed requests was sent, or when the last pod became unready.
     if finding.is::<FailedRequests>() || finding.is::<WithoutPods>() {
         let is_narrow = time_of_excess(result).is_some();
-        return readings.during(at_us, at_us).filter(|it| it.explains_any_delay() || is_narrow && it.is_overload());
+        let in_flight_us = if finding.is::<FailedRequests>() { IN_FLIGHT_US } else { 0 };
+        let mut pressures = [at_us, at_us + in_flight_us].into_iter().filter_map(|to_us| readings.during(at_us, to_us));
+        return pressures.find(|pressure| pressure.explains_any_delay() || is_narrow && pressure.is_overload());
     }
     let (from_us, to_us) = time_of_excess(result)?;
     readings.during(from_us, to_us).filter(Pressure::is_overload)
@@ -245,5 +250,15 @@ mod tests {
         }
         let held = Check::new("s", "c", "p").held(away(3)).at(20_000);
         assert_eq!(unless_overloaded(held.clone(), &readings(20), 50_000_000), held);
+    }
+
+    #[test]
+    fn pressure_while_requests_are_in_flight_explains_their_failure_and_later_pressure_does_not() {
+        for (busy_from, expected) in [(16, Outcome::Unknown), (25, Outcome::Broken)] {
+            let failed = FailedRequests { failed: 3, of: 68, limit_percent: 1.0, in_short_bursts: true };
+            let result = Check::new("s", "c", "p").broken(failed).at(20_000);
+            let outcome = unless_overloaded(result, &readings_from(busy_from, 40), 50_000_000).outcome;
+            assert_eq!(outcome, expected, "{busy_from}");
+        }
     }
 }
