@@ -155,10 +155,10 @@ impl Target {
         let mut growth = Growth::new(self.scaled.replicas);
         let settled = |snapshot: &Snapshot| {
             let wanted = workload.counts(snapshot).map_or(0, |(_, wanted)| wanted);
-            let is_over = wanted >= self.most || growth.has_stalled(wanted, Instant::now());
-            if is_over { Ok(wanted) } else { Err(format!("{wanted} of {}", self.most)) }
+            let is_over = wanted >= self.maximum || growth.has_stalled(wanted, Instant::now());
+            if is_over { Ok(wanted) } else { Err(format!("{wanted} of {}", self.maximum)) }
         };
-        let what = format!("{} pods of {name}", self.most);
+        let what = format!("{} pods of {name}", self.maximum);
         let wanted = view.until(&what, SCALED_WITHIN, progress, settled).await.unwrap_or(growth.wanted);
         let check = self.check(ctx, SCALES_OUT);
         if wanted <= self.scaled.replicas {
@@ -168,8 +168,8 @@ impl Target {
         let pods = Metric::new(names::PODS_AT_MOST, wanted.into(), Unit::Pods);
         ctx.record(check.held(AsExpected).with(pods));
         pace::check(ctx, self, history, loaded);
-        if wanted < self.most {
-            let slow = Finding::from(SlowScaleUp { after_us: micros(SCALED_WITHIN), pods: wanted, most: self.most });
+        if wanted < self.maximum {
+            let slow = Finding::from(SlowScaleUp { after_us: micros(SCALED_WITHIN), pods: wanted, most: self.maximum });
             return ctx.record(self.check(ctx, MAXIMUM_STARTS).unknown(slow));
         }
         self.await_maximum(ctx).await;

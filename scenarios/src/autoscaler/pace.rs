@@ -32,11 +32,11 @@ pub fn check(ctx: &ScenarioContext, target: &Target, history: &ReplicaHistory, l
     history.note(&ctx.view().snapshot());
     let rules = ScaleUp::from_rules(&merged(&target.scale_up, rules));
     let steps = history.steps();
-    let most = target.most.unsigned_abs();
+    let maximum = target.maximum.unsigned_abs();
     let now = history.now();
-    ctx.record(match rules.judge(&steps, most, loaded, now) {
+    ctx.record(match rules.judge(&steps, maximum, loaded, now) {
         // The next step may still come in time. The check of the maximum reports that it was not awaited.
-        None if steps.last().is_none_or(|(_, pods)| *pods < most) => return,
+        None if steps.last().is_none_or(|(_, pods)| *pods < maximum) => return,
         None => check.held(AsExpected),
         Some(RateDeviation::TooFast { pods, allowed }) => check.broken(AddedTooFast { pods, allowed }),
         Some(RateDeviation::TooSlow { before, pods, due, after, at }) => {

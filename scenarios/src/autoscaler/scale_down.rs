@@ -143,7 +143,7 @@ impl Case {
             return None;
         }
         let rules = ScaleDown::from_rules(&merged(&target.scale_down, promised));
-        let takes = rules.takes_at_most(target.least + 1, target.least);
+        let takes = rules.takes_at_most(target.minimum + 1, target.minimum);
         if takes > LONGEST {
             let slow = Finding::from(SlowScaleDown { us: micros(takes) });
             ctx.record(check.unknown(slow));
@@ -158,9 +158,9 @@ impl Case {
 
     /// The load fault. Healing it leaves the replica count that the autoscaler should end at.
     fn fault(&self) -> LoadPods {
-        let Target { scaled, autoscaler, aim, least, scale_down, .. } = &self.target;
-        let least = i32::try_from(*least).unwrap_or(scaled.replicas);
-        let replicas = if is_disabled(scale_down) { scaled.replicas } else { least };
+        let Target { scaled, autoscaler, aim, minimum, scale_down, .. } = &self.target;
+        let minimum = i32::try_from(*minimum).unwrap_or(scaled.replicas);
+        let replicas = if is_disabled(scale_down) { scaled.replicas } else { minimum };
         LoadPods::new(Scaled { replicas, ..scaled.clone() }, autoscaler, aim * TIMES)
     }
 
@@ -200,11 +200,11 @@ impl Case {
         ctx: &ScenarioContext,
         history: &ReplicaHistory,
     ) -> Result<ScaledDown, TimedOut<String>> {
-        let least = self.target.least;
+        let minimum = self.target.minimum;
         let judge = |snapshot: &Snapshot| {
             let wanted = history.note(snapshot).ok_or_else(|| "its number of pods is changing".to_owned())?;
-            let judged = self.rules.judge(&history.steps(), least, history.now());
-            judged.ok_or_else(|| format!("{wanted} pods, and its minimum is {least}"))
+            let judged = self.rules.judge(&history.steps(), minimum, history.now());
+            judged.ok_or_else(|| format!("{wanted} pods, and its minimum is {minimum}"))
         };
         let what = format!("the autoscaler of {} to remove pods", self.target.scaled.name);
         ctx.view().wait_for(&what, LONGEST, ctx.progress(), judge).await
@@ -212,11 +212,11 @@ impl Case {
 
     fn result(&self, seen: ScaledDown) -> CheckResult {
         let check = &self.check;
-        let least = self.target.least;
+        let minimum = self.target.minimum;
         match seen {
             ScaledDown::ToMinimum(after) => check.held(Finding::took(after, None)),
             ScaledDown::NotAtAll => check.held(AsExpected),
-            ScaledDown::BelowMinimum(pods) => check.broken(BelowMinimum { pods, least }),
+            ScaledDown::BelowMinimum(pods) => check.broken(BelowMinimum { pods, least: minimum }),
             ScaledDown::TooSoon(after) => {
                 let after_us = micros(after);
                 let window_us = self.rules.window().map(micros);
@@ -224,7 +224,7 @@ impl Case {
             }
             ScaledDown::TooFast { pods, allowed } => check.broken(RemovedTooFast { pods, allowed }),
             ScaledDown::TooLate(pods, after) => {
-                check.broken(timed_out(after, format!("{pods} pods, and its minimum is {least}")))
+                check.broken(timed_out(after, format!("{pods} pods, and its minimum is {minimum}")))
             }
         }
     }

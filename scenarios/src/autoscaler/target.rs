@@ -40,8 +40,8 @@ pub struct Target {
     pub scaled: Scaled,
     /// Target CPU utilization, in percent of the request.
     pub aim: u32,
-    pub most: i32,
-    pub least: u32,
+    pub maximum: i32,
+    pub minimum: u32,
     /// `spec.behavior.scaleUp`, or null.
     pub scale_up: Value,
     /// `spec.behavior.scaleDown`, or null.
@@ -60,7 +60,7 @@ pub fn targets(objects: &[Value], snapshot: &Snapshot) -> Vec<Target> {
         let workload = WorkloadRef::new(scaled.kind, scaled.namespace, scaled.name);
         let (_, replicas) = workload.counts(snapshot)?;
         let unreachable = gauntlet_lint::unreachable(scaled, spec);
-        let most = i32::try_from(spec["maxReplicas"].as_i64()?).ok()?;
+        let maximum = i32::try_from(spec["maxReplicas"].as_i64()?).ok()?;
         let labels = scaled.labels().into_iter().map(|(name, value)| (name.to_owned(), value.to_owned()));
         let scaled = Scaled {
             namespace: workload.namespace,
@@ -70,10 +70,11 @@ pub fn targets(objects: &[Value], snapshot: &Snapshot) -> Vec<Target> {
             replicas,
         };
         let autoscaler = scaler.name().to_owned();
-        let least = spec["minReplicas"].as_u64().and_then(|it| u32::try_from(it).ok()).unwrap_or(1);
+        let minimum = spec["minReplicas"].as_u64().and_then(|it| u32::try_from(it).ok()).unwrap_or(1);
         let [scale_up, scale_down] = ["scaleUp", "scaleDown"].map(|direction| spec["behavior"][direction].clone());
-        let target = Target { autoscaler, scaled, aim: aim(spec)?, most, least, scale_up, scale_down, unreachable };
-        (replicas > 0 && replicas < most).then_some(target)
+        let target =
+            Target { autoscaler, scaled, aim: aim(spec)?, maximum, minimum, scale_up, scale_down, unreachable };
+        (replicas > 0 && replicas < maximum).then_some(target)
     };
     manifests.by_kind("HorizontalPodAutoscaler").filter_map(target).collect()
 }

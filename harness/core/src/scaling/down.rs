@@ -56,21 +56,21 @@ impl ScaleDown {
         (!self.is_disabled).then_some(self.window)
     }
 
-    /// The maximum time from the end of the load to scale from `pods` down to `least`. If scale-down is disabled, the
+    /// The maximum time from the end of the load to scale from `pods` down to `minimum`. If scale-down is disabled, the
     /// time after which a pod would otherwise have been removed.
-    pub fn takes_at_most(&self, pods: u32, least: u32) -> Duration {
-        let removing = if self.is_disabled { 0 } else { self.removing(pods.into(), least.into()) };
+    pub fn takes_at_most(&self, pods: u32, minimum: u32) -> Duration {
+        let removing = if self.is_disabled { 0 } else { self.removing(pods.into(), minimum.into()) };
         self.window + LATE_AT_MOST + Duration::from_secs(removing)
     }
 
-    /// The seconds that the policies need to scale from `pods` down to `least`.
-    fn removing(&self, mut pods: u64, least: u64) -> u64 {
+    /// The seconds that the policies need to scale from `pods` down to `minimum`.
+    fn removing(&self, mut pods: u64, minimum: u64) -> u64 {
         let mut now = 0;
         let mut removed = Vec::new();
-        while pods > least {
+        while pods > minimum {
             let allowed = self.policies.iter().map(|policy| policy.leaves(pods, &removed, now));
             let allowed = if self.takes_least { allowed.max() } else { allowed.min() };
-            let left = allowed.unwrap_or(least).clamp(least, pods);
+            let left = allowed.unwrap_or(minimum).clamp(minimum, pods);
             removed.push((now, pods - left));
             pods = left;
             now += SYNC_PERIOD;
@@ -80,11 +80,11 @@ impl ScaleDown {
 
     /// Judges the desired replica counts since the load ended: `course` has each count with the time when it was first
     /// seen. `None` while the outcome is still open.
-    pub fn judge(&self, course: &[(Duration, u32)], least: u32, now: Duration) -> Option<ScaledDown> {
+    pub fn judge(&self, course: &[(Duration, u32)], minimum: u32, now: Duration) -> Option<ScaledDown> {
         let (last_change, pods) = *course.last()?;
         let removal = first_removal(course);
-        let (since, most) = removal.map_or((last_change, pods), |(before, _)| before);
-        if pods < least {
+        let (since, maximum) = removal.map_or((last_change, pods), |(before, _)| before);
+        if pods < minimum {
             return Some(ScaledDown::BelowMinimum(pods));
         }
         if let Some((_, removed)) = removal {
@@ -97,10 +97,10 @@ impl ScaleDown {
             return Some(too_fast);
         }
         let waited = now.saturating_sub(since);
-        let is_over = waited > self.takes_at_most(most, least);
+        let is_over = waited > self.takes_at_most(maximum, minimum);
         match pods {
             _ if self.is_disabled => is_over.then_some(ScaledDown::NotAtAll),
-            _ if pods == least => Some(ScaledDown::ToMinimum(waited)),
+            _ if pods == minimum => Some(ScaledDown::ToMinimum(waited)),
             _ => is_over.then_some(ScaledDown::TooLate(pods, waited)),
         }
     }

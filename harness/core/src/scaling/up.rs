@@ -41,13 +41,13 @@ impl ScaleUp {
     pub fn judge(
         &self,
         course: &[(Duration, u32)],
-        most: u32,
+        maximum: u32,
         loaded: Duration,
         now: Duration,
     ) -> Option<RateDeviation> {
         course.iter().enumerate().find_map(|(step, &(at, pods))| {
             let since = at.max(loaded + self.window);
-            self.too_fast(&course[..step], at, pods).or_else(|| self.too_slow(course, (since, pods), most, now))
+            self.too_fast(&course[..step], at, pods).or_else(|| self.too_slow(course, (since, pods), maximum, now))
         })
     }
 
@@ -64,7 +64,7 @@ impl ScaleUp {
         &self,
         course: &[(Duration, u32)],
         (since, before): (Duration, u32),
-        most: u32,
+        maximum: u32,
         now: Duration,
     ) -> Option<RateDeviation> {
         let longest = self.policies.iter().map(|policy| policy.period).max()?;
@@ -72,7 +72,7 @@ impl ScaleUp {
         let after = Duration::from_secs(longest + SYNC_PERIOD) + PACE_TOLERANCE;
         let at = since + after;
         let pods = pods_at(course, at)?;
-        let due = self.allowed(|_| before).min(most);
+        let due = self.allowed(|_| before).min(maximum);
         (at <= now && pods < due).then_some(RateDeviation::TooSlow { before, pods, due, after, at })
     }
 
