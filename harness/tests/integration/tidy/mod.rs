@@ -6,6 +6,7 @@ mod cycles;
 mod dependencies;
 mod documents;
 mod layout;
+mod nightly;
 mod scenario_pages;
 
 use std::collections::BTreeMap;
@@ -312,6 +313,7 @@ pub fn tests() -> Vec<live_test::Test> {
         dependencies::tests(),
         documents::tests(),
         layout::tests(),
+        nightly::tests(),
         scenario_pages::tests(),
     ])
 }
