@@ -1,4 +1,4 @@
-//! Each scenario alone on each bundled system and on each of its mutants. Tests that need a cluster are ignored.
+//! Each scenario alone on each bundled system and on each of its mutants. Most tests that need a cluster are slow.
 
 use crate::case::Case;
 use crate::judged::Judged;
@@ -11,6 +11,9 @@ use gauntlet_systems::Mutant;
 use live_test::{Failed, Trial};
 use scenarios::registry;
 
+/// Runs by default, since none of the five experiments on the small deployments deletes a pod by force.
+const LOSES_DATA_WITH_ITS_POD: &str = "voting::postgres.restart::fails_on::database-in-an-empty-dir";
+
 pub fn trials() -> Vec<Trial> {
     let mut trials = Vec::new();
     for system in gauntlet_systems::names().unwrap() {
@@ -19,6 +22,9 @@ pub fn trials() -> Vec<Trial> {
         trials.extend(other_overlays(&healthy));
         trials.extend(embedded_scenarios().flat_map(|scenario| scenario_trials(&healthy, scenario, &mutants)));
     }
+    let kill = trials.iter().position(|trial| trial.name() == LOSES_DATA_WITH_ITS_POD).expect("the mutant exists");
+    // It is the longest of those that run by default.
+    trials.swap(0, kill);
     trials
 }
 
@@ -61,7 +67,8 @@ fn fails_on(healthy: &Case, scenario: &'static dyn Scenario, mutant: Mutant) -> 
     let case = healthy.with_mutant(&mutant);
     let name = format!("{}::{}::fails_on::{}", case.system, mutant.scenario, mutant.name);
     let test = move || judge(&case, scenario)?.expect_detection(&mutant);
-    live_test::trial(name, test).with_ignored_flag(needs_cluster(scenario))
+    let is_slow = needs_cluster(scenario) && name != LOSES_DATA_WITH_ITS_POD;
+    live_test::trial(name, test).with_ignored_flag(is_slow)
 }
 
 fn judge(case: &Case, scenario: &'static dyn Scenario) -> Result<Judged, Failed> {

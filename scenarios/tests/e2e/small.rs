@@ -34,7 +34,7 @@ const EXPERIMENTS: &[Experiment] = &[
         system: "jetstream",
         overlay: "cluster",
         checks: &["served-again", "replicas-current", "messages-intact", "consumer-resumes"],
-        mutant: "stranger-after-a-restart",
+        mutant: "purged-at-a-restart",
     },
     Experiment {
         scenario: "drain.quorum",

@@ -3,6 +3,7 @@
 //! Not an ordinary test harness, because the cluster's server is this program started again.
 
 mod cut_file;
+mod kill;
 mod kind;
 mod node_agents;
 mod outage;
@@ -15,5 +16,12 @@ fn main() -> std::process::ExitCode {
     if let Some(arguments) = gauntlet_agent::agent_arguments() {
         return gauntlet_agent::dispatch(arguments);
     }
-    live_test::run([kind::tests(), outage::tests(), traffic::tests(), node_agents::tests(), cut_file::tests()])
+    live_test::run([
+        kind::tests(),
+        outage::tests(),
+        traffic::tests(),
+        node_agents::tests(),
+        cut_file::tests(),
+        kill::tests(),
+    ])
 }

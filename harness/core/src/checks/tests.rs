@@ -605,3 +605,79 @@ fn transactions_must_be_atomic_even_if_they_may_be_lost() {
         assert_eq!(outcomes(&input.check(|_| Some(&history))), expected, "{may_lose}");
     }
 }
+
+/// An operation that began at `begin` microseconds and succeeded.
+fn answered(op: Operation, begin: u64, reply: Reply) -> Attempt {
+    attempt(op, begin, Some(begin + 5), OperationOutcome::Ok, Some(reply))
+}
+
+/// Which of the input's checks this history breaks.
+fn broken_by(input: &CheckInput, history: &History) -> Vec<bool> {
+    input.check(|_| Some(history)).results.iter().map(|result| result.is_broken()).collect()
+}
+
+#[test]
+fn a_wrong_total_breaks_the_check_of_transactions() {
+    let input = CheckInput::Transactions(Transactions { check: check("x"), client: "db".into(), may_lose: true });
+    for (total, expected) in [(8, false), (7, true)] {
+        let read = answered(Operation::Total { expected: 8 }, 0, Reply::Total { total });
+        assert_eq!(broken_by(&input, &History { attempts: vec![read], observations: vec![] }), [expected]);
+    }
+}
+
+#[test]
+fn a_read_of_an_older_revision_breaks_the_check_of_revisions() {
+    let input = CheckInput::Revisions(Revisions { check: check("x"), client: "etcd".into() });
+    for (revision, expected) in [(7, false), (3, true)] {
+        let write = Operation::Write { key: "a".into(), value: "v".into(), wait: None };
+        let attempts = vec![
+            answered(write, 0, Reply::Revision { revision: 7 }),
+            answered(Operation::Read { key: "a".into() }, 10, Reply::Read { revision: Some(revision) }),
+        ];
+        assert_eq!(broken_by(&input, &history(attempts, vec![], Dump::Values)), [expected]);
+    }
+}
+
+#[test]
+fn a_redelivery_after_a_confirmed_acknowledgement_breaks_the_check_of_the_consumer() {
+    let input = CheckInput::Consumer(Consumer {
+        check: check("x"),
+        client: "nats".into(),
+        stream: "S".into(),
+        consumer: "C".into(),
+        excused: vec![],
+    });
+    let ack = || Operation::Ack { stream: "S".into(), consumer: "C".into(), sequence: 1, delivery: 1 };
+    for (deliveries, expected) in [(1, false), (2, true)] {
+        let attempts = (0..deliveries).map(|n| answered(ack(), n * 10, Reply::Ack)).collect();
+        assert_eq!(broken_by(&input, &history(attempts, vec![message(1, "m")], stream())), [expected]);
+    }
+}
+
+#[test]
+fn lost_stale_wrong_and_duplicated_records_each_break_their_own_check() {
+    let input = CheckInput::Records(Records {
+        check: check("x"),
+        client: "notes".into(),
+        has_list: true,
+        only_final_state: false,
+        situations: vec![],
+    });
+    for (read, last, times, expected) in [
+        (Some("v"), Some("v"), 1, [false; 4]),
+        (Some("v"), None, 0, [true, false, false, false]),
+        (None, Some("v"), 1, [false, true, false, false]),
+        (Some("w"), Some("v"), 1, [false, false, true, false]),
+        (Some("v"), Some("v"), 2, [false, false, false, true]),
+    ] {
+        let write = Operation::WriteRecord { id: "a".into(), value: "v".into() };
+        let attempts = vec![
+            answered(write, 0, Reply::WriteRecord { id: "7".into() }),
+            answered(Operation::ReadRecord { value: "v".into() }, 9, Reply::ReadRecord { found: read.map(Into::into) }),
+        ];
+        let mut history = history(attempts, vec![value("v", last)], Dump::Values);
+        history.observations.push(Observation::Listed { value: "v".into(), times });
+        history.observations.push(Observation::DumpComplete { dump: Dump::List, count: 1 });
+        assert_eq!(broken_by(&input, &history), expected, "{read:?} {last:?} {times}");
+    }
+}
