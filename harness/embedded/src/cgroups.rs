@@ -1,4 +1,4 @@
-//! The control groups of clusters that have a user namespace: their owner and their CPU weights.
+//! The control groups of clusters: their controllers, their owner and their CPU weights.
 //!
 //! The container runtime creates the groups of pods below them, and [`crate::sweep`] removes those of one cluster.
 
@@ -20,8 +20,45 @@ const SUPERVISORS: &str = "supervisors";
 /// and requests to a healthy deployment fail.
 const SUPERVISORS_WEIGHT: usize = 8;
 
+/// The group to which the processes of a container's top group are moved. Docker in Docker uses the same.
+const CONTAINER_PROCESSES: &str = "init";
+
+/// Processes may be forked while others are moved.
+const MOVES: usize = 100;
+
+/// Lets the groups of version 2 have the controllers that limits need.
+///
+/// Only the machine's root group may have both processes and controllers for its children
+/// (docs.kernel.org/admin-guide/cgroup-v2, "No Internal Process Constraint"). A container sees another group at the
+/// top, so its processes are moved one level down. They keep their limits, and stay there.
+pub(crate) fn enable_controllers() {
+    for top in cgroup_mounts(&own_mounts()) {
+        let Ok(available) = fs::read_to_string(top.join("cgroup.controllers")) else { continue };
+        let wanted = available.split_whitespace().filter(|name| ["cpu", "memory", "pids"].contains(name));
+        // All at once: `cpu` alone is accepted beside processes, and makes the groups below unusable.
+        let change: String = wanted.map(|name| format!("+{name} ")).collect();
+        for _ in 0..MOVES {
+            match fs::write(top.join("cgroup.subtree_control"), &change) {
+                Err(error) if error.kind() == ErrorKind::ResourceBusy => move_processes_down(&top),
+                _ => break,
+            }
+        }
+        // The kernel refuses `cpu` beside real-time processes. Where these are refused too, there are no limits.
+        let _ = fs::write(top.join("cgroup.subtree_control"), "+memory +pids");
+    }
+}
+
+fn move_processes_down(top: &Path) {
+    let below = top.join(CONTAINER_PROCESSES);
+    // It may exist, and a process may have ended. The next attempt to enable the controllers shows the result.
+    let _ = fs::create_dir(&below);
+    for process in fs::read_to_string(top.join("cgroup.procs")).unwrap_or_default().lines() {
+        let _ = fs::write(below.join("cgroup.procs"), process);
+    }
+}
+
 /// Delegates the control groups of all clusters and of this one to the user and group `owner`,
-/// with the controllers that limits need, and moves this process into [`SUPERVISORS`].
+/// and moves this process into [`SUPERVISORS`].
 pub(crate) fn delegate(paths: &Paths, owner: u32) -> Result<()> {
     repeated(|| delegate_in_each_hierarchy(paths, owner))
 }
@@ -46,10 +83,6 @@ fn delegate_in_each_hierarchy(paths: &Paths, owner: u32) -> Result<()> {
         }
         let own = all.join(SUPERVISORS);
         if mount.join("cgroup.controllers").exists() {
-            // This fails for controllers that cgroup v1 holds or that are already enabled.
-            for controller in ["+cpu", "+memory", "+pids"] {
-                let _ = fs::write(mount.join("cgroup.subtree_control"), controller);
-            }
             join(&own)?;
             // The groups below have `cpu.weight` only from now on.
             let _ = fs::write(all.join("cgroup.subtree_control"), "+cpu");

@@ -52,6 +52,10 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
     for directory in [paths.network(), paths.nodes(), paths.volumes()] {
         fs::create_dir_all(&directory).doing(|| format!("create {}", directory.display()))?;
     }
+    if config.needs_layers {
+        let mounted = embedded_node::runtime::try_layers(&paths.nodes().join("layers"));
+        mounted.map_err(|error| Error::NoLayers { path: config.state_dir.clone(), reason: error.to_string() })?;
+    }
     let port = Port::bind(config.port).map_err(|error| Error::Port { port: config.port, reason: error.to_string() })?;
     let server_url = format!("https://{}", port.address().doing(|| "read the API server's port")?);
     let network = make_network(config, &paths.network()).await?;

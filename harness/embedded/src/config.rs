@@ -87,6 +87,9 @@ pub struct Config {
     /// so that pods with claims have no memory limits.
     #[serde(default)]
     pub separate_volumes: bool,
+    /// Whether the start fails if layers of images cannot be mounted. Packaged programs run without that.
+    #[serde(default)]
+    pub needs_layers: bool,
     /// Whether each node is labelled as a zone of its own, as clouds label nodes that are far apart:
     /// pods that must be spread over zones go to labelled nodes only.
     #[serde(default)]
@@ -168,6 +171,7 @@ impl Config {
             seed: 0,
             host_access: false,
             separate_volumes: false,
+            needs_layers: false,
             zones: false,
             rootless: false,
             ids: Vec::new(),
@@ -276,7 +280,8 @@ pub fn default_state_dir() -> PathBuf {
     let user = nix::unistd::geteuid();
     let default =
         || if user.is_root() { DEFAULT_STATE_DIR.into() } else { format!("{STATE_DIR_OF_USER}{user}").into() };
-    std::env::var_os(STATE_DIR_VARIABLE).map_or_else(default, PathBuf::from)
+    // An empty value has no absolute path, and counts as none.
+    std::env::var_os(STATE_DIR_VARIABLE).and_then(|path| std::path::absolute(path).ok()).unwrap_or_else(default)
 }
 
 /// The paths of a cluster's files.

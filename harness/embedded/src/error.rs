@@ -25,6 +25,8 @@ pub enum Error {
     MissingProgram { program: String, package: String },
     #[error("cannot use the state directory {}: {reason}", path.display())]
     StateDir { path: PathBuf, reason: String },
+    #[error("images cannot run in the state directory {}: {reason}", path.display())]
+    NoLayers { path: PathBuf, reason: String },
     #[error("the disk of {} is full: {free_mib} MiB free, {needed_mib} MiB needed", path.display())]
     DiskFull { path: PathBuf, free_mib: u64, needed_mib: u64 },
     #[error("the API server cannot listen on port {port} of 127.0.0.1: {reason}")]
@@ -51,6 +53,9 @@ impl Error {
     /// What the user can do next.
     pub fn remedy(&self) -> Option<String> {
         Some(match self {
+            Self::NoUserNamespace { reason } if reason.contains("unrecognized option") => {
+                "run it as root: an ordinary user needs the `unshare` of util-linux 2.38 or later".into()
+            }
             Self::NoUserNamespace { .. } => {
                 "run it as root, or give the user subordinate ids: usermod --add-subuids 100000-165535 \
                  --add-subgids 100000-165535 USER"
@@ -63,13 +68,19 @@ impl Error {
                 "run it on the machine itself, or in a container that is privileged".into()
             }
             Self::UserNamespaceForbidden { has_apparmor: true, .. } => {
-                "run it as root, or install its Debian package, which brings the AppArmor profile for it".into()
+                "run it as root, or install its Debian package, which brings the AppArmor profile for it, or allow \
+                 all programs: sysctl kernel.apparmor_restrict_unprivileged_userns=0"
+                    .into()
             }
             Self::UserNamespaceForbidden { .. } => "run it as root".into(),
-            Self::MissingProgram { package, .. } => format!("apt-get install {package}"),
+            Self::MissingProgram { package, .. } => format!("install the package {package}"),
             Self::StateDir { .. } => {
                 format!("name another directory in {STATE_DIR_VARIABLE}")
             }
+            Self::NoLayers { path, .. } => format!(
+                "name a directory on a local disk in {STATE_DIR_VARIABLE}; in a container, add --volume {}",
+                path.display()
+            ),
             Self::DiskFull { .. } => {
                 format!("free some space, or name a directory on another disk in {STATE_DIR_VARIABLE}")
             }

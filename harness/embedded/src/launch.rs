@@ -13,21 +13,27 @@ use crate::config::Config;
 use crate::error::{Doing, Error, Result};
 use crate::protocol::{Report, SUBCOMMAND};
 use crate::state::{ClusterInfo, last_words};
-use crate::{cgroups, images, reach, rootless};
+use crate::{cgroups, images, inheritance, reach, rootless};
 
 /// Starts a cluster and waits until its API answers and its nodes accept pods.
 ///
 /// The program must call [`crate::dispatch`] first thing in `main`: the server is the same program again. `deadline`
 /// counts from now; a cluster that is not ready by then is ended.
-pub async fn launch(mut config: Config, deadline: Duration) -> Result<Handle> {
+pub async fn launch(config: Config, deadline: Duration) -> Result<Handle> {
+    start(config, deadline).await.inspect_err(|_| cgroups::remove_shared())
+}
+
+async fn start(mut config: Config, deadline: Duration) -> Result<Handle> {
     config.check()?;
     let until = Instant::now() + deadline;
+    config.state_dir = std::path::absolute(&config.state_dir).doing(|| "find the state directory")?;
     config.image_cache = images::folder(&config.state_dir, config.host_access)?;
-    let command = if rootless::is_needed() {
+    let mut command = if rootless::is_needed() {
         rootless::supervisor(&mut config)?
     } else {
         std::process::Command::new(std::env::current_exe().doing(|| "find this program")?)
     };
+    inheritance::clear_environment(&mut command);
     reach::programs(&mut config)?;
     let search_path = std::env::join_paths(search_path()).doing(|| "read PATH")?;
     let mut supervisor = Command::from(command)

@@ -18,7 +18,7 @@
 //! - `control_plane`: Kubernetes' own programs, also as a [`LoneApiServer`]; `reach`: the cluster's access to programs
 //! - `audit_log`: the requests of pods that the API server denied
 //! - [`sweep`]: finding and removing a cluster's leftovers
-//! - `termination`: the signals that end a process
+//! - `inheritance`: limits, signals and variables of the caller; `termination`: the signals that end a process
 //!
 //! Nothing here knows of the harness: a cluster is reached by its kubeconfig and its admin socket.
 
@@ -35,6 +35,7 @@ mod control_plane;
 mod error;
 mod id_map;
 pub mod images;
+mod inheritance;
 pub mod launch;
 pub mod network_faults;
 mod nodes;
@@ -62,27 +63,32 @@ pub use embedded_network::egress::AllowedHost;
 pub use embedded_node::agent::load::Load;
 pub use embedded_node::image::{Catalogue, ImageSpec, RecipeFile};
 pub use embedded_node::programs::search_path;
+pub use provisioner::pod::provisioner_arguments;
 pub use provisioner::{LOCAL_PROVISIONER, PROVISIONER};
 
 pub use config::{Capacity, Config, NodeConfig, default_state_dir};
 pub use error::{Error, Result};
+pub use inheritance::open_files_limit;
 pub use launch::{Handle, launch};
 pub use state::{ClusterInfo, ClusterState, ClusterStatus, OutsideHost, list};
 
 /// Runs this process as a cluster's server if it was started as one; returns otherwise.
 ///
 /// Programs that launch clusters call this first thing in `main`, before they start any thread: the server is the same
-/// program, started again with a hidden subcommand.
+/// program, started again with a hidden subcommand. It also raises the limit of open files, and unblocks signals.
 pub fn dispatch() {
     embedded_node::runtime::dispatch();
-    let mut arguments = std::env::args().skip(1);
+    inheritance::reset_for_launcher();
+    let mut arguments = std::env::args_os().skip(1).map(|argument| argument.to_string_lossy().into_owned());
     if arguments.next().as_deref() != Some(protocol::SUBCOMMAND) {
         return;
     }
+    inheritance::reset_for_cluster();
     let code = match arguments.next().as_deref() {
         Some(protocol::INSIDE) => server::main(),
         Some(protocol::CLEAN) => clean::main(arguments),
         Some(protocol::LONE) => control_plane::lone::main(arguments),
+        Some(protocol::PROVISION) => provisioner::pod::main(arguments),
         Some(protocol::LAYERS) => images::work(arguments),
         Some(protocol::PULL) => {
             images::serve(&arguments.next().unwrap_or_default()).map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)

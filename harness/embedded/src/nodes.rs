@@ -58,7 +58,8 @@ impl Nodes {
             HostPaths::shared_with_machine(paths.volumes())
         } else {
             let names = config.nodes.iter().map(|node| node.name.as_str());
-            HostPaths::per_node(paths.disks(), names, paths.volumes()).doing(|| "create the nodes' disks")?
+            let disks = HostPaths::per_node(paths.disks(), names, paths.volumes());
+            disks.and_then(HostPaths::with_devices).doing(|| "create the nodes' disks")?
         };
         let machine = Arc::new(Machine {
             api: api.clone(),

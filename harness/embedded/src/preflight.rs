@@ -6,11 +6,12 @@ use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
 
 use embedded_node::programs::find_program;
+use nix::sys::statvfs::{FsFlags, statvfs};
 
 use crate::config::{Config, clusters_in};
 use crate::error::{Error, Result};
 use crate::id_map::{self, Ids};
-use crate::rootless;
+use crate::{rootless, user_namespace};
 
 /// Required programs: alternatives of which one must exist, with the Debian package of the first.
 const PROGRAMS: [(&[&str], &str); 2] = [(&["runc", "crun"], "runc"), (&["nft"], "nftables")];
@@ -32,7 +33,12 @@ pub fn check(config: &Config) -> Result<()> {
     }
     check_length(&config.paths().admin_socket())?;
     check_port(config.port)?;
-    if rootless::is_needed() { rootless::check() } else { check_state_dir(&config.state_dir) }
+    check_executable(&config.state_dir)?;
+    if rootless::is_needed() {
+        return rootless::check();
+    }
+    user_namespace::check(config.host_access)?;
+    check_state_dir(&config.state_dir)
 }
 
 /// Whether containers of the cluster can have all ids that `config` names.
@@ -78,6 +84,15 @@ fn check_length(socket: &Path) -> Result<()> {
     Err(Error::StateDir { path: socket.parent().unwrap_or(socket).to_owned(), reason })
 }
 
+/// Programs run from the state directory: Gauntlet's copy, and scripts in volumes.
+fn check_executable(state_dir: &Path) -> Result<()> {
+    let disk = state_dir.ancestors().find_map(|path| statvfs(path).ok());
+    if disk.is_some_and(|disk| disk.flags().contains(FsFlags::ST_NOEXEC)) {
+        return Err(Error::StateDir { path: state_dir.into(), reason: "it is mounted with noexec".into() });
+    }
+    Ok(())
+}
+
 fn check_state_dir(path: &Path) -> Result<()> {
     let unusable = |error: std::io::Error| match error.kind() {
         std::io::ErrorKind::StorageFull | std::io::ErrorKind::QuotaExceeded => {
@@ -90,7 +105,7 @@ fn check_state_dir(path: &Path) -> Result<()> {
     // Only a write shows that writing works: the directory may be on a read-only or a full disk.
     // The file has no name (`O_TMPFILE`), so a process that is killed here leaves nothing behind.
     tempfile::tempfile_in(&clusters).and_then(|mut file| file.write_all(&[0; 4096])).map_err(unusable)?;
-    let disk = nix::sys::statvfs::statvfs(&clusters).map_err(|errno| unusable(errno.into()))?;
+    let disk = statvfs(&clusters).map_err(|errno| unusable(errno.into()))?;
     let free_mib = disk.blocks_available() * disk.fragment_size() / (1 << 20);
     if free_mib < NEEDED_MIB {
         return Err(Error::DiskFull { path: path.into(), free_mib, needed_mib: NEEDED_MIB });

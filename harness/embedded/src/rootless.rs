@@ -18,6 +18,7 @@ use embedded_node::programs::find_program;
 
 use crate::config::Config;
 use crate::error::{Doing, Error, Result};
+use crate::inheritance::clear_environment;
 use crate::protocol::{CLEAN, Report, SUBCOMMAND};
 
 /// Whether only programs with a profile get user namespaces, as on Ubuntu since 24.04.
@@ -34,7 +35,7 @@ pub(crate) fn check() -> Result<()> {
         return Err(Error::MissingProgram { program: "newuidmap".into(), package: "uidmap".into() });
     }
     succeeds(&mut within(Path::new("true"))).map_err(|stderr| {
-        let alone = succeeds(Command::new("unshare").args(["--user", "--", "true"]).current_dir("/"));
+        let alone = succeeds(unshare().args(["--", "true"]));
         let has_apparmor = fs::read_to_string(APPARMOR_RESTRICTS).is_ok_and(|text| text.trim() == "1");
         refusal(stderr, alone, has_apparmor)
     })
@@ -84,8 +85,15 @@ pub(crate) fn clean(state_dir: &Path, id: &str) -> Result<()> {
 
 /// Runs a program as root of a new user namespace. Its process is the one that is started here.
 pub(crate) fn within(program: &Path) -> Command {
+    let mut command = unshare();
+    command.args(["--map-auto", "--setuid", "0", "--setgid", "0", "--"]).arg(program);
+    command
+}
+
+/// The command that creates a user namespace. Its errors are read, so it must not have the user's locale.
+fn unshare() -> Command {
     let mut command = Command::new("unshare");
-    command.args(["--user", "--map-auto", "--setuid", "0", "--setgid", "0", "--"]).arg(program).current_dir("/");
+    clear_environment(&mut command).arg("--user");
     command
 }
 
@@ -99,7 +107,7 @@ pub(crate) fn prepare(state_dir: &Path) -> Result<PathBuf> {
     if !found.is_dir() || found.uid() != nix::unistd::geteuid().as_raw() {
         return Err(unusable("it is not a directory owned by this user".into()));
     }
-    with_both_roots("mkdir -p clusters && chown 1:1 clusters && chgrp 1 . && chmod 710 .", state_dir)
+    with_both_roots("mkdir -p -m 755 clusters && chown 1:1 clusters && chgrp 1 . && chmod 710 .", state_dir)
         .map_err(unusable)?;
     let program = fs::canonicalize(state_dir).map_err(io)?.join("program");
     copy(&own_program()?, &program).map_err(io)?;
@@ -119,8 +127,7 @@ pub(crate) fn give(folder: &Path) -> Result<()> {
 
 /// Runs a script with the user as root and the clusters' root as 1, so that files can be given from one to the other.
 fn with_both_roots(script: &str, folder: &Path) -> Result<(), String> {
-    let mut command = Command::new("unshare");
-    succeeds(command.args(["--user", "--map-root-user", "--map-auto", "--", "sh", "-c", script]).current_dir(folder))
+    succeeds(unshare().args(["--map-root-user", "--map-auto", "--", "sh", "-c", script]).current_dir(folder))
 }
 
 fn own_program() -> Result<PathBuf> {
@@ -166,6 +173,7 @@ mod tests {
         for (stderr, alone, has_apparmor, advice) in [
             (ids, Ok(()), false, "usermod --add-subuids"),
             (ids, Ok(()), true, "usermod --add-subuids"),
+            ("unshare: unrecognized option '--map-auto'", Ok(()), false, "util-linux 2.38"),
             (ids, Err(denied), false, "run it as root"),
             (denied, Err(denied), false, "run it as root"),
             (mapped, Ok(()), true, "AppArmor profile"),

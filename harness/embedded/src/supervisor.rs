@@ -19,7 +19,7 @@ use crate::id_map::Ids;
 use crate::protocol::{INSIDE, Report, SUBCOMMAND};
 use crate::state::{Claim, how_ended, last_words};
 use crate::termination::termination_signal;
-use crate::{preflight, sweep, user_namespace};
+use crate::{cgroups, preflight, sweep, user_namespace};
 
 /// How long the server may take to end by itself. There is nothing to save: its data goes with it.
 const GRACE: Duration = Duration::from_secs(5);
@@ -78,6 +78,7 @@ fn clean_remains(config: &Config, paths: &Paths) -> Result<()> {
 
 /// Enters a user namespace if one is needed; returns the path by which this program can be started afterwards.
 fn isolate(config: &mut Config, paths: &Paths) -> Result<PathBuf> {
+    cgroups::enable_controllers();
     if user_namespace::is_wanted(config.host_access) {
         return user_namespace::enter(config, paths);
     }

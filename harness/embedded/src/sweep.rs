@@ -145,7 +145,7 @@ fn processes_with_mounts(directory: &Path) -> Vec<i32> {
 
 /// Whether a mount's point, root or options are inside `directory`.
 fn mentions(mountinfo: &str, directory: &Path) -> bool {
-    mountinfo.contains(&format!("{}/", directory.display()))
+    unescape(mountinfo).contains(&format!("{}/", directory.display()))
 }
 
 /// A zombie is already dead; its parent reaps it.
@@ -250,6 +250,7 @@ mod tests {
         let expected = ["/state/clusters/a/network/cluster", "/state/clusters/a/nodes/pod one"];
         assert_eq!(below, expected.map(PathBuf::from));
         assert!(mentions(&mounts, Path::new("/state/clusters/ab")));
+        assert!(mentions("1 2 0:3 / /my\\040state/x rw", Path::new("/my state")));
         assert!(!mentions(&mounts, Path::new("/state/clusters/b")));
     }
 

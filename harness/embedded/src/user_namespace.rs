@@ -9,12 +9,13 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use nix::mount::{MsFlags, mount};
 use nix::sched::{CloneFlags, unshare};
-use nix::sys::stat::{Mode, SFlag, mknod, umask};
+use nix::sys::stat::{Mode, SFlag, mknod};
 use nix::unistd::{Gid, Uid, geteuid, setgroups, setresgid, setresuid};
 
 use crate::cgroups;
@@ -37,6 +38,26 @@ pub(crate) fn is_wanted(host_access: bool) -> bool {
     geteuid().is_root() && !host_access && has_all_ids(&map)
 }
 
+/// Whether root may create namespaces and mounts here, which it may not in an unprivileged container.
+#[allow(unsafe_code)]
+pub(crate) fn check(host_access: bool) -> Result<()> {
+    let user = if is_wanted(host_access) { CloneFlags::CLONE_NEWUSER } else { CloneFlags::empty() };
+    let isolate = move || {
+        let none = None::<&str>;
+        unshare(CloneFlags::CLONE_NEWNS)?;
+        mount(none, "/", none, MsFlags::MS_SLAVE | MsFlags::MS_REC, none)?;
+        Ok(unshare(user)?)
+    };
+    let mut trial = Command::new("/bin/sh");
+    // SAFETY: between fork and exec it makes three system calls, and neither allocates nor locks.
+    unsafe { trial.pre_exec(isolate) };
+    trial.args(["-c", ":"]).output().map(drop).map_err(|error| refused(error.to_string()))
+}
+
+fn refused(reason: String) -> Error {
+    Error::UserNamespaceForbidden { reason, is_root: true, has_apparmor: false }
+}
+
 fn has_all_ids(uid_map: &str) -> bool {
     uid_map.split_whitespace().eq(["0", "0", "4294967295"])
 }
@@ -44,8 +65,6 @@ fn has_all_ids(uid_map: &str) -> bool {
 /// Lets this process, which must have one thread, go on as root of a new user namespace.
 /// Returns this program as it is reached from there, and lets `config` name it so.
 pub(crate) fn enter(config: &mut Config, paths: &Paths) -> Result<PathBuf> {
-    // Regardless of root's umask, the cluster must be able to access the files created here.
-    umask(Mode::from_bits_truncate(0o022));
     give_directories(config, paths)?;
     cgroups::delegate(paths, FIRST)?;
     let own = std::env::current_exe().doing(|| "find this program")?;
@@ -124,7 +143,6 @@ fn is_closed(directory: &Path) -> bool {
 /// This process must have one thread.
 pub(crate) fn become_root([users, groups]: &[String; 2]) -> Result<()> {
     let what = || "create a user namespace";
-    let refused = |reason: String| Error::UserNamespaceForbidden { reason, is_root: true, has_apparmor: false };
     // Only a process outside of the namespace may write which ids it has.
     let id = std::process::id();
     // The kernel takes a map in one piece, as `cat` writes it.

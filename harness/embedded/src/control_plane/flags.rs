@@ -25,6 +25,15 @@ pub(super) fn etcd() -> Vec<String> {
     ))
 }
 
+/// Settings that only some versions of etcd know. It refuses an unknown flag, and ignores an unknown variable.
+pub(super) const ETCD_VARIABLES: [(&str, &str); 2] = [
+    // For a watch without a `resourceVersion`, the API server waits 3 s until its cache is known to be current. It asks
+    // etcd for that only from 3.4.31 and 3.5.13 on, so older ones must report it by themselves.
+    ("ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL", "500ms"),
+    // Version 3.4 refuses to run on Arm without it.
+    ("ETCD_UNSUPPORTED_ARCH", "arm64"),
+];
+
 fn any_api_server(at: SocketAddr, more: &str) -> Vec<String> {
     let address = at.ip();
     let port = at.port();

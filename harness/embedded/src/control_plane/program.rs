@@ -12,6 +12,7 @@ use tokio::sync::{Mutex, mpsc};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
+use super::flags::ETCD_VARIABLES;
 use crate::error::{Doing, Error, Result};
 use crate::state::{how_ended, last_words};
 
@@ -78,8 +79,8 @@ impl Program {
     #[allow(unsafe_code)]
     fn command(&self, log: File) -> std::io::Result<Command> {
         let mut command = Command::new(&self.path);
-        // No proxy and no setting of the user applies. etcd 3.4 refuses to run on Arm without its variable.
-        command.env_clear().envs(cfg!(target_arch = "aarch64").then_some(("ETCD_UNSUPPORTED_ARCH", "arm64")));
+        // No proxy and no setting of the user applies.
+        command.env_clear().envs(ETCD_VARIABLES);
         command.arg0(self.name).args(&self.flags).current_dir(&self.place.folder).kill_on_drop(true);
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
         let network = self.place.network.clone();

@@ -17,7 +17,8 @@ use crate::runtime::{Mount, MountKind};
 pub const CLUSTER_DNS: &str = "10.96.0.10";
 const CLUSTER_DOMAIN: &str = "cluster.local";
 
-/// The mounts of `volumeMounts`, in order. The error is the text of `CreateContainerConfigError`.
+/// The mounts of `volumeMounts`, outer ones first, as containerd orders them.
+/// The error is the text of `CreateContainerConfigError`.
 pub fn for_volumes(
     container: &Value,
     volumes: &Volumes,
@@ -45,6 +46,7 @@ pub fn for_volumes(
             read_only: volume.read_only || object::bool_at(mount, "/readOnly"),
         });
     }
+    mounts.sort_by_key(|mount| Path::new("/").join(&mount.target).components().count());
     Ok(mounts)
 }
 

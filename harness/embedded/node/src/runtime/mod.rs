@@ -41,6 +41,7 @@ pub use exec::dispatch;
 pub use config::{
     Capabilities, ContainerConfig, Exit, Interaction, Limits, Mount, MountKind, Processes, Root, SyncObserver, User,
 };
+pub use overlay::try_layers;
 pub use rootfs::is_everywhere;
 pub use runc::Runc;
 pub use usage::Usage;

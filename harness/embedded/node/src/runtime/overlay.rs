@@ -35,6 +35,17 @@ pub fn mount_root(bundle: &Path, root: &Path, layers: &[PathBuf]) -> io::Result<
     })
 }
 
+/// Mounts and unmounts an empty image in a new folder, to learn whether images can run on its file system.
+pub fn try_layers(folder: &Path) -> io::Result<()> {
+    let root = folder.join("rootfs");
+    fs::create_dir_all(&root)?;
+    mount_root(folder, &root, &[])?;
+    // With some file systems below it, overlayfs falls back to a read-only mount.
+    let written = fs::write(root.join("file"), "");
+    unmount_root(&root);
+    written
+}
+
 /// Does nothing if `root` is not mounted.
 pub fn unmount_root(root: &Path) {
     // If it stays mounted, the removal of the bundle fails.

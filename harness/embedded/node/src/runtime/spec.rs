@@ -220,7 +220,6 @@ fn process(config: &ContainerConfig, args: &[String]) -> Value {
             "bounding": bounding, "effective": effective, "permitted": effective, "inheritable": [], "ambient": [],
         },
         "noNewPrivileges": config.no_new_privileges && !config.privileged,
-        "oomScoreAdj": 0,
     })
 }
 

@@ -129,7 +129,6 @@ fn synced(number: c_long, arguments: [u64; 6]) -> Synced {
         libc::SYS_msync if third & MS_SYNC == 0 => Synced::Nothing,
         #[cfg(target_arch = "x86_64")]
         libc::SYS_rename => Synced::Renamed([Name::plain(first), Name::plain(second)]),
-        #[cfg(target_arch = "x86_64")]
         libc::SYS_renameat => Synced::Renamed([Name::at(first, second), Name::at(third, fourth)]),
         libc::SYS_renameat2 if fifth & keeps_both != 0 => Synced::Nothing,
         libc::SYS_renameat2 => Synced::Renamed([Name::at(first, second), Name::at(third, fourth)]),
@@ -195,6 +194,7 @@ mod tests {
             (libc::SYS_openat, [1, 2, 0, 0, 0, 0], Synced::WrittenThrough(Name::at(1, 2))),
             (libc::SYS_sync, [0; 6], Synced::Everything),
             (libc::SYS_syncfs, [7, 0, 0, 0, 0, 0], Synced::Everything),
+            (libc::SYS_renameat, [1, 2, 3, 4, 0, 0], renamed),
             (libc::SYS_renameat2, [1, 2, 3, 4, 0, 0], renamed),
             (libc::SYS_renameat2, [1, 2, 3, 4, 1, 0], Synced::Nothing),
             (libc::SYS_renameat2, [1, 2, 3, 4, 2, 0], Synced::Nothing),

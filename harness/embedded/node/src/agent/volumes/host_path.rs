@@ -6,18 +6,20 @@
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::os::fd::OwnedFd;
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 
 use embedded_apimachinery::object;
+use nix::mount::{MsFlags, mount};
 use nix::sys::stat::{Mode, SFlag, fstat};
 use serde_json::Value;
 
 use super::beneath::{self, Links};
 
 /// Directories that every node has, for volumes that require an existing one.
-const DIRECTORIES: [&str; 19] = [
-    "dev",
+const DIRECTORIES: [&str; 20] = [
+    "dev/pts",
+    "dev/shm",
     "etc/kubernetes",
     "home",
     "lib/modules",
@@ -37,6 +39,16 @@ const DIRECTORIES: [&str; 19] = [
     "var/log/containers",
     "var/log/pods",
 ];
+
+/// Files that every node has and that pods often mount. An empty `localtime` means UTC.
+const FILES: [(&str, &str); 3] =
+    [("etc/localtime", ""), ("etc/timezone", "Etc/UTC\n"), ("etc/machine-id", "00000000000000000000000000000001\n")];
+
+/// The devices of a node: those that every container has (OCI runtime specification, "Default Devices").
+const DEVICES: [&str; 6] = ["null", "zero", "full", "random", "urandom", "tty"];
+
+/// The links in a node's `/dev`, with their targets below `/proc/self`.
+const DEVICE_LINKS: [(&str, &str); 4] = [("fd", "fd"), ("stdin", "fd/0"), ("stdout", "fd/1"), ("stderr", "fd/2")];
 
 const NEW_DIRECTORY: Mode = Mode::from_bits_truncate(0o755);
 
@@ -65,9 +77,23 @@ impl HostPaths {
             for name in DIRECTORIES {
                 fs::create_dir_all(root.join(name))?;
             }
-            fs::set_permissions(root.join("tmp"), fs::Permissions::from_mode(0o1777))?;
+            for (name, text) in FILES {
+                fs::write(root.join(name), text)?;
+            }
+            for name in ["tmp", "dev/shm"] {
+                fs::set_permissions(root.join(name), fs::Permissions::from_mode(0o1777))?;
+            }
         }
         Ok(Self { disks: Some(disks), provisioned })
+    }
+
+    /// Fills each node's `/dev`, without which no container starts that mounts it over its own. A user namespace cannot
+    /// create devices, so they are mounts: this process must have a mount namespace of its own.
+    pub fn with_devices(self) -> io::Result<Self> {
+        for node in self.disks.as_ref().map(fs::read_dir).transpose()?.into_iter().flatten() {
+            mount_devices(&node?.path().join("dev"))?;
+        }
+        Ok(self)
     }
 
     pub fn are_of_machine(&self) -> bool {
@@ -85,6 +111,19 @@ impl HostPaths {
         let root = self.disks.as_ref().map_or_else(|| "/".into(), |disks| disks.join(node));
         open(&root, spec)
     }
+}
+
+fn mount_devices(folder: &Path) -> io::Result<()> {
+    let none = None::<&str>;
+    for name in DEVICES {
+        let target = folder.join(name);
+        fs::write(&target, "")?;
+        mount(Some(&Path::new("/dev").join(name)), &target, none, MsFlags::MS_BIND, none)?;
+    }
+    for (name, target) in DEVICE_LINKS {
+        symlink(Path::new("/proc/self").join(target), folder.join(name))?;
+    }
+    Ok(())
 }
 
 fn open(root: &Path, spec: &Value) -> Result<OwnedFd, String> {

@@ -1,0 +1,94 @@
+//! What a process inherits from its caller, set on purpose, so that a cluster is the same from a desktop's terminal,
+//! from cron and in a CI job. Containers inherit it in turn.
+//!
+//! The priority, the CPU affinity and hard limits other than that of open files stay as the caller has set them.
+
+use std::fs;
+use std::process::Command;
+
+use nix::libc;
+use nix::sys::signal::{SigHandler, SigSet, Signal, signal};
+use nix::sys::stat::{Mode, umask};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
+/// The limit of open files, if the caller's allows it: the kernel's default `fs.nr_open`. With a much higher one,
+/// programs that close every possible descriptor hang.
+const OPEN_FILES: u64 = 1 << 20;
+
+/// The kernel's default size of a stack, in bytes. It is also that of each thread of a C program.
+const STACK: u64 = 8 << 20;
+
+/// Resources that containers of real nodes have without a limit.
+const UNLIMITED: [Resource; 5] = [Resource::As, Resource::Cpu, Resource::Data, Resource::Fsize, Resource::Nproc];
+
+/// The variables that a cluster gets, besides Gauntlet's own. Others would reach `runc`, which waits for every
+/// container if it has systemd's `NOTIFY_SOCKET`, or name a `TMPDIR` that the cluster cannot enter.
+const VARIABLES: [&str; 3] = ["PATH", "LD_LIBRARY_PATH", "RUST_BACKTRACE"];
+
+/// Lets this process open many files, get signals and wait for its children. It must have one thread.
+pub(crate) fn reset_for_launcher() {
+    // Only a process with `CAP_SYS_RESOURCE` may raise its hard limit.
+    if setrlimit(Resource::Nofile, Rlimit { current: Some(OPEN_FILES), maximum: Some(OPEN_FILES) }).is_err() {
+        set_soft_limit(Resource::Nofile, Some(OPEN_FILES));
+    }
+    // It fails only for an invalid argument.
+    let _ = SigSet::empty().thread_set_mask();
+    restore_default(Signal::SIGCHLD);
+}
+
+/// Gives a process of a cluster the state of a system service. It must have one thread.
+pub(crate) fn reset_for_cluster() {
+    umask(Mode::from_bits_truncate(0o022));
+    UNLIMITED.into_iter().for_each(|resource| set_soft_limit(resource, None));
+    set_soft_limit(Resource::Stack, Some(STACK));
+    set_soft_limit(Resource::Core, Some(0));
+    // Rust's runtime has set these, and children get their defaults.
+    let is_inherited = |signal: &Signal| ![Signal::SIGPIPE, Signal::SIGSEGV, Signal::SIGBUS].contains(signal);
+    Signal::iterator().filter(is_inherited).for_each(restore_default);
+    give_up_oom_protection();
+    close_inherited_files();
+}
+
+/// Starts a process of a cluster in the root directory, without the caller's variables and so in the C locale.
+pub(crate) fn clear_environment(command: &mut Command) -> &mut Command {
+    let is_kept = |name: &str| name.starts_with("GAUNTLET_") || VARIABLES.contains(&name);
+    let kept = std::env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_kept));
+    command.env_clear().envs(kept).current_dir("/")
+}
+
+/// How many files a process may open in a cluster that this process launches.
+pub fn open_files_limit() -> u64 {
+    getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX)
+}
+
+/// Sets it as near to `wanted` as the hard limit allows. `None` is no limit.
+fn set_soft_limit(resource: Resource, wanted: Option<u64>) {
+    let maximum = getrlimit(resource).maximum;
+    let current = wanted.into_iter().chain(maximum).min();
+    // Every process may choose a soft limit within its hard one.
+    let _ = setrlimit(resource, Rlimit { current, maximum });
+}
+
+#[allow(unsafe_code)]
+fn restore_default(which: Signal) {
+    // It fails for SIGKILL and SIGSTOP, which always have their default.
+    // SAFETY: no handler is installed, and the previous one is not called.
+    let _ = unsafe { signal(which, SigHandler::SigDfl) };
+}
+
+/// A protected container would hang at its memory limit. A positive score stays: systemd gives one to a user's
+/// terminal, and a user namespace cannot lower it.
+fn give_up_oom_protection() {
+    const SCORE: &str = "/proc/self/oom_score_adj";
+    if fs::read_to_string(SCORE).is_ok_and(|score| score.starts_with('-')) {
+        // Every process may raise its score.
+        let _ = fs::write(SCORE, "0");
+    }
+}
+
+/// A retained cluster would otherwise hold the caller's locks and pipes.
+#[allow(unsafe_code)]
+fn close_inherited_files() {
+    // SAFETY: this runs before the program has opened anything, so no value owns one of these descriptors.
+    unsafe { libc::syscall(libc::SYS_close_range, 3, u32::MAX, 0) };
+}
