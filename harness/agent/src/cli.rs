@@ -9,7 +9,7 @@ use clap::{Parser, Subcommand};
 
 use crate::{
     attempts, burst, client, confinement, dataset, handshake, idle, lifecycle, listener, nats_cli, node, output, probe,
-    request, stores, unsynced,
+    request, self_test, stores, unsynced,
 };
 
 /// The agent's arguments, if this program was started as `PROGRAM agent …` or under the name of a tool that the agent
@@ -69,6 +69,8 @@ enum Command {
     Confinement,
     /// Try what the target container must be refused, and print what succeeded, as JSON.
     Attempts,
+    /// Write to a volume, watch the API, resolve a name and reach a Service.
+    SelfTest(self_test::SelfTestArgs),
 }
 
 impl Command {
@@ -115,6 +117,7 @@ async fn run(command: Command) -> Result<ExitCode> {
         Command::Request(args) => output::json(&request::send(&args).await?).map(|()| ExitCode::SUCCESS),
         Command::Burst(args) => output::json(&burst::burst(&args).await?).map(|()| ExitCode::SUCCESS),
         Command::Handshake(args) => output::json(&handshake::handshakes(&args).await?).map(|()| ExitCode::SUCCESS),
+        Command::SelfTest(args) => self_test::run(args).await.map(|()| ExitCode::SUCCESS),
         Command::Attempts => output::json(&attempts::try_all()?).map(|()| ExitCode::SUCCESS),
         Command::Confinement => output::json(&confinement::read(Path::new("/proc"))?).map(|()| ExitCode::SUCCESS),
     }

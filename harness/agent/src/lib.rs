@@ -5,6 +5,7 @@
 //! - [`nats_cli`]: a subset of the `nats` command.
 //! - [`probe`]: network probes; [`request`], [`burst`]: HTTP requests; [`idle`]:
 //!   keeps a container running to execute them in.
+//! - [`self_test`]: whether a cluster gives a pod what it may expect.
 //! - [`handshake`]: the TLS versions and the certificate of a server.
 //! - [`confinement`]: how the processes of another container are confined; [`attempts`]: what it is refused.
 //! - [`listener`]: the stand-in for any service of which only the ports are known; [`jobs`], [`migrations`]: its
@@ -38,6 +39,7 @@ pub mod node;
 mod output;
 pub mod probe;
 pub mod request;
+pub mod self_test;
 pub mod settings;
 pub mod stores;
 pub mod tls;

@@ -10,6 +10,7 @@
 //! - [`prerequisites`], [`tls`]: objects that must exist before the overlay is applied
 //! - [`view`], [`ready`]: the live state of the cluster, and which pods are ready
 //! - [`startup`]: whether a deployment is in its steady state, and why it does not come up
+//! - [`self_test`]: a pod that proves a new cluster; [`runtime_error`]: containers that a node could not create
 //! - [`validation`]: which objects an API server refuses
 //! - [`notice`]: messages for the user outside of a run's events
 //! - [`timeline`]: run events derived from pods and Event objects
@@ -61,6 +62,8 @@ pub mod ready;
 pub mod remote;
 pub mod render;
 pub mod retained_volumes;
+pub mod runtime_error;
+pub mod self_test;
 pub mod startup;
 pub mod timeline;
 pub mod tls;

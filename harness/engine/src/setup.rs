@@ -10,11 +10,13 @@ use crate::release::Release;
 use crate::replicas::Replicas;
 use crate::stages::{EventProgress, Stages};
 use crate::startup::{self, HelmRun, Start, StartupFailure};
+use futures::TryFutureExt;
 use gauntlet_cluster::apply::{ApiWarnings, NotApplied};
 use gauntlet_cluster::chart::command::Step;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::progress::Progress;
 use gauntlet_cluster::provider::ClusterSpec;
+use gauntlet_cluster::self_test::{self, Volume};
 use gauntlet_cluster::startup::{Created, Operators, WorkloadRef, workloads};
 use gauntlet_cluster::view::View;
 use gauntlet_cluster::{Access, Cluster, Provider, apply, node_loss, prerequisites};
@@ -53,7 +55,7 @@ pub struct Deployed {
     pub(crate) release: Arc<Release>,
     /// A scenario has run on it.
     pub used: bool,
-    /// The position in the plan of the last scenario that has disturbed it.
+    /// The highest position in the plan of the scenarios that have disturbed it.
     pub(crate) disturbed_by: Option<usize>,
     /// As they were right after the deployment.
     pub(crate) replicas: Replicas,
@@ -207,6 +209,12 @@ impl Deployer<'_> {
         let deployment = system.known_deployment()?;
         let progress = EventProgress { emitter: stages.emitter.clone(), scenario: None };
         let access = cluster.access();
+        // A shared cluster already runs the pods of others, and the run may create none outside of its namespaces.
+        if !access.is_shared {
+            let test = self_test::run(cluster, view, Volume::needed_by(&self.release.objects), &progress);
+            let test = test.map_err(|error| error.hint("nothing was deployed; `gauntlet doctor` checks this machine"));
+            stages.stage(Stage::SelfTest, "with a pod of Gauntlet", test).await?;
+        }
         // Nodes of a shared cluster are not modified.
         if self.has_zones && !access.is_shared {
             node_loss::group_into_zones(access, cluster.workers()).await?;

@@ -52,7 +52,9 @@ pub(crate) fn missing(release: &Release) -> Vec<Problem> {
 pub(crate) fn unavailable(release: &Release) -> Option<Error> {
     // A contract with packaged programs has chosen what runs, and may leave out a job that only runs on a schedule.
     let is_left_out = |object: &Value| object["kind"] == "CronJob" && release.system.contract.packaged_programs;
-    let started = release.objects.iter().filter(|object| !is_left_out(object) && object["spec"]["replicas"] != 0);
+    let started = release.objects.iter().filter(|object| object["spec"]["replicas"] != 0);
+    let is_unusable = |name: &str| matches!(release.system.supplies.get(name), Some(Supply::Unusable { .. }));
+    let needed = started.flat_map(|it| images::names(it).filter(|name| !is_left_out(it) || is_unusable(name)));
     let line = |name: &str| {
         let (Supply::Unavailable { message } | Supply::Unusable { message }) = release.system.supplies.get(name)?
         else {
@@ -62,8 +64,7 @@ pub(crate) fn unavailable(release: &Release) -> Option<Error> {
             official_image_meant(name).map(|official| format!("; did you mean {official}?")).unwrap_or_default();
         Some(format!("cannot run the image {name}: {message}{meant}"))
     };
-    let lines: Vec<String> =
-        started.flat_map(images::names).collect::<BTreeSet<_>>().into_iter().filter_map(line).collect();
+    let lines: Vec<String> = needed.collect::<BTreeSet<_>>().into_iter().filter_map(line).collect();
     (!lines.is_empty()).then(|| WAYS_OUT.into_iter().fold(Error::harness(lines.join("\n")), Error::hint))
 }
 
@@ -85,7 +86,7 @@ impl Failing<'_> {
         if matches!(self.supply, Supply::Packaged { because: None, .. }) {
             return None;
         }
-        let last = self.lines.iter().map(|line| format!("\n  {line}")).collect::<String>();
+        let last = quoted(self.lines);
         if let Some(host) = self.outside_host(objects) {
             return Some(
                 Error::harness(format!("it has looked for {host}, which is outside of the cluster{last}")).hint(
@@ -135,6 +136,11 @@ impl Failing<'_> {
         let of_image = self.lines.iter().filter(|line| !mounts.iter().any(|path| line.contains(path)));
         of_image.map(String::as_str).any(reports_absence)
     }
+}
+
+/// Log lines as they follow a message.
+pub(crate) fn quoted(lines: &[String]) -> String {
+    lines.iter().map(|line| format!("\n  {line}")).collect()
 }
 
 /// Whether a log line says that a command or a file is not there. Other shells end it with `NAME: not found`,

@@ -23,14 +23,14 @@ use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::open_faults::{heal_all, still_open};
 use gauntlet_cluster::node_loss::NODES_PER_ZONE;
 use gauntlet_cluster::provider::ClusterSpec;
-use gauntlet_cluster::{Cluster, prerequisites, ready};
+use gauntlet_cluster::{Cluster, prerequisites, ready, runtime_error};
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Event;
 use gauntlet_core::manifests::apart::nodes_needed;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::{Reason, SkipReason};
-use gauntlet_core::{CheckResult, Error, Observations, Outcome, Verdict, findings};
+use gauntlet_core::{Capability, CheckResult, Error, Info, Observations, Outcome, Verdict, findings};
 use k8s_openapi::api::core::v1::Pod;
 use std::num::NonZeroU8;
 use std::path::{Path, PathBuf};
@@ -106,7 +106,10 @@ impl Worker<'_> {
         let is_in_the_way = |deployed: &mut Deployed| match need {
             // A deployment that is kept would be in the way of the next one on an existing cluster.
             ClusterNeed::Shared if !deployed.used || shared.options.keep.keeps(true) => false,
-            ClusterNeed::Shared => deployed.disturbed_by > Some(queued.position) || is_scaled_up(shared, deployed),
+            ClusterNeed::Shared => {
+                let is_out_of_order = deployed.disturbed_by > Some(queued.position);
+                (is_out_of_order && sees_healed_faults(planned.scenario.info())) || is_scaled_up(shared, deployed)
+            }
             ClusterNeed::Own => deployed.used,
             ClusterNeed::Zones | ClusterNeed::PreviousRelease | ClusterNeed::SeparateVolumes => true,
         };
@@ -185,6 +188,11 @@ fn left_open(verdict: &Verdict, observations: &Observations) -> Option<String> {
         Reason::NoFault | Reason::NoCheck | Reason::NothingConfirmed => None,
     });
     open.filter(|_| !observations.checks.iter().any(CheckResult::is_broken))
+}
+
+/// Whether a scenario judges what even a healed fault leaves behind: the history of pods, or their spread over nodes.
+fn sees_healed_faults(info: Info) -> bool {
+    info.disturbs_nothing || info.needs.iter().any(|need| matches!(need, Capability::DrainNodes | Capability::StopNode))
 }
 
 /// Whether an earlier scenario has left a workload with more replicas, which is then noted.
@@ -401,7 +409,7 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
         deadline_ms: u64::try_from(info.deadline.0.as_millis()).unwrap_or(u64::MAX),
     });
     deployed.used = true;
-    deployed.disturbed_by = if info.disturbs_nothing { deployed.disturbed_by } else { Some(queued.position) };
+    deployed.disturbed_by = deployed.disturbed_by.max((!info.disturbs_nothing).then_some(queued.position));
     placement::record(shared, &ctx);
     let recorder = Recorder::start(&ctx, diagnostics::namespaces(&shared.options.system));
     let result = match attempt(shared, planned, &deployed, &ctx).await {
@@ -423,6 +431,7 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
         shared.emitter.emit(Event::Note { scenario: Some(name.clone()), text });
     }
     let mut observations = ctx.observations.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let result = result.and_then(|()| check_runtime(&ctx, &observations));
     let verdict = verdict(result, &unhealed, &observations);
     let may_be_repeated = unhealed.is_empty() && !shared.interrupted.is_cancelled();
     let open =
@@ -451,6 +460,17 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     }
     retire(shared, &deployed, Some(&format!("{name} {word}"))).await;
     None
+}
+
+/// Broken checks say nothing about the deployment while a node cannot create one of its containers.
+fn check_runtime(ctx: &ScenarioContext, observations: &Observations) -> Result<(), Error> {
+    if !observations.checks.iter().any(CheckResult::is_broken) {
+        return Ok(());
+    }
+    let snapshot = ctx.view().snapshot();
+    let pods = ctx.release.workloads.iter().flat_map(|workload| workload.pods(&snapshot));
+    let mut current = pods.filter(|pod| !ready::is_finished(pod) && pod.metadata.deletion_timestamp.is_none());
+    current.find_map(|pod| runtime_error::of_node(pod)).map_or(Ok(()), Err)
 }
 
 /// Collects diagnostics after a scenario, if they are due. Returns their folder, and what may explain a failure.
@@ -640,6 +660,13 @@ mod tests {
     fn an_error_is_inconclusive_whatever_was_seen() {
         let verdict = verdict(Err(Error::harness("lost the cluster")), &[], &Observations::default());
         assert_eq!(verdict, Verdict::error("lost the cluster"));
+    }
+
+    #[test]
+    fn only_inspections_and_scenarios_of_nodes_see_healed_faults() {
+        assert!(!sees_healed_faults(Info { needs: &[Capability::ShapeNetwork], ..Info::USUAL }));
+        assert!(sees_healed_faults(Info { needs: &[Capability::DrainNodes], ..Info::USUAL }));
+        assert!(sees_healed_faults(Info { disturbs_nothing: true, ..Info::USUAL }));
     }
 
     #[test]

@@ -204,6 +204,12 @@ pub trait Cluster: Send + Sync {
         vec![]
     }
 
+    /// What its nodes lack that usual ones have, if a container that does not start has met that. `spec` is that of its
+    /// pod, and `lines` are its last log lines and the kubelet's message.
+    fn shortcoming(&self, _spec: &Value, _container: &Value, _lines: &[String]) -> Option<Error> {
+        None
+    }
+
     /// What pods have tried to reach since [`Self::forget_activity`]; `None` if the cluster keeps no such record.
     async fn activity(&self) -> Result<Option<Activity>, Error> {
         Ok(None)

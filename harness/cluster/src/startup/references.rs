@@ -69,7 +69,10 @@ impl Existing {
             (object.namespace.clone().unwrap_or_default(), object.name.clone().unwrap_or_default())
         };
         self.kept_out.extend(events.iter().filter(is_kept_out).map(place));
-        let is_relevant = |event: &Event| matches!(event.reason.as_deref(), Some("FailedCreate" | "Unhealthy"));
+        let is_relevant = |event: &Event| match event.reason.as_deref() {
+            Some("FailedMount") => event.message.as_deref().is_some_and(|message| message.contains("hostPath")),
+            reason => matches!(reason, Some("FailedCreate" | "FailedCreatePodSandBox" | "Unhealthy")),
+        };
         for event in events.into_iter().filter(is_relevant) {
             let object = event.involved_object;
             let place = [object.kind, object.namespace, object.name].map(Option::unwrap_or_default);
@@ -77,7 +80,7 @@ impl Existing {
         }
     }
 
-    /// Why the API refused pods of a workload, or a probe of a pod failed, where that has happened.
+    /// Why the API refused pods of a workload, or a pod's probe, sandbox or `hostPath` failed, if that has happened.
     pub fn event_message(&self, kind: &str, namespace: &str, name: &str) -> Option<&str> {
         self.events.get(&[kind, namespace, name].map(str::to_owned)).map(String::as_str)
     }

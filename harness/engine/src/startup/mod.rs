@@ -16,13 +16,13 @@ use crate::system::System;
 use gauntlet_cluster::apply::Refusal;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::images;
-use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::{
     AwaitedJobs, Existing, Problem, SCALED_WITHIN, Startup, WorkloadRef, awaited_driver, below_minimum, late_policies,
     may_be_too_early, met_delays, problems, retried_jobs, unmet_conditions, unready,
 };
 use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_cluster::{Access, Cluster, Progress};
+use gauntlet_cluster::{ready, runtime_error};
 use gauntlet_core::checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, WORKLOAD_STARTS};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::event::{Event, Stage};
@@ -297,6 +297,9 @@ impl Start<'_> {
     /// Why a container that crashes or does not become ready might run elsewhere.
     async fn excuse(&self, problem: &Problem, snapshot: &Snapshot, log: &[String]) -> Option<Error> {
         let name = problem.pod.as_ref()?;
+        if let Some(error) = runtime_error::of_node(problem.pod_in(snapshot)?) {
+            return Some(error);
+        }
         let pod = json!(problem.pod_in(snapshot)?);
         let pod = json!({"kind": "Pod", "spec": pod["spec"]});
         let message = match &problem.cause {
@@ -304,10 +307,16 @@ impl Start<'_> {
             StartupCause::NotReady { message, .. } => Some(self.redactor.text(message)),
             _ => return None,
         };
+        if let Some(error) = message.as_deref().and_then(runtime_error::of_sandbox) {
+            return Some(error);
+        }
         let lines: Vec<String> = log.iter().cloned().chain(message).collect();
         let missed_hosts = self.cluster.missed_hosts(&problem.workload.namespace, name).await;
         let is_meant = |container: &&Value| problem.container.as_ref().is_none_or(|name| container["name"] == *name);
         images::containers(&pod).filter(is_meant).find_map(|container| {
+            if let Some(error) = self.cluster.shortcoming(&pod["spec"], container, &lines) {
+                return Some(Error { message: error.message + &supplies::quoted(&lines), ..error });
+            }
             let supply = self.system.supplies.get(container["image"].as_str()?)?;
             Failing { container, supply, lines: &lines, missed_hosts: &missed_hosts }
                 .excuse(self.system.known_objects())

@@ -1,6 +1,7 @@
 //! A running embedded cluster and its node-level operations.
 
 use super::{ENDED_WITHIN, RESERVED_NODE, convert_error, silence};
+use crate::shortcomings::Nodes;
 use async_trait::async_trait;
 use gauntlet_cluster::host::programs;
 use gauntlet_cluster::provider::Diagnostics;
@@ -15,6 +16,7 @@ use gauntlet_embedded::admin::{Client, ContainerId};
 use gauntlet_embedded::network_faults::{Dial, DialResult};
 use gauntlet_embedded::{ClusterInfo, Handle, Load};
 use gauntlet_histories::checkers::TimeWindow;
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
@@ -38,6 +40,7 @@ pub struct Running {
     pub state_dir: PathBuf,
     /// Whether the simulated delays of real clusters are disabled.
     pub is_ideal: bool,
+    pub nodes: Nodes,
     /// How long DNS caches an answer, if this process launched the cluster.
     pub dns_cache_seconds: Option<u32>,
 }
@@ -240,6 +243,10 @@ impl Cluster for Running {
         let doing = format!("cannot read which hosts {namespace}/{pod} has looked for");
         // They only excuse a failure, so it is still reported if they cannot be read.
         with_timeout(doing, self.admin().missed_hosts(namespace, pod)).await.unwrap_or_default()
+    }
+
+    fn shortcoming(&self, spec: &Value, container: &Value, lines: &[String]) -> Option<Error> {
+        self.nodes.shortcoming(spec, container, lines)
     }
 
     async fn activity(&self) -> Result<Option<Activity>, Error> {

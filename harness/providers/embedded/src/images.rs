@@ -7,7 +7,7 @@ use gauntlet_core::manifests::image::without_tag;
 use gauntlet_embedded::{ImageSpec, RecipeFile};
 use std::path::Path;
 
-/// Recipes for the system's images and for Gauntlet's own tool images.
+/// Recipes for the system's images and for Gauntlet's own tool images. The first one that matches a name runs.
 pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
     let runs = |name: &str, arguments: Vec<String>| ImageSpec {
         images: vec![format!("{name}:*")],
@@ -17,7 +17,7 @@ pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
         ..ImageSpec::default()
     };
     let agent = |name: &str| runs(name, vec!["agent".to_owned()]);
-    let mut recipes = vec![
+    let own = [
         // In any registry, so that `--agent-image` can name it where an embedded cluster is used by its kubeconfig.
         ImageSpec {
             images: ["*.*/gauntlet/agent:*", "*.*/gauntlet-agent:*"].map(str::to_owned).into(),
@@ -43,6 +43,7 @@ pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
             ..agent("natsio/nats-box")
         },
     ];
+    let mut recipes = Vec::new();
     for image in images {
         match &image.runs {
             ImageSource::Standin(service) => {
@@ -56,6 +57,7 @@ pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
             ImageSource::Image(_) => {}
         }
     }
+    recipes.extend(own);
     recipes
 }
 
@@ -78,6 +80,14 @@ mod tests {
         let gateway = recipes.iter().find(|r| r.images == ["cordum-api-gateway:*"]).unwrap();
         assert_eq!(gateway.entrypoint, ["/gauntlet", "standin", "gateway"]);
         assert_eq!(gateway.files, [RecipeFile { host: "/p".into(), container: "/gauntlet".into() }]);
+    }
+
+    #[test]
+    fn a_stand_in_comes_before_the_recipe_of_a_tool() {
+        let listener = Image::new("natsio/nats-box".to_owned(), ImageSource::Listener(vec![]));
+        let recipes = recipes(&[listener], Path::new("/p"));
+        let first = recipes.iter().find(|recipe| recipe.images == ["natsio/nats-box:*"]).unwrap();
+        assert_eq!(first.entrypoint, ["/gauntlet", "agent", "listener"]);
     }
 
     #[test]

@@ -5,7 +5,7 @@
 //! - [`ids`]: user and group ids that pods need
 //! - [`pulls`]: the real images of a deployment; [`images`]: recipes for its stand-ins
 //! - [`nearest`]: programs in place of others that speak the same protocol
-//! - [`silence`]: detects a hung cluster server
+//! - [`silence`]: detects a hung cluster server; [`shortcomings`]: failures that come from what its nodes lack
 //! - [`room`]: the capacity that nodes advertise; [`ignored`]: settings that they do not carry out
 //!
 //! Only the program and tests depend on this crate, so that a change of the embedded Kubernetes rebuilds nothing else.
@@ -19,11 +19,12 @@ mod images;
 mod nearest;
 mod pulls;
 mod room;
+mod shortcomings;
 mod silence;
 
 use async_trait::async_trait;
 use cluster::Running;
-use gauntlet_cluster::host::programs;
+use gauntlet_cluster::host::{packages, programs};
 use gauntlet_cluster::images::{containers, is_listener};
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::{Access, Cluster, Provider};
@@ -154,7 +155,7 @@ impl Provider for Embedded {
 
     fn remarks(&self, objects: &[Value]) -> Vec<Finding> {
         let shortage = room::shortage(Amounts::requested(objects), Amounts::detect());
-        shortage.into_iter().chain(ignored::remark(objects)).collect()
+        shortage.into_iter().chain(ignored::remark(objects)).chain(self.nodes().remark()).collect()
     }
 
     fn parallelism(&self, requested: Option<usize>) -> Result<usize, Error> {
@@ -211,6 +212,8 @@ impl Provider for Embedded {
         if let Some(pulled) = self.pulled.0.get() {
             (config.pulled, config.pulls) = (pulled.for_cluster(&wanted.images), pulled.settings.clone());
         }
+        // Any image may come to a cluster without a deployment.
+        config.needs_layers = wanted.objects.is_empty() || config.pulled.values().any(Option::is_some);
         config.allowed_hosts.clone_from(&self.allowed_hosts);
         gauntlet_embedded::preflight::check(&config).map_err(convert_error)?;
         ids::configure(&mut config, &wanted.objects)?;
@@ -297,13 +300,14 @@ pub struct Listed {
 
 impl Embedded {
     /// Gets images into the cache, and lets all later clusters pull further ones with the same settings.
-    /// Returns the names of those that run as themselves. Only the first call counts.
+    /// [`Provider::supplies`] has the result. Only the first call counts.
     ///
     /// # Errors
     /// The cache cannot be used. Invalid input: an archive is damaged or unsafe.
-    pub async fn pull(&self, wanted: RequiredImages, settings: Settings) -> Result<Vec<String>, Error> {
+    pub async fn pull(&self, wanted: RequiredImages, settings: Settings) -> Result<(), Error> {
         let pulled = Pulled::pull(wanted, settings, &self.state_dir, self.host_access).await?;
-        Ok(self.pulled.0.get_or_init(|| pulled).real())
+        self.pulled.0.get_or_init(|| pulled);
+        Ok(())
     }
 
     /// Removes the cached images that are not in use. Returns the bytes that were removed and that remain.
@@ -342,6 +346,10 @@ impl Embedded {
         self.dns_ttl.unwrap_or_else(|| if self.ideal { 0 } else { seed.within("DNS cache", DNS_CACHE_SECONDS) })
     }
 
+    fn nodes(&self) -> shortcomings::Nodes {
+        shortcomings::Nodes { open_files: gauntlet_embedded::open_files_limit(), has_host_access: self.host_access }
+    }
+
     fn running(&self, info: ClusterInfo, access: Access) -> Running {
         let workers = info.nodes.iter().filter(|node| *node != RESERVED_NODE).cloned().collect();
         let outside = info.outside.iter().map(cluster::outside_host).collect();
@@ -353,6 +361,7 @@ impl Embedded {
             outside,
             handle: Mutex::new(None),
             state_dir,
+            nodes: self.nodes(),
             is_ideal: self.ideal,
             dns_cache_seconds: None,
         }
@@ -362,7 +371,10 @@ impl Embedded {
 /// Converts an error of the embedded cluster. Its remedy becomes a hint; a machine that cannot run a cluster is invalid
 /// input.
 fn convert_error(error: gauntlet_embedded::Error) -> Error {
-    let remedy = error.remedy();
+    let remedy = match &error {
+        gauntlet_embedded::Error::MissingProgram { package, .. } => Some(packages::install_command(&[package])),
+        error => error.remedy(),
+    };
     let message = error.to_string();
     let converted = match error {
         gauntlet_embedded::Error::NoUserNamespace { .. }
@@ -401,7 +413,7 @@ mod tests {
             package: "nftables".into(),
         });
         assert_eq!(error.exit_code(), gauntlet_core::ExitCode::BadInput);
-        assert_eq!(error.hints, ["apt-get install nftables"]);
+        assert_eq!(error.hints, [packages::install_command(&["nftables"])]);
     }
 
     #[test]

@@ -1,0 +1,129 @@
+//! Tells a runtime that could not create a container from a program that ran, or that its image lacks. Pure.
+//!
+//! Kubernetes gives one reason for all errors of the runtime, so only their text says whose fault they are. An unknown
+//! error is the node's: no program of the deployment has run.
+
+use gauntlet_core::Error;
+use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
+use kube::ResourceExt;
+
+/// What runc, crun and containerd say, in lower case, if the pod or its image is wrong on every node.
+const OF_POD: [&str; 20] = [
+    // The command.
+    "exec: \"",
+    "executable file",
+    "open executable",
+    "no command specified",
+    "argument list too long",
+    // Variables, the working directory and the user.
+    "invalid environment variable",
+    "chdir",
+    "cwd must be",
+    "unable to find user",
+    "no users found",
+    "no groups found",
+    // A mount that does not fit what is at its path.
+    "not a directory",
+    "is a directory",
+    "inside /proc",
+    // Limits within which no process starts.
+    "oom-killed",
+    "memory limit",
+    // Settings that the kernel does not know.
+    "write sysctl",
+    "write /proc/sys",
+    "open /proc/sys",
+    "separate kernel namespace",
+];
+
+/// The error of the node's runtime that keeps a container of this pod from running, if there is one.
+pub fn of_node(pod: &Pod) -> Option<Error> {
+    let status = pod.status.as_ref()?;
+    let mut containers = status.init_container_statuses.iter().chain(&status.container_statuses).flatten();
+    containers.find_map(|container| {
+        let message = refusal(container).filter(|message| !is_of_pod(message))?;
+        Some(error(&format!("the container {}/{}", pod.name_any(), container.name), message))
+    })
+}
+
+/// The same for the pod's sandbox, from the text that says why the pod is not ready. Only events tell of that.
+pub fn of_sandbox(why: &str) -> Option<Error> {
+    let is_waiting = why.contains("ContainerCreating") && why.contains("Failed to create pod sandbox");
+    (is_waiting && !is_of_pod(why)).then(|| error("the pod's sandbox", why))
+}
+
+fn error(what: &str, message: &str) -> Error {
+    // The layers above the runtime each add a prefix.
+    let reason = message.split_once("OCI runtime create failed: ").map_or(message, |(_, reason)| reason);
+    Error::harness(format!("the node's runtime could not create {what}: {}", reason.trim_end_matches(": unknown")))
+}
+
+/// What the runtime said when it last refused a container that does not run.
+fn refusal(container: &ContainerStatus) -> Option<&str> {
+    let state = container.state.as_ref().filter(|state| state.running.is_none())?;
+    if let Some(waiting) = &state.waiting
+        && matches!(waiting.reason.as_deref(), Some("CreateContainerError" | "RunContainerError"))
+    {
+        return waiting.message.as_deref();
+    }
+    let end = state.terminated.as_ref().or_else(|| container.last_state.as_ref()?.terminated.as_ref())?;
+    end.message.as_deref().filter(|_| matches!(end.reason.as_deref(), Some("StartError" | "ContainerCannotRun")))
+}
+
+fn is_of_pod(message: &str) -> bool {
+    let message = message.to_lowercase();
+    // A mount point cannot be created below a read-only volume.
+    let lacks_mount_point = message.contains("read-only file system") && message.contains("mount");
+    (lacks_mount_point && !message.contains("cgroup")) || OF_POD.iter().any(|words| message.contains(words))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{Value, json};
+
+    fn pod(state: Value, reason: &str, message: &str) -> Pod {
+        let last = json!({"terminated": {"exitCode": 128, "reason": reason, "message": message}});
+        let container = json!({"name": "web", "state": state, "lastState": last});
+        serde_json::from_value(json!({"status": {"containerStatuses": [container]}})).unwrap()
+    }
+
+    #[test]
+    fn a_refusal_is_the_nodes_unless_it_names_a_mistake_of_the_pod() {
+        for (message, is_of_node) in [
+            ("can't get final child's PID from pipe: EOF", true),
+            ("cgroups in hybrid mode not supported, drop all controllers from cgroupv2", true),
+            ("unable to apply cgroup configuration: mkdir /sys/fs/cgroup/a: read-only file system", true),
+            ("error mounting \"proc\" to rootfs at \"/proc\": operation not permitted", true),
+            ("open /dev/null: no such file or directory", true),
+            ("exec: \"serve\": executable file not found in $PATH", false),
+            ("exec: \"/app\": permission denied", false),
+            ("executable file `/app` not found: No such file or directory", false),
+            ("error mounting \"/a\" to rootfs at \"/etc/app.conf\": not a directory", false),
+            ("error mounting \"/a\" to rootfs at \"/settings/tls\": mkdir: read-only file system", false),
+            ("container init was OOM-killed (memory limit too low?)", false),
+        ] {
+            let pod = pod(json!({"waiting": {"reason": "CrashLoopBackOff"}}), "StartError", message);
+            assert_eq!(of_node(&pod).is_some(), is_of_node, "{message}");
+        }
+    }
+
+    #[test]
+    fn only_the_latest_attempt_counts_and_only_if_no_program_ran() {
+        for (state, last_reason, is_of_node) in [
+            (json!({"waiting": {"reason": "CreateContainerError", "message": "no space left"}}), "Error", true),
+            (json!({"waiting": {"reason": "CreateContainerConfigError", "message": "no secret"}}), "Error", false),
+            (json!({"waiting": {"reason": "CrashLoopBackOff"}}), "Error", false),
+            (json!({"terminated": {"exitCode": 128, "reason": "Error"}}), "StartError", false),
+            (json!({"running": {}}), "StartError", false),
+        ] {
+            assert_eq!(of_node(&pod(state.clone(), last_reason, "broken pipe")).is_some(), is_of_node, "{state}");
+        }
+    }
+
+    #[test]
+    fn a_sandbox_that_failed_counts_only_while_the_pod_waits_for_it() {
+        assert!(of_sandbox("a: web ContainerCreating (Failed to create pod sandbox: no address)").is_some());
+        assert!(of_sandbox("a: web running, not ready (Failed to create pod sandbox: no address)").is_none());
+    }
+}
