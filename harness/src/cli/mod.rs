@@ -115,8 +115,8 @@ pub enum Command {
     AgentImage(AgentImageArgs),
     /// Remove clusters, objects and faults left behind by runs that were killed
     Clean(CleanArgs),
-    /// Check this machine for missing programs and settings
-    Doctor(SystemArgs),
+    /// Try a cluster and a pod on this machine, and say what is missing
+    Doctor(DoctorArgs),
     /// Show the results of a run and regenerate its reports
     Report(ReportArgs),
     /// Make one report and one exit code of the shards of a run or an audit
@@ -267,10 +267,6 @@ pub struct AgentImageArgs {
     /// Name and tag of the image, in a registry that the cluster pulls from
     #[arg(value_name = "IMAGE")]
     pub name: String,
-
-    /// Image from which its libraries are taken (default: that of this machine's distribution)
-    #[arg(long, value_name = "IMAGE")]
-    pub agent_base: Option<String>,
 }
 
 #[derive(Debug, Args)]
@@ -288,6 +284,16 @@ pub struct SystemArgs {
     /// System under test: the name of a bundled one, or a folder with a system.yaml
     #[arg(long, default_value = gauntlet_systems::DEFAULT, value_name = "NAME|DIR")]
     pub system: String,
+}
+
+#[derive(Debug, Args)]
+pub struct DoctorArgs {
+    #[command(flatten)]
+    pub system: SystemArgs,
+
+    /// Do not fetch Kubernetes and etcd if they are missing
+    #[arg(long)]
+    pub no_install: bool,
 }
 
 #[derive(Debug, Args)]

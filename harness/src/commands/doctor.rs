@@ -1,114 +1,107 @@
-//! `gauntlet doctor`: reports what this machine lacks and how to install it.
+//! `gauntlet doctor`: tries an embedded cluster on this machine, and says what that proved or what to do.
 
+use super::new_run_id;
 use super::providers::{self, Details};
-use crate::cli::SystemArgs;
+use crate::cli::DoctorArgs;
 use crate::console::print_line;
-use gauntlet_cluster::host;
-use gauntlet_cluster::host::programs::{Program, Tool};
-use gauntlet_cluster::{Provider, render};
-use gauntlet_core::{Error, ExitCode};
+use crate::interrupt;
+use gauntlet_cluster::host::programs::{self, Program, Tool};
+use gauntlet_cluster::progress::Logged;
+use gauntlet_cluster::provider::ClusterSpec;
+use gauntlet_cluster::self_test::{self, Volume};
+use gauntlet_cluster::view::View;
+use gauntlet_cluster::{Cluster, Provider, host, render};
+use gauntlet_core::{Contract, Error, ExitCode};
 use gauntlet_provider_embedded::{ControlPlane, Embedded};
 use gauntlet_systems as systems;
-use std::path::PathBuf;
+use std::fmt::Display;
 
+/// Only the embedded cluster decides the exit code. What some runs need besides is a note.
+///
 /// # Errors
 /// The system does not exist.
-pub async fn doctor(arguments: &SystemArgs) -> Result<ExitCode, Error> {
-    let contract = systems::load(&arguments.system, &scenarios::registry::sections())?.contract;
-    let needed = host::programs::needed(&contract, &[], &Tool::ALL, &[]);
-    let found: Vec<Found> = needed.iter().map(|program| (*program, host::programs::find(program.name))).collect();
-    program_lines(&found).into_iter().for_each(print_line);
-    let missing = missing(&found);
-    let mut lacking = !missing.is_empty();
-    for release in host::programs::outdated(&needed).await {
-        print_line(format!(
-            "note     {:14} older than {}, which `gauntlet run` installs",
-            release.programs.join(", "),
-            release.version
-        ));
-    }
+pub async fn doctor(arguments: &DoctorArgs) -> Result<ExitCode, Error> {
+    let system = &arguments.system.system;
+    let contract = systems::load(system, &scenarios::registry::sections())?.contract;
+    let works = check_programs() && check_cluster(arguments.no_install).await;
     match render::find_renderer().await {
-        Ok(renderer) => print_line(format!("ok       {:14} {renderer}", "renderer")),
-        Err(why) => {
-            print_line(format!("note     {:14} {why}: bundled systems come rendered, others need one", "renderer"))
-        }
-    }
-    let control_plane = ControlPlane { no_install: true, ..ControlPlane::default() };
-    match control_plane.programs(None).await {
-        Ok(found) => print_line(format!("ok       {:14} {}", "kubernetes", found.api_server.display())),
-        Err(_) => print_line(format!(
-            "note     {:14} {} or etcd is missing, which `gauntlet run` fetches",
-            "kubernetes", control_plane.version
-        )),
-    }
-    match Embedded::default().check().await {
-        Ok(()) => print_line(format!("ok       {:14} this machine can run embedded clusters", "cluster")),
-        Err(error) => {
-            lacking = true;
-            print_line(format!("missing  {:14} {error}", "cluster"));
-            further(&error.hints, &missing).for_each(|hint| print_line(format!("hint: {hint}")));
-        }
+        Ok(renderer) => print("ok", "renderer", renderer),
+        Err(why) => print("note", "renderer", format!("{why}: a run fetches one if it needs it")),
     }
     match providers::kind(&Details::default())?.check().await {
-        Ok(()) => print_line(format!("ok       {:14} this machine can run kind clusters", "kind")),
-        Err(error) => print_line(format!("note     {:14} {error}", "kind")),
+        Ok(()) => print("ok", "kind", "kind and Docker answer; no cluster was tried"),
+        Err(error) => print("note", "kind", error),
     }
-    Ok(if lacking { ExitCode::Inconclusive } else { ExitCode::Passed })
+    note_packages(system, &contract);
+    Ok(if works { ExitCode::Passed } else { ExitCode::Inconclusive })
 }
 
-/// A required program and its path, if it is installed.
-type Found = (Program, Option<PathBuf>);
-
-fn missing(found: &[Found]) -> Vec<Program> {
-    found.iter().filter(|(_, path)| path.is_none()).map(|(program, _)| *program).collect()
+/// Whether the machine has the programs that every embedded cluster needs.
+fn check_programs() -> bool {
+    let needed = programs::cluster_programs();
+    for program in &needed {
+        match programs::find(program.name) {
+            Some(path) => print("ok", program.name, path.display()),
+            None => print("missing", program.name, "embedded clusters need it"),
+        }
+    }
+    let missing = programs::missing(&needed);
+    print_install_command(&missing);
+    missing.is_empty()
 }
 
-/// A line for each program, and one command for all that are missing.
-fn program_lines(found: &[Found]) -> Vec<String> {
-    let line = |(program, path): &Found| match path {
-        Some(path) => format!("ok       {:14} {}", program.name, path.display()),
-        None => format!("missing  {:14} in the package {}", program.name, program.package),
+/// Whether an embedded cluster starts and passes its self-test.
+async fn check_cluster(no_install: bool) -> bool {
+    let control_plane = ControlPlane { no_install, ..ControlPlane::default() };
+    let Err(error) = try_cluster(&Embedded { control_plane, ..Embedded::default() }).await else { return true };
+    print("failed", "cluster", &error);
+    error.hints.iter().for_each(|hint| print_line(format!("hint: {hint}")));
+    // crun has stood in for runc, which works on more machines.
+    print_install_command(&programs::missing(&programs::CLUSTER));
+    false
+}
+
+async fn try_cluster(provider: &Embedded) -> Result<(), Error> {
+    provider.check().await?;
+    let kubernetes = provider.control_plane.programs(None).await?;
+    print("ok", "kubernetes", kubernetes.api_server.display());
+    let interrupted = interrupt::token()?;
+    let cluster = provider.launch(ClusterSpec::bare(new_run_id().to_string(), 1)).await?;
+    print("ok", "cluster", format!("Kubernetes {} started, and can mount the layers of images", kubernetes.version));
+    let tested = tokio::select! {
+        tested = try_pod(cluster.as_ref()) => tested,
+        ended = cluster.ended(&Logged) => Err(ended),
+        () = interrupted.cancelled() => Err(Error::harness("interrupted")),
     };
-    let missing = missing(found);
-    let command = (!missing.is_empty()).then(|| format!("hint: {}", host::install_command(&missing)));
-    found.iter().map(line).chain(command).collect()
+    provider.remarks(&[]).iter().for_each(|remark| print("note", "limits", remark));
+    tested.and(cluster.shutdown().await)
 }
 
-/// The hints that the install command for the `missing` programs does not already cover.
-fn further<'a>(hints: &'a [String], missing: &'a [Program]) -> impl Iterator<Item = &'a String> {
-    let is_known = |hint: &str| missing.iter().any(|program| hint == format!("apt-get install {}", program.package));
-    hints.iter().filter(move |hint| !is_known(hint))
+async fn try_pod(cluster: &dyn Cluster) -> Result<(), Error> {
+    self_test::run(cluster, &View::watch(cluster.access()), Volume::Claim, &Logged).await?;
+    print("ok", "self-test", self_test::PROOF);
+    if !cluster.enforces_limits() {
+        print("note", "limits", "cgroups cannot be written, so pods have no limits of CPU and memory");
+    }
+    Ok(())
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    const MISSING: [Program; 3] = [
-        Program::new("redis-cli", "redis-tools"),
-        Program::new("redis-sentinel", "redis-tools"),
-        Program::new("runc", "runc"),
-    ];
-
-    #[test]
-    fn one_command_installs_everything_that_is_missing() {
-        let there = (Program::new("nft", "nftables"), Some(PathBuf::from("/usr/sbin/nft")));
-        assert_eq!(program_lines(std::slice::from_ref(&there)), ["ok       nft            /usr/sbin/nft"]);
-        let found: Vec<Found> = std::iter::once(there).chain(MISSING.map(|program| (program, None))).collect();
-        let expected = [
-            "ok       nft            /usr/sbin/nft",
-            "missing  redis-cli      in the package redis-tools",
-            "missing  redis-sentinel in the package redis-tools",
-            "missing  runc           in the package runc",
-            "hint: apt-get install --no-install-recommends redis-tools runc",
-        ];
-        assert_eq!(program_lines(&found), expected);
+/// Names the packaged programs that only this system uses, and that the machine lacks.
+fn note_packages(system: &str, contract: &Contract) {
+    let mut missing = programs::missing(&programs::needed(contract, &[], &Tool::ALL, &[]));
+    missing.retain(|program| !programs::cluster_programs().contains(program));
+    if !missing.is_empty() {
+        let names: Vec<&str> = missing.iter().map(|program| program.name).collect();
+        print("note", system, format!("a run of it installs these, or uses their images: {}", names.join(", ")));
     }
+}
 
-    #[test]
-    fn hints_do_not_repeat_packages_of_the_install_command() {
-        let hints = ["apt-get install runc", "run it as root"].map(str::to_owned);
-        assert_eq!(further(&hints, &MISSING).collect::<Vec<_>>(), ["run it as root"]);
-        assert_eq!(further(&hints, &[]).count(), 2);
+fn print_install_command(missing: &[Program]) {
+    if !missing.is_empty() {
+        print_line(format!("hint: {}", host::install_command(missing)));
     }
+}
+
+fn print(state: &str, subject: &str, text: impl Display) {
+    print_line(format!("{state:8} {subject:11} {text}"));
 }

@@ -2,14 +2,19 @@
 //!
 //! - `build`: images and their archives; `servers`: Debian's registry, and a front for it that misbehaves
 //! - [`containers`]: what a container of an image gets; [`verdicts`]: what follows when one does not run
+//! - [`machines`]: unusual callers, and faults of the machine
 //! - [`registries`]: pulls; [`cache`]: what is kept of them; [`hostile`]: layers that attack
+//! - [`unusual`]: layers of rare builders; [`environments`]: behind a proxy, and without apt
 
 mod build;
 mod cache;
 mod containers;
+mod environments;
 mod hostile;
+mod machines;
 mod registries;
 mod servers;
+mod unusual;
 mod verdicts;
 
 use crate::support::{Ended, Place, ended};
@@ -35,7 +40,7 @@ fn start(place: &Place, objects: &[Value], options: &[&str]) -> Command {
     std::fs::write(&file, manifests(objects)).unwrap();
     let arguments = ["run", file.to_str().unwrap(), "--nodes", "1", "--ideal", "--only", "deployment.ready"];
     let mut command = place.command(&[&arguments, options].concat());
-    command.env("DOCKER_CONFIG", place.path("docker")).env("NO_PROXY", "127.0.0.1,localhost");
+    command.env("DOCKER_CONFIG", place.path("docker"));
     command
 }
 
@@ -64,5 +69,14 @@ fn layers(place: &Place) -> usize {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::concat([verdicts::tests(), containers::tests(), registries::tests(), cache::tests(), hostile::tests()])
+    live_test::concat([
+        verdicts::tests(),
+        containers::tests(),
+        registries::tests(),
+        cache::tests(),
+        hostile::tests(),
+        unusual::tests(),
+        environments::tests(),
+        machines::tests(),
+    ])
 }

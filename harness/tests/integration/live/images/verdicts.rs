@@ -7,7 +7,7 @@ use serde_json::json;
 use std::io::Write;
 
 /// A place with the archive `layout`, whose image `shop/web:1` runs this script.
-fn with_script(script: &str) -> Place {
+pub(super) fn with_script(script: &str) -> Place {
     live_test::require_root();
     let place = Place::new();
     Image::from_layers(&[Layer::busybox()], json!({"Cmd": ["sh", "-ec", script]}))
