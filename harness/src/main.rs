@@ -13,6 +13,8 @@ mod console;
 mod deployment;
 mod interrupt;
 
+use embedded_transfer::Proxies;
+use gauntlet_cluster::notice::notice;
 use gauntlet_core::ExitCode;
 
 fn main() -> std::process::ExitCode {
@@ -29,7 +31,22 @@ fn main() -> std::process::ExitCode {
     }
 }
 
+/// The Kubernetes library refuses odd values of these variables, and some programs would send loopback to a proxy.
+#[allow(unsafe_code)]
+fn normalise_proxies() {
+    let proxies = Proxies::from_environment();
+    proxies.invalid().for_each(|name| notice(format!("warning: {name} is not the URL of a proxy, and is ignored")));
+    for (name, value) in proxies.normalised() {
+        // SAFETY: no other thread has been started yet.
+        match value {
+            Some(value) => unsafe { std::env::set_var(name, value) },
+            None => unsafe { std::env::remove_var(name) },
+        }
+    }
+}
+
 fn start(cli: cli::Cli) -> Result<ExitCode, gauntlet_core::Error> {
+    normalise_proxies();
     console::init_logging(cli.verbose);
     // Fails only if a provider is installed already, which is fine.
     let _ = rustls::crypto::ring::default_provider().install_default();

@@ -11,10 +11,10 @@ pub fn client(configure: impl Fn(ClientBuilder) -> ClientBuilder) -> Result<Clie
     configure(Client::builder()).build().or_else(|_| plain(&configure))
 }
 
-/// A client for plain HTTP, which looks for no certificate authorities.
+/// A client for plain HTTP, which looks for no certificate authorities and uses no proxy.
 ///
 /// # Errors
 /// As with [`client`].
 pub fn plain(configure: impl Fn(ClientBuilder) -> ClientBuilder) -> Result<Client> {
-    configure(Client::builder().tls_certs_only([])).build().context("the HTTP client could not be set up")
+    configure(Client::builder().tls_certs_only([]).no_proxy()).build().context("the HTTP client could not be set up")
 }

@@ -68,7 +68,7 @@ mod tests {
         let leaving = CancellationToken::new();
         let router = closing_connections(listener::router(), leaving.clone());
         let server = tokio::spawn(serve(bound, router, CancellationToken::new()));
-        let client = http_client::plain(|builder| builder.no_proxy()).unwrap();
+        let client = http_client::plain(|builder| builder).unwrap();
         let connection_header = async || client.get(&url).send().await.unwrap().headers().get(CONNECTION).cloned();
         assert_eq!(connection_header().await, None);
         leaving.cancel();

@@ -2,9 +2,11 @@
 //!
 //! - [`retry`]: the layer of the client that retries requests
 //! - `explain`: why an API server cannot be used
+//! - `proxy`: the proxy through which it is reached
 //! - `quoted_value`: shortens the API's messages
 
 mod explain;
+mod proxy;
 mod quoted_value;
 pub mod retry;
 
@@ -103,9 +105,11 @@ impl Access {
 
     async fn with_options(path: &Path, options: KubeConfigOptions) -> Result<Self, Error> {
         let doing = || format!("cannot use the kubeconfig {}", path.display());
-        let mut config = kube::Config::from_custom_kubeconfig(read(path)?, &options)
+        let file = read(path)?;
+        let mut config = kube::Config::from_custom_kubeconfig(file.clone(), &options)
             .await
             .map_err(|error| explain::bad_kubeconfig(path, &error))?;
+        config.proxy_url = proxy::choose(&file, options.context.as_deref(), &config.cluster_url)?;
         // The client's built-in retries would hide an eviction that a disruption budget refused.
         config.default_retry = false;
         let server = config.cluster_url.to_string();
@@ -191,7 +195,9 @@ impl Access {
                 format!("is the cluster running, and are its address and the credentials in {file} up to date?"),
             ),
         };
-        Error::input(format!("cannot use the API server {}: {why}", self.server)).hint(hint)
+        let error = Error::input(format!("cannot use the API server {}: {why}", self.server));
+        let proxy = read(&self.kubeconfig).ok().and_then(|it| proxy::hint(&it, self.context.as_deref(), &self.server));
+        proxy.into_iter().fold(error, Error::hint).hint(hint)
     }
 }
 

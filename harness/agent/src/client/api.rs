@@ -82,7 +82,7 @@ impl Api {
     /// The variable of a secret is not set.
     pub fn new(config: &ApiConfig, connects_within: Duration, within: Duration) -> Result<Self> {
         let common = |builder: ClientBuilder| {
-            let builder = builder.connect_timeout(connects_within).timeout(within).redirect(Policy::none()).no_proxy();
+            let builder = builder.connect_timeout(connects_within).timeout(within).redirect(Policy::none());
             let builder = builder.tls_backend_preconfigured(Tls::new(&[]).with_alpn(&[HTTP1]));
             // With port 0, the URL's port is used.
             config.addresses.iter().fold(builder, |builder, (host, ip)| builder.resolve(host, SocketAddr::new(*ip, 0)))

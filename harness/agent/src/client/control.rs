@@ -104,7 +104,7 @@ pub async fn send_command(args: ControlArgs) -> Result<ExitCode> {
         ControlCommand::History => ("history", false),
         ControlCommand::Peers => ("peers", false),
     };
-    let client = http_client::plain(|builder| builder.timeout(Duration::from_secs(args.timeout)).no_proxy())?;
+    let client = http_client::plain(|builder| builder.timeout(Duration::from_secs(args.timeout)))?;
     let url = format!("http://{}/{word}", args.addr);
     let request = if is_order { client.post(&url) } else { client.get(&url) };
     let answer = request.send().await.with_context(|| format!("no client answers at {}", args.addr))?;

@@ -83,8 +83,7 @@ impl ServicesClient {
     pub fn new(config: &Config) -> Result<Self> {
         let tls = Tls::new(&config.services);
         let common = |builder: ClientBuilder, protocols: &[&str]| {
-            let builder =
-                builder.redirect(Policy::none()).no_proxy().tls_backend_preconfigured(tls.with_alpn(protocols));
+            let builder = builder.redirect(Policy::none()).tls_backend_preconfigured(tls.with_alpn(protocols));
             // With port 0, the URL's port is used.
             let known = config.services.iter().filter_map(|service| Some((host(&service.url)?, service.address?)));
             known.fold(builder, |builder, (host, address)| builder.resolve(host, SocketAddr::new(address, 0)))

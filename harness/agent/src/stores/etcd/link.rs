@@ -140,7 +140,7 @@ impl EtcdLink {
             endpoints.iter().all(|it| it.starts_with("http://")),
             "ETCD_ENDPOINTS must be URLs such as http://etcd-0:2379"
         );
-        let http = http_client::plain(|builder| builder.timeout(timeout).no_proxy())?;
+        let http = http_client::plain(|builder| builder.timeout(timeout))?;
         Ok(Self { http, endpoints })
     }
 

@@ -1,0 +1,39 @@
+//! The proxy for an API server. The library's own choice compares `NO_PROXY` with the proxy, not with the server.
+
+use embedded_transfer::Proxies;
+use gauntlet_core::Error;
+use http::Uri;
+use kube::config::Kubeconfig;
+
+/// The `proxy-url` of the context's cluster, or else the proxy that the environment names for `server`.
+///
+/// # Errors
+/// It is of a kind that cannot be used. The library's error would show its password.
+pub fn choose(file: &Kubeconfig, context: Option<&str>, server: &Uri) -> Result<Option<Uri>, Error> {
+    let proxy = stated(file, context).or_else(|| Proxies::from_environment().for_cluster(server));
+    let Some(proxy) = proxy else { return Ok(None) };
+    match proxy.scheme_str().unwrap_or_default() {
+        "http" | "https" | "socks5" => Ok(Some(proxy)),
+        // The library lets every such proxy resolve names.
+        "socks5h" => Ok(proxy.to_string().replacen("socks5h", "socks5", 1).parse().ok()),
+        _ => Err(Error::input(format!("cannot use the proxy {} for {server}", proxy.host().unwrap_or_default()))
+            .hint("begin its URL with http://, https:// or socks5://")),
+    }
+}
+
+fn stated(file: &Kubeconfig, context: Option<&str>) -> Option<Uri> {
+    let name = context.or(file.current_context.as_deref())?;
+    let context = file.contexts.iter().find(|it| it.name == name)?.context.as_ref()?;
+    let cluster = file.clusters.iter().find(|it| it.name == context.cluster)?.cluster.as_ref()?;
+    cluster.proxy_url.as_ref()?.parse().ok()
+}
+
+/// What to check if a server does not answer and is reached through a proxy.
+pub fn hint(file: &Kubeconfig, context: Option<&str>, server: &str) -> Option<String> {
+    let proxy = choose(file, context, &server.parse().ok()?).ok()??;
+    let other_way = match stated(file, context) {
+        Some(_) => "`proxy-url` in the kubeconfig names it",
+        None => "add the server to NO_PROXY to reach it directly",
+    };
+    Some(format!("the request went to the proxy {}, which may be the cause; {other_way}", proxy.host()?))
+}

@@ -1,0 +1,102 @@
+//! Why a request has failed, and whether the next one may succeed.
+
+use std::error::Error;
+use std::io;
+use std::time::{Duration, SystemTime};
+
+use reqwest::Response;
+use reqwest::header::RETRY_AFTER;
+
+/// A resolver that fails later than this has waited for a server. glibc's and musl's give up after five seconds.
+const RESOLVER_KNOWS_WITHIN: Duration = Duration::from_secs(4);
+
+/// Its message has no URL, which may be signed or have a password.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{message}")]
+pub struct Failure {
+    pub kind: Kind,
+    pub message: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// The name is unknown, there is no route, or the connection is refused: so it is on a machine without a network.
+    Unreachable,
+    /// Nothing came in time.
+    Silent,
+    /// The server is overloaded, or the connection broke. With the pause that the server asks for.
+    Disturbed(Option<Duration>),
+    /// Another attempt would end alike, as with a missing file or a certificate that is not trusted.
+    Permanent,
+}
+
+impl Failure {
+    pub fn permanent(message: impl Into<String>) -> Self {
+        Self { kind: Kind::Permanent, message: message.into() }
+    }
+
+    /// Whether the same request may well succeed in another run.
+    pub fn is_transient(&self) -> bool {
+        matches!(self.kind, Kind::Silent | Kind::Disturbed(_))
+    }
+
+    /// For a response whose status is not the wanted one.
+    pub fn from_status(response: &Response) -> Self {
+        let status = response.status().as_u16();
+        let pause = response.headers().get(RETRY_AFTER).and_then(|it| pause(it.to_str().ok()?, SystemTime::now()));
+        let kind = if matches!(status, 408 | 429 | 500..) { Kind::Disturbed(pause) } else { Kind::Permanent };
+        Self { kind, message: format!("HTTP status {status}") }
+    }
+
+    /// For an error that came `after` this time.
+    pub(crate) fn from_error(error: reqwest::Error, after: Duration) -> Self {
+        let error = error.without_url();
+        let causes: Vec<_> = std::iter::successors(Some(&error as &dyn Error), |error| cause(*error)).collect();
+        let message = causes.last().map(ToString::to_string).unwrap_or_default();
+        // The types of the errors of a tunnel, and of a resolver behind them, are private.
+        let says = |words: &str| causes.iter().any(|cause| cause.to_string().contains(words));
+        let is_unresolved = error.is_dns() || says("dns error");
+        let is_of_tls = error.is_connect() && causes.iter().any(|cause| cause.is::<rustls::Error>());
+        let kind = if error.is_timeout() || (is_unresolved && after > RESOLVER_KNOWS_WITHIN) {
+            Kind::Silent
+        } else if is_unresolved || causes.iter().filter_map(|cause| cause.downcast_ref()).any(has_no_way) {
+            Kind::Unreachable
+        } else if is_of_tls || error.is_builder() || error.is_redirect() || says("proxy authorization required") {
+            Kind::Permanent
+        } else {
+            Kind::Disturbed(None)
+        };
+        Self { kind, message: if error.is_timeout() { "no answer in time".to_owned() } else { message } }
+    }
+}
+
+/// `source()` of an `io::Error` would skip the error that it wraps.
+fn cause<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a (dyn Error + 'static)> {
+    match error.downcast_ref::<io::Error>() {
+        Some(error) => error.get_ref().map(|wrapped| wrapped as &dyn Error),
+        None => error.source(),
+    }
+}
+
+fn has_no_way(error: &io::Error) -> bool {
+    use io::ErrorKind::{AddrNotAvailable, ConnectionRefused, HostUnreachable, NetworkUnreachable, PermissionDenied};
+    [AddrNotAvailable, ConnectionRefused, HostUnreachable, NetworkUnreachable, PermissionDenied].contains(&error.kind())
+}
+
+/// Rule: RFC 9110, "Retry-After".
+fn pause(header: &str, now: SystemTime) -> Option<Duration> {
+    let until_date = || httpdate::parse_http_date(header).ok()?.duration_since(now).ok();
+    header.parse().ok().map(Duration::from_secs).or_else(until_date)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_asks_for_a_pause_in_seconds_or_by_a_date() {
+        for (header, seconds) in [("7", Some(7)), ("Thu, 01 Jan 1970 00:00:30 GMT", Some(30)), ("soon", None)] {
+            assert_eq!(pause(header, SystemTime::UNIX_EPOCH), seconds.map(Duration::from_secs), "{header}");
+        }
+    }
+}
