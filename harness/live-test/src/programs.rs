@@ -10,6 +10,7 @@ use std::process::Command;
 /// The programs that tests may install, each with its package.
 const PACKAGES: &[(&str, &str)] = &[
     ("busybox", "busybox-static"),
+    ("bzip2", "bzip2"),
     ("chromium", "chromium"),
     ("curl", "curl"),
     ("git", "git"),
@@ -22,6 +23,7 @@ const PACKAGES: &[(&str, &str)] = &[
     ("pip3", "python3-pip"),
     ("redis-server", "redis-server"),
     ("runc", "runc"),
+    ("xz", "xz-utils"),
 ];
 
 /// Runs of Gauntlet hold the same lock while they install.

@@ -2,6 +2,7 @@
 
 use clap::Args;
 use gauntlet_core::Error;
+use gauntlet_core::manifests::list;
 use gauntlet_provider_embedded::{AllowedHost, Mirror, Policy, Settings};
 use std::path::PathBuf;
 
@@ -13,11 +14,13 @@ const PULL_VARIABLE: &str = "GAUNTLET_PULL";
 /// The limit of the cache of images, in MiB.
 const CACHE_VARIABLE: &str = "GAUNTLET_IMAGE_CACHE_MIB";
 
+const DOCKER_SETTINGS: &str = "/etc/docker/daemon.json";
+
 #[derive(Debug, Default, Args)]
 pub struct ImageArgs {
     /// Images from `docker save`, or an OCI layout
     ///
-    /// Can be repeated. A file may be compressed with gzip or zstd.
+    /// Can be repeated. A file may be compressed with gzip, zstd, xz or bzip2.
     #[arg(long, help_heading = IMAGES, value_name = "PATH")]
     pub image_archive: Vec<PathBuf>,
 
@@ -59,7 +62,7 @@ impl ImageArgs {
             return Err(Error::input(format!("{} does not exist", absent.display())));
         }
         let defaults = Settings::default();
-        Ok(Settings {
+        let mut settings = Settings {
             policy: self.pull.unwrap_or(default),
             archives: self.image_archive.clone(),
             asks_engines: !is_packaged,
@@ -67,7 +70,22 @@ impl ImageArgs {
             insecure: self.insecure_registry.clone(),
             authorities: self.registry_ca.clone(),
             cache_limit: variable::<u32>(CACHE_VARIABLE)?.map_or(defaults.cache_limit, |mib| u64::from(mib) << 20),
-        })
+        };
+        // Most machines have no such file, and on some only root may read it.
+        if let Ok(text) = std::fs::read_to_string(DOCKER_SETTINGS) {
+            add_mirrors_of_docker(&mut settings, &text);
+        }
+        Ok(settings)
+    }
+}
+
+/// Adds the mirrors that Docker's daemon has for its default registry. Those with a login in their URL are left out.
+fn add_mirrors_of_docker(settings: &mut Settings, daemon: &str) {
+    let Ok(daemon) = serde_json::from_str(daemon) else { return };
+    for (scheme, place) in list(&daemon, "registry-mirrors").filter_map(|url| url.as_str()?.split_once("://")) {
+        let Ok(mirror) = format!("docker.io={place}").parse::<Mirror>() else { continue };
+        settings.insecure.extend((scheme == "http").then(|| mirror.host.clone()));
+        settings.mirrors.push(mirror);
     }
 }
 
@@ -80,4 +98,17 @@ fn variable<T: std::str::FromStr<Err: std::fmt::Display>>(name: &str) -> Result<
 pub fn replacement(text: &str) -> Result<(String, String), String> {
     let parts = text.split_once('=').filter(|(name, image)| !name.is_empty() && !image.is_empty());
     parts.map(|(name, image)| (name.to_owned(), image.to_owned())).ok_or_else(|| "expected NAME=IMAGE".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mirror_of_docker_is_reached_by_plain_http_only_if_its_url_says_so() {
+        let mut settings = Settings::default();
+        add_mirrors_of_docker(&mut settings, r#"{"registry-mirrors": ["https://a.example/", "http://b.example:80"]}"#);
+        assert_eq!(Vec::from_iter(settings.mirrors.iter().map(|it| &it.host)), ["a.example", "b.example:80"]);
+        assert_eq!(settings.insecure, ["b.example:80"]);
+    }
 }

@@ -1,17 +1,28 @@
-//! Reads streams that may be compressed with gzip or zstd.
+//! Reads streams that may be compressed with gzip, zstd, xz or bzip2.
 
 use std::io::{self, BufReader, Read};
+
+use bzip2::bufread::MultiBzDecoder;
+use lzma_rust2::XzReader;
+
+/// A stream chooses the size of its dictionary. `xz -9` needs a quarter of this.
+const XZ_MEMORY_KIB: u32 = 256 << 10;
 
 pub(crate) const BUFFER: usize = 128 << 10;
 
 /// The content of a stream, and whether it was compressed. Media types are often wrong, so the first bytes decide.
 pub fn decompressed<'a>(mut stream: impl Read + 'a) -> io::Result<(Box<dyn Read + 'a>, bool)> {
     let mut magic = Vec::new();
-    stream.by_ref().take(4).read_to_end(&mut magic)?;
+    stream.by_ref().take(10).read_to_end(&mut magic)?;
     let stream = BufReader::with_capacity(BUFFER, io::Cursor::new(magic.clone()).chain(stream));
     Ok(match magic[..] {
         [0x1f, 0x8b, ..] => (Box::new(flate2::bufread::MultiGzDecoder::new(stream)), true),
-        [0x28, 0xb5, 0x2f, 0xfd] => (Box::new(zstd::Decoder::with_buffer(stream)?), true),
+        // The second is a frame that decoders skip.
+        [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50..=0x5f, 0x2a, 0x4d, 0x18, ..] => {
+            (Box::new(zstd::Decoder::with_buffer(stream)?), true)
+        }
+        [0xfd, b'7', b'z', b'X', b'Z', 0, ..] => (Box::new(XzReader::new_mem_limit(stream, true, XZ_MEMORY_KIB)), true),
+        [b'B', b'Z', b'h', _, b'1', b'A', b'Y', b'&', b'S', b'Y'] => (Box::new(MultiBzDecoder::new(stream)), true),
         _ => (Box::new(stream), false),
     })
 }

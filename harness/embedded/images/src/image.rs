@@ -51,7 +51,8 @@ pub enum Failure {
     /// It may exist, but cannot be had here: no registry can be reached or may be asked, or one refuses.
     #[error("{0}")]
     Unavailable(String),
-    /// What was delivered is damaged or unsafe, or cannot be stored.
+    /// What was delivered is damaged or unsafe or cannot be stored, or its registry is silent or busy.
+    /// Nothing runs in its place.
     #[error("{0}")]
     Unusable(String),
 }

@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use embedded_transfer::Notify;
 use futures::future::try_join_all;
 use oci_client::Reference;
 use parking_lot::Mutex;
@@ -25,6 +26,7 @@ pub struct Puller {
     /// Bytes of layers that were not in the cache: read so far, and in all.
     read: AtomicU64,
     wanted: AtomicU64,
+    notify: Notify,
 }
 
 impl Puller {
@@ -39,7 +41,13 @@ impl Puller {
         let names: Vec<Reference> = names.iter().filter_map(|name| name.parse().ok()).collect();
         archives.iter_mut().for_each(|archive| archive.complete_names(&names));
         let (leases, read, wanted) = Default::default();
-        Ok(Self { settings, cache, archives, leases, turns: Semaphore::new(AT_ONCE), read, wanted })
+        Ok(Self { settings, cache, archives, leases, turns: Semaphore::new(AT_ONCE), read, wanted, notify: drop })
+    }
+
+    /// Lets it say when it repeats a request.
+    #[must_use]
+    pub fn notifying(self, notify: Notify) -> Self {
+        Self { notify, ..self }
     }
 
     /// The bytes that have been read, and how many there are as far as is known.
@@ -115,11 +123,12 @@ impl Puller {
         Ok(self.keep(&image.layers).await?.then_some(image))
     }
 
-    /// Only the registry itself can say that an image does not exist: a mirror may lack it.
+    /// Only the registry itself can say that an image does not exist: a mirror may lack it, and a busy one may have it.
     async fn download(&self, reference: &Reference, secrets: &[String]) -> Result<Image, Failure> {
+        let any_unusable = |all: &[Failure]| all.iter().any(|failure| matches!(failure, Failure::Unusable(_)));
         let mut failures = Vec::new();
         for place in registry::places(reference, &self.settings) {
-            let stored = match registry::find(&place, &self.settings, secrets).await {
+            let stored = match registry::find(&place, &self.settings, secrets, self.notify).await {
                 Ok((repository, offer)) => self.store(&repository, offer).await,
                 Err(failure) => Err(failure),
             };
@@ -130,13 +139,14 @@ impl Puller {
                         .map_err(Failure::unusable("cannot write to the cache"))?;
                     return Ok(image);
                 }
-                Err(missing @ Failure::Missing(_)) if place == *reference => return Err(missing),
+                Err(missing @ Failure::Missing(_)) if place == *reference && !any_unusable(&failures) => {
+                    return Err(missing);
+                }
                 Err(failure) => failures.push(failure),
             }
         }
         let why = failures.iter().map(Failure::to_string).collect::<Vec<_>>().join("; ");
-        let is_unusable = failures.iter().any(|failure| matches!(failure, Failure::Unusable(_)));
-        Err(if is_unusable { Failure::Unusable(why) } else { Failure::Unavailable(why) })
+        Err(if any_unusable(&failures) { Failure::Unusable(why) } else { Failure::Unavailable(why) })
     }
 
     async fn store(&self, source: &dyn Source, offer: AvailableImage) -> Result<Image, Failure> {

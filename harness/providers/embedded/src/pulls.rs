@@ -90,6 +90,7 @@ impl Pulled {
         let names = Vec::from_iter(wanted.keys().cloned());
         let puller =
             Puller::new(settings.clone(), cache, &names).await.map_err(|failure| Error::input(failure.to_string()))?;
+        let puller = puller.notifying(notice);
         if !names.is_empty() && !settings.archives.is_empty() && !names.iter().any(|name| puller.is_archived(name)) {
             let archived = Some(puller.archived().collect::<Vec<_>>().join(", ")).filter(|names| !names.is_empty());
             let archived =

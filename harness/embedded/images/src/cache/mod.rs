@@ -9,8 +9,10 @@
 //! ```
 //!
 //! - [`worker`]: the process that writes and removes layers
-//! - `unpack`: from a tar stream to files
+//! - `entries`: reads a tar stream; `sparse`: its files with holes; `unpack`: writes them
 
+mod entries;
+mod sparse;
 pub(crate) mod unpack;
 pub mod worker;
 

@@ -4,13 +4,16 @@
 //! docs.kernel.org/filesystems/overlayfs.
 
 use std::fs::{self, File, Permissions};
-use std::io::{self, BufReader, BufWriter, Read};
+use std::io::{self, BufRead, BufReader, BufWriter, Read, Seek, SeekFrom};
 use std::os::unix::fs::{PermissionsExt, lchown, symlink};
 use std::path::{Component, Path, PathBuf};
 
+use super::entries::{Entry, skip_padding};
+use super::sparse::Layout;
 use crate::compression::BUFFER;
 use rustix::fs::{AtFlags, CWD, FileType, Mode, Timespec, Timestamps, XattrFlags, lsetxattr, mknodat, utimensat};
-use tar::{Entry, EntryType};
+use rustix::io::Errno;
+use tar::EntryType;
 
 /// What an entry takes on a disk beside its content, so that a limit also holds for empty files.
 const BLOCK: u64 = 4096;
@@ -20,34 +23,52 @@ const WHITEOUT: (&str, &str) = (".wh.", ".wh..opq");
 
 /// Returns the size of the files in bytes, which is at most `limit`.
 pub fn unpack(layer: impl Read, limit: u64) -> io::Result<u64> {
-    let mut size = 0_u64;
-    for entry in tar::Archive::new(BufReader::with_capacity(BUFFER, layer)).entries()? {
-        let mut entry = entry?;
-        let name = entry.path()?.into_owned();
-        size = size.saturating_add(entry.size()).saturating_add(BLOCK);
-        let written = match size <= limit {
-            true => below_root(&name).and_then(|path| write(&mut entry, &path)),
-            false => Err(io::Error::other(format!(
-                "with it the layer is larger than the {} MiB that the cache has for one",
-                limit >> 20
-            ))),
-        };
-        written.map_err(|error| io::Error::other(format!("entry {:.200?}: {error}", name.to_string_lossy())))?;
+    let mut stream = BufReader::with_capacity(BUFFER, layer);
+    let mut size = 0;
+    while let Some(entry) = Entry::read(&mut stream)? {
+        let named = |error| io::Error::other(format!("entry {:.200?}: {error}", entry.path().to_string_lossy()));
+        size = add(&entry, &mut stream, size, limit).map_err(named)?;
     }
     Ok(size)
 }
 
-fn below_root(name: &Path) -> io::Result<PathBuf> {
-    match name.components().any(|part| part == Component::ParentDir) {
-        true => Err(io::Error::other("a path with `..` could lead out of the image")),
-        false => Ok(Path::new("/").join(name).components().collect()),
+/// Adds an entry to a layer of this size, and returns the new size.
+fn add(entry: &Entry, stream: &mut impl BufRead, size: u64, limit: u64) -> io::Result<u64> {
+    let layout = Layout::read(entry, stream)?;
+    let size = size.saturating_add(layout.size).saturating_add(BLOCK);
+    if size > limit {
+        let why = format!("with it the layer is larger than the {} MiB that the cache has for one", limit >> 20);
+        return Err(io::Error::other(why));
     }
+    let announced = layout.stored();
+    let mut content = stream.take(announced);
+    write(entry, &below_root(&entry.path())?, |path| write_file(&layout, &mut content, path))?;
+    // A whiteout may have content too.
+    io::copy(&mut content, &mut io::sink())?;
+    let found = announced - content.limit();
+    if found < announced {
+        return Err(io::Error::other(format!("wrong size: {announced} bytes were announced, and it has {found}")));
+    }
+    skip_padding(stream, announced).map(|()| size)
 }
 
-fn write(entry: &mut Entry<'_, impl Read>, path: &Path) -> io::Result<()> {
-    let kind = entry.header().entry_type();
+/// `..` undoes the name before it, even that of a link.
+fn below_root(name: &Path) -> io::Result<PathBuf> {
+    let mut path = PathBuf::from("/");
+    for part in name.components() {
+        if let Component::Normal(name) = part {
+            path.push(name);
+        } else if part == Component::ParentDir && !path.pop() {
+            return Err(io::Error::other("a path with `..` could lead out of the image"));
+        }
+    }
+    Ok(path)
+}
+
+fn write(entry: &Entry, path: &Path, write_file: impl FnOnce(&Path) -> io::Result<()>) -> io::Result<()> {
+    let kind = entry.kind();
     // The root of a container is that of its writable layer.
-    let Some(parent) = path.parent().filter(|_| kind != EntryType::XGlobalHeader) else { return Ok(()) };
+    let Some(parent) = path.parent() else { return Ok(()) };
     let no_parent =
         |error| io::Error::other(format!("its parent is a file, or a link that leads out of the layer: {error}"));
     fs::create_dir_all(parent).map_err(no_parent)?;
@@ -55,7 +76,7 @@ fn write(entry: &mut Entry<'_, impl Read>, path: &Path) -> io::Result<()> {
         return hide(parent, hidden);
     }
     make_room(path, kind.is_dir())?;
-    let target = || entry.link_name()?.ok_or_else(|| io::Error::other("the link has no target"));
+    let target = || entry.link_target().ok_or_else(|| io::Error::other("the link has no target"));
     match kind {
         EntryType::Directory => fs::create_dir_all(path)?,
         EntryType::Symlink => symlink(target()?, path)?,
@@ -64,13 +85,20 @@ fn write(entry: &mut Entry<'_, impl Read>, path: &Path) -> io::Result<()> {
             return below_root(&target()?).and_then(|target| fs::hard_link(target, path)).map_err(outside);
         }
         EntryType::Fifo => mknodat(CWD, path, FileType::Fifo, Mode::empty(), 0)?,
-        EntryType::Regular | EntryType::Continuous | EntryType::GNUSparse => write_file(entry, path)?,
-        // Base images have the usual ones, and the runtime mounts its own over them.
-        EntryType::Char if parent == Path::new("/dev") => return Ok(()),
-        EntryType::Char | EntryType::Block => return Err(io::Error::other("an image must not have a device node")),
+        EntryType::Regular => write_file(path)?,
+        EntryType::Char if is_whiteout(entry) => {
+            return Ok(mknodat(CWD, path, FileType::CharacterDevice, Mode::empty(), 0)?);
+        }
+        // No device is ever created. A socket cannot be opened, hides what lower layers have, and takes hard links.
+        EntryType::Char | EntryType::Block => mknodat(CWD, path, FileType::Socket, Mode::empty(), 0)?,
         other => return Err(io::Error::other(format!("its type {other:?} is not that of a file"))),
     }
     set_attributes(entry, path)
+}
+
+/// Whether a device has the number 0:0, as in a layer that was packed straight from a folder of overlayfs.
+fn is_whiteout(entry: &Entry) -> bool {
+    matches!((entry.header.device_major(), entry.header.device_minor()), (Ok(Some(0)), Ok(Some(0))))
 }
 
 fn hide(directory: &Path, name: &str) -> io::Result<()> {
@@ -104,42 +132,48 @@ fn make_room(path: &Path, for_directory: bool) -> io::Result<()> {
     }
 }
 
-fn write_file(entry: &mut Entry<'_, impl Read>, path: &Path) -> io::Result<()> {
-    let announced = entry.size();
-    let capacity = usize::try_from(announced).map_or(BUFFER, |size| size.min(BUFFER));
+fn write_file(layout: &Layout, content: &mut impl Read, path: &Path) -> io::Result<()> {
+    let capacity = usize::try_from(layout.size).map_or(BUFFER, |size| size.min(BUFFER));
     let mut file = BufWriter::with_capacity(capacity, File::create_new(path)?);
-    let size = io::copy(entry, &mut file)?;
-    file.into_inner()?;
-    match size == announced {
-        true => Ok(()),
-        false => Err(io::Error::other(format!("wrong size: {announced} bytes were announced, and it has {size}"))),
+    for (offset, length) in &layout.parts {
+        file.seek(SeekFrom::Start(*offset))?;
+        io::copy(&mut content.take(*length), &mut file)?;
     }
+    let file = file.into_inner()?;
+    if layout.stored() < layout.size { file.set_len(layout.size) } else { Ok(()) }
 }
 
 /// In this order, since a change of the owner clears set-user-id bits and capabilities.
-fn set_attributes(entry: &mut Entry<'_, impl Read>, path: &Path) -> io::Result<()> {
-    let header = entry.header().clone();
-    // Some builders leave these fields empty.
-    let [uid, gid] = [header.uid(), header.gid()].map(|id| u32::try_from(id.unwrap_or(0)).map_err(io::Error::other));
-    let uid = uid?;
-    let gid = gid?;
+fn set_attributes(entry: &Entry, path: &Path) -> io::Result<()> {
+    let header = &entry.header;
+    // Some builders leave fields empty.
+    let id =
+        |key, field: Option<u64>| u32::try_from(entry.number(key)?.or(field).unwrap_or(0)).map_err(io::Error::other);
+    let uid = id("uid", header.uid().ok())?;
+    let gid = id("gid", header.gid().ok())?;
     let unmapped =
         |error| io::Error::other(format!("cannot give it to {uid}:{gid}; only root's clusters have all ids: {error}"));
     if (uid, gid) != (0, 0) {
         lchown(path, Some(uid), Some(gid)).map_err(unmapped)?;
     }
     if !header.entry_type().is_symlink() {
-        fs::set_permissions(path, Permissions::from_mode(header.mode()? & 0o7777))?;
-        for extension in entry.pax_extensions()?.into_iter().flatten() {
-            let extension = extension?;
-            let name = extension.key().ok().and_then(|key| key.strip_prefix("SCHILY.xattr."));
-            if let Some(name) = name.filter(|name| is_kept(name)) {
-                lsetxattr(path, name, extension.value_bytes(), XattrFlags::empty())?;
-            }
-        }
+        fs::set_permissions(path, Permissions::from_mode(header.mode().unwrap_or(0) & 0o7777))?;
+        set_extended_attributes(entry, path)?;
     }
     let time = Timespec { tv_sec: header.mtime().unwrap_or(0).cast_signed(), tv_nsec: 0 };
     Ok(utimensat(CWD, path, &Timestamps { last_access: time, last_modification: time }, AtFlags::SYMLINK_NOFOLLOW)?)
+}
+
+fn set_extended_attributes(entry: &Entry, path: &Path) -> io::Result<()> {
+    let all = entry.records.iter().filter_map(|(key, value)| Some((key.strip_prefix("SCHILY.xattr.")?, value)));
+    for (name, value) in all.filter(|(name, value)| is_kept(name) && !value.is_empty()) {
+        match lsetxattr(path, name, value, XattrFlags::empty()) {
+            // Only files and directories can have those of users, and not on every file system.
+            Err(Errno::PERM | Errno::NOTSUP) if name.starts_with("user.") => {}
+            set => set.map_err(|error| io::Error::other(format!("cannot set {name:.100?}: {error}")))?,
+        }
+    }
+    Ok(())
 }
 
 /// File capabilities and users' attributes. Those of overlayfs would let a layer point into others.

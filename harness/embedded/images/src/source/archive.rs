@@ -186,7 +186,9 @@ impl Files {
         for entry in tar::Archive::new(&file).entries_with_seek()? {
             // The library's error quotes the bytes that it has read.
             let entry = entry.map_err(|_| {
-                io::Error::other("it is cut off, or not a tar file that is plain or compressed with gzip or zstd")
+                io::Error::other(
+                    "it is cut off, or not a tar file that is plain or compressed with gzip, zstd, xz or bzip2",
+                )
             })?;
             let path = plain(&entry.path()?);
             match entry.link_name()? {

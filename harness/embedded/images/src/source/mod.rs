@@ -2,7 +2,7 @@
 //!
 //! - [`archive`]: files of `docker save`, and OCI layouts
 //! - [`engine`]: the local Docker or Podman
-//! - [`registry`]: registries and their mirrors; `credentials`: logins for them
+//! - [`registry`]: registries and their mirrors; `credentials`: logins for them; `session`: their use
 //!
 //! Rules: github.com/opencontainers/image-spec, "Image Index", "Image Manifest" and "Image Configuration".
 
@@ -10,12 +10,14 @@ pub mod archive;
 mod credentials;
 pub mod engine;
 pub mod registry;
+mod session;
 
 use std::pin::Pin;
 
 use async_trait::async_trait;
-use oci_client::config::{Architecture, ConfigFile, Os};
+use oci_client::config::{Architecture, Config, Os};
 use oci_client::manifest::{ImageIndexEntry, OciDescriptor, OciManifest};
+use serde::Deserialize;
 use tokio::io::{AsyncBufRead, AsyncReadExt};
 
 use crate::{Failure, Image, Origin, digest};
@@ -98,12 +100,28 @@ async fn read(source: &dyn Source, location: &str) -> Result<Vec<u8>, Failure> {
     Ok(bytes)
 }
 
+/// What a run needs of a configuration. Builders write the other parts, such as the history, in many ways.
+#[derive(Deserialize)]
+struct ConfigFile {
+    os: Option<Os>,
+    architecture: Option<Architecture>,
+    config: Option<Config>,
+    rootfs: Root,
+}
+
+#[derive(Deserialize)]
+struct Root {
+    diff_ids: Option<Vec<String>>,
+}
+
 fn offer(digest: String, origin: Origin, config: &[u8], blobs: Vec<Blob>) -> Result<AvailableImage, Failure> {
     let file: ConfigFile = serde_json::from_slice(config).map_err(Failure::unusable("its configuration is invalid"))?;
-    if !is_this_machine(&file.os, &file.architecture) {
-        return Err(other_platform(&format!("{}/{}", file.os, file.architecture)));
+    let os = file.os.filter(|it| !it.to_string().is_empty()).unwrap_or(Os::Linux);
+    let architecture = file.architecture.filter(|it| !it.to_string().is_empty()).unwrap_or_default();
+    if !is_this_machine(&os, &architecture) {
+        return Err(other_platform(&format!("{os}/{architecture}")));
     }
-    let layers = file.rootfs.diff_ids;
+    let layers = file.rootfs.diff_ids.unwrap_or_default();
     if layers.len() != blobs.len() || layers.len() > MOST_LAYERS {
         let listed = blobs.len();
         let described = layers.len();
@@ -140,6 +158,12 @@ fn other_platform(platforms: &str) -> Failure {
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn a_configuration_needs_no_platform_and_no_valid_history() {
+        let config = json!({"architecture": "", "created": "", "history": [null], "rootfs": {"diff_ids": null}});
+        assert!(offer(String::new(), Origin::Engine(String::new()), config.to_string().as_bytes(), vec![]).is_ok());
+    }
 
     #[test]
     fn an_index_yields_the_plainest_entry_for_this_machine() {

@@ -50,6 +50,14 @@ impl Layer {
         })
     }
 
+    /// Extended records for the next entry.
+    pub fn records(mut self, records: &[(&str, &[u8])]) -> Self {
+        let mut builder = tar::Builder::new(Vec::new());
+        builder.append_pax_extensions(records.iter().copied()).unwrap();
+        self.0.extend(builder.get_ref());
+        self
+    }
+
     pub fn entry(mut self, name: &str, content: &[u8], change: impl FnOnce(&mut Header)) -> Self {
         let mut header = Header::new_gnu();
         header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());

@@ -16,12 +16,18 @@ fn a_hostile_layer_is_invalid_input_and_touches_nothing() {
     let folder = outside.path().to_str().unwrap();
     let empty = Layer::default;
     let link = || empty().link(EntryType::Symlink, "out", folder);
+    let holes = |size: &[u8], map: &[u8]| {
+        empty().records(&[("GNU.sparse.size", size), ("GNU.sparse.map", map)]).file("holes", b"")
+    };
     for (layer, says) in [
         (empty().file(&format!("../../../../../..{folder}/new"), b""), "could lead out of the image"),
         (link().file("out/new", b""), "a link that leads out of the layer"),
         (link().file("out/.wh.kept", b""), "a link that leads out of the layer"),
         (empty().link(EntryType::Link, "copy", &format!("{folder}/kept")), "the hard link is not in the layer"),
-        (empty().entry("disk", b"", |header| header.set_entry_type(EntryType::Block)), "device node"),
+        (empty().records(&[("path", b"a/../../new")]).file("new", b""), "could lead out of the image"),
+        (empty().records(&[("comment", &vec![b'a'; 2 << 20])]).file("new", b""), "a header is larger than"),
+        (holes(b"1", b"0,4096"), "its list of holes is invalid"),
+        (holes(b"1000000000000000", b"0,0"), "larger than"),
         (empty().file("a/.wh...", b""), "the whiteout names no file"),
         (empty().entry("huge", b"", |header| header.set_size(1 << 50)), "larger than"),
         (empty().entry("short", b"", |header| header.set_size(4096)), "wrong size"),

@@ -5,8 +5,11 @@ use super::servers::Registry;
 use super::{assert_says, layers, only_getting, run};
 use crate::support::{Ended, Place};
 use serde_json::json;
+use std::collections::HashSet;
 use std::io::Write;
 use std::os::unix::fs::PermissionsExt;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
 
 const PASSWORD: &str = "correct-horse-41";
 
@@ -48,7 +51,7 @@ fn an_image_is_pulled_by_tag_by_digest_for_this_platform_and_from_a_mirror() {
         entry
     });
     let index = json!({"schemaVersion": 2, "mediaType": INDEX, "manifests": manifests}).to_string();
-    registry.put("all", INDEX, index.as_bytes(), &[]);
+    registry.put("shop/web", "all", INDEX, index.as_bytes(), &[]);
     assert_says(&pull(&place, host, ":all"), 3, &[&format!("{} from the registry", digest(index.as_bytes()))]);
     assert_eq!(layers(&place), 1, "the other platform is not pulled");
 
@@ -150,22 +153,95 @@ fn a_download_that_breaks_off_or_lies_leaves_nothing_and_a_slow_one_shows_progre
             let _ = client.write_all(&response);
         })
     };
-    for host in
-        [front(|response, middle, _| response.truncate(middle)), front(|response, middle, _| response[middle] ^= 1)]
-    {
+    let breaks_off = front(|response, middle, _| match response.starts_with(b"HTTP/1.1 206") {
+        true => *response = b"HTTP/1.0 404 Not Found\r\n\r\n".into(),
+        false => response.truncate(middle),
+    });
+    for host in [breaks_off, front(|response, middle, _| response[middle] ^= 1)] {
         assert_says(&pull(&place, &host, ":1"), 3, &[&format!("web:1: not run: layer {layer}")]);
         assert_eq!(layers(&place), 0);
     }
     let slow = front(|response, middle, client| {
         let _ = client.write_all(response.drain(..middle).as_slice());
         // The fault: longer than the interval of progress.
-        std::thread::sleep(std::time::Duration::from_secs(7));
+        std::thread::sleep(Duration::from_secs(7));
     });
     assert_says(&pull(&place, &slow, ":1"), 3, &["getting images: 0.1 of 0.3 MB", "from the registry"]);
 }
 
+fn every_request_of_a_pull_may_fail_once() {
+    let place = Place::new();
+    let (registry, image) = filled(&place);
+    let layer = digest(&image.blobs[1]);
+    let seen = Arc::new(Mutex::new(HashSet::new()));
+    let host = registry.front(move |head, response, client| {
+        let path = head.split(' ').nth(1).unwrap();
+        let mut seen = seen.lock().unwrap();
+        // The token expires when the layer has broken off.
+        let token = if seen.iter().any(|path: &String| path.contains(&layer)) { "second" } else { "first" };
+        let is_first = seen.insert(path.to_owned());
+        let realm = format!("Bearer realm=\"http://{}/token\"", client.local_addr().unwrap());
+        let _ = match is_first {
+            true if path.contains(&layer) => client.write_all(&response[..response.len() / 2]),
+            true if path.contains("/blobs/") => Ok(()),
+            true if path.contains("/manifests/") => write!(client, "HTTP/1.0 429 Later\r\nretry-after: 2\r\n\r\n"),
+            true => write!(client, "HTTP/1.0 503 Busy\r\n\r\n"),
+            _ if path.starts_with("/token") => {
+                write!(client, "HTTP/1.0 200 OK\r\n\r\n{}", json!({"access_token": token}))
+            }
+            _ if head.contains(&format!("Bearer {token}")) => client.write_all(&response),
+            _ => write!(client, "HTTP/1.0 401 Unauthorized\r\nwww-authenticate: {realm}\r\n\r\n"),
+        };
+    });
+    let started = Instant::now();
+    let ended = pull(&place, &host, ":1");
+    assert_says(&ended, 3, &["429; trying again in 2.0 s", &format!("{} from the registry", image.digest())]);
+    assert_eq!(ended.stderr.matches("trying again").count(), 5, "{}", ended.stderr);
+    assert!(started.elapsed() > Duration::from_secs(2));
+}
+
+fn nothing_runs_in_place_of_an_image_whose_registry_is_busy() {
+    let place = Place::new();
+    let registry = Registry::start(&place, |_| {});
+    let host = registry.front(|_, _, client| drop(write!(client, "HTTP/1.0 429 Later\r\nretry-after: 900\r\n\r\n")));
+    let objects = [super::deployment("cache", json!({"image": format!("{host}/library/redis:7")}))];
+    let ended = run(&place, &objects, &["--pull", "always", "--insecure-registry", &host, "--stand-ins"]);
+    assert_says(&ended, 3, &["cannot run the image", "HTTP status 429, and it asks to wait 900 s"]);
+}
+
+fn a_server_to_which_a_registry_redirects_gets_no_password() {
+    let place = Place::new();
+    let (registry, _) = filled(&place);
+    let storage = registry.front(|head, response, client| match head.contains(BASIC) {
+        true => drop(write!(client, "HTTP/1.0 400 Bad Request\r\n\r\n")),
+        false => drop(client.write_all(&response)),
+    });
+    let host = registry.front(move |head, _, client| {
+        let path = head.split(' ').nth(1).unwrap();
+        let _ = match head.contains(BASIC) {
+            true => write!(client, "HTTP/1.0 307 Elsewhere\r\nlocation: http://{storage}{path}\r\n\r\n"),
+            false => write!(client, "HTTP/1.0 401 Unauthorized\r\nwww-authenticate: Basic\r\n\r\n"),
+        };
+    });
+    configure_docker(&place, json!({"auths": {&host: {"auth": BASIC}}}));
+    assert_says(&pull(&place, &host, ":1"), 3, &["from the registry"]);
+}
+
+fn a_manifest_with_another_digest_is_refused() {
+    let place = Place::new();
+    let (registry, image) = filled(&place);
+    let other = Image::with_data("other", 1).manifest;
+    let host =
+        registry.front(move |_, _, client| drop(client.write_all(&[b"HTTP/1.0 200 OK\r\n\r\n", &other[..]].concat())));
+    assert_says(&pull(&place, &host, &format!("@{}", image.digest())), 3, &["sent a wrong manifest"]);
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
+        every_request_of_a_pull_may_fail_once,
+        nothing_runs_in_place_of_an_image_whose_registry_is_busy,
+        a_server_to_which_a_registry_redirects_gets_no_password,
+        a_manifest_with_another_digest_is_refused,
         an_image_is_pulled_by_tag_by_digest_for_this_platform_and_from_a_mirror,
         a_tag_that_does_not_exist_fails_with_the_words_of_the_registry,
         a_password_comes_from_a_pull_secret_or_from_docker_and_reaches_no_report,

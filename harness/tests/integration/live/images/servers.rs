@@ -35,14 +35,14 @@ impl Registry {
 
     /// Pushes an image as `shop/web:TAG`.
     pub fn push(&self, tag: &str, image: &Image) {
-        self.put(tag, MANIFEST, &image.manifest, &image.blobs);
+        self.put("shop/web", tag, MANIFEST, &image.manifest, &image.blobs);
     }
 
     #[tokio::main(flavor = "current_thread")]
-    pub async fn put(&self, tag: &str, media_type: &str, manifest: &[u8], blobs: &[Vec<u8>]) {
+    pub async fn put(&self, name: &str, tag: &str, media_type: &str, manifest: &[u8], blobs: &[Vec<u8>]) {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let client = reqwest::Client::builder().no_proxy().build().unwrap();
-        let repository = format!("http://{}/v2/shop/web", self.host);
+        let repository = format!("http://{}/v2/{name}", self.host);
         for blob in blobs {
             let begun = client.post(format!("{repository}/blobs/uploads/")).send().await.unwrap();
             let upload = format!("{}&digest={}", begun.headers()["location"].to_str().unwrap(), digest(blob));

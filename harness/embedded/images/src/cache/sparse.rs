@@ -1,0 +1,73 @@
+//! Where the content of an entry belongs in its file, which may have holes.
+//!
+//! Rule: the manual of GNU tar, "Storing Sparse Files".
+
+use std::io::{self, BufRead};
+
+use tar::{GnuExtSparseHeader, GnuHeader, GnuSparseHeader};
+
+use super::entries::{Entry, decimal, skip_padding};
+
+pub struct Layout {
+    /// Of the file with its holes, in bytes.
+    pub size: u64,
+    /// The offset and the length of each part that follows in the stream. All lie within the size.
+    pub parts: Vec<(u64, u64)>,
+}
+
+impl Layout {
+    /// Reads the list of parts, if one precedes the content.
+    pub fn read(entry: &Entry, stream: &mut impl BufRead) -> io::Result<Self> {
+        let old = entry.header.as_gnu().filter(|_| entry.header.entry_type().is_gnu_sparse());
+        let (size, numbers) = match (old, entry.number("GNU.sparse.realsize")?, entry.number("GNU.sparse.size")?) {
+            (Some(header), ..) => (header.real_size()?, in_headers(header, stream)?),
+            (_, Some(size), _) => (size, in_content(stream)?),
+            (.., Some(size)) => (size, in_records(entry).ok_or_else(invalid)?),
+            _ => (entry.size()?, vec![0, entry.size()?]),
+        };
+        let parts: Vec<_> = numbers.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect();
+        let end = parts.iter().try_fold(0, |end, (at, length)| at.checked_add(*length).filter(|_| *at >= end));
+        end.filter(|end| *end <= size).map(|_| Self { size, parts }).ok_or_else(invalid)
+    }
+
+    /// The bytes of all parts.
+    pub fn stored(&self) -> u64 {
+        self.parts.iter().map(|(_, length)| length).sum()
+    }
+}
+
+fn invalid() -> io::Error {
+    io::Error::other("its list of holes is invalid")
+}
+
+fn in_headers(header: &GnuHeader, stream: &mut impl BufRead) -> io::Result<Vec<u64>> {
+    let listed = |parts: &[GnuSparseHeader]| -> io::Result<Vec<u64>> {
+        parts.iter().filter(|part| !part.is_empty()).flat_map(|part| [part.offset(), part.length()]).collect()
+    };
+    let mut numbers = listed(&header.sparse)?;
+    let mut goes_on = header.is_extended();
+    while goes_on {
+        let mut further = GnuExtSparseHeader::new();
+        stream.read_exact(further.as_mut_bytes())?;
+        numbers.extend(listed(further.sparse())?);
+        goes_on = further.is_extended();
+    }
+    Ok(numbers)
+}
+
+fn in_content(stream: &mut impl BufRead) -> io::Result<Vec<u64>> {
+    let mut length = 0;
+    let mut next = || {
+        let mut line = Vec::new();
+        length += stream.read_until(b'\n', &mut line)? as u64;
+        decimal(line.trim_ascii_end()).ok_or_else(invalid)
+    };
+    let numbers = (0..next()?.saturating_mul(2)).map(|_| next()).collect::<io::Result<_>>()?;
+    skip_padding(stream, length).map(|()| numbers)
+}
+
+fn in_records(entry: &Entry) -> Option<Vec<u64>> {
+    let keys = ["GNU.sparse.map", "GNU.sparse.offset", "GNU.sparse.numbytes"];
+    let lists = entry.records.iter().filter(|(key, _)| keys.contains(&key.as_str()));
+    lists.flat_map(|(_, list)| list.split(|byte| *byte == b',')).map(decimal).collect()
+}

@@ -1,0 +1,114 @@
+//! Requests to one repository of a registry, with the password or the token that it asks for.
+//!
+//! Rule: distribution.github.io/distribution/spec/auth/token.
+
+use embedded_transfer::{Client, Failure, body};
+use oci_client::secrets::RegistryAuth;
+use parking_lot::Mutex;
+use reqwest::header::{HeaderMap, WWW_AUTHENTICATE};
+use reqwest::{RequestBuilder, Response, StatusCode, Url};
+use serde_json::Value;
+
+/// How a registry wants a client to log in.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Challenge {
+    Password,
+    /// With a token from the service at this URL.
+    Token(Url),
+}
+
+impl Challenge {
+    /// That of the answer to a request for `url`. A server to which a registry redirects gets no login.
+    pub fn from_response(url: &str, response: &Response) -> Option<Self> {
+        Url::parse(url).ok().filter(|url| url.origin() == response.url().origin())?;
+        let headers = response.headers().get_all(WWW_AUTHENTICATE).into_iter().filter_map(|it| it.to_str().ok());
+        let headers: Vec<&str> = headers.collect();
+        let service = headers.iter().copied().find_map(token_service);
+        (!headers.is_empty()).then(|| service.map_or(Self::Password, Self::Token))
+    }
+}
+
+fn token_service(header: &str) -> Option<Url> {
+    let mut challenges = http_auth::ChallengeParser::new(header).map_while(Result::ok);
+    let bearer = challenges.find(|it| it.scheme.eq_ignore_ascii_case("bearer"))?;
+    let value = |name| bearer.params.iter().find(|it| it.0.eq_ignore_ascii_case(name)).map(|it| it.1.to_unescaped());
+    Url::parse_with_params(&value("realm")?, value("service").map(|service| ("service", service))).ok()
+}
+
+pub struct Session {
+    pub client: Client,
+    pub login: RegistryAuth,
+    /// The URL that ends with `/v2/`.
+    api: String,
+    repository: String,
+    /// What requests carry.
+    granted: Mutex<RegistryAuth>,
+}
+
+impl Session {
+    pub fn new(client: Client, api: &str, repository: &str, login: RegistryAuth) -> Self {
+        let granted = Mutex::new(RegistryAuth::Anonymous);
+        Self { client, login, api: api.to_owned(), repository: repository.to_owned(), granted }
+    }
+
+    /// One attempt to meet a challenge. Returns `false` if the token service refuses.
+    pub async fn log_in(&self, challenge: &Challenge) -> Result<bool, Failure> {
+        let granted = match challenge {
+            Challenge::Password => Some(self.login.clone()),
+            Challenge::Token(service) => self.token(service.clone()).await?.map(RegistryAuth::Bearer),
+        };
+        Ok(granted.map(|granted| *self.granted.lock() = granted).is_some())
+    }
+
+    async fn token(&self, mut service: Url) -> Result<Option<String>, Failure> {
+        service.query_pairs_mut().append_pair("scope", &format!("repository:{}:pull", self.repository));
+        let response = self.client.get(service.as_str(), |request| authorised(request, &self.login)).await?;
+        if !response.status().is_success() {
+            return Ok(None);
+        }
+        let Ok(answer) = serde_json::from_slice::<Value>(&body(response).await?) else { return Ok(None) };
+        let mut tokens = ["token", "access_token"].into_iter().filter_map(|key| answer[key].as_str());
+        Ok(tokens.find(|token| !token.is_empty()).map(str::to_owned))
+    }
+
+    /// One attempt to get a path of the repository. A token that has expired is renewed.
+    pub async fn get(&self, path: &str, headers: HeaderMap) -> Result<Response, Failure> {
+        let url = format!("{}{}/{path}", self.api, self.repository);
+        let complete = |request: RequestBuilder| authorised(request.headers(headers.clone()), &self.granted.lock());
+        let response = self.client.get(&url, complete).await?;
+        // A wrong password that is sent again and again may lock the account.
+        let has_sent_password = matches!(*self.granted.lock(), RegistryAuth::Basic(..));
+        if response.status() == StatusCode::UNAUTHORIZED
+            && !has_sent_password
+            && let Some(challenge) = Challenge::from_response(&url, &response)
+            && self.log_in(&challenge).await?
+        {
+            return self.client.get(&url, complete).await;
+        }
+        Ok(response)
+    }
+}
+
+fn authorised(request: RequestBuilder, login: &RegistryAuth) -> RequestBuilder {
+    match login {
+        RegistryAuth::Anonymous => request,
+        RegistryAuth::Basic(user, password) => request.basic_auth(user, Some(password)),
+        RegistryAuth::Bearer(token) => request.bearer_auth(token),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_bearer_challenge_names_the_token_service() {
+        for (header, expected) in [
+            (r#"Bearer realm="https://a.example/t",service="b",scope="c:d,e""#, Some("https://a.example/t?service=b")),
+            (r#"Basic realm="a", bearer Realm="https://a.example/t?x=1""#, Some("https://a.example/t?x=1")),
+            (r#"Basic realm="https://a.example/""#, None),
+        ] {
+            assert_eq!(token_service(header).as_ref().map(Url::as_str), expected, "{header}");
+        }
+    }
+}
