@@ -5,11 +5,13 @@ mod patches;
 use crate::cli::LintArgs;
 use crate::console::print_line;
 use crate::deployment::manifests::{self, Read, STANDARD_INPUT, relative};
-use crate::deployment::{check_expectation, ensure_renderer, namespace};
+use crate::deployment::{check_expectation, ensure_renderer, namespace, overlay};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::chart;
+use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render::{self, NotRendered};
 use gauntlet_cluster::validation::Validator;
+use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::expectation::{ACCEPTED, Expectation};
 use gauntlet_core::manifests::Manifest;
@@ -30,7 +32,8 @@ findings! {
 
 /// # Errors
 /// The manifests cannot be read, or a file cannot be written.
-pub async fn lint(arguments: &LintArgs) -> Result<ExitCode, Error> {
+pub async fn lint(arguments: LintArgs) -> Result<ExitCode, Error> {
+    let arguments = &with_overlay(arguments)?;
     arguments.disable.iter().try_for_each(|id| check_expectation(id))?;
     let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
     let given = arguments.namespace.as_deref();
@@ -90,6 +93,26 @@ pub async fn lint(arguments: &LintArgs) -> Result<ExitCode, Error> {
         (false, Ok(_)) => ExitCode::Passed,
         (false, Err(_)) => ExitCode::Inconclusive,
     })
+}
+
+/// The folder of a contract stands for its default overlay, unless it is a kustomization or a chart itself.
+fn with_overlay(mut arguments: LintArgs) -> Result<LintArgs, Error> {
+    let folder = PathBuf::from(&arguments.manifests);
+    let is_rendered = render::is_kustomization(&folder) || chart::is_chart(&folder);
+    if is_rendered || !manifests::is_contract(&folder.join(gauntlet_systems::CONTRACT)) {
+        return Ok(arguments);
+    }
+    // With a slash it is never the name of a bundled system.
+    let found = gauntlet_systems::load(&folder.join("").to_string_lossy(), &scenarios::registry::sections())?;
+    let overlay = overlay(&found.contract, None)?.overlay;
+    let path = folder.join(&overlay.path.value);
+    arguments.chart.values.splice(..0, overlay.values.iter().map(|file| folder.join(file)));
+    arguments.namespace = arguments.namespace.or_else(|| Some(overlay.namespace.as_ref()?.as_str().to_owned()));
+    if overlay.load_restrictor == LoadRestrictor::Off && render::is_kustomization(&path) {
+        arguments.render.load_restrictor = Some(LoadRestrictor::Off.as_str().to_owned());
+    }
+    notice(format!("reading {}, the default overlay of the contract", path.display()));
+    Ok(LintArgs { manifests: path.display().to_string(), ..arguments })
 }
 
 /// What an API server refuses of these manifests; nothing without one.

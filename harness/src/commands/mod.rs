@@ -34,7 +34,7 @@ pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
     match cli.command {
         Command::Run(arguments) => run::run(*arguments, cli.verbose).await,
         Command::Init(arguments) => init::init(&arguments).await,
-        Command::Lint(arguments) => lint::lint(&arguments).await,
+        Command::Lint(arguments) => lint::lint(arguments).await,
         Command::List(arguments) => list::list(&arguments),
         Command::Cluster(command) => cluster::cluster(command).await,
         Command::AgentImage(arguments) => agent_image::build(&arguments).await,

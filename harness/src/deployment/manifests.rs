@@ -141,7 +141,8 @@ fn from_chart(Chart { package, documents, by }: Chart, found: &Path, into: &Path
 /// The manifest files of a folder, as `kubectl apply -f` reads it, or those of its subfolders if it has none. Sorted by
 /// path.
 fn manifests_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
-    let found = files_in(folder)?;
+    let mut found = files_in(folder)?;
+    found.retain(|file| !is_contract(file));
     let named = |names: &[&str]| {
         let is_named = |path: &&PathBuf| path.file_name().is_some_and(|name| names.iter().any(|known| name == *known));
         found.iter().find(is_named)
@@ -169,6 +170,12 @@ fn manifests_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
             .hint("name the folder of an overlay, or render it into a file and name that")),
         false => Ok(files),
     }
+}
+
+/// Whether a file is a contract. A manifest may have the same name.
+pub fn is_contract(file: &Path) -> bool {
+    let has_overlays = |text: String| yaml::parse::<Value>("", &text).is_ok_and(|it| it.get("overlays").is_some());
+    file.ends_with(gauntlet_systems::CONTRACT) && std::fs::read_to_string(file).is_ok_and(has_overlays)
 }
 
 /// Lists files recursively, without hidden ones. Symlinks to folders are not followed, since they may form cycles.

@@ -94,8 +94,17 @@ fn control_characters_of_the_input_are_escaped() {
     }
 }
 
+fn lint_does_not_take_a_contract_for_a_manifest() {
+    let contract = "name: shop\noverlays: {live: {path: live/web.yaml}}\npromises: [{id: two, says: Two run}]\n";
+    let place = place(&[("all/shop/system.yaml", contract), ("all/shop/live/web.yaml", WEB), ("b/system.yaml", WEB)]);
+    ends(&place, "lint ./all/shop --rules-only", 0, "live/web.yaml, the default overlay");
+    ends(&place, "lint all --rules-only", 0, "1 object");
+    ends(&place, "lint b --rules-only", 0, "1 object");
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
+        lint_does_not_take_a_contract_for_a_manifest,
         a_kustomization_reads_outside_of_its_folder_only_where_that_is_allowed,
         a_mutant_has_the_load_restrictor_of_its_overlay_or_its_own,
         the_contract_that_is_proposed_for_a_folder_of_manifests_renders,
