@@ -2,7 +2,8 @@
 
 use crate::machine::{installed, search_path};
 use crate::notice::notice;
-use crate::release::Source;
+use crate::release::{NotFetched, Source};
+use crate::source::upstream;
 use crate::{Release, lock, releases, version};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -56,6 +57,7 @@ impl Finder {
     ///
     /// # Errors
     /// It cannot be had. The error says why each source failed, what to download, and where to put it.
+    /// It is invalid input, unless a source was only slow or busy.
     pub async fn ensure(&self, release: &Release, no_install: bool) -> Result<Found, Error> {
         if let Some(found) = self.locate(release).await {
             return Ok(found);
@@ -68,6 +70,7 @@ impl Finder {
                 .hint(format!("or name a cache that can be written in {CACHE_VARIABLE}"))
         })?;
         let mut failures = Vec::new();
+        let mut is_transient = false;
         for source in &release.sources {
             // Another process may have fetched it meanwhile.
             if self.locate(release).await.is_some() {
@@ -75,11 +78,20 @@ impl Finder {
             }
             let failure = match source.unavailable() {
                 Some(why) => Some(why),
-                None => self.fetch(release, source.as_ref()).await.err().map(|error| error.message),
+                None => self.fetch(release, source.as_ref()).await.err().map(|error| {
+                    is_transient |= error.is_transient;
+                    error.message
+                }),
             };
             failures.extend(failure.map(|why| format!("from {}: {why}", source.name())));
         }
-        self.locate(release).await.ok_or_else(|| self.lacking(release, &failures))
+        self.locate(release).await.ok_or_else(|| match self.lacking(release, &failures) {
+            error if is_transient => {
+                let again = format!("try again later; without a network, set {}=never", upstream::VARIABLE);
+                error.hints.into_iter().fold(Error::harness(error.message).hint(again), Error::hint)
+            }
+            error => error,
+        })
     }
 
     /// The release, if this machine has it.
@@ -107,7 +119,7 @@ impl Finder {
     }
 
     /// Fills the release's folder in the cache, which exists only once it is complete. The caller holds its lock.
-    async fn fetch(&self, release: &Release, source: &dyn Source) -> Result<(), Error> {
+    async fn fetch(&self, release: &Release, source: &dyn Source) -> Result<(), NotFetched> {
         let what = format!("{} {} from {}", release.name, release.version, source.name());
         notice(format!("fetching {what}; --no-install turns this off"));
         let folder = self.cache.join(release.folder());
@@ -128,9 +140,9 @@ impl Finder {
                 readable.with_context(|| format!("it has no {}", path.file_name().unwrap_or_default().display()))?;
             }
             if !is_release(release, &partial).await {
-                return Err(Error::harness("its program does not run here, or has another version"));
+                return Err(Error::harness("its program does not run here, or has another version").into());
             }
-            fs::rename(&partial, &folder).with_context(doing)
+            Ok(fs::rename(&partial, &folder).with_context(doing)?)
         };
         let fetched = fetched.await;
         // The next attempt removes what stays.
@@ -141,9 +153,13 @@ impl Finder {
     fn lacking(&self, release: &Release, failures: &[String]) -> Error {
         let Release { name, version, programs, sources, .. } = release;
         let urls: Vec<String> = sources.iter().flat_map(|source| source.urls()).collect();
+        let get = match urls.is_empty() {
+            true => "install micromamba, which fetches it from conda-forge; or build it".to_owned(),
+            false => format!("download {}", urls.join(" ")),
+        };
         let folder = self.named.as_ref().unwrap_or(&self.cache).join(release.folder());
         Error::input(format!("this machine lacks {name} {version}:\n  {}", failures.join("\n  ")))
-            .hint(format!("download {}", urls.join(" ")))
+            .hint(get)
             .hint(format!("put {}, unpacked and executable, into {}", programs.join(", "), folder.display()))
             .hint(format!("{FOLDER_VARIABLE} names a further folder with programs"))
     }
@@ -187,7 +203,7 @@ pub fn command(name: &str) -> tokio::process::Command {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::source::upstream::tests::serving;
+    use crate::source::upstream::tests::{serving, serving_after};
     use std::sync::atomic::Ordering;
 
     const PROGRAM: &[u8] = b"#!/bin/sh\necho tool 1.2.3\n";
@@ -216,6 +232,16 @@ mod tests {
         }
         a_wrong_checksum_leaves_nothing_and_says_what_to_download().await;
         the_named_folder_comes_first_if_it_has_the_version().await;
+        a_busy_site_is_asked_again_and_is_never_invalid_input().await;
+    }
+
+    async fn a_busy_site_is_asked_again_and_is_never_invalid_input() {
+        for (pause, expected) in [(0, None), (3600, Some(gauntlet_core::ExitCode::Inconclusive))] {
+            let root = tempfile::tempdir().unwrap();
+            let (upstream, _) = serving_after(Some(pause), "tool-linux", PROGRAM.to_vec(), PROGRAM).await;
+            let found = finder(root.path()).ensure(&release(vec![upstream]), false).await;
+            assert_eq!(found.as_ref().err().map(Error::exit_code), expected, "{found:?}");
+        }
     }
 
     async fn two_runs_at_once_download_once(file: &str, content: Vec<u8>) {

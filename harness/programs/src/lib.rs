@@ -5,13 +5,14 @@
 //! - [`source`]: Debian, conda-forge, upstream's releases and PyPI
 //! - [`version`]: what programs report; [`notice`]: progress for the user
 //! - `release`: a [`Release`], and the trait of its sources
-//! - `machine`: the programs that are installed
+//! - `machine`: the programs that are installed; [`packages`]: the command that installs more
 
 mod finder;
 mod kubernetes;
 mod lock;
 mod machine;
 pub mod notice;
+pub mod packages;
 mod release;
 pub mod releases;
 pub mod source;
@@ -20,4 +21,4 @@ pub mod version;
 pub use finder::{Finder, Found, command, find};
 pub use kubernetes::Kubernetes;
 pub use machine::search_path;
-pub use release::{Release, Source};
+pub use release::{NotFetched, Release, Source};

@@ -30,6 +30,20 @@ impl Release {
     }
 }
 
+/// Why a source has not delivered.
+#[derive(Debug)]
+pub struct NotFetched {
+    pub message: String,
+    /// The source is slow or busy, and may well deliver in another run.
+    pub is_transient: bool,
+}
+
+impl From<Error> for NotFetched {
+    fn from(error: Error) -> Self {
+        Self { message: error.message, is_transient: false }
+    }
+}
+
 /// One place that has a release.
 #[async_trait]
 pub trait Source: Send + Sync {
@@ -40,7 +54,7 @@ pub trait Source: Send + Sync {
     fn unavailable(&self) -> Option<String>;
 
     /// Puts the release's programs into an empty `folder`, or installs them on the machine.
-    async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), Error>;
+    async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), NotFetched>;
 
     /// The files that a person can download instead.
     fn urls(&self) -> Vec<String> {

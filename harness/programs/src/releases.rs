@@ -95,11 +95,9 @@ pub fn traefik() -> Release {
     Release { name: "traefik", version: version.to_owned(), programs: &["traefik"], oldest: Some((3, 0)), sources }
 }
 
-/// The program of the image `minio/minio`. Its versions are dates, and any will do.
+/// The program of the image `minio/minio`. Its versions are dates, and any will do. Upstream no longer offers it.
 pub fn minio() -> Release {
-    let url = format!("https://dl.min.io/server/minio/release/linux-{ARCH}/archive/minio.RELEASE.2025-01-20T14-49-07Z");
-    let upstream = Upstream::new([Download { checksums: format!("{url}.sha256sum"), url }]);
-    let sources: Vec<Box<dyn Source>> = vec![Conda::new("minio-server", "2025.01.20.14.49.07"), upstream];
+    let sources: Vec<Box<dyn Source>> = vec![Conda::new("minio-server", "2025.01.20.14.49.07")];
     Release { name: "minio", version: "2025.01.20".to_owned(), programs: &["minio"], oldest: Some((0, 0)), sources }
 }
 

@@ -277,10 +277,10 @@ fn a_mutant_is_named_in_every_report() {
 
 #[test]
 fn images_and_packaged_programs_are_in_every_report() {
-    const SAYS: &str = "7.0.15 for redis:7.2";
+    const SAYS: &str = "redis-server 7.0.15 for redis:7.2";
     const REAL: &str = "sha256:0123 from the local docker";
     let held = observations(Outcome::Held);
-    let packaged = Supply::Packaged { version: Some("7.0.15".to_owned()), because: None };
+    let packaged = Supply::Packaged { version: Some("redis-server 7.0.15".to_owned()), because: None };
     let real = Supply::Real { digest: "sha256:0123".to_owned(), source: "the local docker".to_owned() };
     let images = [("redis:7.2".to_owned(), packaged), ("web:1".to_owned(), real)].into();
     let events = [header(&["a"]), cluster_ready(), Event::Images { images }, finished("a", held.judge(), held)];
@@ -293,7 +293,7 @@ fn images_and_packaged_programs_are_in_every_report() {
         assert!(report.contains(SAYS) && report.contains(REAL), "{report}");
     }
     let junit = crate::junit::render(&run, folder).unwrap();
-    assert!(junit.contains("version 7.0.15") && junit.contains(REAL), "{junit}");
+    assert!(junit.contains("program, redis-server 7.0.15,") && junit.contains(REAL), "{junit}");
 }
 
 #[test]

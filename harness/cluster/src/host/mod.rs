@@ -5,7 +5,8 @@ pub mod programs;
 
 use crate::notice::notice;
 use crate::render;
-use gauntlet_core::{Contract, Error};
+use gauntlet_core::{Contract, Error, ExitCode};
+pub use gauntlet_programs::packages;
 pub use gauntlet_programs::source::apt;
 use gauntlet_programs::{Finder, Release, releases};
 use programs::{Program, Tool};
@@ -28,16 +29,31 @@ pub async fn ensure(
         ensure_busybox(no_install).await;
     }
     for release in programs::own(contract) {
-        try_to_fetch(&release, "a stand-in takes its place", no_install).await;
+        try_to_fetch(&release, "a stand-in takes its place", no_install).await?;
     }
     let has_route = objects.iter().any(|object| object["kind"] == "IngressRoute");
     if has_route && Tool::IngressProxy.is_used(tools, objects) {
-        try_to_fetch(&releases::traefik(), "no route through it can be judged", no_install).await;
+        try_to_fetch(&releases::traefik(), "no route through it can be judged", no_install).await?;
     }
     if Tool::Kubectl.is_used(tools, objects) {
-        try_to_fetch(&releases::kubectl(), "commands of the document cannot be run", no_install).await;
+        try_to_fetch(&releases::kubectl(), "commands of the document cannot be run", no_install).await?;
     }
     Ok(())
+}
+
+/// The programs that [`ensure`] would need without real images, and that this user can neither install nor fetch.
+pub fn unobtainable(contract: &Contract, objects: &[Value], tools: &[Tool]) -> Vec<&'static str> {
+    if apt::can_install() {
+        return vec![];
+    }
+    let mut needed = programs::needed(contract, objects, tools, &[]);
+    // The commands of Debian do for most scripts.
+    needed.extend((!has_apt() && programs::use_busybox(objects, &[])).then_some(Program::new("busybox", BUSYBOX)));
+    programs::missing(&needed).iter().filter(|it| it.newer().is_none()).map(|it| it.name).collect()
+}
+
+fn has_apt() -> bool {
+    packages::Manager::of_this_machine() == Some(packages::Manager::Apt)
 }
 
 /// Ensures that the programs are installed that every embedded cluster of this user needs.
@@ -51,7 +67,7 @@ pub async fn ensure_cluster(no_install: bool) -> Result<(), Error> {
 /// Tries to install BusyBox, so that containers of the `busybox` image have all of its commands. Most scripts run
 /// without it.
 pub async fn ensure_busybox(no_install: bool) {
-    if programs::find("busybox").is_some() || no_install || !nix::unistd::geteuid().is_root() {
+    if programs::find("busybox").is_some() || no_install || !apt::can_install() {
         return;
     }
     announce(BUSYBOX);
@@ -61,12 +77,16 @@ pub async fn ensure_busybox(no_install: bool) {
 }
 
 /// Tries to fetch an optional program. `otherwise` describes the consequence of a failure, which reports also mention.
-async fn try_to_fetch(release: &Release, otherwise: &str, no_install: bool) {
-    if let Err(error) = Finder::default().ensure(release, no_install).await
-        && !no_install
-    {
-        notice(format!("{error}\nwithout it {otherwise}"));
+///
+/// # Errors
+/// Its source is slow or busy. That must not decide which program a run tests.
+async fn try_to_fetch(release: &Release, otherwise: &str, no_install: bool) -> Result<(), Error> {
+    match Finder::default().ensure(release, no_install).await {
+        Err(error) if error.exit_code() != ExitCode::BadInput => return Err(error),
+        Err(error) if !no_install => notice(format!("{error}\nwithout it {otherwise}")),
+        _ => {}
     }
+    Ok(())
 }
 
 /// Provides commands such as `nslookup` and `nc`, which scripts for the image use and Debian packages separately.
@@ -99,13 +119,13 @@ pub async fn ensure_helm(no_install: bool) -> Result<(), Error> {
 /// As [`ensure`].
 pub async fn ensure_programs(needed: &[Program], no_install: bool) -> Result<(), Error> {
     for release in needed.iter().filter_map(Program::newer) {
-        try_to_fetch(&release, "the distribution's release takes its place", no_install).await;
+        try_to_fetch(&release, "the distribution's release takes its place", no_install).await?;
     }
     let missing = programs::missing(needed);
     if missing.is_empty() {
         return Ok(());
     }
-    if let Some(refusal) = refusal(&missing, no_install, nix::unistd::geteuid().is_root()) {
+    if let Some(refusal) = refusal(&missing, no_install || !has_apt(), nix::unistd::geteuid().is_root()) {
         return Err(refusal);
     }
     let packages = programs::packages(&missing);
@@ -127,7 +147,7 @@ fn lack(missing: &[Program]) -> String {
 
 /// One command that installs all of these.
 pub fn install_command(missing: &[Program]) -> String {
-    format!("apt-get install --no-install-recommends {}", programs::packages(missing).join(" "))
+    packages::install_command(&programs::packages(missing))
 }
 
 /// The error if the missing programs may not be installed; `None` if they may.
@@ -155,8 +175,8 @@ mod tests {
             let refusal = refusal(&MISSING, no_install, is_root).unwrap();
             assert_eq!(refusal.exit_code(), gauntlet_core::ExitCode::BadInput);
             assert!(refusal.message.contains("redis-cli, runc"), "{refusal}");
-            let command = "apt-get install --no-install-recommends redis-tools runc";
-            assert!(refusal.hints.iter().any(|hint| hint == command), "{:?}", refusal.hints);
+            let command = packages::install_command(&["redis-tools", "runc"]);
+            assert!(refusal.hints.contains(&command), "{:?}", refusal.hints);
         }
     }
 

@@ -156,7 +156,7 @@ fn image_programs(image: &str) -> Vec<Program> {
     }
 }
 
-/// The version of the packaged program for an image, if it reports one.
+/// The name and version of the packaged program for an image, as in `redis-server 8.0.2`, if it reports a version.
 pub async fn packaged_version(image: &str) -> Option<String> {
     let program = match short_name(image) {
         // The server is not on the path, and its package has the same version.
@@ -167,7 +167,8 @@ pub async fn packaged_version(image: &str) -> Option<String> {
         "prom/prometheus" => MONITORING[0].name,
         _ => image_programs(image).first()?.name,
     };
-    gauntlet_programs::version::first(&version(program).await?).map(str::to_owned)
+    let name = if program == "psql" { "postgres" } else { program };
+    gauntlet_programs::version::first(&version(program).await?).map(|version| format!("{name} {version}"))
 }
 
 /// Optional programs that replace stand-ins if installed: the images' own programs.
@@ -199,10 +200,11 @@ pub fn with_own(mut contract: Contract) -> Contract {
 }
 
 /// Adapts the contract to a cluster that pulls images: an image with its own or a nearest program runs as itself, since
-/// its stand-in is only a fallback.
+/// its stand-in is only a fallback. MinIO's image keeps the stand-in: its makers have deleted it.
 #[must_use]
 pub fn with_pulled(mut contract: Contract) -> Contract {
-    for image in contract.images.iter_mut().filter(|image| image.program.is_some() || image.nearest.is_some()) {
+    let published = contract.images.iter_mut().filter(|image| image.name.as_str() != "minio/minio");
+    for image in published.filter(|image| image.program.is_some() || image.nearest.is_some()) {
         image.runs = ImageSource::Program;
     }
     contract
@@ -292,6 +294,13 @@ mod tests {
         let pulled = with_pulled(contract);
         let real = pulled.images.iter().filter(|image| image.stand_in().is_none());
         assert_eq!(real.map(|image| image.name.as_str()).collect::<Vec<_>>(), ["envoyproxy/envoy"]);
+    }
+
+    #[test]
+    fn the_deleted_image_of_minio_is_not_pulled() {
+        let text = include_str!("../../../../scenarios/systems/kosmos/system.yaml");
+        let pulled = with_pulled(Contract::parse("k", text).unwrap());
+        assert!(crate::images::has_stand_in("minio/minio:1", &pulled.images));
     }
 
     #[test]

@@ -3,9 +3,9 @@
 use super::last_lines;
 use crate::Release;
 use crate::lock::exclusive;
-use crate::machine::installed;
 use crate::notice::notice;
-use crate::release::Source;
+use crate::packages::Manager;
+use crate::release::{NotFetched, Source};
 use async_trait::async_trait;
 use gauntlet_core::Error;
 use gauntlet_core::duration::HumanDuration;
@@ -46,13 +46,17 @@ impl Source for Debian {
     }
 
     fn unavailable(&self) -> Option<String> {
-        let can = nix::unistd::geteuid().is_root() && installed("apt-get").is_some();
-        (!can).then(|| "it needs root and apt-get".to_owned())
+        (!can_install()).then(|| "it needs root and apt-get".to_owned())
     }
 
-    async fn fetch(&self, _: &Release, _: &Path) -> Result<(), Error> {
-        install(&[self.0]).await
+    async fn fetch(&self, _: &Release, _: &Path) -> Result<(), NotFetched> {
+        Ok(install(&[self.0]).await?)
     }
+}
+
+/// Whether this user can install Debian's packages on this machine.
+pub fn can_install() -> bool {
+    nix::unistd::geteuid().is_root() && Manager::of_this_machine() == Some(Manager::Apt)
 }
 
 /// Installs packages; their services stay off.

@@ -3,9 +3,8 @@
 use super::{run, take};
 use crate::Release;
 use crate::machine::installed;
-use crate::release::Source;
+use crate::release::{NotFetched, Source};
 use async_trait::async_trait;
-use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use std::path::{Path, PathBuf};
 
@@ -36,12 +35,12 @@ impl Source for Conda {
         client().is_none().then(|| format!("none of {} is installed", CLIENTS.join(", ")))
     }
 
-    async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), Error> {
+    async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), NotFetched> {
         let scratch = tempfile::tempdir_in(folder).with_context(|| format!("cannot write in {}", folder.display()))?;
         let prefix = scratch.path().join("prefix");
         let mut command = tokio::process::Command::new(client().unwrap_or_default());
         command.args(["create", "--yes", "--no-deps", "--override-channels", "--channel", "conda-forge"]);
         run(command.arg("--prefix").arg(&prefix).arg(&self.specification)).await?;
-        release.programs.iter().try_for_each(|program| take(&prefix.join("bin").join(program), folder))
+        Ok(release.programs.iter().try_for_each(|program| take(&prefix.join("bin").join(program), folder))?)
     }
 }

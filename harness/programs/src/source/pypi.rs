@@ -3,9 +3,8 @@
 use super::{apt, run, take};
 use crate::Release;
 use crate::machine::installed;
-use crate::release::Source;
+use crate::release::{NotFetched, Source};
 use async_trait::async_trait;
-use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use std::path::Path;
 use tokio::process::Command;
@@ -27,11 +26,10 @@ impl Source for Pypi {
     }
 
     fn unavailable(&self) -> Option<String> {
-        (installed("python3").is_none() && apt::Debian("python3-pip").unavailable().is_some())
-            .then(|| "python3 is not installed".to_owned())
+        (installed("python3").is_none() && !apt::can_install()).then(|| "python3 is not installed".to_owned())
     }
 
-    async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), Error> {
+    async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), NotFetched> {
         let doing = || format!("cannot write in {}", folder.display());
         let scratch = tempfile::tempdir_in(folder).with_context(doing)?;
         let requirements = scratch.path().join("requirements.txt");
@@ -39,12 +37,12 @@ impl Source for Pypi {
         let hashes: String = self.hashes.iter().map(|hash| format!(" --hash=sha256:{hash}")).collect();
         std::fs::write(&requirements, format!("{}=={}{hashes}\n", self.project, release.version))
             .with_context(doing)?;
-        if run(pip().arg("--version")).await.is_err() && nix::unistd::geteuid().is_root() {
+        if run(pip().arg("--version")).await.is_err() && apt::can_install() {
             apt::install(&["python3-pip"]).await?;
         }
         let options = ["install", "--quiet", "--no-deps", "--only-binary=:all:", "--require-hashes", "--retries=1"];
         run(pip().args(options).arg("--requirement").arg(requirements).arg("--target").arg(&target)).await?;
-        take(&target.join(self.path), folder)
+        Ok(take(&target.join(self.path), folder)?)
     }
 }
 

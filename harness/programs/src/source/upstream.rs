@@ -1,23 +1,21 @@
 //! The releases of a program's upstream project, each checked against the checksum that is published beside it.
 
 use crate::Release;
-use crate::release::Source;
+use crate::notice::notice;
+use crate::release::{NotFetched, Source};
 use async_trait::async_trait;
+use embedded_transfer::{Client, Failure, body};
+use futures::TryStreamExt;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
+use reqwest::header::HeaderMap;
 use sha2::{Digest, Sha256};
 use std::fs::File;
 use std::io::{Seek, Write};
 use std::path::Path;
-use std::time::Duration;
 
 /// `never` turns these downloads off. Any other value is the URL of a mirror, which has each file at `/HOST/PATH`.
 pub const VARIABLE: &str = "GAUNTLET_DOWNLOADS";
-
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(15);
-
-/// How long a server may stay silent.
-const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A `.tar.gz` with all programs of a release, or one file for each program in their order.
 pub struct Upstream {
@@ -38,25 +36,25 @@ impl Upstream {
         Box::new(Self { downloads: downloads.into_iter().collect(), mirror })
     }
 
-    async fn get(&self, url: &str) -> Result<reqwest::Response, Error> {
-        let mirrored = |mirror: &str| url.replacen("https:/", mirror.trim_end_matches('/'), 1);
-        // Another part of the program may have chosen the provider already.
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        let client = reqwest::Client::builder().connect_timeout(CONNECT_TIMEOUT).read_timeout(READ_TIMEOUT).build();
-        let request =
-            client.map_err(|error| failed(url, error))?.get(self.mirror.as_deref().map_or(url.into(), mirrored));
-        request.send().await.and_then(reqwest::Response::error_for_status).map_err(|error| failed(url, error))
+    /// One attempt, at the mirror if there is one.
+    async fn get(&self, client: &Client, url: &str, headers: HeaderMap) -> Result<reqwest::Response, Failure> {
+        let mirrored = self.mirror.as_ref().map(|mirror| url.replacen("https:/", mirror.trim_end_matches('/'), 1));
+        let response = client.get(mirrored.as_deref().unwrap_or(url), |request| request.headers(headers)).await?;
+        if response.status().is_success() { Ok(response) } else { Err(Failure::from_status(&response)) }
     }
 
     /// Writes a download to `file`, and checks it.
-    async fn download(&self, Download { url, checksums }: &Download, file: &mut File) -> Result<(), Error> {
+    async fn download(&self, Download { url, checksums }: &Download, file: &mut File) -> Result<(), NotFetched> {
         let name = url.rsplit('/').next().unwrap_or_default();
-        let published = self.get(checksums).await?.text().await.map_err(|error| failed(checksums, error))?;
+        let client = Client::new(vec![], notice).map_err(failed(url))?;
+        let read = || async { body(self.get(&client, checksums, HeaderMap::new()).await?).await };
+        let published = client.repeat(checksums, read).await.map_err(failed(checksums))?;
+        let published = String::from_utf8_lossy(&published);
         let expected = checksum(&published, name);
         let expected = expected.ok_or_else(|| Error::harness(format!("{checksums} has no SHA-256 of {name}")))?;
-        let mut response = self.get(url).await?;
+        let mut chunks = Box::pin(client.clone().download(url.clone(), |headers| self.get(&client, url, headers)));
         let mut digest = Sha256::new();
-        while let Some(chunk) = response.chunk().await.map_err(|error| failed(url, error))? {
+        while let Some(chunk) = chunks.try_next().await.map_err(failed(url))? {
             digest.update(&chunk);
             file.write_all(&chunk).with_context(|| format!("cannot save {name}"))?;
         }
@@ -64,7 +62,7 @@ impl Upstream {
         if found.eq_ignore_ascii_case(expected) {
             return Ok(());
         }
-        Err(Error::harness(format!("{name} has the SHA-256 {found}, but {expected} is published")))
+        Err(Error::harness(format!("{name} has the SHA-256 {found}, but {expected} is published")).into())
     }
 }
 
@@ -78,7 +76,7 @@ impl Source for Upstream {
         (self.mirror.as_deref() == Some("never")).then(|| format!("{VARIABLE} is never"))
     }
 
-    async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), Error> {
+    async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), NotFetched> {
         for (download, program) in self.downloads.iter().zip(release.programs) {
             let doing = || format!("cannot unpack {}", download.url);
             let mut file = tempfile::NamedTempFile::new_in(folder).with_context(doing)?;
@@ -97,11 +95,9 @@ impl Source for Upstream {
     }
 }
 
-/// The error with its causes. The URL of a mirror is left out, since it may have a password.
-fn failed(url: &str, error: reqwest::Error) -> Error {
-    let error = error.without_url();
-    let causes = std::iter::successors(Some(&error as &dyn std::error::Error), |error| error.source());
-    Error::harness(format!("cannot download {url}: {}", causes.last().map(ToString::to_string).unwrap_or_default()))
+/// For `map_err`. The URL of a mirror is left out, since it may have a password.
+fn failed(url: &str) -> impl Fn(Failure) -> NotFetched {
+    move |why| NotFetched { message: format!("cannot download {url}: {why}"), is_transient: why.is_transient() }
 }
 
 /// The SHA-256 that a published text has for the file `name`.
@@ -135,6 +131,21 @@ pub(crate) mod tests {
     /// Upstream's release of `file` on a mirror on loopback, which publishes the checksum of `signed`.
     /// Counts downloads.
     pub async fn serving(file: &str, content: Vec<u8>, signed: &[u8]) -> (Box<Upstream>, Arc<AtomicUsize>) {
+        serving_after(None, file, content, signed).await
+    }
+
+    /// As [`serving`]. With a `pause` in seconds, the first request and every second one after it are asked to wait.
+    pub async fn serving_after(
+        pause: Option<u32>,
+        file: &str,
+        content: Vec<u8>,
+        signed: &[u8],
+    ) -> (Box<Upstream>, Arc<AtomicUsize>) {
+        let requests = Arc::new(AtomicUsize::new(0));
+        let limit = async move |request: axum::extract::Request| {
+            let pause = pause.filter(|_| requests.fetch_add(1, Ordering::Relaxed).is_multiple_of(2));
+            pause.map_or(Ok(request), |pause| Err((reqwest::StatusCode::TOO_MANY_REQUESTS, [("retry-after", pause)])))
+        };
         let sum: String = Sha256::digest(signed).iter().map(|byte| format!("{byte:02x}")).collect();
         let sums = format!("{sum}  {file}\n");
         let downloads = Arc::new(AtomicUsize::new(0));
@@ -145,7 +156,8 @@ pub(crate) mod tests {
         };
         let router = axum::Router::new()
             .route(&format!("/upstream.example/{file}"), axum::routing::get(download))
-            .route("/upstream.example/SUMS", axum::routing::get(async move || sums));
+            .route("/upstream.example/SUMS", axum::routing::get(async move || sums))
+            .layer(axum::middleware::map_request(limit));
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mirror = Some(format!("http://{}/", listener.local_addr().unwrap()));
         tokio::spawn(async { axum::serve(listener, router).await });

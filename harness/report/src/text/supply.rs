@@ -6,7 +6,7 @@ pub fn supply(supply: &Supply) -> String {
     match supply {
         Supply::Real { digest, source } => format!("{digest} from {source}"),
         Supply::Packaged { version, because } => {
-            let version = version.as_ref().map(|version| format!(", version {version},")).unwrap_or_default();
+            let version = version.as_ref().map(|version| format!(", {version},")).unwrap_or_default();
             let because = because.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
             format!("this machine's packaged program{version} in place of the image{because}")
         }

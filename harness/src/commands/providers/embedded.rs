@@ -4,8 +4,10 @@
 use super::{CommandLineProvider, Details, PreparedRun, kind, orphans};
 use async_trait::async_trait;
 use gauntlet_cluster::host::programs::Tool;
+use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::{Provider, host};
-use gauntlet_core::Error;
+use gauntlet_core::supply::{Supplies, Supply};
+use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_engine::plan;
 use gauntlet_provider_embedded::{Embedded, Policy, RequiredImages};
@@ -23,8 +25,7 @@ impl CommandLineProvider for Embedded {
         let tools: Vec<Tool> = on_cluster.iter().flat_map(|scenario| scenario.tools()).copied().collect();
         let arguments = run.arguments;
         let contract = &run.system.contract;
-        let settings = arguments.images.settings(contract.packaged_programs && arguments.image.is_empty())?;
-        let can_pull = settings.policy != Policy::Never;
+        let mut settings = arguments.images.settings(contract.packaged_programs && arguments.image.is_empty())?;
         host::ensure_cluster(arguments.no_install).await?;
         self.check().await?;
         for version in run.scenarios.iter().map(|planned| planned.kubernetes).collect::<BTreeSet<_>>() {
@@ -37,12 +38,25 @@ impl CommandLineProvider for Embedded {
             wanted.add(&adapted, &system.contract.images);
             objects.extend(adapted);
         }
-        let real = self.pull(wanted, settings).await?;
-        match host::ensure(contract, &objects, &tools, &real, arguments.no_install).await {
-            // The tools of scenarios have images too.
-            Err(_) if can_pull => host::ensure(contract, &objects, &[], &real, arguments.no_install).await,
-            ensured => ensured,
+        let lacking = host::unobtainable(contract, &objects, &tools).join(", ");
+        if !settings.asks_engines && !lacking.is_empty() {
+            notice(format!(
+                "using the official images: this machine lacks {lacking}, and installing needs apt and root"
+            ));
+            settings = arguments.images.settings(false)?;
         }
+        let can_pull = settings.policy != Policy::Never;
+        self.pull(wanted, settings).await?;
+        let supplies = self.supplies().await;
+        let real = never_packaged(&supplies);
+        let ensured = match host::ensure(contract, &objects, &tools, &real, arguments.no_install).await {
+            // The tools of scenarios have images too.
+            Err(error) if can_pull && error.exit_code() == ExitCode::BadInput => {
+                host::ensure(contract, &objects, &[], &real, arguments.no_install).await
+            }
+            ensured => ensured,
+        };
+        ensured.map_err(|error| image_hints(&supplies).fold(error, Error::hint))
     }
 
     /// Cleans clusters of kind too, since both live on this machine.
@@ -62,6 +76,22 @@ impl CommandLineProvider for Embedded {
         cleaned.elsewhere.retain(|run| of_kind.elsewhere.contains(run));
         Ok(Cleaned { remarks, ..cleaned })
     }
+}
+
+/// The images that run as themselves or not at all, and so need no package.
+fn never_packaged(supplies: &Supplies) -> Vec<String> {
+    let kept = supplies.iter().filter(|(_, it)| !matches!(it, Supply::Packaged { .. } | Supply::Unavailable { .. }));
+    kept.map(|(name, _)| name.clone()).collect()
+}
+
+/// Why packaged programs are needed in place of images.
+fn image_hints(supplies: &Supplies) -> impl Iterator<Item = String> {
+    supplies.iter().filter_map(|(name, supply)| match supply {
+        Supply::Packaged { because: Some(why), .. } => {
+            Some(format!("or supply the image {name}, by a registry or --image-archive: {why}"))
+        }
+        _ => None,
+    })
 }
 
 async fn clean_embedded(provider: &Embedded) -> Cleaned {

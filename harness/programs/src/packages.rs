@@ -1,0 +1,106 @@
+//! The command with which a user installs packages on this distribution. Callers know packages by Debian's names.
+
+use crate::machine::installed;
+
+/// A package manager.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Manager {
+    Dnf,
+    Zypper,
+    Pacman,
+    Apk,
+    Apt,
+}
+
+/// Debian's names that differ elsewhere, with those for dnf, zypper, pacman and apk. Empty where none is known.
+const NAMES: [(&str, [&str; 4]); 15] = [
+    ("busybox-static", ["busybox", "busybox-static", "busybox", "busybox-static"]),
+    ("docker.io", ["moby-engine", "docker", "docker", "docker"]),
+    ("etcd-client", ["etcd", "etcdctl", "", "etcd-ctl"]),
+    ("etcd-server", ["etcd", "etcd", "", "etcd"]),
+    ("iproute2", ["iproute", "iproute2", "iproute2", "iproute2"]),
+    ("mariadb-client", ["mariadb", "mariadb-client", "mariadb-clients", "mariadb-client"]),
+    ("mariadb-server-core", ["mariadb-server", "mariadb", "mariadb", "mariadb"]),
+    ("nats-server", ["nats-server", "", "nats-server", "nats-server"]),
+    ("prometheus", ["prometheus", "golang-github-prometheus-prometheus", "prometheus", "prometheus"]),
+    ("redis-server", ["redis"; 4]),
+    ("redis-tools", ["redis"; 4]),
+    ("uidmap", ["shadow-utils", "shadow", "shadow", "shadow-subids"]),
+    // Recipes use the names and folders that only Debian gives to these programs.
+    ("postgresql", [""; 4]),
+    ("prometheus-alertmanager", [""; 4]),
+    ("prometheus-redis-exporter", [""; 4]),
+];
+
+impl Manager {
+    pub fn of_this_machine() -> Option<Self> {
+        Self::detect(|program| installed(program).is_some())
+    }
+
+    /// The manager of a machine that has these programs. openSUSE may have an `apt-get` that only calls zypper.
+    pub fn detect(has: impl Fn(&str) -> bool) -> Option<Self> {
+        let all = [Self::Apt, Self::Zypper, Self::Dnf, Self::Pacman, Self::Apk];
+        all.into_iter().find(|manager| has(manager.words().0) && (*manager != Self::Apt || has("dpkg")))
+    }
+
+    /// Its program, and the arguments that install.
+    fn words(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Apt => ("apt-get", "install --no-install-recommends"),
+            Self::Dnf => ("dnf", "install"),
+            Self::Zypper => ("zypper", "install"),
+            Self::Pacman => ("pacman", "-S --needed"),
+            Self::Apk => ("apk", "add"),
+        }
+    }
+
+    /// Its name for a package of Debian; `None` if none of its packages will do.
+    pub fn package(self, debian: &str) -> Option<&str> {
+        let other = NAMES.iter().find(|(name, _)| *name == debian).and_then(|(_, names)| names.get(self as usize));
+        Some(other.copied().unwrap_or(debian)).filter(|name| !name.is_empty())
+    }
+
+    /// The command that installs these packages of Debian, with a comment on those that it cannot install.
+    pub fn command(self, debian: &[&str]) -> String {
+        let (program, arguments) = self.words();
+        let mut known: Vec<&str> = debian.iter().filter_map(|name| self.package(name)).collect();
+        known.dedup();
+        let unknown: Vec<&str> = debian.iter().copied().filter(|name| self.package(name).is_none()).collect();
+        let command = (!known.is_empty()).then(|| format!("{program} {arguments} {}", known.join(" ")));
+        let comment =
+            (!unknown.is_empty()).then(|| format!("{program} cannot replace Debian's {}", unknown.join(", ")));
+        command.into_iter().chain(comment).collect::<Vec<_>>().join("  # ")
+    }
+}
+
+/// The hint that says how to install these packages of Debian on this machine.
+pub fn install_command(debian: &[&str]) -> String {
+    let otherwise = || format!("install what Debian has in these packages: {}", debian.join(", "));
+    Manager::of_this_machine().map_or_else(otherwise, |manager| manager.command(debian))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_distribution_gets_its_own_command_and_names() {
+        for (programs, expected) in [
+            (&["apt-get", "dpkg", "dnf"][..], Some("apt-get install --no-install-recommends runc uidmap")),
+            (&["dnf"], Some("dnf install runc shadow-utils")),
+            (&["apt-get", "zypper"], Some("zypper install runc shadow")),
+            (&["pacman"], Some("pacman -S --needed runc shadow")),
+            (&["apk"], Some("apk add runc shadow-subids")),
+            (&[], None),
+        ] {
+            let manager = Manager::detect(|program| programs.contains(&program));
+            assert_eq!(manager.map(|it| it.command(&["runc", "uidmap"])).as_deref(), expected);
+        }
+    }
+
+    #[test]
+    fn a_package_without_a_counterpart_is_named_beside_the_command() {
+        let command = Manager::Dnf.command(&["postgresql", "redis-server", "redis-tools"]);
+        assert_eq!(command, "dnf install redis  # dnf cannot replace Debian's postgresql");
+    }
+}
