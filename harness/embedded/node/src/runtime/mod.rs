@@ -5,6 +5,7 @@
 //! - [`runc`]: containers by a runtime program; every process of a cluster is a child of the cluster's server
 //! - `spec`: the OCI runtime specification of a container, a pure function of its configuration
 //! - `overlay`: a root of an image's layers; `rootfs`: one of the host's programs, and nothing else of the host
+//! - `locked_flags`: options of the machine's mounts that containers keep
 //! - `exec`: commands inside a container; `attach`: attaching to the container itself; `console`: terminals of commands
 //! - `log`: container logs, in files with timestamps
 //! - `cgroup`: limits, where the host lets us set them
@@ -22,6 +23,7 @@ pub mod config;
 mod console;
 mod exec;
 mod image_volumes;
+mod locked_flags;
 mod log;
 mod overlay;
 mod renames;

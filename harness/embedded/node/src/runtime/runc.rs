@@ -29,7 +29,7 @@ use super::image_volumes;
 use super::log::{self, Logs};
 use super::socket::RuntimeSocket;
 use super::usage::{self, Usage};
-use super::{exec, overlay, rootfs, spec, standstill, syncs};
+use super::{exec, locked_flags, overlay, rootfs, spec, standstill, syncs};
 use crate::programs::find_program;
 
 /// Programs that can run containers, the preferred one first: `crun` refuses hosts that mix cgroup versions.
@@ -139,7 +139,8 @@ impl Runc {
         let (Root::Machine { volumes } | Root::Layers { volumes, .. }) = &config.root;
         let config =
             &ContainerConfig { mounts: image_volumes::mounts(config, volumes, &bundle, &root)?, ..config.clone() };
-        let spec = spec::render(config, &system, cgroup.as_deref());
+        let mut spec = spec::render(config, &system, cgroup.as_deref());
+        locked_flags::keep(&mut spec);
         fs::write(bundle.join("config.json"), spec.to_string())?;
         if let Some(parent) = config.log_path.parent() {
             fs::create_dir_all(parent)?;
