@@ -32,6 +32,13 @@ jobs:
       - run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
           cargo test -p scenarios --test e2e -- --include-ignored 'parts::'
+  # The five experiments on kind, with a node image from packages: they must end as on embedded clusters.
+  kind-experiments:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - run: sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" kind/experiments
   # Every overlay as a whole, on embedded clusters. Those that are meant to fail are left out: gorax/printed,
   # kosmos/printed and guestbook/tutorial.
   overlays:
@@ -195,6 +202,20 @@ jobs:
           name: gauntlet-debian-${{ matrix.suite }}
           path: reports
           if-no-files-found: warn
+  # Debian's own kernel and systemd: as root, in a desktop's terminal, and in a privileged container on cgroup v2.
+  virtual-machine:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 150
+    steps:
+      - uses: actions/checkout@v5
+      - run: sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" .ci/vm/run
+      - if: always()
+        run: sudo chown -R "$USER" target/vm/results
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: gauntlet-virtual-machine
+          path: target/vm/results
   run:
     name: ${{ matrix.system }} ${{ matrix.kubernetes }} ${{ matrix.kind-config }}
     needs: build
@@ -210,7 +231,7 @@ jobs:
           - {system: kosmos, kubernetes: "1.36", kind-config: cluster}
           - {system: kosmos-control-plane, kubernetes: "1.36", kind-config: three-control-planes}
           - {system: nexus, kubernetes: "1.36", kind-config: cluster}
-          # Volundr needs ReadWriteMany volumes, which kind lacks. The jobs `overlays` and `audit` run it.
+          - {system: volundr, kubernetes: "1.36", kind-config: cluster}
     uses: ./.github/workflows/qualify.yml
     with:
       gauntlet: ${{ github.repository }}
