@@ -1,11 +1,16 @@
-//! Links unoptimised builds as non-PIE. Pods start this program for every request to a client, and a
-//! position-independent executable first applies half a million relocations. Optimised builds have few, and stay
-//! position-independent.
+//! Refuses other systems than Linux, and chooses how the program is linked.
+
+const ONLY_LINUX: &str =
+    "Gauntlet runs only on Linux: on macOS and Windows use its container image (see docs/guide/installation.md)";
 
 fn main() {
     println!("cargo::rerun-if-changed=Cargo.toml");
     let is = |name: &str, value: &str| std::env::var(name).is_ok_and(|found| found == value);
-    if is("OPT_LEVEL", "0") && is("CARGO_CFG_TARGET_OS", "linux") && is("CARGO_CFG_TARGET_ENV", "gnu") {
+    if !is("CARGO_CFG_TARGET_OS", "linux") {
+        println!("cargo::error={ONLY_LINUX}");
+    } else if is("OPT_LEVEL", "0") && is("CARGO_CFG_TARGET_ENV", "gnu") {
+        // Pods start this program for every request to a client, and a position-independent executable first applies
+        // half a million relocations. Optimised builds have few, and stay position-independent.
         println!("cargo::rustc-link-arg=-no-pie");
     }
 }

@@ -77,10 +77,24 @@ fn a_folder_of_systems_can_take_the_place_of_the_bundled_ones() {
     assert!(output.contains("\nsystems:\n  planted ") && !output.contains("cordum"), "{output}");
 }
 
+/// Needs no toolchain for those systems, since nothing may be compiled for them.
+fn a_build_for_another_system_only_points_to_the_container_image() {
+    let folder = tempfile::tempdir().unwrap();
+    for target in ["aarch64-apple-darwin", "x86_64-pc-windows-msvc"] {
+        let mut cargo = Command::new(env!("CARGO"));
+        cargo.args(["build", "--locked", "--color=never", "--target", target, "--target-dir"]).arg(folder.path());
+        let built = cargo.current_dir(env!("CARGO_MANIFEST_DIR")).output().expect("cargo starts");
+        let output = String::from_utf8_lossy(&built.stderr);
+        assert!(!built.status.success() && output.contains("use its container image"), "{output}");
+        assert_eq!(output.matches("Compiling").count(), 1, "{output}");
+    }
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         an_installed_program_has_the_bundled_systems_whole,
         an_installed_program_that_cannot_write_its_systems_says_where_and_what_to_do,
         a_folder_of_systems_can_take_the_place_of_the_bundled_ones,
+        a_build_for_another_system_only_points_to_the_container_image,
     ]
 }
