@@ -142,9 +142,10 @@ pub(crate) mod tests {
         signed: &[u8],
     ) -> (Box<Upstream>, Arc<AtomicUsize>) {
         let requests = Arc::new(AtomicUsize::new(0));
-        let limit = async move |request: axum::extract::Request| {
+        let limit = move |request: axum::extract::Request| {
             let pause = pause.filter(|_| requests.fetch_add(1, Ordering::Relaxed).is_multiple_of(2));
-            pause.map_or(Ok(request), |pause| Err((reqwest::StatusCode::TOO_MANY_REQUESTS, [("retry-after", pause)])))
+            let refusal = pause.map(|pause| (reqwest::StatusCode::TOO_MANY_REQUESTS, [("retry-after", pause)]));
+            std::future::ready(refusal.map_or(Ok(request), Err))
         };
         let sum: String = Sha256::digest(signed).iter().map(|byte| format!("{byte:02x}")).collect();
         let sums = format!("{sum}  {file}\n");

@@ -51,7 +51,7 @@ impl CommandLineProvider for Embedded {
         let real = never_packaged(&supplies);
         let ensured = match host::ensure(contract, &objects, &tools, &real, arguments.no_install).await {
             // The tools of scenarios have images too.
-            Err(error) if can_pull && error.exit_code() == ExitCode::BadInput => {
+            Err(error) if can_pull && !tools.is_empty() && error.exit_code() == ExitCode::BadInput => {
                 host::ensure(contract, &objects, &[], &real, arguments.no_install).await
             }
             ensured => ensured,
