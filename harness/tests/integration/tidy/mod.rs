@@ -58,8 +58,11 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         ("harness/proposal", &["gauntlet-core", "gauntlet-lint"]),
         ("harness/report", &["gauntlet-core", "gauntlet-histories", "gauntlet-lint"]),
         ("harness/systems", &["gauntlet-core"]),
-        ("harness/programs", &["gauntlet-core"]),
-        ("harness/cluster", &["gauntlet-core", "gauntlet-histories", "gauntlet-programs", "embedded-traffic"]),
+        ("harness/programs", &["embedded-transfer", "gauntlet-core"]),
+        (
+            "harness/cluster",
+            &["embedded-transfer", "gauntlet-core", "gauntlet-histories", "gauntlet-programs", "embedded-traffic"],
+        ),
         ("harness/providers/kind", &["gauntlet-core", "gauntlet-cluster"]),
         ("harness/providers/kubeconfig", &["gauntlet-core", "gauntlet-cluster"]),
         (
