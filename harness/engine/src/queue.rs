@@ -1,7 +1,7 @@
 //! Which scenario a worker runs next. Pure.
 //!
-//! The scenarios that are most likely to fail come first. A cluster sees scenarios only in the order of the plan,
-//! in which none is misled by what the ones before have changed; for an earlier one, it is replaced.
+//! The scenarios that are most likely to fail come first. A worker then goes on in the order of the plan, in which no
+//! scenario needs another cluster because of the ones before, and returns to those that it has passed over.
 
 use std::time::Duration;
 
@@ -14,6 +14,8 @@ pub(crate) struct Queued {
     /// Lower ones are more likely to fail.
     pub rank: usize,
     pub expected: Duration,
+    /// No scenario can follow it on its cluster.
+    pub uninstalls: bool,
 }
 
 /// Removes the next scenario for a worker whose cluster was last disturbed by the one at `position`. If the rest can be
@@ -22,7 +24,7 @@ pub(crate) fn take(queue: &mut Vec<Queued>, position: Option<usize>, workers: u3
     let all: Duration = queue.iter().map(|it| it.expected).sum();
     let longest = (0..queue.len()).rev().max_by_key(|at| queue[*at].expected);
     let critical = longest.filter(|at| workers > 1 && queue[*at].expected * workers >= all);
-    let order = |it: Queued| (it.repetition, it.rank, Some(it.position) < position, it.position);
+    let order = |it: Queued| (it.repetition, it.rank, it.uninstalls, Some(it.position) < position, it.position);
     let next = critical.or_else(|| (0..queue.len()).min_by_key(|at| order(queue[*at])))?;
     Some(queue.remove(next))
 }
@@ -38,6 +40,7 @@ mod tests {
             repetition: 1,
             rank: *rank,
             expected: Duration::from_secs(*seconds),
+            uninstalls: false,
         };
         let mut queue: Vec<Queued> = scenarios.iter().enumerate().map(queued).collect();
         let mut taken: Vec<usize> = vec![];
@@ -50,6 +53,13 @@ mod tests {
     #[test]
     fn likely_failures_come_first_and_then_what_fits_the_same_cluster() {
         assert_eq!(order(&[(1, 9), (1, 9), (0, 9), (1, 9), (1, 90)], 1), [2, 3, 4, 0, 1]);
+    }
+
+    #[test]
+    fn the_deployment_is_uninstalled_after_the_scenarios_that_were_passed_over() {
+        let earlier = Queued { position: 0, repetition: 1, rank: 0, expected: Duration::ZERO, uninstalls: false };
+        let mut queue = vec![earlier, Queued { position: 2, uninstalls: true, ..earlier }];
+        assert_eq!(take(&mut queue, Some(1), 1), Some(earlier));
     }
 
     #[test]

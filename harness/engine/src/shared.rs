@@ -54,7 +54,7 @@ impl Shared {
 
     /// The next scenario of a worker, by its position in the plan.
     /// The first worker takes the likely failures first, and the others also see to it that the run ends early.
-    /// `disturbed_by` is the last scenario that has changed the worker's cluster.
+    /// `disturbed_by` is the furthest scenario that has changed the worker's cluster.
     pub fn next(&self, is_first: bool, disturbed_by: Option<usize>) -> Option<Queued> {
         let workers = if is_first { 1 } else { u32::try_from(self.options.schedule.parallel).unwrap_or(1) };
         queue::take(&mut self.state().queue, disturbed_by, workers)
@@ -120,7 +120,7 @@ impl Shared {
             return Some(Verdict::error("interrupted before it started"));
         }
         self.state().given_up.as_ref().map(|why| match why {
-            GivenUp::Error(error) => Verdict::error(format!("the system could not be set up: {error}")),
+            GivenUp::Error(_) => Verdict::error("not run: the system could not be set up for an earlier scenario"),
             GivenUp::NotStarted => Verdict::Skipped { reason: SkipReason::NotStarted },
             GivenUp::ClusterEnded(error) => Verdict::error(format!("not run: {error}")),
         })
@@ -157,7 +157,14 @@ impl Shared {
             // One that does not apply is skipped at once.
             let rank =
                 expected.map_or(0, |_| 1 + first.iter().position(|group| group.contains(name)).unwrap_or(first.len()));
-            Queued { position, repetition: planned.repetition, rank, expected: expected.unwrap_or_default() }
+            let uninstalls = planned.scenario.info().uninstalls;
+            Queued {
+                position,
+                repetition: planned.repetition,
+                rank,
+                expected: expected.unwrap_or_default(),
+                uninstalls,
+            }
         };
         let mut state = self.state();
         state.queue = positions.map(queued).collect();

@@ -6,7 +6,6 @@ use gauntlet_cluster::images;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Proof, Situation, Subject, expectation, findings};
 use gauntlet_engine::startup::HELM_SUCCEEDS;
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
@@ -26,7 +25,6 @@ impl Scenario for ReleaseHelm {
         Info {
             name: "release.helm",
             summary: "Helm tests, upgrades, rolls back and uninstalls the chart: each command and its hooks succeed",
-            cluster: ClusterNeed::Own,
             deadline: HumanDuration::from_secs(1800),
             needs_contract: false,
             uninstalls: true,
