@@ -23,6 +23,9 @@ pub(crate) const LAYERS: &str = "--layers";
 /// The argument that makes it pull images for a cluster.
 pub(crate) const PULL: &str = "--pull";
 
+/// The argument that makes it the provisioner of another cluster; a directory and the names to serve follow.
+pub(crate) const PROVISION: &str = "--provision";
+
 /// The argument that makes it the owner of an API server without a cluster.
 pub(crate) const LONE: &str = "--lone";
 

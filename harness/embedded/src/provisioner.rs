@@ -3,6 +3,8 @@
 //!
 //! Rules: kubernetes.io/docs/concepts/storage/dynamic-provisioning.
 
+pub(crate) mod pod;
+
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -23,6 +25,11 @@ pub const PROVISIONER: &str = "gauntlet.dev/host-path";
 
 /// The provisioner of classes whose volumes stay on the node they were provisioned for. As on K3s they cannot grow.
 pub const LOCAL_PROVISIONER: &str = "rancher.io/local-path";
+
+const BOTH: [&str; 2] = [PROVISIONER, LOCAL_PROVISIONER];
+
+/// The class that a cluster comes with.
+const STANDARD_CLASS: &str = "standard";
 
 /// Kubernetes sets it on a claim once the provisioner is to act.
 const WANTED_FROM: &str = "volume.kubernetes.io/storage-provisioner";
@@ -50,12 +57,17 @@ enum Step {
 
 /// Provisions below `root`, for as long as this runs. Volumes that `are_separate` get a file system each.
 pub(crate) async fn run(api: Arc<dyn Api>, store: Arc<Store>, root: PathBuf, are_separate: bool) {
+    run_as(&BOTH, api, store, root, are_separate).await;
+}
+
+/// Creates only the volumes of these `provisioners`.
+async fn run_as(provisioners: &[&str], api: Arc<dyn Api>, store: Arc<Store>, root: PathBuf, are_separate: bool) {
     let recorder = Recorder::new(api.clone(), PROVISIONER, "");
     let mut watcher = store.watch(&[PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, STORAGE_CLASSES]);
     loop {
         watcher.drain();
         let mut wait = Duration::MAX;
-        for step in plan(&store, &root) {
+        for step in plan(provisioners, &store, &root) {
             match take(api.as_ref(), &recorder, step, are_separate).await {
                 // The store was late, and its next change brings another plan.
                 Err(status) if status.is_conflict() || status.is_not_found() => {}
@@ -70,18 +82,19 @@ pub(crate) async fn run(api: Arc<dyn Api>, store: Arc<Store>, root: PathBuf, are
     }
 }
 
-fn plan(store: &Store, root: &Path) -> Vec<Step> {
+fn plan(provisioners: &[&str], store: &Store, root: &Path) -> Vec<Step> {
     let claims = store.list(&PERSISTENT_VOLUME_CLAIMS, None).into_iter().filter(|claim| !object::is_deleting(claim));
     let released = store.list(&PERSISTENT_VOLUMES, None).into_iter().filter(|volume| is_to_delete(volume, root));
-    claims.filter_map(|claim| for_claim(store, claim, root)).chain(released.map(Step::Delete)).collect()
+    claims.filter_map(|claim| for_claim(provisioners, store, claim, root)).chain(released.map(Step::Delete)).collect()
 }
 
-fn for_claim(store: &Store, claim: Object, root: &Path) -> Option<Step> {
+fn for_claim(provisioners: &[&str], store: &Store, claim: Object, root: &Path) -> Option<Step> {
     let name = format!("pvc-{}", object::uid(&claim));
     let Some(volume) = store.get(&PERSISTENT_VOLUMES, "", &name) else {
         let is_wanted = is_own(annotation(&claim, WANTED_FROM)) && str_at(&claim, "/spec/volumeName").is_empty();
         let class = store.get(&STORAGE_CLASSES, "", str_at(&claim, "/spec/storageClassName")).filter(|_| is_wanted)?;
-        return Some(Step::Create { volume: new_volume(&name, &claim, &class, root), claim });
+        let is_served = provisioners.contains(&provisioner_of(&claim, &class));
+        return is_served.then(|| Step::Create { volume: new_volume(&name, &claim, &class, root), claim });
     };
     let size = |pointer| claim.pointer(pointer).and_then(Quantity::from_json);
     let has_grown = size("/status/capacity/storage")? < size(REQUEST)?;
@@ -92,12 +105,20 @@ fn is_own(provisioner: Option<&str>) -> bool {
     matches!(provisioner, Some(PROVISIONER | LOCAL_PROVISIONER))
 }
 
+/// The standard class serves claims for many nodes also where its other volumes are local, as on kind.
+fn provisioner_of<'a>(claim: &Value, class: &'a Value) -> &'a str {
+    let mut modes = claim["spec"]["accessModes"].as_array().into_iter().flatten();
+    let is_for_many = modes.any(|mode| mode == "ReadWriteMany" || mode == "ReadOnlyMany");
+    if is_for_many && object::name(class) == STANDARD_CLASS { PROVISIONER } else { str_at(class, "/provisioner") }
+}
+
 fn new_volume(name: &str, claim: &Value, class: &Value, root: &Path) -> Value {
     let namespace = object::namespace(claim);
     let of = object::name(claim);
+    let provisioner = provisioner_of(claim, class);
     let mut volume = json!({
         "apiVersion": "v1", "kind": "PersistentVolume",
-        "metadata": {"name": name, "annotations": {PROVISIONED_BY: class["provisioner"]}},
+        "metadata": {"name": name, "annotations": {PROVISIONED_BY: provisioner}},
         "spec": {
             "capacity": {"storage": claim.pointer(REQUEST)},
             "hostPath": {"path": root.join(format!("{name}_{namespace}_{of}")), "type": "DirectoryOrCreate"},
@@ -107,7 +128,7 @@ fn new_volume(name: &str, claim: &Value, class: &Value, root: &Path) -> Value {
             "persistentVolumeReclaimPolicy": class["reclaimPolicy"], "storageClassName": object::name(class),
         },
     });
-    if let Some(node) = annotation(claim, SELECTED_NODE).filter(|_| class["provisioner"] == LOCAL_PROVISIONER) {
+    if let Some(node) = annotation(claim, SELECTED_NODE).filter(|_| provisioner == LOCAL_PROVISIONER) {
         let here = json!({"key": "kubernetes.io/hostname", "operator": "In", "values": [node]});
         volume["spec"]["nodeAffinity"] = json!({"required": {"nodeSelectorTerms": [{"matchExpressions": [here]}]}});
     }
@@ -190,11 +211,29 @@ mod tests {
             let claim =
                 json!({"metadata": {"name": "data", "annotations": annotations}, "spec": {"storageClassName": "fast"}});
             store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
-            let is_local = match &plan(&store, Path::new("/volumes"))[..] {
+            let is_local = match &plan(&BOTH, &store, Path::new("/volumes"))[..] {
                 [Step::Create { volume, .. }] => Some(volume["spec"]["nodeAffinity"].is_object()),
                 _ => None,
             };
             assert_eq!(is_local, expected, "{provisioner} {is_asked}");
+        }
+    }
+
+    #[test]
+    fn beside_a_local_provisioner_only_claims_for_many_nodes_are_served() {
+        for (mode, expected) in [("ReadWriteOnce", None), ("ReadWriteMany", Some(false))] {
+            let store = Store::default();
+            let class = json!({"metadata": {"name": STANDARD_CLASS}, "provisioner": LOCAL_PROVISIONER});
+            store.add(&STORAGE_CLASSES, "", class);
+            let annotations = json!({SELECTED_NODE: "node-1", WANTED_FROM: LOCAL_PROVISIONER});
+            let claim = json!({"metadata": {"name": "data", "annotations": annotations},
+                "spec": {"storageClassName": STANDARD_CLASS, "accessModes": [mode]}});
+            store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
+            let is_local = match &plan(&[PROVISIONER], &store, Path::new("/volumes"))[..] {
+                [Step::Create { volume, .. }] => Some(volume["spec"]["nodeAffinity"].is_object()),
+                _ => None,
+            };
+            assert_eq!(is_local, expected, "{mode}");
         }
     }
 

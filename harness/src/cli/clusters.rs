@@ -65,10 +65,6 @@ pub struct KindArgs {
     )]
     pub node_image: Option<String>,
 
-    /// Base image for the agent's image (default: that of this machine's distribution)
-    #[arg(long, hide_short_help = true, help_heading = KIND, value_name = "IMAGE")]
-    pub agent_base: Option<String>,
-
     /// Timeout for nodes to become ready, and then for the agents on them, e.g. 10m (default: 5m)
     #[arg(long, hide_short_help = true, help_heading = KIND, value_parser = span, value_name = "TIME")]
     pub ready_within: Option<HumanDuration>,

@@ -257,7 +257,6 @@ pub struct RunArgs {
     /// `gauntlet agent-image` builds it. With --cluster kind it is built from this program by default
     #[arg(
         long,
-        conflicts_with = "agent_base",
         value_parser = clap::builder::NonEmptyStringValueParser::new(),
         value_name = "IMAGE",
         hide_short_help = true,

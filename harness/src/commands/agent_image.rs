@@ -4,7 +4,7 @@ use crate::cli::AgentImageArgs;
 use crate::console::print_line;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, ExitCode};
-use gauntlet_provider_kind::{base, load};
+use gauntlet_provider_kind::load;
 use std::path::Path;
 
 /// # Errors
@@ -13,8 +13,7 @@ pub async fn build(arguments: &AgentImageArgs) -> Result<ExitCode, Error> {
     let program = std::env::current_exe().with_context(|| "cannot find this program")?;
     let folder = tempfile::tempdir().with_context(|| "cannot create a folder for the build")?;
     let name = &arguments.name;
-    let base = arguments.agent_base.clone().unwrap_or_else(base::for_this_machine);
-    load::build(Path::new("docker"), &folder.path().join("context"), &program, name, &base, "none").await?;
+    load::build(Path::new("docker"), &folder.path().join("context"), &program, name, "none").await?;
     print_line(format!("built {name}; push it with `docker push {name}`"));
     Ok(ExitCode::Passed)
 }

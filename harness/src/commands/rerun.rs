@@ -53,7 +53,6 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.options("--context", &cluster.context);
     words.options("--kubeconfig", cluster.kubeconfig.as_deref().map(Path::display));
     words.options("--agent-image", &arguments.agent_image);
-    words.options("--agent-base", &kind.agent_base);
     words.options("--kind-config", &kind.kind_config);
     words.options("--kubernetes", kind.kubernetes.first().filter(|_| !has_several_versions(arguments)));
     words.options("--node-image", &kind.node_image);

@@ -1,16 +1,11 @@
-//! Builds the agent's image with Docker and checks that its program starts as it would in a pod. If no registry is
-//! reachable, the base image is built from Debian's packages.
+//! Builds the agent's image with Docker and checks that its program starts as it would in a pod.
 
-use gauntlet_cluster::host;
 use gauntlet_provider_kind::load;
 use std::path::Path;
 use std::process::{Command, Output};
 
 /// The run label of this test's images; no real run has it.
 const RUN: &str = "test-of-the-agent-image";
-
-const PULLED: &str = "debian:12-slim";
-const MADE: &str = "gauntlet-test/base:made";
 
 /// Size allowed besides the program: a C library and `nft`, not a distribution.
 const LIBRARIES: u64 = 20 << 20;
@@ -27,62 +22,6 @@ fn stdout_of(output: &Output) -> String {
 fn require_docker() {
     let engine = Command::new("docker").args(["version", "--format", "{{.Server.Version}}"]).output();
     live_test::require(engine.is_ok_and(|output| output.status.success()), "needs Docker");
-}
-
-/// A base image that is removed again unless it was there before.
-struct Base {
-    name: &'static str,
-    was_there: bool,
-}
-
-impl Base {
-    /// The default base where the engine has it or a registry is reachable, else one made by debootstrap.
-    fn get() -> Option<Self> {
-        if docker(&["image", "inspect", PULLED]).status.success() {
-            return Some(Self { name: PULLED, was_there: true });
-        }
-        if docker(&["pull", "--quiet", PULLED]).status.success() {
-            return Some(Self { name: PULLED, was_there: false });
-        }
-        make_base().then_some(Self { name: MADE, was_there: false })
-    }
-}
-
-impl Drop for Base {
-    fn drop(&mut self) {
-        if !self.was_there {
-            docker(&["image", "rm", "--force", self.name]);
-        }
-    }
-}
-
-/// Whether debootstrap is available, after installing it if it is missing.
-fn has_debootstrap() -> bool {
-    let is_there = || Command::new("debootstrap").arg("--version").output().is_ok();
-    if !is_there() {
-        let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-        if let Err(error) = runtime.block_on(host::apt::install(&["debootstrap"])) {
-            eprintln!("{error}");
-        }
-    }
-    is_there()
-}
-
-fn make_base() -> bool {
-    if !nix::unistd::geteuid().is_root() || !has_debootstrap() {
-        return false;
-    }
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let made = Command::new("debootstrap")
-        .args(["--variant=minbase", "--include=nftables,binutils", "bookworm"])
-        .arg(folder.path())
-        .output();
-    let made = made.expect("debootstrap starts");
-    assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stdout));
-    let script = format!("tar --create --directory '{}' . | docker import - {MADE}", folder.path().display());
-    let imported = Command::new("sh").args(["-c", &script]).output().expect("sh starts");
-    stdout_of(&imported);
-    true
 }
 
 /// The size of a program without debug symbols.
@@ -106,14 +45,14 @@ impl Drop for Built {
 
 fn the_agents_image_is_small_and_runs_as_non_root() {
     require_docker();
-    let base = Base::get().unwrap_or_else(|| live_test::ignore("needs debootstrap, or a registry that is reachable"));
+    live_test::require_program("nft");
     let tag = "gauntlet-test/agent:built";
     let program = Path::new(env!("CARGO_BIN_EXE_gauntlet"));
     let folder = tempfile::tempdir().expect("a temporary folder");
     let built = Built;
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     let context = folder.path().join("image");
-    let build = load::build(Path::new("docker"), &context, program, tag, base.name, RUN);
+    let build = load::build(Path::new("docker"), &context, program, tag, RUN);
     runtime.block_on(build).expect("the image is built");
 
     let inspect = |format: &str| stdout_of(&docker(&["image", "inspect", "--format", format, tag]));
@@ -137,23 +76,10 @@ fn the_agents_image_is_small_and_runs_as_non_root() {
     assert_eq!(stdout_of(&docker(&["image", "ls", "--all", "--quiet", "--filter", &filter])), "", "images are left");
 }
 
-fn a_missing_base_image_is_reported_with_a_hint() {
-    require_docker();
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    let no_base = "127.0.0.1:1/no-such-base:none";
-    let program = Path::new(env!("CARGO_BIN_EXE_gauntlet"));
-    let build = load::build(Path::new("docker"), folder.path(), program, "gauntlet-test/agent:none", no_base, RUN);
-    let error = runtime.block_on(build).expect_err("there is no such base");
-    assert!(error.message.contains("cannot build the agent's image"), "{error}");
-    assert!(error.hints.iter().any(|hint| hint.contains("--agent-base")), "{:?}", error.hints);
-}
-
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         #[slow]
         #[alone]
         the_agents_image_is_small_and_runs_as_non_root,
-        a_missing_base_image_is_reported_with_a_hint,
     ]
 }

@@ -131,6 +131,10 @@ impl Trial<'_> {
         let (Some(observed), Some(enforcement)) = (observed, effect.enforcement()) else {
             let is_ignored = effect.is_ignored();
             if is_ignored && !ctx.cluster().capabilities().contains(&Capability::EnforcePolicies) {
+                // A provider that knows why has made the cluster, and so the user can have a better one.
+                if let Some(why) = ctx.cluster().missing_reason(Capability::EnforcePolicies) {
+                    return Err(Error::harness(format!("this cluster does not enforce NetworkPolicies: {why}")));
+                }
                 ctx.skip_for_missing(Capability::EnforcePolicies);
             }
             return Ok(());

@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The provider-specific part of a cluster, including its shutdown.
 #[async_trait]
 pub trait ClusterBackend: Send + Sync {
-    /// Why the user lacks the permissions for a capability; `None` if it is allowed.
+    /// Why a capability cannot be counted on, such as for lack of permissions; `None` if nothing is against it.
     fn denies(&self, _capability: Capability) -> Option<String> {
         None
     }

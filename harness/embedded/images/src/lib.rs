@@ -21,6 +21,7 @@ pub mod service;
 mod settings;
 mod source;
 
+pub use compression::decompressed;
 pub use image::{Failure, Image, Origin};
 pub use puller::Puller;
 pub use settings::{Mirror, Policy, Settings};

@@ -10,7 +10,7 @@ use gauntlet_cluster::provider::Provider;
 use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad};
 use gauntlet_cluster::remote::ClusterBackend;
 use gauntlet_cluster::traffic::{Counters, Effect};
-use gauntlet_core::Error;
+use gauntlet_core::{Capability, Error};
 use std::path::PathBuf;
 
 /// The backend of a kind cluster.
@@ -25,6 +25,11 @@ pub(crate) struct KindBackend {
 
 #[async_trait]
 impl ClusterBackend for KindBackend {
+    fn denies(&self, capability: Capability) -> Option<String> {
+        let why = "that takes a node image with a program for it, such as kube-router";
+        (capability == Capability::EnforcePolicies).then(|| why.to_owned())
+    }
+
     fn node_lifecycle(&self) -> Option<&dyn NodeLifecycle> {
         Some(self)
     }

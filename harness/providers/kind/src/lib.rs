@@ -1,7 +1,7 @@
 //! The kind provider: real clusters whose nodes are Docker containers on this machine. The rest of the harness treats
 //! one like a kubeconfig cluster, but it is dedicated: created for a run and deleted with it.
 //!
-//! - [`topology`]: the nodes and their images; [`load`]: loading images; [`base`]: the agent's base image
+//! - [`topology`]: the nodes and their images; [`load`]: loading images; [`volumes`]: serving claims
 //! - [`ingress`]: how an ingress controller is reached from this machine
 //! - [`programs`]: the required programs; [`command`]: running them
 //! - [`backend`]: capabilities of a running cluster; [`outage`]: stopping, freezing, disconnecting and restoring nodes;
@@ -14,7 +14,6 @@
 
 mod api_servers;
 mod backend;
-pub mod base;
 mod command;
 mod containers;
 mod control_plane;
@@ -28,6 +27,7 @@ mod programs;
 mod record;
 mod shaping;
 pub mod topology;
+mod volumes;
 
 use api_servers::ApiServers;
 use async_trait::async_trait;
@@ -59,7 +59,7 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::Mutex;
 use topology::Topology;
@@ -86,12 +86,23 @@ pub struct Kind {
     pub path: OsString,
     /// Guards records and built images: deleting one cluster must not remove an image that another needs to start.
     changing: Arc<Mutex<()>>,
+    /// The images that are certainly not loaded. Their containers keep their pull policy.
+    pulled: OnceLock<Vec<String>>,
 }
 
 impl Kind {
     pub fn new(state_dir: PathBuf, topology: Topology, agent: Agent, archives: Vec<PathBuf>) -> Self {
         let path = std::env::var_os("PATH").unwrap_or_default();
-        Self { state_dir, topology, agent, archives, ready_within: READY_WITHIN, path, changing: Arc::default() }
+        Self {
+            state_dir,
+            topology,
+            agent,
+            archives,
+            ready_within: READY_WITHIN,
+            path,
+            changing: Arc::default(),
+            pulled: OnceLock::new(),
+        }
     }
 
     async fn programs(&self, oldest_kind: Version) -> Result<Programs, Error> {
@@ -99,7 +110,7 @@ impl Kind {
     }
 
     /// The images of the objects that neither are built here nor are in the local engine: nodes will pull them, unless
-    /// an archive has them.
+    /// an archive has them. [`Provider::adapt`] remembers the answer.
     ///
     /// # Errors
     /// The engine cannot be queried.
@@ -107,10 +118,13 @@ impl Kind {
         let programs = self.programs(self.topology.oldest_kind).await?;
         let mut pulled = Vec::new();
         for image in self.images(objects) {
-            let is_built = matches!(&self.agent, Agent::Built { name, .. } if *name == image);
+            let is_built = matches!(&self.agent, Agent::Built(name) if *name == image);
             if !is_built && load::local(&programs.docker, &image).await.is_none() {
                 pulled.push(image);
             }
+        }
+        if self.archives.is_empty() {
+            self.pulled.get_or_init(|| pulled.clone());
         }
         Ok(pulled)
     }
@@ -125,40 +139,43 @@ impl Kind {
     async fn bring_up(&self, programs: &Programs, wanted: &ClusterSpec) -> Result<RemoteCluster, Error> {
         let record = Record::new(&self.state_dir, &wanted.id);
         let name = cluster_name(&wanted.id);
-        let (config, node_count) = self.topology.cluster(&name, wanted.workers);
+        let (mut config, node_count) = self.topology.cluster(&name, wanted.workers);
         {
             let _changing = self.changing.lock().await;
-            record.create(&config)?;
+            record.adopt()?;
             self.ensure_agent(programs, &record, run_of(&wanted.id)).await?;
         }
+        volumes::share(&programs.docker, &name, &mut config).await?;
+        record.create(&config)?;
         create(programs, &record, &name).await?;
         let access = Access::from_kubeconfig(&record.kubeconfig()).await?;
         // kind's own wait succeeds even on timeout, and checks only the control plane.
         let what = format!("the nodes of {name}");
         let ready = |snapshot: &gauntlet_cluster::view::Snapshot| nodes::all_ready(&snapshot.nodes, node_count);
         View::watch(&access).until(&what, self.ready_within, &Logged, ready).await?;
-        let onto = load::Nodes { programs, cluster: &name };
+        let onto = load::Nodes { programs, cluster: &name, scratch: &record.archive() };
         for archive in &self.archives {
             onto.load_archive(archive).await?;
         }
         for image in self.images(&wanted.objects) {
             match load::local(&programs.docker, &image).await {
-                Some(local) => onto.load_image(&image, &local, &record.archive()).await?,
+                Some(local) => onto.load_image(&image, &local).await?,
                 None => tracing::info!(image, cluster = name, "not in the local engine: left to the nodes to pull"),
             }
         }
         let agents = NodeAgents::deploy_within(&access, &wanted.run, self.agent.name(), self.ready_within).await;
         let agents = agents.map_err(|error| error.doing("cannot deploy the node agents"))?;
+        volumes::serve(&access, &wanted.run, self.agent.name(), self.ready_within).await?;
         self.running(programs, wanted.id.clone(), access, Some(agents)).await
     }
 
     async fn ensure_agent(&self, programs: &Programs, record: &Record, run: &str) -> Result<(), Error> {
-        let Agent::Built { name, base } = &self.agent else { return Ok(()) };
+        let Agent::Built(name) = &self.agent else { return Ok(()) };
         if load::local(&programs.docker, name).await.is_some() {
             return Ok(());
         }
         let program = std::env::current_exe().with_context(|| "cannot find this program")?;
-        load::build(&programs.docker, &record.build_context(), &program, name, base, run).await
+        load::build(&programs.docker, &record.build_context(), &program, name, run).await
     }
 
     /// A recorded cluster's containers, and the access to its API, which is not contacted. `None` if there is no such
@@ -179,6 +196,16 @@ impl Kind {
             orphans::export_kubeconfig(&programs, &record, &name).await?;
         }
         Ok(Some((programs, found, Access::from_kubeconfig(&record.kubeconfig()).await?)))
+    }
+
+    /// A recorded cluster; `None` if there is none of that id.
+    ///
+    /// # Errors
+    /// It cannot be reached.
+    pub async fn attach(&self, id: &str) -> Result<Option<RemoteCluster>, Error> {
+        let Some((programs, _, access)) = self.existing(id).await? else { return Ok(None) };
+        let agents = NodeAgents::find(&access, run_of(id)).await?;
+        self.running(&programs, id.to_owned(), access, agents).await.map(Some)
     }
 
     async fn running(
@@ -226,6 +253,7 @@ impl Kind {
             errors.extend(deleted.err());
             errors.push(error);
         }
+        errors.extend(volumes::remove(&programs.docker, &name).await.err());
         let _changing = self.changing.lock().await;
         let run = run_of(id);
         let is_last = Record::ids(&self.state_dir)?.iter().all(|other| other == id || run_of(other) != run);
@@ -263,7 +291,12 @@ impl Provider for Kind {
     }
 
     fn adapt(&self, objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
-        images::replaced(objects, images, self.agent.name())
+        let mut objects = images::replaced(objects, images, self.agent.name());
+        volumes::adopt_classes(&mut objects);
+        for object in &mut objects {
+            load::prefer_loaded(object, self.pulled.get().map_or(&[], Vec::as_slice));
+        }
+        objects
     }
 
     async fn versions(&self, _system: &Contract) -> Result<BTreeMap<String, String>, Error> {
@@ -304,9 +337,7 @@ impl Provider for Kind {
     }
 
     async fn find(&self, id: &str) -> Result<Option<Box<dyn Cluster>>, Error> {
-        let Some((programs, _, access)) = self.existing(id).await? else { return Ok(None) };
-        let agents = NodeAgents::find(&access, run_of(id)).await?;
-        Ok(Some(Box::new(self.running(&programs, id.to_owned(), access, agents).await?)))
+        Ok(self.attach(id).await?.map(|cluster| Box::new(cluster) as Box<dyn Cluster>))
     }
 
     async fn restore_control_plane(&self, id: &str) -> Result<(), Error> {

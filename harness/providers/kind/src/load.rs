@@ -6,12 +6,15 @@ use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::images;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::pod_template;
+use gauntlet_embedded::images::decompressed;
 use serde_json::Value;
 use std::collections::BTreeSet;
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// How long building the agent's image may take; its base may have to be pulled.
+/// How long building the agent's image may take.
 const BUILT_WITHIN: Duration = Duration::from_secs(600);
 
 /// How long loading an image onto all nodes may take.
@@ -22,11 +25,13 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 
 const DOCKERFILE: &str = include_str!("../../../../kind/Dockerfile");
 
+const COLLECT_FILES: &str = include_str!("../../../../kind/agent-root");
+
 /// Where the agent's image comes from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Agent {
-    /// Built from this program on a distribution's base image, under a unique name.
-    Built { name: String, base: String },
+    /// Built from this program and this machine's libraries, under a unique name.
+    Built(String),
     /// An image that the local engine has or that nodes can pull.
     Given(String),
 }
@@ -34,37 +39,30 @@ pub enum Agent {
 impl Agent {
     pub fn name(&self) -> &str {
         match self {
-            Self::Built { name, .. } | Self::Given(name) => name,
+            Self::Built(name) | Self::Given(name) => name,
         }
     }
 }
 
-/// Builds the image of a program.
+/// Builds the image of a program in a `folder`, which is removed afterwards.
 ///
 /// # Errors
-/// The Docker command failed.
-pub async fn build(
-    docker: &Path,
-    context: &Path,
-    program: &Path,
-    tag: &str,
-    base: &str,
-    run: &str,
-) -> Result<(), Error> {
-    let doing = || format!("cannot prepare the build of {tag} in {}", context.display());
-    std::fs::create_dir_all(context).with_context(doing)?;
-    std::fs::write(context.join("Dockerfile"), DOCKERFILE).with_context(doing)?;
-    // A link where both are on one file system: the program is large.
-    let copy = context.join("gauntlet");
-    if std::fs::hard_link(program, &copy).is_err() {
-        tokio::fs::copy(program, &copy).await.with_context(doing)?;
-    }
-    let base_argument = format!("BASE={base}");
+/// This machine lacks `nft`, or the Docker command failed.
+pub async fn build(docker: &Path, folder: &Path, program: &Path, tag: &str, run: &str) -> Result<(), Error> {
+    let doing = || format!("cannot prepare the build of {tag} in {}", folder.display());
+    let [dockerfile, script, root] = ["Dockerfile", "agent-root", "root"].map(|name| folder.join(name));
+    std::fs::create_dir_all(folder).with_context(doing)?;
+    std::fs::write(&dockerfile, DOCKERFILE).with_context(doing)?;
+    std::fs::write(&script, COLLECT_FILES).with_context(doing)?;
     let run = format!("RUN={run}");
-    let arguments = ["build", "--tag", tag, "--build-arg", &base_argument, "--build-arg", &run];
-    let built = Call::new(docker, arguments, BUILT_WITHIN).with([context]).run().await;
-    let removed = std::fs::remove_dir_all(context).with_context(doing);
-    let hint = format!("--agent-base selects a base other than {base}; --agent-image selects an existing image");
+    let arguments = ["build", "--tag", tag, "--network", "none", "--force-rm", "--build-arg", &run, "--file"];
+    let built = async {
+        Call::new(Path::new("/bin/sh"), [&script, program, &root], BUILT_WITHIN).run().await?;
+        Call::new(docker, arguments, BUILT_WITHIN).with([&dockerfile, &root]).run().await
+    };
+    let built = built.await;
+    let removed = std::fs::remove_dir_all(folder).with_context(doing);
+    let hint = "--agent-image selects an existing image";
     built.map_err(|error| error.doing("cannot build the agent's image").hint(hint))?;
     removed
 }
@@ -73,6 +71,8 @@ pub async fn build(
 pub struct Nodes<'a> {
     pub programs: &'a Programs,
     pub cluster: &'a str,
+    /// A file for temporary archives, in the cluster's record.
+    pub scratch: &'a Path,
 }
 
 impl Nodes<'_> {
@@ -82,28 +82,50 @@ impl Nodes<'_> {
     ///
     /// # Errors
     /// The Docker or kind command failed.
-    pub async fn load_image(&self, image: &str, local: &Local, archive: &Path) -> Result<(), Error> {
+    pub async fn load_image(&self, image: &str, local: &Local) -> Result<(), Error> {
         let save = saving(local, self.programs.docker_version);
-        let save = Call::new(&self.programs.docker, save, LOADED_WITHIN).with(["--output"]).with([archive]);
-        let loaded = match save.with([image]).run().await {
-            Ok(_) => self.load_archive(archive).await,
-            Err(cause) => Err(cause),
+        let save = Call::new(&self.programs.docker, save, LOADED_WITHIN).with(["--output"]).with([self.scratch]);
+        let load = async {
+            save.with([image]).run().await?;
+            self.import_scratch().await
         };
-        let removed = match std::fs::remove_file(archive) {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error),
-            _ => Ok(()),
-        };
-        loaded.map_err(|cause| cause.doing(format!("cannot load {image}")))?;
-        removed.with_context(|| format!("cannot remove {}", archive.display()))
+        load.await.map_err(|cause| cause.doing(format!("cannot load {image}")))
     }
 
+    /// Loads an archive, which may be compressed.
+    ///
     /// # Errors
-    /// The kind command failed.
+    /// It cannot be read, or the kind command failed.
     pub async fn load_archive(&self, archive: &Path) -> Result<(), Error> {
+        let doing = || format!("cannot load {}", archive.display());
+        let from = archive.to_owned();
+        let to = self.scratch.to_owned();
+        let expanded = tokio::task::spawn_blocking(move || expand(&from, &to)).await.with_context(doing)?;
+        match expanded.with_context(doing)? {
+            true => self.import_scratch().await.map_err(|cause| cause.doing(doing())),
+            false => self.import(archive).await,
+        }
+    }
+
+    async fn import_scratch(&self) -> Result<(), Error> {
+        self.import(self.scratch).await?;
+        std::fs::remove_file(self.scratch).with_context(|| format!("cannot remove {}", self.scratch.display()))
+    }
+
+    async fn import(&self, archive: &Path) -> Result<(), Error> {
         let arguments = ["load", "image-archive"];
         let call = Call::new(&self.programs.kind, arguments, LOADED_WITHIN).with([archive]);
         call.with(["--name", self.cluster]).run().await.map(drop)
     }
+}
+
+/// Writes the content of an archive to a file if it is compressed, which nodes refuse. Returns whether it is.
+fn expand(archive: &Path, to: &Path) -> std::io::Result<bool> {
+    let (mut content, is_compressed) = decompressed(File::open(archive)?)?;
+    if is_compressed {
+        std::io::copy(&mut content, &mut File::create(to)?)?;
+    }
+    Ok(is_compressed)
 }
 
 /// The first engine version that can save a single platform of an image.
@@ -154,6 +176,20 @@ pub fn named(objects: &[Value]) -> BTreeSet<String> {
     containers.filter_map(|container| container["image"].as_str()).map(str::to_owned).collect()
 }
 
+/// Lets an object's containers use the image that their node has, unless it is one of the `pulled`. With the policy
+/// `Always`, which is also the default of `:latest`, a node would ask the registry instead.
+pub fn prefer_loaded(object: &mut Value, pulled: &[String]) {
+    let Some(spec) = pod_template::spec_path(object).and_then(|path| object.pointer_mut(path)) else { return };
+    for list in ["initContainers", "containers"] {
+        for container in spec.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
+            let is_loaded = container["image"].as_str().is_some_and(|image| pulled.iter().all(|it| it != image));
+            if is_loaded && matches!(container["imagePullPolicy"].as_str(), None | Some("" | "Always")) {
+                container["imagePullPolicy"] = "IfNotPresent".into();
+            }
+        }
+    }
+}
+
 /// # Errors
 /// An archive does not exist.
 pub fn check_archives(archives: &[PathBuf]) -> Result<(), Error> {
@@ -177,6 +213,36 @@ mod tests {
         assert_eq!(saving(&local, (29, 1, 0)), ["image", "save", "--platform", "linux/arm64/v8"]);
         assert_eq!(saving(&local, (28, 0, 0)).len(), 4);
         assert_eq!(saving(&local, (27, 5, 1)), ["image", "save"]);
+    }
+
+    #[test]
+    fn only_a_compressed_archive_is_expanded() {
+        let folder = tempfile::tempdir().unwrap();
+        let [plain, compressed, expanded] = ["a", "a.gz", "b"].map(|name| folder.path().join(name));
+        std::fs::write(&plain, "images").unwrap();
+        assert!(!expand(&plain, &expanded).unwrap());
+        assert!(std::process::Command::new("gzip").arg(plain).status().unwrap().success());
+        assert!(expand(&compressed, &expanded).unwrap());
+        assert_eq!(std::fs::read(expanded).unwrap(), b"images");
+    }
+
+    #[test]
+    fn no_registry_is_asked_for_a_loaded_image() {
+        for (image, policy, expected) in [
+            ("loaded:1", Some("Always"), Some("IfNotPresent")),
+            ("loaded:latest", None, Some("IfNotPresent")),
+            ("loaded:1", Some("Never"), Some("Never")),
+            ("pulled", Some("Always"), Some("Always")),
+            ("pulled", None, None),
+        ] {
+            let pod = |policy: Option<&str>| {
+                let containers = json!([{"image": image, "imagePullPolicy": policy}]);
+                json!({"kind": "Pod", "spec": {"initContainers": containers, "containers": containers}})
+            };
+            let mut adapted = pod(policy);
+            prefer_loaded(&mut adapted, &["pulled".to_owned()]);
+            assert_eq!(adapted, pod(expected));
+        }
     }
 
     #[test]

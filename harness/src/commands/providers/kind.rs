@@ -10,9 +10,9 @@ use gauntlet_core::Error;
 use gauntlet_core::manifests::image::without_tag;
 use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_provider_embedded::default_state_dir;
+use gauntlet_provider_kind::Kind;
 use gauntlet_provider_kind::load::Agent;
 use gauntlet_provider_kind::topology::{NodeImage, Topology};
-use gauntlet_provider_kind::{Kind, base};
 
 #[async_trait]
 impl CommandLineProvider for Kind {
@@ -57,10 +57,7 @@ pub fn from_arguments(details: &Details<'_>) -> Result<Kind, Error> {
     let agent = match details.agent_image {
         Some(image) => Agent::Given(image.to_owned()),
         // A unique tag, so that concurrent runs do not remove each other's image; not `latest`, which nodes would pull.
-        None => Agent::Built {
-            name: format!("{}:{}", without_tag(AGENT_IMAGE), uuid::Uuid::new_v4().simple()),
-            base: arguments.agent_base.clone().unwrap_or_else(base::for_this_machine),
-        },
+        None => Agent::Built(format!("{}:{}", without_tag(AGENT_IMAGE), uuid::Uuid::new_v4().simple())),
     };
     let image = match (&arguments.node_image, arguments.kubernetes.first()) {
         (Some(own), _) => NodeImage::Own(own),

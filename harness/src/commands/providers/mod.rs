@@ -107,7 +107,7 @@ fn check_options(arguments: &ClusterArgs, details: &Details<'_>) -> Result<(), E
     let kind = details.kind.unwrap_or(&none);
     let no_images = ImageArgs::default();
     let images = details.images.unwrap_or(&no_images);
-    let options: [(&str, bool, &[&str]); 21] = [
+    let options: [(&str, bool, &[&str]); 20] = [
         ("--context", arguments.context.is_some(), &["kubeconfig"]),
         ("--kubeconfig", arguments.kubeconfig.is_some(), &["kubeconfig"]),
         ("--allow-node-faults", details.node_faults, &["kubeconfig"]),
@@ -127,7 +127,6 @@ fn check_options(arguments: &ClusterArgs, details: &Details<'_>) -> Result<(), E
         ("--insecure-registry", !images.insecure_registry.is_empty(), &["embedded"]),
         ("--allow-host", !images.allow_host.is_empty(), &["embedded"]),
         ("--stand-ins", details.stand_ins, &["embedded"]),
-        ("--agent-base", kind.agent_base.is_some(), &["kind"]),
         ("--ready-within", kind.ready_within.is_some(), &["kind"]),
     ];
     let chosen = arguments.cluster.as_str();

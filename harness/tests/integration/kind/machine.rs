@@ -15,8 +15,9 @@ pub struct Machine {
 
 impl Machine {
     pub fn new(kubeconfig: &str) -> Self {
+        live_test::require_program("nft");
         let place = Place::new();
-        for folder in ["fake/bin", "fake/clusters", "fake/images"] {
+        for folder in ["fake/bin", "fake/clusters", "fake/images", "fake/volumes"] {
             std::fs::create_dir_all(place.path(folder)).unwrap();
         }
         let fake = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/integration/kind/fake-program");
@@ -142,9 +143,10 @@ impl Machine {
         Path::new("/proc").join(process())
     }
 
-    /// Remaining clusters, images and cluster records.
+    /// Remaining clusters, images, volumes and cluster records.
     pub fn left(&self) -> Vec<PathBuf> {
-        let folders = ["fake/clusters", "fake/images", "state/kind"].map(|folder| self.place.path(folder));
+        let folders =
+            ["fake/clusters", "fake/images", "fake/volumes", "state/kind"].map(|folder| self.place.path(folder));
         folders
             .iter()
             .filter_map(|folder| std::fs::read_dir(folder).ok())

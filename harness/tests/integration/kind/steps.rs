@@ -14,6 +14,11 @@ fn a_failed_step_is_reported_and_nothing_is_left() {
     }
 }
 
+fn a_failed_creation_is_not_repeated_for_each_scenario() {
+    let ended = Machine::new(NOWHERE).run(&["--repeat", "3"], &[("FAKE_FAIL", "kind create")]);
+    assert_eq!(ended.stdout.matches("no luck with kind create").count(), 1, "{}", ended.stdout);
+}
+
 fn an_invalid_kubeconfig_is_reported_and_nothing_is_left() {
     let folder = tempfile::tempdir().unwrap();
     let kubeconfig = folder.path().join("kubeconfig").display().to_string();
@@ -110,6 +115,7 @@ fn image_load_failures_are_reported_and_nothing_is_left() {
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         a_failed_step_is_reported_and_nothing_is_left,
+        a_failed_creation_is_not_repeated_for_each_scenario,
         an_invalid_kubeconfig_is_reported_and_nothing_is_left,
         a_failed_deletion_is_reported_and_retried_by_clean,
         #[slow]
