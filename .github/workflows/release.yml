@@ -1,72 +1,46 @@
-# On a tag, releases the binary, its Debian package, the agent image and the Gauntlet image, for both platforms.
+# Builds and tests the archive, the Debian package and the images, for both architectures. A tag also publishes them.
 name: release
 on:
   push:
     tags: ["v*"]
+  # So that a build that is broken, on arm64 above all, is found before a release.
+  schedule:
+    - cron: "43 3 * * 1"
+  workflow_dispatch:
 permissions:
   contents: read
 jobs:
   build:
     strategy:
+      fail-fast: false
       matrix:
-        include:
-          # Build against the oldest available C library: the binary also runs with newer ones.
-          - {runner: ubuntu-22.04, arch: amd64}
-          - {runner: ubuntu-22.04-arm, arch: arm64}
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 60
-    permissions:
-      contents: read
-      packages: write
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
-      - run: cargo build --release --locked --package gauntlet
-      - name: Pack the program
-        env:
-          ARCH: ${{ matrix.arch }}
-          VERSION: ${{ github.ref_name }}
-        run: |
-          set -euo pipefail
-          mkdir image packages
-          cp target/release/gauntlet image/
-          tar --create --gzip --file "gauntlet-linux-$ARCH.tar.gz" --directory image gauntlet
-          sha256sum "gauntlet-linux-$ARCH.tar.gz" > "gauntlet-linux-$ARCH.tar.gz.sha256"
-          packaging/deb image/gauntlet "$VERSION" packages
-      - name: Test the package without the source tree
-        run: |
-          set -euo pipefail
-          sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends ./packages/gauntlet_*.deb
-          cd /
-          gauntlet list --system cordum
-      - uses: docker/login-action@v3
-        with:
-          registry: ghcr.io
-          username: ${{ github.actor }}
-          password: ${{ secrets.GITHUB_TOKEN }}
-      - name: Build and push the images
-        env:
-          IMAGE: ghcr.io/${{ github.repository }}
-          TAG: ${{ github.ref_name }}-${{ matrix.arch }}
-        run: |
-          set -euo pipefail
-          docker build --file kind/Dockerfile --tag "${IMAGE,,}/agent:$TAG" image
-          docker build --file packaging/Dockerfile --tag "${IMAGE,,}:$TAG" packages
-          docker run --rm --privileged "${IMAGE,,}:$TAG" run cordum --only redis.failover
-          docker push "${IMAGE,,}/agent:$TAG"
-          docker push "${IMAGE,,}:$TAG"
+      - name: Allow user namespaces, which AppArmor denies to the ordinary users of tests
+        run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
+      - env:
+          TAG: ${{ github.ref_type == 'tag' && github.ref_name || '' }}
+        run: >-
+          sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup"
+          packaging/release --tag "$TAG" files
       - uses: actions/upload-artifact@v4
         with:
-          name: gauntlet-linux-${{ matrix.arch }}
-          path: |
-            gauntlet-linux-*
-            packages/gauntlet_*.deb
+          name: gauntlet-${{ runner.arch }}
+          path: files
+          retention-days: 7
   publish:
+    if: github.event_name == 'push'
     needs: build
     runs-on: ubuntu-24.04
+    timeout-minutes: 30
     permissions:
       contents: write
       packages: write
+    env:
+      TAG: ${{ github.ref_name }}
     steps:
       - uses: actions/download-artifact@v5
         with:
@@ -76,19 +50,19 @@ jobs:
           registry: ghcr.io
           username: ${{ github.actor }}
           password: ${{ secrets.GITHUB_TOKEN }}
-      - name: One image for both platforms
-        env:
-          IMAGE: ghcr.io/${{ github.repository }}
-          TAG: ${{ github.ref_name }}
+      - name: Push the images, each with one name for both architectures
         run: |
-          set -euo pipefail
-          for image in "${IMAGE,,}" "${IMAGE,,}/agent"; do
-            docker buildx imagetools create --tag "$image:$TAG" "$image:$TAG-amd64" "$image:$TAG-arm64"
-          done
+          push() {
+            for architecture in amd64 arm64; do
+              docker load --input "$1-image-$architecture.tar.gz"
+              docker tag "$1:$TAG" "$2:$TAG-$architecture"
+              docker push "$2:$TAG-$architecture"
+            done
+            docker buildx imagetools create --tag "$2:$TAG" "$2:$TAG-amd64" "$2:$TAG-arm64"
+          }
+          push gauntlet "ghcr.io/${GITHUB_REPOSITORY,,}"
+          push gauntlet-agent "ghcr.io/${GITHUB_REPOSITORY,,}/agent"
       - name: Publish the release
         env:
           GH_TOKEN: ${{ github.token }}
-          TAG: ${{ github.ref_name }}
-        run: >-
-          gh release create "$TAG" --repo "$GITHUB_REPOSITORY" --verify-tag --generate-notes
-          gauntlet-linux-* packages/gauntlet_*.deb
+        run: gh release create "$TAG" --repo "$GITHUB_REPOSITORY" --verify-tag --generate-notes gauntlet*

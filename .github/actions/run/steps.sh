@@ -94,7 +94,7 @@ fetch() {
   cd "$work"
   gh release download "$VERSION" --repo "$REPOSITORY" --pattern "$archive" --pattern "$archive.sha256" --clobber
   sha256sum --check "$archive.sha256"
-  tar --extract --file "$archive" --directory bin
+  tar --extract --file "$archive" --directory bin gauntlet
   "$program" --version
 }
 

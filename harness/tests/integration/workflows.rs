@@ -1,4 +1,4 @@
-//! The CLI accepts the arguments that the workflows pass. The shell steps of the action run with a fake program.
+//! The shell steps of the action run with a fake program, and the CLI accepts the arguments that they pass.
 
 use crate::support::{Ended, Place, ended};
 use gauntlet_core::yaml;
@@ -18,50 +18,6 @@ fn text(file: &str) -> String {
 
 fn parsed(file: &str) -> Value {
     yaml::parse(file, &text(file)).unwrap_or_else(|problem| panic!("{problem}"))
-}
-
-/// All steps of all jobs. A job that calls a workflow has none.
-fn steps(workflow: &Value) -> Vec<Value> {
-    let jobs = workflow["jobs"].as_object().expect("a workflow has jobs");
-    jobs.values().filter_map(|job| job["steps"].as_array()).flatten().cloned().collect()
-}
-
-fn workflows() -> Vec<String> {
-    let folder = root().join(".github/workflows");
-    let files = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    files.map(|file| file.strip_prefix(root()).unwrap().display().to_string()).collect()
-}
-
-/// The arguments that a script line passes to `gauntlet`: directly, or in a container of its image.
-fn arguments(line: &str) -> Option<Vec<&str>> {
-    let rest = match line.strip_prefix("docker run ") {
-        Some(options) => options.split_once("$TAG\" ")?.1,
-        None => line.strip_prefix("gauntlet ")?,
-    };
-    Some(rest.split_whitespace().collect())
-}
-
-fn the_cli_accepts_the_arguments_in_workflows() {
-    let place = Place::new();
-    let scripts: Vec<String> = workflows()
-        .iter()
-        .flat_map(|file| steps(&parsed(file)))
-        .filter_map(|step| step["run"].as_str().map(str::to_owned))
-        .collect();
-    let commands: Vec<Vec<&str>> = scripts
-        .iter()
-        .flat_map(|script| script.lines())
-        .filter_map(|line| arguments(line.trim().trim_start_matches("sudo ")))
-        .collect();
-    assert!(!commands.is_empty(), "no workflow runs the program");
-    for mut command in commands {
-        if command[0] == "run" {
-            // It finds the deployment and the scenarios, and starts nothing.
-            command.push("--list");
-        }
-        let ended = place.gauntlet(&command);
-        assert!(ended.code == 0 && !ended.stdout.is_empty(), "{command:?}: {}", ended.stderr);
-    }
 }
 
 /// A folder in which the action finds a `gauntlet` that prints its arguments, and a `sudo` that refuses.
@@ -143,7 +99,6 @@ fn the_history_of_the_action_drops_its_oldest_run() {
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
-        the_cli_accepts_the_arguments_in_workflows,
         the_action_passes_its_arguments_unexpanded,
         the_action_refuses_invalid_inputs,
         the_history_of_the_action_drops_its_oldest_run,
