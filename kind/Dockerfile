@@ -6,6 +6,6 @@ LABEL gauntlet.test/run=${RUN}
 COPY . /
 USER 65532:65532
 # Proves that the programs will start in a pod.
-RUN ["/gauntlet", "--version"]
+RUN ["/gauntlet", "agent", "--help"]
 RUN ["/usr/sbin/nft", "--version"]
 ENTRYPOINT ["/gauntlet", "agent"]

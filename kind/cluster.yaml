@@ -3,6 +3,13 @@
 # By hand: kind create cluster --config kind/cluster.yaml --image IMAGE
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
+# A single control plane needs no election. On a busy machine its programs would lose their leases, and exit.
+kubeadmConfigPatches:
+  - |
+    apiVersion: kubeadm.k8s.io/v1beta3
+    kind: ClusterConfiguration
+    controllerManager: {extraArgs: {leader-elect: "false"}}
+    scheduler: {extraArgs: {leader-elect: "false"}}
 nodes:
   - role: control-plane
   # The first worker has ports on this machine for an ingress controller, which finds it by the label that manifests for

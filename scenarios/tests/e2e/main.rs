@@ -10,6 +10,7 @@ mod ci_log;
 mod contract;
 mod ineffective;
 mod judged;
+mod kind;
 mod machine;
 mod manifests;
 mod mutual_tls;

@@ -47,7 +47,11 @@ pub fn run_all(
     let slots = if scenarios.iter().copied().any(needs_cluster) { case.slots } else { 1 };
     let _reservation = live_test::clusters::reserve(slots);
     let runtime = tokio::runtime::Runtime::new()?;
-    let system = runtime.block_on(Box::pin(case.prepare(scenarios)))?;
+    // Only embedded clusters run this machine's programs.
+    let system = match provider.pulls_images() {
+        true => runtime.block_on(case.renderable_system()),
+        false => runtime.block_on(Box::pin(case.prepare(scenarios)))?,
+    };
     let options = options(system, scenarios, provider, case.rerun_command())?;
     let report = options.folder.path().to_owned();
     let (sender, receiver) = mpsc::channel();

@@ -1,11 +1,13 @@
 //! The five main experiments on the small systems of `tests/deployments`. Each passes on the healthy deployment, and
-//! fails on a mutant that only the experiment shows to be broken.
+//! fails on a mutant that only the experiment shows to be broken. `kind/experiments` runs the same tests on kind.
 
 use crate::case::Case;
 use crate::judged::Judged;
+use crate::kind::{self, SharedKind};
 use crate::run::{find_scenario, run_one};
-use gauntlet_core::Outcome;
+use gauntlet_core::{Outcome, Verdict};
 use gauntlet_provider_embedded::Embedded;
+use gauntlet_systems::Mutant;
 use live_test::{Failed, Trial};
 
 /// How long DNS caches an answer. With the usual 5 to 30 seconds, each replaced pod would add that wait.
@@ -62,7 +64,11 @@ const EXPERIMENTS: &[Experiment] = &[
 pub fn trials() -> Vec<Trial> {
     let trials = EXPERIMENTS.iter().flat_map(|experiment| {
         let Experiment { scenario, mutant, .. } = experiment;
-        [
+        if *scenario == "network.matrix" && kind::images().is_some() && !kind::enforces_policies() {
+            let name = format!("small::{scenario}::is_inconclusive_without_enforcement");
+            return vec![live_test::trial(name, || experiment.is_inconclusive_without_enforcement())];
+        }
+        vec![
             live_test::trial(format!("small::{scenario}::passes"), || experiment.passes()),
             live_test::trial(format!("small::{scenario}::fails_on::{mutant}"), || experiment.fails_on_mutant()),
         ]
@@ -83,12 +89,24 @@ impl Experiment {
     }
 
     fn fails_on_mutant(&self) -> Result<(), Failed> {
-        let healthy = self.healthy()?;
-        let mutant = gauntlet_systems::mutant(&healthy.found.folder, &format!("{}/{}", self.scenario, self.mutant))?;
-        let judged = self.run(&healthy.with_mutant(&mutant))?;
+        let mutant = self.load_mutant()?;
+        let judged = self.run(&self.healthy()?.with_mutant(&mutant))?;
         judged.expect_detection(&mutant)?;
         let has_fault = judged.observations.faults.iter().any(|fault| fault.effect.is_shown());
         judged.expect(has_fault, "a fault with a proven effect")
+    }
+
+    fn is_inconclusive_without_enforcement(&self) -> Result<(), Failed> {
+        for case in [self.healthy()?, self.healthy()?.with_mutant(&self.load_mutant()?)] {
+            let judged = self.run(&case)?;
+            judged.expect(matches!(judged.verdict, Verdict::Inconclusive { .. }), "an inconclusive result")?;
+            judged.expect(judged.to_string().contains("does not enforce NetworkPolicies"), "its reason")?;
+        }
+        Ok(())
+    }
+
+    fn load_mutant(&self) -> Result<Mutant, Failed> {
+        Ok(gauntlet_systems::mutant(&self.healthy()?.found.folder, &format!("{}/{}", self.scenario, self.mutant))?)
     }
 
     fn healthy(&self) -> Result<Case, Failed> {
@@ -97,7 +115,11 @@ impl Experiment {
     }
 
     fn run(&self, case: &Case) -> Result<Judged, Failed> {
+        let scenario = find_scenario(self.scenario)?;
+        if kind::images().is_some() {
+            return run_one(case, scenario, SharedKind::new()?);
+        }
         let provider = Embedded { dns_ttl: Some(DNS_TTL_SECONDS), ..Embedded::default() };
-        run_one(case, find_scenario(self.scenario)?, provider)
+        run_one(case, scenario, provider)
     }
 }
