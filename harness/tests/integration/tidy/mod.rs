@@ -63,7 +63,7 @@ fn crates_depend_only_on_what_the_architecture_allows() {
             "harness/cluster",
             &["embedded-transfer", "gauntlet-core", "gauntlet-histories", "gauntlet-programs", "embedded-traffic"],
         ),
-        ("harness/providers/kind", &["gauntlet-core", "gauntlet-cluster"]),
+        ("harness/providers/kind", &["gauntlet-core", "gauntlet-cluster", "gauntlet-embedded"]),
         ("harness/providers/kubeconfig", &["gauntlet-core", "gauntlet-cluster"]),
         (
             "harness/providers/embedded",
