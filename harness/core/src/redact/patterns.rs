@@ -10,7 +10,7 @@ use std::sync::LazyLock;
 /// A quoted or unquoted value, including one whose closing quote is truncated.
 const VALUE: &str = r#"\\"(?:[^"\\]|\\\\(?:\\"|\\\\|[^"\\]))*\\"|"(?:[^"\\]|\\.)*"|'[^']*'|\\?["'][^\s"'\\][^"'\\\n]*|\$\([^)\n]*\)|\$\{[^}\n]*\}|[^\s,;&|"'{}\[\]()<>\\](?:[^\s"'<>\\]|\\[^\s"'nrtu])*"#;
 
-const WORDS: [&str; 31] = [
+const WORDS: [&str; 32] = [
     "pass",
     "pwd",
     "secret",
@@ -42,6 +42,7 @@ const WORDS: [&str; 31] = [
     "value",
     "mongo",
     "x-honeycomb-team",
+    "environment variable",
 ];
 
 /// Every secret-like name contains one of these keywords.
@@ -87,7 +88,7 @@ const NO_DATABASE: &str = r#"[^\s"'|;&\\-][^\s"'|;&\\]*(?:[a-z][A-Z]|[0-9][A-Za-
 /// Patterns whose second group is the secret, each with a keyword mask. A line can match only if it contains one of the
 /// keywords.
 pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
-    let patterns: [(&[&str], String); 37] = [
+    let patterns: [(&[&str], String); 38] = [
         (&["bearer"], r"(?i)(\bbearer\s+)([\w.~+/-]{12,}=*)".to_owned()),
         (
             &["auth"],
@@ -113,6 +114,8 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
         (&["new value"], format!(r"(?i)(\bnew value:[ \t]+)({MIXED})")),
         (&["login code"], format!(r"(?i)(\blogin code(?:[ \t]+is)?:?[ \t]+)({MIXED}|[0-9]{{4,}})")),
         (&["key"], format!(r"(?i)(\b(?:unseal|recovery) key(?: [0-9]+)?:[ \t]+)({MIXED})")),
+        // runc quotes a binary value that it refuses, with the escapes of Go.
+        (&["environment variable"], r#"(\benvironment variable\b[^\n"]*\bnul[^\n"]*"[^\n"=]+=)(.+)""#.to_owned()),
         // SQL statements.
         (&["identified by"], r#"(?i)(\bidentified by[ \t]+(?:password[ \t]+)?)("[^"]+"|'[^']+')"#.to_owned()),
         (&["pass"], r#"(?i)(\bpassword(?:[ \t]+|[ \t]*\([ \t]*))("[^"]+"|'[^']+')"#.to_owned()),

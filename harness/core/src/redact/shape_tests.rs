@@ -6,6 +6,7 @@ use super::Redactor;
 fn named_values_are_redacted_exactly_to_their_end() {
     for (text, redacted) in [
         ("password=abc,rest-9", "password=REDACTED"),
+        (r#"environment variable has null: "A=b\x00\"c""#, r#"environment variable has null: "A=REDACTED""#),
         ("password=abc&rest-9", "password=REDACTED"),
         ("password=abc(rest-9", "password=REDACTED"),
         ("password=abc|rest", "password=REDACTED"),
