@@ -5,10 +5,11 @@
 
 use gauntlet_core::Error;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
+use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 
 /// What runc, crun and containerd say, in lower case, if the pod or its image is wrong on every node.
-const OF_POD: [&str; 20] = [
+const OF_POD: [&str; 21] = [
     // The command.
     "exec: \"",
     "executable file",
@@ -16,7 +17,7 @@ const OF_POD: [&str; 20] = [
     "no command specified",
     "argument list too long",
     // Variables, the working directory and the user.
-    "invalid environment variable",
+    "environment variable",
     "chdir",
     "cwd must be",
     "unable to find user",
@@ -25,7 +26,8 @@ const OF_POD: [&str; 20] = [
     // A mount that does not fit what is at its path.
     "not a directory",
     "is a directory",
-    "inside /proc",
+    "cannot be mounted because",
+    "/dev/null: no such file",
     // Limits within which no process starts.
     "oom-killed",
     "memory limit",
@@ -38,15 +40,21 @@ const OF_POD: [&str; 20] = [
 
 /// The error of the node's runtime that keeps a container of this pod from running, if there is one.
 pub fn of_node(pod: &Pod) -> Option<Error> {
-    let status = pod.status.as_ref()?;
-    let mut containers = status.init_container_statuses.iter().chain(&status.container_statuses).flatten();
-    containers.find_map(|container| {
-        let message = refusal(container).filter(|message| !is_of_pod(message))?;
-        Some(error(&format!("the container {}/{}", pod.name_any(), container.name), message))
-    })
+    of_node_since(pod, Timestamp::MAX)
 }
 
-/// The same for the pod's sandbox, from the text that says why the pod is not ready. Only events tell of that.
+/// The same, also for a container that runs again, if its previous attempt was refused at or after that time.
+pub fn of_node_since(pod: &Pod, since: Timestamp) -> Option<Error> {
+    let (container, message) = refusals(pod, since).find(|(_, message)| !is_of_pod(message))?;
+    Some(error(&format!("the container {}/{container}", pod.name_any()), message))
+}
+
+/// Whether the runtime refuses a container of this pod for a mistake in the pod or its image.
+pub fn has_mistake(pod: &Pod) -> bool {
+    refusals(pod, Timestamp::MAX).any(|(_, message)| is_of_pod(message))
+}
+
+/// The node's error for a sandbox, from the text that says why the pod is not ready. Only events tell of that.
 pub fn of_sandbox(why: &str) -> Option<Error> {
     let is_waiting = why.contains("ContainerCreating") && why.contains("Failed to create pod sandbox");
     (is_waiting && !is_of_pod(why)).then(|| error("the pod's sandbox", why))
@@ -58,22 +66,29 @@ fn error(what: &str, message: &str) -> Error {
     Error::harness(format!("the node's runtime could not create {what}: {}", reason.trim_end_matches(": unknown")))
 }
 
-/// What the runtime said when it last refused a container that does not run.
-fn refusal(container: &ContainerStatus) -> Option<&str> {
-    let state = container.state.as_ref().filter(|state| state.running.is_none())?;
+/// The containers that the runtime has refused, each with its message.
+fn refusals(pod: &Pod, since: Timestamp) -> impl Iterator<Item = (&str, &str)> {
+    let lists = pod.status.iter().flat_map(|status| [&status.init_container_statuses, &status.container_statuses]);
+    lists.flatten().flatten().filter_map(move |status| Some((status.name.as_str(), refusal(status, since)?)))
+}
+
+fn refusal(container: &ContainerStatus, since: Timestamp) -> Option<&str> {
+    let state = container.state.as_ref()?;
     if let Some(waiting) = &state.waiting
         && matches!(waiting.reason.as_deref(), Some("CreateContainerError" | "RunContainerError"))
     {
         return waiting.message.as_deref();
     }
     let end = state.terminated.as_ref().or_else(|| container.last_state.as_ref()?.terminated.as_ref())?;
-    end.message.as_deref().filter(|_| matches!(end.reason.as_deref(), Some("StartError" | "ContainerCannotRun")))
+    let is_refusal = matches!(end.reason.as_deref(), Some("StartError" | "ContainerCannotRun"));
+    let counts = state.running.is_none() || end.finished_at.as_ref().is_some_and(|time| time.0 >= since);
+    end.message.as_deref().filter(|_| is_refusal && counts)
 }
 
 fn is_of_pod(message: &str) -> bool {
     let message = message.to_lowercase();
-    // A mount point cannot be created below a read-only volume.
-    let lacks_mount_point = message.contains("read-only file system") && message.contains("mount");
+    // No mount point or device can be created below a read-only volume.
+    let lacks_mount_point = message.contains("read-only file system") && message.contains("during container init");
     (lacks_mount_point && !message.contains("cgroup")) || OF_POD.iter().any(|words| message.contains(words))
 }
 
@@ -83,7 +98,7 @@ mod tests {
     use serde_json::{Value, json};
 
     fn pod(state: Value, reason: &str, message: &str) -> Pod {
-        let last = json!({"terminated": {"exitCode": 128, "reason": reason, "message": message}});
+        let last = json!({"terminated": {"finishedAt": "2026-01-01T00:00:00Z", "reason": reason, "message": message}});
         let container = json!({"name": "web", "state": state, "lastState": last});
         serde_json::from_value(json!({"status": {"containerStatuses": [container]}})).unwrap()
     }
@@ -95,12 +110,13 @@ mod tests {
             ("cgroups in hybrid mode not supported, drop all controllers from cgroupv2", true),
             ("unable to apply cgroup configuration: mkdir /sys/fs/cgroup/a: read-only file system", true),
             ("error mounting \"proc\" to rootfs at \"/proc\": operation not permitted", true),
-            ("open /dev/null: no such file or directory", true),
+            ("stat /dev/null: no such file or directory", false),
+            ("environment variable value can't contain null", false),
             ("exec: \"serve\": executable file not found in $PATH", false),
             ("exec: \"/app\": permission denied", false),
             ("executable file `/app` not found: No such file or directory", false),
             ("error mounting \"/a\" to rootfs at \"/etc/app.conf\": not a directory", false),
-            ("error mounting \"/a\" to rootfs at \"/settings/tls\": mkdir: read-only file system", false),
+            ("error during container init: error mounting \"/a\": mkdir /settings/tls: read-only file system", false),
             ("container init was OOM-killed (memory limit too low?)", false),
         ] {
             let pod = pod(json!({"waiting": {"reason": "CrashLoopBackOff"}}), "StartError", message);
@@ -119,6 +135,13 @@ mod tests {
         ] {
             assert_eq!(of_node(&pod(state.clone(), last_reason, "broken pipe")).is_some(), is_of_node, "{state}");
         }
+    }
+
+    #[test]
+    fn a_refusal_that_is_over_counts_for_the_time_in_which_it_happened() {
+        let pod = pod(json!({"running": {}}), "StartError", "broken pipe");
+        assert!(of_node_since(&pod, "2025-12-31T23:59:00Z".parse().unwrap()).is_some());
+        assert!(of_node_since(&pod, "2026-01-01T00:01:00Z".parse().unwrap()).is_none());
     }
 
     #[test]

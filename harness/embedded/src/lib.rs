@@ -9,7 +9,7 @@
 //! - [`config`]: the configuration; [`preflight`]: whether this machine can run it
 //! - [`mod@launch`]: the launcher's side; [`mod@clean`]: ending other processes' clusters, removing dead ones
 //! - [`admin`]: the socket for faults of nodes, of the API server and, in [`network_faults`], of the network
-//! - [`state`]: the state directory; [`images`]: the cache of images in it
+//! - [`state`]: the state directory; [`images`]: the cache of images in it; `disk`: its free space
 //! - `rootless`: clusters of ordinary users; `user_namespace`: those of root; `id_map`: which ids they have; `cgroups`:
 //!   their control groups
 //! - `supervisor`, `server`: the processes; `protocol`: their reports to the launcher
@@ -32,6 +32,7 @@ pub mod clean;
 mod compose;
 pub mod config;
 mod control_plane;
+mod disk;
 mod error;
 mod id_map;
 pub mod images;

@@ -9,6 +9,7 @@ use embedded_node::programs::find_program;
 use nix::sys::statvfs::{FsFlags, statvfs};
 
 use crate::config::{Config, clusters_in};
+use crate::disk::{self, NEEDED_MIB};
 use crate::error::{Error, Result};
 use crate::id_map::{self, Ids};
 use crate::{rootless, user_namespace};
@@ -18,9 +19,6 @@ const PROGRAMS: [(&[&str], &str); 2] = [(&["runc", "crun"], "runc"), (&["nft"], 
 
 /// The size of `sun_path` less the final zero, see unix(7).
 const SOCKET_LIMIT: usize = 107;
-
-/// With less free disk space, a cluster would fail unpredictably later.
-const NEEDED_MIB: u64 = 256;
 
 /// Checks programs, disk and port; makes the state directory. Of an ordinary user's cluster the latter is checked from
 /// within its namespace, as it starts.
@@ -105,12 +103,7 @@ fn check_state_dir(path: &Path) -> Result<()> {
     // Only a write shows that writing works: the directory may be on a read-only or a full disk.
     // The file has no name (`O_TMPFILE`), so a process that is killed here leaves nothing behind.
     tempfile::tempfile_in(&clusters).and_then(|mut file| file.write_all(&[0; 4096])).map_err(unusable)?;
-    let disk = statvfs(&clusters).map_err(|errno| unusable(errno.into()))?;
-    let free_mib = disk.blocks_available() * disk.fragment_size() / (1 << 20);
-    if free_mib < NEEDED_MIB {
-        return Err(Error::DiskFull { path: path.into(), free_mib, needed_mib: NEEDED_MIB });
-    }
-    Ok(())
+    disk::check(path, NEEDED_MIB)
 }
 
 /// Detects a port in use before a server is started; the server's own bind is authoritative.

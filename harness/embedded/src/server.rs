@@ -15,11 +15,11 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 use tracing_subscriber::EnvFilter;
 
-use crate::compose;
 use crate::config::Config;
 use crate::error::{Doing, Error, Result};
 use crate::protocol::Report;
 use crate::state::write_whole;
+use crate::{compose, disk};
 
 /// Names the filter of the server's log, in the syntax of `tracing`. Warnings are logged without it.
 pub const LOG_VARIABLE: &str = "GAUNTLET_EMBEDDED_LOG";
@@ -28,7 +28,9 @@ pub const LOG_VARIABLE: &str = "GAUNTLET_EMBEDDED_LOG";
 pub(crate) fn main() -> ExitCode {
     let filter = EnvFilter::try_from_env(LOG_VARIABLE)
         .unwrap_or_else(|_| EnvFilter::new("warn,kube_client=off,kube_runtime=off"));
-    tracing_subscriber::fmt().with_writer(io::stderr).with_ansi(false).with_env_filter(filter).init();
+    let log = tracing_subscriber::fmt().with_writer(io::stderr).with_ansi(false).with_env_filter(filter);
+    // Reporting a failed write would panic on a full disk.
+    log.log_internal_errors(false).init();
     match isolate().and_then(serve) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -86,7 +88,7 @@ fn serve(host_pid: i32) -> Result<()> {
             end_on_signals().await;
             signals.cancel();
         });
-        run(&config, host_pid, shutdown).await
+        disk::unless_full(config.paths().directory(), run(&config, host_pid, shutdown)).await
     });
     // Remaining tasks have no state to save.
     runtime.shutdown_background();

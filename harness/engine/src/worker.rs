@@ -462,15 +462,15 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     None
 }
 
-/// Broken checks say nothing about the deployment while a node cannot create one of its containers.
+/// Checks that did not hold say nothing about the deployment if a node could not create one of its containers.
 fn check_runtime(ctx: &ScenarioContext, observations: &Observations) -> Result<(), Error> {
-    if !observations.checks.iter().any(CheckResult::is_broken) {
+    if !observations.checks.iter().any(|check| check.is_broken() || check.outcome == Outcome::Unknown) {
         return Ok(());
     }
     let snapshot = ctx.view().snapshot();
     let pods = ctx.release.workloads.iter().flat_map(|workload| workload.pods(&snapshot));
     let mut current = pods.filter(|pod| !ready::is_finished(pod) && pod.metadata.deletion_timestamp.is_none());
-    current.find_map(|pod| runtime_error::of_node(pod)).map_or(Ok(()), Err)
+    current.find_map(|pod| runtime_error::of_node_since(pod, ctx.begun)).map_or(Ok(()), Err)
 }
 
 /// Collects diagnostics after a scenario, if they are due. Returns their folder, and what may explain a failure.

@@ -4,7 +4,6 @@ use super::new_run_id;
 use super::providers::{self, Details};
 use crate::cli::DoctorArgs;
 use crate::console::print_line;
-use crate::interrupt;
 use gauntlet_cluster::host::programs::{self, Program, Tool};
 use gauntlet_cluster::progress::Logged;
 use gauntlet_cluster::provider::ClusterSpec;
@@ -65,13 +64,12 @@ async fn try_cluster(provider: &Embedded) -> Result<(), Error> {
     provider.check().await?;
     let kubernetes = provider.control_plane.programs(None).await?;
     print("ok", "kubernetes", kubernetes.api_server.display());
-    let interrupted = interrupt::token()?;
+    // If this process is interrupted, the cluster ends with it and removes its files.
     let cluster = provider.launch(ClusterSpec::bare(new_run_id().to_string(), 1)).await?;
     print("ok", "cluster", format!("Kubernetes {} started, and can mount the layers of images", kubernetes.version));
     let tested = tokio::select! {
         tested = try_pod(cluster.as_ref()) => tested,
         ended = cluster.ended(&Logged) => Err(ended),
-        () = interrupted.cancelled() => Err(Error::harness("interrupted")),
     };
     provider.remarks(&[]).iter().for_each(|remark| print("note", "limits", remark));
     tested.and(cluster.shutdown().await)

@@ -47,6 +47,7 @@ pub struct Contract {
     pub images: Vec<Image>,
     /// Embedded clusters run packaged programs for images such as `redis`, and ask no registry and no local engine,
     /// so that the result is the same on every machine. `--pull` and `--image` override it.
+    /// A machine that lacks a program and cannot install it uses the images.
     #[serde(default)]
     pub packaged_programs: bool,
     /// Security contexts that pods must have.

@@ -267,8 +267,11 @@ impl Start<'_> {
             all.swap(at, NAMED - 1);
         }
         all.truncate(NAMED);
+        // No other workload can have caused a mistake, so no excuse of another one may hide it.
+        let has_mistake = all.iter().any(|(problem, outcome)| is_mistake(problem, *outcome, &snapshot));
+        let names: BTreeSet<String> = all.iter().map(|(problem, _)| problem.workload.name.clone()).collect();
         let mut results = Vec::new();
-        for (problem, outcome) in all {
+        for (problem, mut outcome) in all {
             let log = last_lines(self.access(), &snapshot, self.redactor, &problem).await;
             let place = problem.pod_in(&snapshot).zip(problem.container.as_ref());
             let kill = match place {
@@ -278,7 +281,10 @@ impl Start<'_> {
             if !place.is_some_and(|(pod, name)| ready::was_oom_killed(pod, name))
                 && let Some(error) = self.excuse(&problem, &snapshot, &log).await
             {
-                return StartupFailure::Error(error.doing(does_not_start(&problem.workload)));
+                if !has_mistake || is_mistake(&problem, outcome, &snapshot) {
+                    return StartupFailure::Error(excused(error, &problem.workload, names));
+                }
+                outcome = Outcome::Unknown;
             }
             let delays = met_delays(self.cluster, &problem, &snapshot, &policies).await;
             let late = (may_be_too_early(&problem, &snapshot, &policies), delays);
@@ -388,6 +394,21 @@ pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redacto
         .map(|text| redactor.text(&text))
         .into_iter()
         .collect()
+}
+
+/// Whether a problem is certain, and the runtime has refused the container for what its pod says.
+fn is_mistake(problem: &Problem, outcome: Outcome, snapshot: &Snapshot) -> bool {
+    outcome == Outcome::Broken && problem.pod_in(snapshot).is_some_and(runtime_error::has_mistake)
+}
+
+/// The error for a workload with an excuse. It names the others of those that have problems.
+fn excused(excuse: Error, workload: &WorkloadRef, mut with_problems: BTreeSet<String>) -> Error {
+    with_problems.remove(&workload.name);
+    let error = excuse.doing(does_not_start(workload));
+    if with_problems.is_empty() {
+        return error;
+    }
+    error.hint(format!("these do not start either, and may depend on it: {}", Vec::from_iter(with_problems).join(", ")))
 }
 
 /// Sorts Jobs first: serving workloads often wait for them, and the number of reported workloads is limited.

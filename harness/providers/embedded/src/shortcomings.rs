@@ -33,6 +33,11 @@ const SYSTEM_PATHS: [&str; 13] = [
     "/var/run",
 ];
 
+/// What programs say, in lower case, of an operation that they may not do, and of a file that they cannot use.
+const REFUSED: [&str; 4] = ["not permitted", "permission denied", "read-only file system", "are you root"];
+const ABSENT: [&str; 10] =
+    ["no such", "not found", "not exist", "a directory", "missing", "cannot", "can't", "could not", "failed", "unable"];
+
 const REAL_NODES: &str = "use real nodes: --cluster kind, or an existing cluster with --cluster kubeconfig";
 
 /// What the nodes of a cluster give to containers.
@@ -49,28 +54,53 @@ impl Nodes {
 
     /// See [`gauntlet_cluster::Cluster::shortcoming`].
     pub fn shortcoming(self, spec: &Value, container: &Value, lines: &[String]) -> Option<Error> {
-        let text = lines.join("\n").to_lowercase();
-        let says = |any: &[&str]| any.iter().any(|words| text.contains(words));
-        let lacks_descriptors = says(&["open files", "file descriptors", "emfile", "nofile", "ulimit"]);
-        if self.open_files < USUAL_OPEN_FILES && lacks_descriptors {
+        let mut lines = lines.iter().map(|line| line.to_lowercase());
+        lines.find_map(|line| self.of_machine(spec, &line).or_else(|| self.of_isolation(spec, container, &line)))
+    }
+
+    /// A limit of this machine that a line, in lower case, names.
+    fn of_machine(self, spec: &Value, line: &str) -> Option<Error> {
+        let names_limit = says(line, &["open files", "file descriptors", "nofile", "ulimit"]);
+        let is_short = says(line, &["too many", "too low", "at least", "not permitted"]);
+        if self.open_files < USUAL_OPEN_FILES && names_limit && is_short {
             let error = Error::harness(format!("this machine lets it open only {} files", self.open_files));
             return Some(error.hint("raise the hard limit: `ulimit -Hn`, LimitNOFILE of systemd, --ulimit of Docker"));
         }
-        if says(&["hostpath type check failed"]) {
-            return Some(Error::harness("it mounts a path that embedded nodes lack").hint(REAL_NODES));
+        // Only volumes in memory have a size of their own.
+        let has_memory_volume = list(spec, "volumes").any(|volume| volume["emptyDir"]["medium"] == "Memory");
+        if line.contains("no space left on device") && !has_memory_volume && !says(line, &["shm", "shared memory"]) {
+            let error = Error::harness("the disk of this machine has no room for its files");
+            return Some(error.hint("free some space, or name a directory on another disk in GAUNTLET_STATE_DIR"));
         }
-        if self.has_host_access {
+        if line.contains("hostpath type check failed") {
+            let error = Error::harness("it mounts a path that these nodes lack, and that yours may have");
+            return Some(error.hint("check the path, or run it on your nodes: --cluster kubeconfig"));
+        }
+        line.contains("requestwatchprogress is disabled").then(|| {
+            Error::harness("the etcd of this cluster is too old for watches with sendInitialEvents")
+                .hint("put etcd 3.5.13 or later into a folder, and name that in GAUNTLET_PROGRAMS")
+        })
+    }
+
+    /// A file or privilege of the node that a line, in lower case, says is missing.
+    fn of_isolation(self, spec: &Value, container: &Value, line: &str) -> Option<Error> {
+        let is_refused = says(line, &REFUSED);
+        if self.has_host_access || !(is_refused || says(line, &ABSENT)) {
             return None;
         }
-        let mut mounts = system_mounts(spec, container);
-        if let Some((path, _)) = mounts.find(|(_, target)| says(&[&target.to_lowercase()])) {
+        let devices = (container["securityContext"]["privileged"] == true).then_some(("/dev", "/dev/"));
+        let mut mounts = system_mounts(spec, container).chain(devices);
+        if let Some((path, _)) = mounts.find(|(_, target)| line.contains(&target.to_lowercase())) {
             let message = format!("it uses the node's {path}, where embedded nodes lack the files of real ones");
             return Some(Error::harness(message).hint(REAL_NODES));
         }
-        let is_refused = says(&["not permitted", "permission denied", "read-only file system", "are you root"]);
-        (is_refused && administers_node(container))
+        (is_refused && (administers_node(container) || line.contains("mknod")))
             .then(|| Error::harness("embedded nodes give it no privileges beyond its container").hint(REAL_NODES))
     }
+}
+
+fn says(line: &str, any: &[&str]) -> bool {
+    any.iter().any(|words| line.contains(words))
 }
 
 /// The paths of the node's system that a container mounts, each with its path in the container.
@@ -103,10 +133,16 @@ mod tests {
         for (open_files, container, line, expected) in [
             (1024, json!({}), "accept: Too many open files", "only 1024 files"),
             (1 << 20, json!({}), "accept: Too many open files", ""),
-            (1024, json!({}), "bad setting", ""),
+            (1024, json!({}), "Increased maximum number of open files to 10032", ""),
+            (1024, json!({}), "fallocate: No space left on device", "the disk of this machine"),
+            (1024, json!({}), "could not resize shared memory segment: No space left on device", ""),
+            (1024, json!({}), "the required storage feature RequestWatchProgress is disabled", "etcd"),
+            (1024, json!({}), "mknod: /dev/net/tun: Operation not permitted", "no privileges"),
+            (1024, json!({}), "/dev/kmsg: No such file or directory", ""),
+            (1024, privileged.clone(), "/dev/kmsg: No such file or directory", "the node's /dev"),
             (1024, json!({}), "hostPath type check failed: /run/a.sock is not a socket file", "mounts a path"),
             (1024, mounting("proc"), "open /host/stat: no such file", "the node's /proc"),
-            (1024, mounting("proc"), "bad setting", ""),
+            (1024, mounting("proc"), "reading /host/stat", ""),
             (1024, mounting("data"), "open /host/db: permission denied", ""),
             (1024, privileged.clone(), "mount: Operation not permitted", "no privileges"),
             (1024, privileged, "bad setting", ""),

@@ -15,6 +15,7 @@ use crate::runtime::session::{ExecOptions, ExecOutput, ExecSession, LogOptions, 
 use async_trait::async_trait;
 use parking_lot::Mutex;
 use tokio::fs::File;
+use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe;
 use tokio::process::Command;
 use tokio::sync::{oneshot, watch};
@@ -203,7 +204,7 @@ impl Runc {
         let status = command.spawn().map_err(io())?.wait().await.map_err(io())?;
         drop(command);
         if !status.success() {
-            return Err(RuntimeError::CannotRun { message: refusal(&log) });
+            return Err(RuntimeError::CannotRun { message: refusal(&log, err).await });
         }
         if let Some((calls, observer)) = observed {
             calls.descriptor().and_then(|calls| syncs::follow(calls, observer)).map_err(io())?;
@@ -447,9 +448,15 @@ impl ContainerRuntime for Runc {
     }
 }
 
-/// The runtime program's last log message, without its own prefixes.
-fn refusal(log: &Path) -> String {
-    let text = fs::read_to_string(log).unwrap_or_default();
+/// The runtime program's last log message, without its own prefixes. One that ends early has only its `stderr`.
+async fn refusal(log: &Path, stderr: OwnedFd) -> String {
+    let mut text = fs::read_to_string(log).unwrap_or_default();
+    if text.is_empty()
+        && let Ok(mut stderr) = pipe::Receiver::from_owned_fd(stderr)
+    {
+        // Without it, the message says that there was no reason.
+        let _ = tokio::time::timeout(OUTPUT_DRAIN_TIMEOUT, stderr.read_to_string(&mut text)).await;
+    }
     let last = text.lines().rev().find_map(|line| {
         let message = line.split_once("msg=\"")?.1.rsplit_once('"')?.0;
         Some(message.replace("\\\"", "\"").replace("\\\\", "\\"))

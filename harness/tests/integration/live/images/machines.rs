@@ -112,6 +112,12 @@ fn a_machine_that_cannot_run_images_gets_its_remedy_from_a_run_and_from_doctor()
     }
 }
 
+fn a_disk_that_fills_up_is_named() {
+    let place = with_script("cat /dev/zero > /file 2> /dev/null");
+    let caller = r#"mkdir -p state; mount -t tmpfs -o size=600m none state; exec "$@""#;
+    assert_says(&called_by(caller, &start_job(&place)), 3, &["is full"]);
+}
+
 fn doctor_says_what_it_has_proved_and_leaves_no_cluster() {
     live_test::require_root();
     crate::support::releases::install_for_ordinary_users();
@@ -130,6 +136,8 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         a_program_that_meets_the_machines_limit_of_open_files_is_inconclusive,
         a_machine_that_cannot_run_images_gets_its_remedy_from_a_run_and_from_doctor,
+        #[slow]
+        a_disk_that_fills_up_is_named,
         doctor_says_what_it_has_proved_and_leaves_no_cluster,
     ]
 }

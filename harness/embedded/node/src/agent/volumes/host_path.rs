@@ -123,7 +123,8 @@ fn mount_devices(folder: &Path) -> io::Result<()> {
     for (name, target) in DEVICE_LINKS {
         symlink(Path::new("/proc/self").join(target), folder.join(name))?;
     }
-    Ok(())
+    mount(Some("devpts"), &folder.join("pts"), Some("devpts"), MsFlags::empty(), Some("ptmxmode=0666,mode=0620"))?;
+    symlink("pts/ptmx", folder.join("ptmx"))
 }
 
 fn open(root: &Path, spec: &Value) -> Result<OwnedFd, String> {

@@ -1,0 +1,36 @@
+//! The free space of the state directory. On a full disk pods fail, which would look like their own fault.
+
+use std::path::Path;
+use std::time::Duration;
+
+use crate::error::{Doing, Error, Result};
+
+/// What a cluster needs to start, in MiB.
+pub(crate) const NEEDED_MIB: u64 = 256;
+
+/// With less than this many MiB, a running cluster ends.
+const RESERVE_MIB: u64 = 8;
+
+/// Free space cannot be watched.
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Fails if the disk of `path` has less than `least_mib` free.
+pub(crate) fn check(path: &Path, least_mib: u64) -> Result<()> {
+    let disk = nix::sys::statvfs::statvfs(path).doing(|| format!("read the free space of {}", path.display()))?;
+    let free_mib = disk.blocks_available() * disk.fragment_size() / (1 << 20);
+    if free_mib < least_mib {
+        return Err(Error::DiskFull { path: path.into(), free_mib, needed_mib: NEEDED_MIB });
+    }
+    Ok(())
+}
+
+/// Awaits `work` unless the disk fills up. That is also the error if `work` has failed first.
+pub(crate) async fn unless_full(path: &Path, work: impl Future<Output = Result<()>>) -> Result<()> {
+    let mut work = std::pin::pin!(work);
+    loop {
+        match tokio::time::timeout(CHECK_INTERVAL, &mut work).await {
+            Ok(ended) => return ended.or_else(|error| check(path, RESERVE_MIB).and(Err(error))),
+            Err(_) => check(path, RESERVE_MIB)?,
+        }
+    }
+}
