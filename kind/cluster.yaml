@@ -4,6 +4,7 @@
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 # A single control plane needs no election. On a busy machine its programs would lose their leases, and exit.
+# From Kubernetes 1.36 on, kind uses a newer format of kubeadm, and ignores this patch.
 kubeadmConfigPatches:
   - |
     apiVersion: kubeadm.k8s.io/v1beta3

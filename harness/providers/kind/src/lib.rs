@@ -305,7 +305,12 @@ impl Provider for Kind {
 
     async fn check(&self) -> Result<(), Error> {
         load::check_archives(&self.archives)?;
-        self.programs(self.topology.oldest_kind).await.map(drop)
+        self.programs(self.topology.oldest_kind).await?;
+        if matches!(self.agent, Agent::Built(_)) && host::programs::find("nft").is_none() {
+            let error = Error::input("this machine lacks nft, which goes into the agent's image");
+            return Err(error.hint(host::packages::install_command(&["nftables"])));
+        }
+        Ok(())
     }
 
     async fn launch(&self, wanted: ClusterSpec) -> Result<Box<dyn Cluster>, Error> {
