@@ -32,7 +32,8 @@ jobs:
       - run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
           cargo test -p scenarios --test e2e -- --include-ignored 'parts::'
-  # The five experiments on kind, with a node image from packages: they must end as on embedded clusters.
+  # The five experiments on kind, with a node image from packages: four must end as on embedded clusters.
+  # No package enforces NetworkPolicies, so network.matrix must be inconclusive.
   kind-experiments:
     runs-on: ubuntu-24.04
     timeout-minutes: 90

@@ -21,7 +21,7 @@ impl Machine {
             std::fs::create_dir_all(place.path(folder)).unwrap();
         }
         let fake = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/integration/kind/fake-program");
-        for name in ["docker", "kind", "kubectl"] {
+        for name in ["docker", "kind", "kubectl", "strip"] {
             std::os::unix::fs::symlink(&fake, place.path("fake/bin").join(name)).unwrap();
         }
         std::fs::create_dir(place.path("small")).unwrap();
