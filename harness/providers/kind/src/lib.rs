@@ -37,6 +37,7 @@ use containers::Container;
 use control_plane::StaticPods;
 use creator::Ending;
 use gauntlet_cluster::access::{Access, Readiness};
+use gauntlet_cluster::host;
 use gauntlet_cluster::images;
 use gauntlet_cluster::node_agent::NodeAgents;
 use gauntlet_cluster::poll::poll_until;
