@@ -148,7 +148,10 @@ fn compare_processes(comparison: &mut Comparison, promised: &Security, container
         });
     }
     if let Some(profile) = promised.seccomp.as_deref().filter(|profile| *profile != "Unconfined") {
-        each("seccomp filter", profile.into(), &|process| (!process.filters_system_calls).then(|| "none".into()));
+        // Descendants inherit a filter and cannot remove it. A process without one is the adopted orphan of a command
+        // that the node has started from outside.
+        let lacks_filter = |process: &Process| process.id == 1 && !process.filters_system_calls;
+        each("seccomp filter", profile.into(), &|process| lacks_filter(process).then(|| "none".into()));
     }
 }
 
@@ -273,13 +276,12 @@ mod tests {
     #[test]
     fn every_promise_is_broken_by_the_first_process_that_does_not_keep_it() {
         type Change = fn(&mut Process);
-        let cases: [(Change, &str, &str, &str); 6] = [
+        let cases: [(Change, &str, &str, &str); 5] = [
             (|it| it.users[2] = 0, "user of db", "999", "0"),
             (|it| it.groups[1] = 0, "group of db", "998", "0"),
             (|it| it.capabilities = 1 << 13, "capabilities of db", "none", "NET_RAW"),
             (|it| it.capabilities = (1 << 50) | 1, "capabilities of db", "none", "CHOWN, 50"),
             (|it| it.no_new_privileges = false, "privilege escalation of db", "not allowed", "allowed"),
-            (|it| it.filters_system_calls = false, "seccomp filter of db", "RuntimeDefault", "none"),
         ];
         for (change, property, expected, instead) in cases {
             let mut found = confined();
@@ -290,6 +292,16 @@ mod tests {
             );
             assert_eq!(differences(&lax(""), found), [], "unpromised properties are not checked");
         }
+    }
+
+    #[test]
+    fn the_first_process_decides_on_the_seccomp_filter() {
+        let mut found = confined();
+        found.processes[1].filters_system_calls = false;
+        assert_eq!(differences(&promised(STRICT), found.clone()), []);
+        found.processes[0].filters_system_calls = false;
+        let expected = process_difference(1, "seccomp filter of db", "RuntimeDefault", "none");
+        assert_eq!(differences(&promised(STRICT), found), [expected]);
     }
 
     #[test]
