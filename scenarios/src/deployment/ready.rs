@@ -83,7 +83,7 @@ impl Scenario for Ready {
             name: startup::SCENARIO,
             summary: "nothing is disturbed: every workload starts, stays ready and does not restart, \
                       and Services answer",
-            deadline: HumanDuration::from_secs(120),
+            deadline: HumanDuration::from_secs(240),
             is_smoke_test: true,
             needs_contract: false,
             disturbs_nothing: true,
@@ -153,8 +153,13 @@ impl Ready {
         let probing =
             ctx.with_endpoints(ctx.endpoints.iter().cloned().chain(further).chain(pods).chain(promised).collect());
         let (asked, replicates, is_cut_short) = tokio::join!(probe_endpoints(&probing), replication::check(ctx), watch);
+        let mut failed = failed_liveness(ctx, from).await?;
+        if !is_cut_short && !failed.is_empty() {
+            failed = failing_liveness(ctx, failed).await?;
+            let snapshot = ctx.view().snapshot();
+            watched.iter_mut().for_each(|workload| workload.look(&snapshot));
+        }
         ctx.phase(Phase::Judge);
-        let failed = failed_liveness(ctx, from, &running_since(&ctx.workloads, &ctx.view().snapshot())).await?;
         self.check_cron_jobs(ctx).await;
         check_running_jobs(ctx).await;
         record_undeclared_probes(ctx);
@@ -436,13 +441,44 @@ fn running_since(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Since {
     since.collect()
 }
 
-/// Messages of events about failed liveness probes, by namespace and pod: those since `from`, and earlier ones for a
-/// container that still runs and is about to be restarted.
-async fn failed_liveness(
-    ctx: &ScenarioContext,
-    from: Timestamp,
-    since: &Since,
-) -> Result<BTreeMap<(String, String), String>, Error> {
+/// Messages of events about failed liveness probes, by namespace and pod.
+type ProbeFailures = BTreeMap<(String, String), String>;
+
+/// Those of the `failed` probes that fail again. The kubelet tolerates a single failure, and so does this scenario.
+async fn failing_liveness(ctx: &ScenarioContext, failed: ProbeFailures) -> Result<ProbeFailures, Error> {
+    let from = ready::now();
+    let snapshot = ctx.view().snapshot();
+    let has_failed = |pod: &&Arc<Pod>| failed.contains_key(&(pod.namespace().unwrap_or_default(), pod.name_any()));
+    let specs = snapshot.pods.iter().filter(has_failed).filter_map(|pod| pod.spec.as_ref());
+    let containers = specs.flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
+    let within = containers.filter_map(|container| container.liveness_probe.as_ref()).map(decided_after).max();
+    let again = async || {
+        let mut again = failed_liveness(ctx, from).await?;
+        again.retain(|pod, _| failed.contains_key(pod));
+        Ok::<_, Error>(again)
+    };
+    let look = async || match again().await {
+        Ok(again) if again.len() < failed.len() => Err("no further failure"),
+        decided => Ok(decided),
+    };
+    match ctx.poll_until("further attempts of failed liveness probes", within.unwrap_or_default(), look).await {
+        Ok(decided) => decided,
+        Err(_) => again().await,
+    }
+}
+
+/// How long after a failure the next one shows. Events may be dropped, so this includes the restart if that is near.
+fn decided_after(probe: &Probe) -> Duration {
+    let seconds = |value: Option<i32>, default| Duration::from_secs(value.unwrap_or(default).unsigned_abs().into());
+    // Events have whole seconds.
+    let attempt = seconds(probe.period_seconds, 10) + seconds(probe.timeout_seconds, 1) + Duration::from_secs(1);
+    let restart = attempt.saturating_mul(probe.failure_threshold.unwrap_or(3).unsigned_abs());
+    restart.min(LONGEST).max(attempt)
+}
+
+/// The failures since `from`, and earlier ones for a container that still runs and is about to be restarted.
+async fn failed_liveness(ctx: &ScenarioContext, from: Timestamp) -> Result<ProbeFailures, Error> {
+    let since = running_since(&ctx.workloads, &ctx.view().snapshot());
     let namespaces: BTreeSet<&str> = ctx.workloads.iter().map(|workload| workload.namespace.as_str()).collect();
     let mut failed = BTreeMap::new();
     for namespace in namespaces {
@@ -515,7 +551,7 @@ impl<'a> Watched<'a> {
     }
 
     /// Pods that were restarted, lost their readiness or are among those with `failed` liveness probes.
-    fn disturbed(&self, failed: &BTreeMap<(String, String), String>) -> BTreeSet<String> {
+    fn disturbed(&self, failed: &ProbeFailures) -> BTreeSet<String> {
         let restarted = running::pods(&running::restarts(&self.first, &self.last)).into_iter();
         let is_its = |(namespace, pod): &&(String, String)| {
             *namespace == self.workload.namespace && self.were_ready.contains(pod)
@@ -525,7 +561,7 @@ impl<'a> Watched<'a> {
     }
 
     /// `None` if no container of the workload was seen. `failed` are the liveness probes that failed meanwhile.
-    fn result(self, ctx: &ScenarioContext, failed: &BTreeMap<(String, String), String>) -> Option<CheckResult> {
+    fn result(self, ctx: &ScenarioContext, failed: &ProbeFailures) -> Option<CheckResult> {
         if self.first.is_empty() {
             return None;
         }
@@ -588,6 +624,15 @@ mod tests {
             let workload = WorkloadRef::new("Pod", "shop", "web");
             let time = watch_time(&[workload], &snapshot, now.parse().unwrap(), Duration::from_secs(least));
             assert_eq!(time, Duration::from_secs(seconds), "{probe} {now}");
+        }
+    }
+
+    #[test]
+    fn a_failed_liveness_probe_gets_at_least_one_more_attempt() {
+        for (probe, seconds) in
+            [(json!({}), 36), (json!({"failureThreshold": 30}), 60), (json!({"periodSeconds": 90}), 92)]
+        {
+            assert_eq!(decided_after(&serde_json::from_value(probe).unwrap()), Duration::from_secs(seconds));
         }
     }
 
