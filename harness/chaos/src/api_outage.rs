@@ -14,6 +14,7 @@ use gauntlet_cluster::access::Readiness;
 use gauntlet_cluster::nodes::{self, Heartbeat};
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::{Access, Cluster};
+use gauntlet_core::interval::Impact;
 use gauntlet_core::{Capability, Error, Proof, findings};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -140,6 +141,10 @@ pub struct ApiServerStopped {
 impl Disturbance for ApiServerStopped {
     fn name() -> &'static str {
         "api-outage"
+    }
+
+    fn impact(&self, pod: &Pod) -> Option<Impact> {
+        self.may_end(pod).then_some(Impact::Killed)
     }
 
     fn description(&self) -> String {

@@ -11,8 +11,10 @@ use futures::future::join_all;
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::provider::beyond_api::ControlPlane;
+use gauntlet_core::interval::Impact;
 use gauntlet_core::words::list;
 use gauntlet_core::{Capability, Error, Finding, Proof, findings};
+use k8s_openapi::api::core::v1::Pod;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -165,6 +167,11 @@ pub struct ControlPlaneDataLost {}
 impl Disturbance for ControlPlaneDataLost {
     fn name() -> &'static str {
         "lose-control-plane-data"
+    }
+
+    /// Pods and endpoints return to an earlier state.
+    fn impact(&self, _: &Pod) -> Option<Impact> {
+        Some(Impact::Impaired)
     }
 
     fn description(&self) -> String {

@@ -3,6 +3,7 @@
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
 use gauntlet_core::Error;
+use gauntlet_core::interval::Impact;
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::Value;
 use std::fmt;
@@ -36,6 +37,11 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
     /// find and heal it.
     fn stops_control_plane(&self) -> bool {
         false
+    }
+
+    /// What it does to a pod that runs when it is injected. Pods that are stopped in order are observed instead.
+    fn impact(&self, _pod: &Pod) -> Option<Impact> {
+        None
     }
 
     /// Whether the pod's logs may be lost with the disturbance, without a termination during which they could be saved.

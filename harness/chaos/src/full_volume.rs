@@ -4,8 +4,10 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
+use gauntlet_core::interval::Impact;
 use gauntlet_core::words::count;
 use gauntlet_core::{Capability, Error, Finding, Proof, findings};
+use k8s_openapi::api::core::v1::Pod;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -71,6 +73,12 @@ impl Fault for VolumesFull {
 impl Disturbance for VolumesFull {
     fn name() -> &'static str {
         "full-volumes"
+    }
+
+    fn impact(&self, pod: &Pod) -> Option<Impact> {
+        let volumes = pod.spec.as_ref()?.volumes.iter().flatten();
+        let mut claims = volumes.filter_map(|volume| volume.persistent_volume_claim.as_ref());
+        claims.any(|claim| self.volumes.contains_key(&claim.claim_name)).then_some(Impact::Impaired)
     }
 
     fn description(&self) -> String {

@@ -5,6 +5,7 @@ use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::interval::Impact;
 use gauntlet_core::proof::NotRecorded;
 use gauntlet_core::{Capability, Error, Finding, Proof, findings};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
@@ -184,6 +185,10 @@ pub struct ContainerHeld {
 impl Disturbance for ContainerHeld {
     fn name() -> &'static str {
         "hold-container"
+    }
+
+    fn impact(&self, pod: &Pod) -> Option<Impact> {
+        self.may_end(pod).then_some(Impact::KeptDown)
     }
 
     fn description(&self) -> String {

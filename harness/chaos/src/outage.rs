@@ -16,6 +16,7 @@ use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::traffic::{DialOutcome, Effect, Party, TrafficFault};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::duration::micros;
+use gauntlet_core::interval::Impact;
 use gauntlet_core::proof::NotRecorded;
 use gauntlet_core::words::{list, seconds};
 use gauntlet_core::{Capability, Error, Finding, Proof, findings};
@@ -335,6 +336,11 @@ pub struct NodesDown {
 impl Disturbance for NodesDown {
     fn name() -> &'static str {
         "node-outage"
+    }
+
+    fn impact(&self, pod: &Pod) -> Option<Impact> {
+        let impact = if self.outage == Outage::Stop { Impact::PoweredOff } else { Impact::Unreachable };
+        self.nodes.contains(pod.spec.as_ref()?.node_name.as_ref()?).then_some(impact)
     }
 
     fn description(&self) -> String {

@@ -10,6 +10,7 @@ use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::interval::Impact;
 use gauntlet_core::words::{is, plural};
 use gauntlet_core::{Error, Proof, findings};
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
@@ -231,6 +232,10 @@ pub struct PodsForceDeleted {
 impl Disturbance for PodsForceDeleted {
     fn name() -> &'static str {
         "kill-pods"
+    }
+
+    fn impact(&self, pod: &Pod) -> Option<Impact> {
+        self.may_end(pod).then_some(Impact::Killed)
     }
 
     fn description(&self) -> String {

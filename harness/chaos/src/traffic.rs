@@ -15,8 +15,10 @@ use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::traffic::{Counters, DialOutcome, Effect, Party, TrafficFault};
 use gauntlet_core::duration::micros;
+use gauntlet_core::interval::Impact;
 use gauntlet_core::words::count;
 use gauntlet_core::{Capability, Error, Finding, Proof, findings};
+use k8s_openapi::api::core::v1::Pod;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -205,6 +207,20 @@ pub struct TrafficDisturbed {
 impl Disturbance for TrafficDisturbed {
     fn name() -> &'static str {
         "traffic"
+    }
+
+    /// The sources are its targets.
+    fn impact(&self, pod: &Pod) -> Option<Impact> {
+        let includes = |party: &Party| match party {
+            Party::Pod { namespace, name } => {
+                pod.metadata.namespace.as_ref() == Some(namespace) && pod.metadata.name.as_ref() == Some(name)
+            }
+            Party::Node { name } => pod.spec.as_ref().is_some_and(|spec| spec.node_name.as_ref() == Some(name)),
+            // Sources are given by address only to cover the pods of all nodes.
+            Party::Address { .. } => true,
+        };
+        let is_cut = self.fault.ports.is_empty() && self.fault.effect == Effect::Cut;
+        self.fault.from.iter().any(includes).then_some(if is_cut { Impact::Partitioned } else { Impact::Impaired })
     }
 
     fn description(&self) -> String {

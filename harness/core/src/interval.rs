@@ -1,0 +1,97 @@
+//! A fault as the judge sees it: when it was in place, which pods it hit, and how their processes ended.
+//! Times are in microseconds since 1970.
+
+use gauntlet_histories::checkers::TimeWindow;
+use serde::{Deserialize, Serialize};
+
+/// The time and the targets of one fault.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct FaultInterval {
+    /// The kind of fault, as in its id.
+    pub kind: String,
+    /// From the injection until healing began.
+    pub window: TimeWindow,
+    /// When the wait for its effect ended.
+    pub effective_us: u64,
+    pub targets: Vec<Target>,
+}
+
+/// Pods of one workload that a fault hit at one moment.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Target {
+    pub namespace: String,
+    pub workload: String,
+    pub pods: Vec<String>,
+    pub impact: Impact,
+    /// The number of pods that the workload should have had.
+    pub replicas: usize,
+    /// The number of its other pods that were ready.
+    pub remaining: usize,
+    /// From the hit until the workload had all its pods ready again, and every other one at least one.
+    pub window: TimeWindow,
+}
+
+impl Target {
+    /// The [`workload_key`] of its workload.
+    pub fn key(&self) -> String {
+        workload_key(&self.namespace, &self.workload)
+    }
+}
+
+/// `NAMESPACE/NAME`
+pub fn workload_key(namespace: &str, name: &str) -> String {
+    format!("{namespace}/{name}")
+}
+
+/// What a fault does to a pod.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Impact {
+    /// It got its stop signal and its grace period.
+    Stopped,
+    /// It was deleted without a grace period, and could be replaced at once.
+    Killed,
+    /// Its process was killed, and could not start until the fault was healed.
+    KeptDown,
+    /// Its node lost its power, and with it what was not synced to disk.
+    PoweredOff,
+    /// Its node was frozen or disconnected. Its processes went on afterwards.
+    Unreachable,
+    /// It was cut off from some pods, while others reached it.
+    Partitioned,
+    /// It ran without something that it needs: its calls, DNS, or room on its volume.
+    Impaired,
+}
+
+impl Impact {
+    /// Whether the pod serves nobody until the fault is healed.
+    pub fn is_absence(self) -> bool {
+        matches!(self, Self::KeptDown | Self::PoweredOff | Self::Unreachable)
+    }
+
+    /// Whether the pod was hit only because of where it was placed.
+    pub fn is_of_node(self) -> bool {
+        matches!(self, Self::PoweredOff | Self::Unreachable)
+    }
+
+    /// Whether the pod is replaced without waiting for the fault to be healed.
+    pub fn is_replacement(self) -> bool {
+        matches!(self, Self::Stopped | Self::Killed)
+    }
+
+    /// As in `db-0 was killed`.
+    pub fn participle(self) -> &'static str {
+        match self {
+            Self::Stopped => "stopped",
+            Self::Killed => "killed",
+            Self::KeptDown => "kept down",
+            Self::PoweredOff => "without power",
+            Self::Unreachable => "unreachable",
+            Self::Partitioned => "cut off",
+            Self::Impaired => "impaired by the fault",
+        }
+    }
+}
