@@ -8,6 +8,7 @@ use gauntlet_chaos::{Fault, Injected};
 use gauntlet_core::event::{Event, Phase};
 use gauntlet_core::verdict::{Control, FaultId, FaultRecord};
 use gauntlet_core::{Error, Proof};
+use gauntlet_histories::checkers::TimeWindow;
 use std::sync::Arc;
 use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
@@ -146,7 +147,9 @@ impl ScenarioContext {
         self.disturbances.lock().unwrap_or_else(PoisonError::into_inner).push(disturbance.clone());
         let scenario = self.name.clone();
         let description = disturbance.description();
+        let snapshot = self.view().snapshot();
         let (index, id) = self.observe(|observations| {
+            self.intervals().begin(disturbance.as_ref(), &self.workloads, &snapshot, now_us());
             let index = observations.faults.len();
             let id = FaultId::new(disturbance.kind(), index + 1);
             observations
@@ -156,6 +159,8 @@ impl ScenarioContext {
         });
         self.emitter.emit(Event::FaultInjecting { scenario: scenario.clone(), fault: id.clone(), description });
         let injected = gauntlet_chaos::inject(&self.fault_context, fault).await?;
+        self.intervals().set_effective(index, now_us());
+        self.record_intervals();
         self.diagnostics.injected();
         let proof = injected.effect().clone();
         self.observe(|observations| observations.faults[index].effect = proof.clone());
@@ -166,7 +171,10 @@ impl ScenarioContext {
     /// Heals a fault and records the proof.
     async fn heal<F: Fault>(&self, ongoing: Ongoing<F>) -> Result<(), Error> {
         self.diagnostics.before_healing(self.cluster()).await;
+        self.observe(|observations| observations.faults[ongoing.index].healing_ms = Some(now_ms()));
+        let from_us = now_us();
         let proof = ongoing.injected.heal().await?;
+        self.intervals().set_healed(ongoing.index, TimeWindow { from_us, to_us: now_us() });
         self.observe(|observations| observations.faults[ongoing.index].healed = proof.clone());
         self.emitter.emit(Event::FaultHealed { scenario: self.name.clone(), fault: ongoing.id, proof });
         Ok(())

@@ -2,7 +2,7 @@
 
 use crate::bus::{Emitter, now_us};
 use crate::context::ScenarioContext;
-use crate::context::noticed::{PodAddresses, ServingPods, Warnings};
+use crate::context::noticed::Warnings;
 use crate::diagnostics_session::DiagnosticsSession;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
@@ -11,7 +11,6 @@ use gauntlet_cluster::timeline::{self, Pods};
 use gauntlet_cluster::view::{Snapshot, View, watches};
 use gauntlet_cluster::{Access, ready};
 use gauntlet_core::event::Event;
-use gauntlet_core::manifests::endpoint::Endpoint;
 use k8s_openapi::api::core::v1;
 use kube::runtime::{WatchStreamExt, watcher};
 use kube::{Api, Client, ResourceExt};
@@ -46,12 +45,7 @@ impl Recorder {
             warnings,
         ));
         tasks.spawn(record_pods(emitter, view.clone(), run_namespaces(), ctx.name.clone()));
-        tasks.spawn(count_serving(
-            view.clone(),
-            ctx.endpoints.clone(),
-            ctx.serving_pods.clone(),
-            ctx.pod_addresses.clone(),
-        ));
+        tasks.spawn(follow_pods(ctx.clone()));
         tasks.spawn(keep_logs(ctx.diagnostics.clone(), access, view, namespaces));
         Self { tasks }
     }
@@ -81,20 +75,17 @@ async fn record_pods(emitter: Emitter, view: Arc<View>, mut run_namespaces: RunN
     }
 }
 
-async fn count_serving(
-    view: Arc<View>,
-    endpoints: Arc<[Endpoint]>,
-    serving: Arc<Mutex<ServingPods>>,
-    addresses: Arc<Mutex<PodAddresses>>,
-) {
+async fn follow_pods(ctx: ScenarioContext) {
+    let view = ctx.view();
     let mut changes = view.changes();
     view.complete().await;
     loop {
         changes.mark_unchanged();
         let snapshot = view.snapshot();
         let at_us = now_us();
-        serving.lock().unwrap_or_else(PoisonError::into_inner).observe(&endpoints, &snapshot, at_us);
-        addresses.lock().unwrap_or_else(PoisonError::into_inner).observe(&snapshot, at_us);
+        ctx.serving_pods.lock().unwrap_or_else(PoisonError::into_inner).observe(&ctx.endpoints, &snapshot, at_us);
+        ctx.pod_addresses.lock().unwrap_or_else(PoisonError::into_inner).observe(&snapshot, at_us);
+        ctx.intervals().observe(&ctx.workloads, &snapshot, at_us);
         if changes.changed().await.is_err() {
             return;
         }

@@ -1,0 +1,244 @@
+//! Records faults as intervals. A fault says which pods it hits; pods that are stopped in order, and the return of
+//! every workload, are observed.
+
+use super::ScenarioContext;
+use crate::bus::now_us;
+use gauntlet_chaos::Disturbance;
+use gauntlet_cluster::ready::is_ready;
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::interval::{FaultInterval, Impact, Target, workload_key};
+use gauntlet_histories::checkers::TimeWindow;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{MutexGuard, PoisonError};
+
+/// The end of a window that has not ended.
+const OPEN: u64 = u64::MAX;
+
+/// The faults of a scenario, and what became of its workloads.
+#[derive(Debug, Default)]
+pub(crate) struct Intervals {
+    /// In the order of the scenario's fault records. The windows of targets end once the fault is healed.
+    faults: Vec<FaultInterval>,
+    /// The names of the pods that have been ready and are not terminating, by workload and uid.
+    members: BTreeMap<String, BTreeMap<String, String>>,
+    /// Each such pod that began to terminate.
+    stops: Vec<Target>,
+    /// What was lacking, from each time at which that changed.
+    shortages: Vec<(u64, Shortage)>,
+}
+
+#[derive(Debug, Default, PartialEq)]
+struct Shortage {
+    /// The workloads with fewer ready pods than replicas.
+    workloads: BTreeSet<String>,
+    /// Whether one of them has none. It may be in a back-off that the fault of another one has caused.
+    is_any_down: bool,
+}
+
+fn is_staying(pod: &Pod) -> bool {
+    pod.metadata.deletion_timestamp.is_none()
+}
+
+/// The target for these `pods` of a workload.
+fn target(workload: &WorkloadRef, snapshot: &Snapshot, pods: Vec<String>, impact: Impact, at_us: u64) -> Target {
+    let others = workload.pods(snapshot).filter(|pod| !pods.contains(&pod.name_any()));
+    let replicas = workload.counts(snapshot).map(|(_, wanted)| wanted.unsigned_abs() as usize);
+    Target {
+        namespace: workload.namespace.clone(),
+        workload: workload.name.clone(),
+        replicas: replicas.unwrap_or_else(|| workload.pods(snapshot).count()),
+        remaining: others.filter(|pod| is_staying(pod) && is_ready(pod)).count(),
+        pods,
+        impact,
+        window: TimeWindow { from_us: at_us, to_us: OPEN },
+    }
+}
+
+impl Intervals {
+    /// Takes the next state of the cluster.
+    pub fn observe(&mut self, workloads: &[WorkloadRef], snapshot: &Snapshot, at_us: u64) {
+        let mut shortage = Shortage::default();
+        for workload in workloads.iter().filter(|workload| workload.is_serving()) {
+            let key = workload_key(&workload.namespace, &workload.name);
+            let members = self.members.entry(key.clone()).or_default();
+            let mut stopped = std::mem::take(members);
+            for pod in workload.pods(snapshot).filter(|pod| is_staying(pod)) {
+                let uid = pod.uid().unwrap_or_default();
+                if stopped.remove(&uid).is_some() || is_ready(pod) {
+                    members.insert(uid, pod.name_any());
+                }
+            }
+            let state = target(workload, snapshot, vec![], Impact::Stopped, at_us);
+            self.stops.extend(stopped.into_values().map(|pod| Target { pods: vec![pod], ..state.clone() }));
+            if state.remaining < state.replicas {
+                shortage.workloads.insert(key);
+                shortage.is_any_down |= state.remaining == 0;
+            }
+        }
+        if self.shortages.last().is_none_or(|(_, last)| *last != shortage) {
+            self.shortages.push((at_us, shortage));
+        }
+    }
+
+    /// Adds a fault that is about to be injected.
+    pub fn begin(&mut self, fault: &dyn Disturbance, workloads: &[WorkloadRef], snapshot: &Snapshot, at_us: u64) {
+        let mut targets = Vec::new();
+        for workload in workloads.iter().filter(|workload| workload.is_serving()) {
+            let mut hit: BTreeMap<Impact, Vec<String>> = BTreeMap::new();
+            for pod in workload.pods(snapshot).filter(|pod| is_staying(pod)) {
+                if let Some(impact) = fault.impact(pod) {
+                    hit.entry(impact).or_default().push(pod.name_any());
+                }
+            }
+            targets.extend(hit.into_iter().map(|(impact, pods)| target(workload, snapshot, pods, impact, at_us)));
+        }
+        let window = TimeWindow { from_us: at_us, to_us: OPEN };
+        self.faults.push(FaultInterval { kind: fault.kind().to_owned(), window, effective_us: at_us, targets });
+    }
+
+    /// Notes that the wait for the effect of the fault with this index has ended.
+    pub fn set_effective(&mut self, index: usize, at_us: u64) {
+        self.faults[index].effective_us = at_us;
+    }
+
+    /// Notes when the fault with this index was healed.
+    pub fn set_healed(&mut self, index: usize, healing: TimeWindow) {
+        let fault = &mut self.faults[index];
+        fault.window.to_us = healing.from_us;
+        fault.targets.iter_mut().for_each(|target| target.window.to_us = healing.to_us);
+    }
+
+    /// The intervals as they are known now. A stop belongs to the last fault before it, or else to the first.
+    fn until(&self, now_us: u64) -> Vec<FaultInterval> {
+        let mut faults = self.faults.clone();
+        for fault in &mut faults {
+            fault.window.to_us = fault.window.to_us.min(now_us);
+            for target in &mut fault.targets {
+                target.window.to_us = self.last_return(target, fault.effective_us).min(now_us);
+            }
+        }
+        for stop in self.stops.iter().filter(|stop| !self.is_forced(stop)) {
+            let window = TimeWindow { to_us: self.first_return(stop).min(now_us), ..stop.window };
+            let index = faults.iter().rposition(|fault| fault.window.from_us <= window.from_us).unwrap_or(0);
+            if let Some(fault) = faults.get_mut(index) {
+                fault.targets.push(Target { window, ..stop.clone() });
+            }
+        }
+        faults
+    }
+
+    /// Whether a fault had ended the pod, so that its deletion was no orderly stop.
+    fn is_forced(&self, stop: &Target) -> bool {
+        let targets = self.faults.iter().flat_map(|fault| &fault.targets);
+        let mut ended = targets.filter(|target| target.impact.is_absence() || target.impact == Impact::Killed);
+        ended.any(|target| {
+            target.key() == stop.key()
+                && target.window.contains(stop.window.from_us)
+                && stop.pods.iter().all(|pod| target.pods.contains(pod))
+        })
+    }
+
+    /// The times in which the target's workload had not returned, in order.
+    fn absences(&self, target: &Target) -> impl Iterator<Item = TimeWindow> {
+        let key = target.key();
+        let ends = self.shortages.iter().skip(1).map(|(at_us, _)| *at_us).chain([OPEN]);
+        self.shortages.iter().zip(ends).filter_map(move |((from_us, shortage), to_us)| {
+            let is_absent = shortage.is_any_down || shortage.workloads.contains(&key);
+            is_absent.then_some(TimeWindow { from_us: *from_us, to_us })
+        })
+    }
+
+    fn first_return(&self, stop: &Target) -> u64 {
+        let extend = |end_us, absence: TimeWindow| if absence.contains(end_us) { absence.to_us } else { end_us };
+        self.absences(stop).fold(stop.window.from_us, extend)
+    }
+
+    /// The last return before the next fault: a pod may still count as ready when its node comes back.
+    fn last_return(&self, target: &Target, effective_us: u64) -> u64 {
+        let healed_us = target.window.to_us;
+        let earliest_us = if target.impact.is_replacement() { effective_us } else { healed_us };
+        let next_us = self.faults.iter().map(|fault| fault.window.from_us).find(|from_us| *from_us > healed_us);
+        let absences = self.absences(target).filter(|absence| absence.from_us < next_us.unwrap_or(OPEN));
+        absences.map(|absence| absence.to_us).fold(earliest_us, u64::max)
+    }
+}
+
+impl ScenarioContext {
+    pub(crate) fn intervals(&self) -> MutexGuard<'_, Intervals> {
+        self.intervals.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The scenario's faults so far. What has not ended yet ends now.
+    pub fn fault_intervals(&self) -> Vec<FaultInterval> {
+        self.intervals().until(now_us())
+    }
+
+    /// Writes the intervals into the records of the faults.
+    pub(crate) fn record_intervals(&self) {
+        let intervals = self.fault_intervals();
+        self.observe(|observations| {
+            for (record, interval) in observations.faults.iter_mut().zip(intervals) {
+                record.interval = Some(interval);
+            }
+        });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_chaos::Fault;
+    use gauntlet_chaos::cordon::Cordon;
+    use gauntlet_chaos::hold::HoldContainer;
+    use gauntlet_chaos::replace::{KillPods, PodId};
+    use serde_json::json;
+    use std::sync::Arc;
+
+    fn workloads() -> [WorkloadRef; 1] {
+        [WorkloadRef::new("StatefulSet", "shop", "db")]
+    }
+
+    /// The one pod of `db`, with its uid.
+    fn snapshot(uid: &str, is_ready: bool) -> Snapshot {
+        let owner = json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": "set"});
+        let pod = json!({"metadata": {"name": "db-0", "namespace": "shop", "uid": uid, "ownerReferences": [owner]},
+            "status": {"conditions": [{"type": "Ready", "status": if is_ready { "True" } else { "False" }}]}});
+        Snapshot { pods: vec![Arc::new(serde_json::from_value(pod).unwrap())], ..Snapshot::default() }
+    }
+
+    /// The targets of a fault from 10 to 50, with these later states of the pod.
+    fn targets(fault: impl Fault, states: &[(u64, &str, bool)]) -> Vec<(Impact, u64, u64)> {
+        let mut intervals = Intervals::default();
+        intervals.observe(&workloads(), &snapshot("old", true), 0);
+        intervals.begin(fault.disturbance().as_ref(), &workloads(), &snapshot("old", true), 10);
+        intervals.set_healed(0, TimeWindow { from_us: 50, to_us: 51 });
+        for (at_us, uid, is_ready) in states {
+            intervals.observe(&workloads(), &snapshot(uid, *is_ready), *at_us);
+        }
+        let targets = intervals.until(100).remove(0).targets.into_iter();
+        targets.map(|target| (target.impact, target.window.from_us, target.window.to_us)).collect()
+    }
+
+    #[test]
+    fn an_evicted_pod_is_a_target_until_its_successor_is_ready() {
+        assert_eq!(targets(Cordon::new("a"), &[]), []);
+        assert_eq!(targets(Cordon::new("a"), &[(20, "new", false), (30, "new", true)]), [(Impact::Stopped, 20, 30)]);
+        assert_eq!(targets(Cordon::new("a"), &[(20, "new", false)]), [(Impact::Stopped, 20, 100)]);
+    }
+
+    #[test]
+    fn a_killed_pod_was_not_stopped_in_order() {
+        let kill = KillPods::new(vec![PodId::from_pod(&snapshot("old", true).pods[0])]);
+        assert_eq!(targets(kill, &[(11, "new", false), (30, "new", true)]), [(Impact::Killed, 10, 30)]);
+    }
+
+    #[test]
+    fn a_pod_that_counts_as_ready_has_not_returned_before_the_healing() {
+        let hold = || HoldContainer::new("shop", "db-0", "main");
+        assert_eq!(targets(hold(), &[]), [(Impact::KeptDown, 10, 51)]);
+        assert_eq!(targets(hold(), &[(55, "old", false), (70, "old", true)]), [(Impact::KeptDown, 10, 70)]);
+    }
+}
