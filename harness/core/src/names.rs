@@ -3,6 +3,7 @@
 pub const ACKNOWLEDGED_WRITES_LOST: &str = "acknowledged-writes-lost";
 pub const ACKNOWLEDGEMENTS_FORGOTTEN: &str = "acknowledgements-forgotten";
 pub const DRAIN_TIME: &str = "drain-time";
+pub const EXCUSED_OUTAGE: &str = "excused-outage";
 pub const FAILED_REQUESTS: &str = "failed-requests";
 pub const FAILOVER_TIME: &str = "failover-time";
 pub const FEWEST_READY: &str = "fewest-ready";
@@ -22,3 +23,4 @@ pub const RESTORE_TIME_AFTER_DELETION: &str = "restore-time-after-deletion";
 pub const RESTORE_TIME_AFTER_VOLUME_LOSS: &str = "restore-time-after-volume-loss";
 pub const SLOWEST_REFUSAL: &str = "slowest-refusal";
 pub const STREAMS_REOPENED: &str = "streams-reopened";
+pub const UNSYNCED_WRITES_LOST: &str = "unsynced-writes-lost";

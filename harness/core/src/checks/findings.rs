@@ -119,12 +119,15 @@ findings! {
 pub enum Allowed {
     Count(u64),
     Percent(f64),
+    /// Writes that a replica may have lacked when the fault came.
+    AroundFault,
 }
 
 impl std::fmt::Display for Allowed {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Count(allowed) => allowed.fmt(f),
+            Self::AroundFault => f.write_str("only those around the fault"),
             Self::Percent(allowed) => write!(f, "{} %", number(*allowed)),
         }
     }
@@ -133,7 +136,7 @@ impl std::fmt::Display for Allowed {
 fn losses(lost: u64, acknowledged: u64, allowed: Allowed, examples: &Anomalies) -> String {
     let share = format!("{} of {} lost", count(lost), count(acknowledged));
     let text = match allowed {
-        Allowed::Count(allowed) => format!("{share}, {allowed} allowed"),
+        Allowed::Count(_) | Allowed::AroundFault => format!("{share}, {allowed} allowed"),
         Allowed::Percent(allowed) => {
             let percent = if acknowledged > 0 { lost as f64 / acknowledged as f64 * 100.0 } else { 0.0 };
             let percent = if percent > 2.0 * allowed + 1.0 { (percent * 10.0).floor() / 10.0 } else { percent };

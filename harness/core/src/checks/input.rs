@@ -1,78 +1,14 @@
 //! The inputs from which check results are computed. Times are in microseconds since 1970.
 
-use super::disruption::{Drain, Evictions, Quorum, SteadyState};
 use crate::check::{Check, CheckResult, Situation};
 use crate::dataset::comparison::{DatasetCompared, DatasetComparison};
 use crate::dataset::{Compared, Snapshot};
 use crate::finding::Finding;
-use crate::matrix::probes::MatrixProbes;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::checkers::dns::PodAddress;
 use gauntlet_histories::history::OperationGroup;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::fmt;
-
-/// A check input with the history files that it refers to: one line of a scenario's `check-inputs.jsonl.gz`.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct SavedInput {
-    /// Names of files in the scenario's folder, by client.
-    pub histories: BTreeMap<String, String>,
-    pub input: CheckInput,
-}
-
-/// The input of a check: a reference to histories, or a scenario's own observations. Externally tagged, because serde
-/// cannot read numeric map keys inside an internally tagged enum.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum CheckInput {
-    Writes(Writes),
-    Messages(Messages),
-    Consumer(Consumer),
-    Jobs(Jobs),
-    Records(Records),
-    Unavailability(Unavailability),
-    Failures(Failures),
-    Cuts(Cuts),
-    Latency(Latency),
-    Refusals(Refusals),
-    NeedsQuorum(NeedsQuorum),
-    Revisions(Revisions),
-    Transactions(Transactions),
-    Control(LoadControl),
-    Matrix(MatrixProbes),
-    Dataset(Dataset),
-    Evictions(Evictions),
-    Quorum(Quorum),
-    Drain(Drain),
-    SteadyState(SteadyState),
-}
-
-impl CheckInput {
-    /// The clients whose histories are checked.
-    pub fn clients(&self) -> Vec<&str> {
-        match self {
-            Self::Writes(input) => vec![&input.client],
-            Self::Messages(input) => vec![&input.client],
-            Self::Consumer(input) => vec![&input.client],
-            Self::Jobs(input) => vec![&input.client],
-            Self::Records(input) => vec![&input.client],
-            Self::Unavailability(input) => {
-                std::iter::once(&input.client).chain(&input.depends_on).map(String::as_str).collect()
-            }
-            Self::Failures(input) => vec![&input.client],
-            Self::Cuts(input) => vec![&input.client],
-            Self::Latency(input) => vec![&input.client],
-            Self::Refusals(input) => vec![&input.client],
-            Self::NeedsQuorum(input) => vec![&input.client],
-            Self::Revisions(input) => vec![&input.client],
-            Self::Transactions(input) => vec![&input.client],
-            Self::Control(input) => input.clients.iter().map(|client| client.name.as_str()).collect(),
-            Self::Matrix(_) | Self::Dataset(_) => vec![],
-            Self::Evictions(_) | Self::Quorum(_) | Self::Drain(_) | Self::SteadyState(_) => vec![],
-        }
-    }
-}
 
 /// The allowed loss of writes.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
@@ -84,6 +20,8 @@ pub struct Allowance {
 }
 
 impl Allowance {
+    /// No acknowledged write may be lost.
+    pub const NONE: Self = Self { plain_percent: 0.0, replicated: 0 };
     /// Only writes that no replica confirmed may be lost. Their number is not judged.
     pub const ONLY_UNCONFIRMED: Self = Self { plain_percent: 100.0, replicated: 0 };
 }
@@ -96,6 +34,9 @@ pub struct Writes {
     /// Requires acknowledgements by replicas: without any, "none was lost" is vacuous.
     pub has_replicas: bool,
     pub allowance: Allowance,
+    /// The allowance covers only writes that were acknowledged in these windows.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tolerated: Vec<TimeWindow>,
     /// Writes acknowledged in these windows may be lost in addition to the allowance.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub excused: Vec<TimeWindow>,
@@ -157,6 +98,9 @@ pub struct Unavailability {
     pub groups: Option<Vec<OperationGroup>>,
     /// Only periods of unavailability that begin in this window count.
     pub window: TimeWindow,
+    /// These times do not count.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub excused: Vec<TimeWindow>,
     pub limit_us: u64,
     /// The name of the metric that records the longest period.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -184,9 +128,13 @@ pub struct Cuts {
 pub struct Failures {
     pub check: Check,
     pub client: String,
-    pub group: OperationGroup,
+    /// The operations that count, or all.
+    pub group: Option<OperationGroup>,
     /// Only requests that begin in this window count.
     pub window: TimeWindow,
+    /// Requests that are under way in these times do not count.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub excused: Vec<TimeWindow>,
     pub limit_percent: f64,
 }
 
@@ -195,9 +143,13 @@ pub struct Failures {
 pub struct Latency {
     pub check: Check,
     pub client: String,
-    pub group: OperationGroup,
+    /// The operations that count, or all.
+    pub group: Option<OperationGroup>,
     /// Only requests that begin in this window count.
     pub window: TimeWindow,
+    /// Requests that are under way in these times do not count.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub excused: Vec<TimeWindow>,
     pub limit_us: u64,
 }
 

@@ -11,11 +11,12 @@ use super::input::{
 use crate::check::{CheckResult, Metric, Moment, Outcome, Situation, Unit};
 use crate::finding::Finding;
 use crate::quantile::quantile;
-use crate::timeline::{Loss, around};
+use crate::timeline::{Loss, around, typical_failure};
 use crate::verdict::Control;
 use crate::words::{plural, seconds};
 use crate::{check_kinds, names};
 use gauntlet_histories::checkers::AnomalyKind;
+use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::checkers::availability::Gap;
 use gauntlet_histories::checkers::sentences::Insufficient;
 use gauntlet_histories::checkers::{Anomalies, Anomaly, Conclusion, Counted, Shortfall};
@@ -25,13 +26,14 @@ use gauntlet_histories::checkers::{
 use gauntlet_histories::checkers::{dns, sentences};
 use gauntlet_histories::history::Reply;
 use gauntlet_histories::history::{Attempt, History, Operation, OperationGroup, Outcome as OperationOutcome};
+use std::ops::RangeInclusive;
 
 check_kinds! {
     pub ACKNOWLEDGED_WRITES = "acknowledged-writes", "acknowledged writes to {subject} are not lost";
     pub NOTHING_ACKNOWLEDGED = "nothing-acknowledged", "nothing is acknowledged{during}";
     NO_JOB_DUPLICATED = "no-job-duplicated", "no job finishes twice or is rerun needlessly";
     NO_JOB_LOST = "no-job-lost", "every accepted job finishes";
-    NO_UNKNOWN_VALUES = "no-unknown-values", "{subject} holds no value that no client wrote";
+    pub NO_UNKNOWN_VALUES = "no-unknown-values", "{subject} holds no value that no client wrote";
     READS_CURRENT = "reads-current", "reads of {subject} see all previously acknowledged writes";
     pub READS_NEED_QUORUM = "reads-need-quorum", "{subject} answers no linearizable read{during}";
     RECORDS_CURRENT = "records-current", "no read of {subject} is stale";
@@ -69,6 +71,12 @@ fn moment(history: &History, client: &str, at_us: u64, group: Option<&OperationG
     }
 }
 
+/// A typical one of the failed requests that began in this time, optionally limited to one group.
+fn failure_in(history: &History, group: Option<&OperationGroup>, time_us: RangeInclusive<u64>) -> Option<String> {
+    let begun = history.attempts.iter().filter(|attempt| time_us.contains(&attempt.invoked.wall_us));
+    typical_failure(begun.filter(|attempt| group.is_none() || attempt.group.as_ref() == group))
+}
+
 /// The moment of the last write that is lost, with the writes around it. `None` if none is lost.
 fn moment_of_loss(history: &History, client: &str, anomalies: &[Anomaly]) -> Option<Moment> {
     let lost = anomalies.iter().filter(|anomaly| anomaly.kind() == AnomalyKind::Lost);
@@ -98,77 +106,76 @@ fn at_first(result: CheckResult, history: &History, client: &str, anomalies: &[A
 }
 
 impl Writes {
-    /// Replicated writes are checked only if the store has replicas, and the others only if not all may be lost.
+    /// Replicated writes are checked only if the store has replicas.
     pub(super) fn check(&self, history: Option<&History>) -> Vec<CheckResult> {
         let [replicated, acknowledged, unknown] = self.results(history);
-        let replicated = self.has_replicas.then_some(replicated);
-        let acknowledged = (self.allowance.plain_percent < 100.0).then_some(acknowledged);
-        replicated.into_iter().chain(acknowledged).chain([unknown]).collect()
+        self.has_replicas.then_some(replicated).into_iter().chain([acknowledged, unknown]).collect()
     }
 
     fn results(&self, history: Option<&History>) -> [CheckResult; 3] {
         let client = self.client.as_str();
-        let [replicated, acknowledged, unknown] =
-            [REPLICATED_WRITES, ACKNOWLEDGED_WRITES, NO_UNKNOWN_VALUES].map(|name| self.check.named(name));
         let Some(history) = history else {
-            return [replicated, acknowledged, unknown].map(|check| check.unknown(no_history(client)));
+            let kinds = [REPLICATED_WRITES, ACKNOWLEDGED_WRITES, NO_UNKNOWN_VALUES];
+            return kinds.map(|kind| self.check.named(kind).unknown(no_history(client)));
         };
         let waited = if self.has_replicas { NEEDED } else { 0 };
         let mut report = writes::check(history, writes::Needs { plain: NEEDED, waited });
+        let lost_before = report.lost_waited.len() + report.lost_plain.len();
         report.excuse(&self.excused);
-        let outcome = |is_broken: bool| match (is_broken, report.insufficient.is_empty()) {
-            (true, _) => Outcome::Broken,
-            (false, true) => Outcome::Held,
-            (false, false) => Outcome::Unknown,
-        };
         let all_lost = [report.lost_waited.as_slice(), &report.lost_plain].concat();
-        let finding = |outcome: Outcome, finding: Finding| match outcome {
-            Outcome::Unknown => Finding::from(Insufficient { reasons: report.insufficient.clone() }),
-            _ => finding,
-        };
+        let [replicated, mut acknowledged] = [self.replicated(&report), self.plain(&report)].map(|result| {
+            if result.is_broken() || report.insufficient.is_empty() {
+                return at_first(result, history, client, &all_lost);
+            }
+            let finding = Insufficient { reasons: report.insufficient.clone() }.into();
+            CheckResult { outcome: Outcome::Unknown, finding, ..result }
+        });
+        if !self.excused.is_empty() {
+            let unsynced = lost_before - all_lost.len();
+            acknowledged.metrics.push(Metric::new(names::UNSYNCED_WRITES_LOST, unsynced as f64, Unit::Writes));
+        }
+        [replicated, acknowledged, self.phantoms(&report)]
+    }
 
+    /// Whether the allowance applies to these losses: a fault explains every one.
+    fn is_tolerated(&self, lost: &[Anomaly]) -> bool {
+        !self.tolerated.is_empty() && lost.iter().all(|anomaly| anomaly.is_loss_of(&self.tolerated))
+    }
+
+    fn replicated(&self, report: &writes::Report) -> CheckResult {
         let lost = report.lost_waited.len() as u64;
-        let allowed = self.allowance.replicated;
-        let with_outcome = outcome(lost > allowed);
+        let limit = if self.is_tolerated(&report.lost_waited) { self.allowance.replicated } else { 0 };
         let examples = Anomalies::new(&report.lost_waited);
-        let losses = Finding::from(Losses {
-            lost,
-            acknowledged: report.waited.acked,
-            allowed: Allowed::Count(allowed),
-            examples,
-            by_replica: true,
-        });
-        let metric = Metric::new(names::REPLICATED_WRITES_LOST, lost as f64, Unit::Writes).limit(allowed as f64);
-        let replicated = replicated.with_outcome(with_outcome, finding(with_outcome, losses)).with(metric);
-        let replicated = at_first(replicated, history, client, &all_lost);
+        let acknowledged = report.waited.acked;
+        let losses = Losses { lost, acknowledged, allowed: Allowed::Count(limit), examples, by_replica: true };
+        let outcome = if lost > limit { Outcome::Broken } else { Outcome::Held };
+        let metric = Metric::new(names::REPLICATED_WRITES_LOST, lost as f64, Unit::Writes).limit(limit as f64);
+        self.check.named(REPLICATED_WRITES).with_outcome(outcome, losses).with(metric)
+    }
 
+    fn plain(&self, report: &writes::Report) -> CheckResult {
         let percent = report.plain.share_lost().unwrap_or(0.0) * 100.0;
-        let allowed = self.allowance.plain_percent;
-        let with_outcome = outcome(percent > allowed);
-        let examples = Anomalies::new(&report.lost_plain);
-        let lost = report.plain.lost;
-        let acked = report.plain.acked;
-        let losses = Finding::from(Losses {
-            lost,
-            acknowledged: acked,
-            allowed: Allowed::Percent(allowed),
-            examples,
-            by_replica: false,
-        });
-        let metric = Metric::new(names::ACKNOWLEDGED_WRITES_LOST, percent, Unit::Percent).limit(allowed);
-        let acknowledged = acknowledged.with_outcome(with_outcome, finding(with_outcome, losses)).with(metric);
-        let acknowledged = at_first(acknowledged, history, client, &all_lost);
+        let is_tolerated = self.is_tolerated(&report.lost_plain);
+        let limit = if is_tolerated { self.allowance.plain_percent } else { 0.0 };
+        let is_by_share = self.tolerated.is_empty() || (is_tolerated && limit < 100.0);
+        let allowed = if is_by_share { Allowed::Percent(limit) } else { Allowed::AroundFault };
+        let shown = report.lost_plain.iter().filter(|anomaly| is_tolerated || !anomaly.is_loss_of(&self.tolerated));
+        let examples = Anomalies::new(&shown.cloned().collect::<Vec<_>>());
+        let acknowledged = report.plain.acked;
+        let losses = Losses { lost: report.plain.lost, acknowledged, allowed, examples, by_replica: false };
+        let outcome = if percent > limit { Outcome::Broken } else { Outcome::Held };
+        let metric = Metric::new(names::ACKNOWLEDGED_WRITES_LOST, percent, Unit::Percent);
+        let metric = if limit < 100.0 { metric.limit(limit) } else { metric };
+        self.check.named(ACKNOWLEDGED_WRITES).with_outcome(outcome, losses).with(metric)
+    }
 
+    fn phantoms(&self, report: &writes::Report) -> CheckResult {
         let anomalies = Anomalies::new(&report.phantoms);
-        let is_broken = anomalies.total() > 0;
-        let acked = report.plain.acked + report.waited.acked;
-        let outcome = if is_broken { Outcome::Broken } else { Outcome::Held };
+        let acknowledged = report.plain.acked + report.waited.acked;
+        let outcome = if anomalies.total() > 0 { Outcome::Broken } else { Outcome::Held };
         let summary = format!("{{subject}} holds {} that no client wrote", plural(anomalies.total() as usize, "value"));
-        let unknown = unknown.with_outcome(
-            outcome,
-            Finding::from(HistoryChecked { acknowledged: acked, anomalies }).summarized(summary),
-        );
-        [replicated, acknowledged, unknown]
+        let finding = Finding::from(HistoryChecked { acknowledged, anomalies }).summarized(summary);
+        self.check.named(NO_UNKNOWN_VALUES).with_outcome(outcome, finding)
     }
 }
 
@@ -285,33 +292,40 @@ impl Unavailability {
         let from_us = self.window.from_us;
         let to_us = self.window.to_us;
         let is_service = |group: &OperationGroup| matches!(group, OperationGroup::Service(_));
-        let report = match self.groups.iter().flatten().any(is_service) {
+        let by_worker = self.groups.iter().flatten().any(is_service);
+        let report = match by_worker {
             true => availability::check_workers(history, from_us, to_us, concerned),
             false => availability::check(history, from_us, to_us, 0, concerned),
         };
-        let (group, worst) = report.worst();
-        // A client that sent no requests observed no unavailability, however long it lasted.
-        if !report.insufficient.is_empty() {
+        let (_, worst) = report.worst();
+        let outages = availability::outages(history, self.window, by_worker, concerned).into_iter();
+        let outages = outages.flat_map(|(group, gap)| self.unexcused(gap).map(move |part| (group, part)));
+        let (too_long, others): (Vec<_>, Vec<_>) = outages.partition(|(_, gap)| gap.length_us() > self.limit_us);
+        let may_be_too_long = self.unexcused(worst.longest_gap).any(|gap| gap.length_us() > self.limit_us);
+        // An idle client shows no unavailability and no availability. What it saw at other times stands.
+        if too_long.is_empty() && may_be_too_long && !report.insufficient.is_empty() {
             return self.check.unknown(Insufficient { reasons: report.insufficient.clone() });
         }
-        if worst.ok + worst.failed + worst.unknown == 0 {
+        if too_long.is_empty() && worst.ok + worst.failed + worst.unknown == 0 {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: 0, needed: 1 };
             return self.check.unknown(shortfall);
         }
         let of_stores = self.depends_on.iter().filter_map(|client| histories(client));
         let with_lookups: Vec<&History> = std::iter::once(history).chain(of_stores).collect();
-        let mut reported = (group, worst.longest_gap);
-        if self.stale_name(&with_lookups, &worst.longest_gap).is_some() {
-            // Stale DNS must not hide a shorter gap that has another cause.
-            let gaps = availability::all_gaps(history, self.window, concerned).into_iter();
-            let too_long = gaps.filter(|(_, gap)| gap.length_us() > self.limit_us);
-            let unexplained = too_long.filter(|(_, gap)| self.stale_name(&with_lookups, gap).is_none());
-            reported = unexplained.max_by_key(|(_, gap)| gap.length_us()).unwrap_or(reported);
-        }
+        // Stale DNS must not hide a shorter gap that has another cause.
+        let rank = |gap: &Gap| (self.stale_name(&with_lookups, gap).is_none(), gap.length_us());
+        let reported = too_long.iter().copied().max_by_key(|(_, gap)| rank(gap));
+        let reported = reported.or(others.into_iter().max_by_key(|(_, gap)| gap.length_us())).unwrap_or_default();
+        let longest_us = too_long.iter().map(|(_, gap)| gap.length_us()).fold(reported.1.length_us(), u64::max);
         let result = self.judge(history, reported, self.stale_name(&with_lookups, &reported.1));
-        let seconds = worst.longest_gap.length_us() as f64 / 1e6;
+        let seconds = longest_us as f64 / 1e6;
         let limit = self.limit_us as f64 / 1e6;
         self.metric.iter().map(|id| Metric::seconds(id, seconds).limit(limit)).fold(result, CheckResult::with)
+    }
+
+    fn unexcused(&self, gap: Gap) -> impl Iterator<Item = Gap> {
+        let parts = TimeWindow { from_us: gap.from_us, to_us: gap.to_us }.without(&self.excused);
+        parts.into_iter().map(|TimeWindow { from_us, to_us }| Gap { from_us, to_us, untried_us: 0 })
     }
 
     /// The DNS name without whose stale answers a gap would not have exceeded the limit, and how long it was stale.
@@ -343,6 +357,7 @@ impl Unavailability {
         if us <= limit_us {
             return self.check.held(finding);
         }
+        let finding = finding.example(failure_in(history, group, gap.from_us..=gap.to_us));
         let moment = moment(history, &self.client, gap.from_us.saturating_add(limit_us), group);
         self.check.broken(finding).at_moment(moment).labelled(format!("no success for {}", seconds(limit_us)))
     }
@@ -352,10 +367,17 @@ impl Unavailability {
 /// dilute the failures of one Service. In microseconds.
 const SHARE_OVER_US: u64 = 15_000_000;
 
+/// Whether an attempt is of the group, if there is one, and was not under way at an excused time.
+fn counts(attempt: &Attempt, group: Option<&OperationGroup>, excused: &[TimeWindow]) -> bool {
+    let to_us = attempt.completed.unwrap_or(attempt.invoked).wall_us;
+    let under_way = TimeWindow { from_us: attempt.invoked.wall_us, to_us };
+    (group.is_none() || attempt.group.as_ref() == group) && !excused.iter().any(|window| window.overlaps(under_way))
+}
+
 impl Failures {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
-        let requests = |it: &Attempt| it.group.as_ref() == Some(&self.group);
+        let requests = |attempt: &Attempt| counts(attempt, self.group.as_ref(), &self.excused);
         let worst = availability::worst_share(history, self.window, SHARE_OVER_US, NEEDED, requests);
         let availability::Share { failed, of: all } = worst;
         // A single failure among few requests exceeds a small limit but is not significant.
@@ -376,6 +398,11 @@ impl Failures {
         let in_short_bursts = is_broken && are_short_bursts(&lost);
         let finding =
             Finding::from(FailedRequests { failed, of: all, limit_percent: self.limit_percent, in_short_bursts });
+        let example = lost
+            .first()
+            .zip(lost.last())
+            .and_then(|(first, last)| failure_in(history, self.group.as_ref(), *first..=*last));
+        let finding = finding.example(example.filter(|_| is_broken));
         let is_planned = self.check.situation.as_ref().is_some_and(Situation::is_planned);
         let finding = if in_short_bursts && is_planned { finding.hint(PRE_STOP_PAUSE) } else { finding };
         match lost.get(lost.len() / 2).filter(|_| is_broken) {
@@ -423,7 +450,7 @@ impl Cuts {
 impl Latency {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
-        let seen = latency::sorted_micros(history, self.window, |it| it.group.as_ref() == Some(&self.group));
+        let seen = latency::sorted_micros(history, self.window, |it| counts(it, self.group.as_ref(), &self.excused));
         let requests = seen.len() as u64;
         let Some(p99_us) = quantile(&seen, 99).filter(|_| requests >= NEEDED) else {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: requests, needed: NEEDED };
@@ -521,11 +548,15 @@ impl Transactions {
         let seen = (history, self.client.as_str());
         let totals = transfers::check(history, NEEDED);
         let whole = concluded(&whole, seen, totals.conclude(), (totals.reads, "reads of {subject}"));
-        let current = current.map(|check| {
-            let report = registers::check(history, NEEDED);
-            concluded(&check, seen, report.conclude(), (report.reads, "reads of {subject}"))
-        });
-        std::iter::once(whole).chain(current).collect()
+        let mut report = registers::check(history, NEEDED);
+        if self.may_lose {
+            report.excuse_losses();
+        }
+        let reads =
+            concluded(&self.check.named(READS_CURRENT), seen, report.conclude(), (report.reads, "reads of {subject}"));
+        // Reads that may be stale are not called current, but no loss explains a version that was not written.
+        let reads = (!self.may_lose || reads.is_broken()).then_some(reads);
+        std::iter::once(whole).chain(reads).collect()
     }
 }
 
@@ -550,8 +581,8 @@ fn unanswered(client: &str, history: &History, limit_us: u64) -> Option<Finding>
     let us = worst.longest_gap.length_us();
     if us > limit_us {
         let client = client.to_owned();
-        let group = group.cloned();
-        return Some(Finding::from(Unavailable { client, group, us, limit_us }));
+        let example = failure_in(history, group, worst.longest_gap.from_us..=worst.longest_gap.to_us);
+        return Some(Finding::from(Unavailable { client, group: group.cloned(), us, limit_us }).example(example));
     }
     (!report.insufficient.is_empty()).then_some(Finding::from(Insufficient { reasons: report.insufficient }))
 }

@@ -2,22 +2,95 @@
 //! have stopped and saves it next to their histories, so that the same pure code can recheck it later.
 //!
 //! - [`input`]: the check inputs; [`disruption`]: those that record disruptions of the cluster
+//! - [`judge`]: the one judge of every history, which applies the checks of [`load`]
 //! - [`load`]: checks of client histories, and the control
 //! - [`recheck`]: rechecks a scenario and compares with its recorded results
 
 pub mod disruption;
 pub mod findings;
 pub mod input;
+pub mod judge;
 pub mod kinds;
 pub mod load;
 pub mod recheck;
 
-pub use input::{CheckInput, SavedInput};
 pub use load::REFUSALS_NEEDED;
 
 use crate::check::CheckResult;
+use crate::matrix::probes::MatrixProbes;
 use crate::verdict::Control;
+use disruption::{Drain, Evictions, Quorum, SteadyState};
 use gauntlet_histories::history::History;
+use input::{
+    Consumer, Cuts, Dataset, Failures, Jobs, Latency, LoadControl, Messages, NeedsQuorum, Records, Refusals, Revisions,
+    Transactions, Unavailability, Writes,
+};
+use judge::Judgement;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// A check input with the history files that it refers to: one line of a scenario's `check-inputs.jsonl.gz`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SavedInput {
+    /// Names of files in the scenario's folder, by client.
+    pub histories: BTreeMap<String, String>,
+    pub input: CheckInput,
+}
+
+/// The input of a check: a reference to histories, or a scenario's own observations. Externally tagged, because serde
+/// cannot read numeric map keys inside an internally tagged enum.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum CheckInput {
+    Judgement(Judgement),
+    Writes(Writes),
+    Messages(Messages),
+    Consumer(Consumer),
+    Jobs(Jobs),
+    Records(Records),
+    Unavailability(Unavailability),
+    Failures(Failures),
+    Cuts(Cuts),
+    Latency(Latency),
+    Refusals(Refusals),
+    NeedsQuorum(NeedsQuorum),
+    Revisions(Revisions),
+    Transactions(Transactions),
+    Control(LoadControl),
+    Matrix(MatrixProbes),
+    Dataset(Dataset),
+    Evictions(Evictions),
+    Quorum(Quorum),
+    Drain(Drain),
+    SteadyState(SteadyState),
+}
+
+impl CheckInput {
+    /// The clients whose histories are checked.
+    pub fn clients(&self) -> Vec<&str> {
+        match self {
+            Self::Judgement(input) => input.clients(),
+            Self::Writes(input) => vec![&input.client],
+            Self::Messages(input) => vec![&input.client],
+            Self::Consumer(input) => vec![&input.client],
+            Self::Jobs(input) => vec![&input.client],
+            Self::Records(input) => vec![&input.client],
+            Self::Unavailability(input) => {
+                std::iter::once(&input.client).chain(&input.depends_on).map(String::as_str).collect()
+            }
+            Self::Failures(input) => vec![&input.client],
+            Self::Cuts(input) => vec![&input.client],
+            Self::Latency(input) => vec![&input.client],
+            Self::Refusals(input) => vec![&input.client],
+            Self::NeedsQuorum(input) => vec![&input.client],
+            Self::Revisions(input) => vec![&input.client],
+            Self::Transactions(input) => vec![&input.client],
+            Self::Control(input) => input.clients.iter().map(|client| client.name.as_str()).collect(),
+            Self::Matrix(_) | Self::Dataset(_) => vec![],
+            Self::Evictions(_) | Self::Quorum(_) | Self::Drain(_) | Self::SteadyState(_) => vec![],
+        }
+    }
+}
 
 /// The results of checking one input.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -41,6 +114,7 @@ impl CheckInput {
     /// Runs the check. `histories` looks up a client's history by name.
     pub fn check<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> Checked {
         match self {
+            Self::Judgement(input) => Checked::all(input.check(histories)),
             Self::Writes(input) => Checked::all(input.check(histories(&input.client))),
             Self::Messages(input) => Checked::one(input.check(histories(&input.client))),
             Self::Consumer(input) => Checked::one(input.check(histories(&input.client))),

@@ -54,7 +54,10 @@ pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Ch
     let mut kept = Vec::new();
     for pair in pairs(&seen.checks, &new) {
         match pair {
-            (old, Some(new)) => rows.push(Row { old: old.cloned(), new: counted_as(old, new) }),
+            (old, Some(new)) => {
+                let new = CheckResult { recorded_ms: old.and_then(|old| old.recorded_ms), ..counted_as(old, new) };
+                rows.push(Row { old: old.cloned(), new });
+            }
             (Some(old), None) => kept.push(old.clone()),
             (None, None) => {}
         }
@@ -64,8 +67,9 @@ pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Ch
     let controls: Vec<&Control> = checked.iter().filter_map(|checked| checked.control.as_ref()).collect();
     let controls = replace(&controls, &mut now.faults);
     rows.sort_by_key(|row| !row.differs());
-    // Errors that prevented a verdict in the recorded run still prevent one.
-    let new = if matches!(old, Verdict::Skipped { .. }) { old.clone() } else { now.judge_with(old.errors()) };
+    // An error that is not among the observations, such as a fault of the machine, has voided them.
+    let is_void = seen.errors.is_empty() && !old.errors().is_empty();
+    let new = if is_void || matches!(old, Verdict::Skipped { .. }) { old.clone() } else { now.judge() };
     Recheck { scenario: scenario.to_owned(), old: old.clone(), new, observations: now, rows, controls, kept }
 }
 
@@ -242,7 +246,14 @@ mod tests {
     }
 
     #[test]
-    fn recorded_error_survives_a_recheck() {
+    fn a_failure_is_found_although_the_scenario_ended_with_an_error() {
+        let seen = Observations { errors: vec!["late".into()], ..seen(&[("lost", Outcome::Held)]) };
+        assert_eq!(rechecked(&seen, &[checked("lost", Outcome::Held)]).new, Verdict::error("late"));
+        assert_eq!(rechecked(&seen, &[checked("lost", Outcome::Broken)]).new, Verdict::Failed);
+    }
+
+    #[test]
+    fn a_fault_of_the_machine_survives_a_recheck() {
         let seen = seen(&[("lost", Outcome::Held)]);
         let rechecked = recheck("a", &Verdict::error("lost the cluster"), &seen, &[checked("lost", Outcome::Broken)]);
         let errors = vec![Reason::Error { message: "lost the cluster".into() }];

@@ -34,7 +34,14 @@ fn writes() -> CheckInput {
     let check = check("writes");
     let client = "redis".to_owned();
     let excused = vec![];
-    CheckInput::Writes(Writes { check, client, has_replicas: true, allowance, excused })
+    CheckInput::Writes(Writes {
+        check,
+        client,
+        has_replicas: true,
+        allowance,
+        tolerated: vec![TimeWindow { from_us: 0, to_us: u64::MAX }],
+        excused,
+    })
 }
 
 /// Thirty plain and thirty replicated writes; the keys in `missing` are absent from the final dump.
@@ -115,6 +122,7 @@ fn shard(name: &str) -> OperationGroup {
 
 fn unavailability(groups: Option<Vec<OperationGroup>>) -> CheckInput {
     CheckInput::Unavailability(Unavailability {
+        excused: vec![],
         pods: vec![],
         depends_on: vec![],
         check: check("served"),
@@ -132,6 +140,26 @@ fn interrupted() -> History {
     let mut attempts: Vec<Attempt> = (0..60_u64).map(|n| set("k", "v", n * 100_000, outcome(n))).collect();
     attempts.iter_mut().for_each(|attempt| attempt.group = Some(shard("a")));
     history(attempts, vec![], Dump::Values)
+}
+
+#[test]
+fn an_idle_client_proves_no_outage_and_erases_none() {
+    for (idle, expected) in [(8..40, Outcome::Unknown), (25..59, Outcome::Broken), (36..60, Outcome::Broken)] {
+        let mut history = interrupted();
+        history.attempts.drain(idle.clone());
+        history.attempts.push(Attempt { group: Some(shard("a")), ..set("k", "v", 9_000_000, OperationOutcome::Ok) });
+        assert_eq!(outcomes(&unavailability(None).check(|_| Some(&history))), [expected], "{idle:?}");
+    }
+}
+
+#[test]
+fn an_outage_and_too_many_failures_show_a_request_with_its_response() {
+    let mut history = interrupted();
+    history.attempts.iter_mut().filter(|it| !it.is_ok()).for_each(|it| it.error = Some("READONLY".into()));
+    for input in [unavailability(None), failures(1.0)] {
+        let finding = input.check(|_| Some(&history)).results.remove(0).finding;
+        assert!(finding.message.ends_with("\n    for example: write k: READONLY"), "{finding}");
+    }
 }
 
 #[test]
@@ -214,7 +242,8 @@ fn failures(limit_percent: f64) -> CheckInput {
     CheckInput::Failures(Failures {
         check: check("few"),
         client: "services".into(),
-        group: shard("a"),
+        group: Some(shard("a")),
+        excused: vec![],
         window: TimeWindow { from_us: 0, to_us: 4_950_000 },
         limit_percent,
     })
@@ -260,7 +289,8 @@ fn latency(limit_us: u64) -> CheckInput {
     CheckInput::Latency(Latency {
         check: check("time"),
         client: "services".into(),
-        group: shard("a"),
+        group: Some(shard("a")),
+        excused: vec![],
         window,
         limit_us,
     })
@@ -541,12 +571,14 @@ fn one_of_each_kind() -> Vec<CheckInput> {
         CheckInput::Quorum(quorum),
         CheckInput::Drain(drain),
         CheckInput::SteadyState(steady),
+        CheckInput::Judgement(super::judge::Judgement::default()),
     ]
 }
 
 /// The name of each kind. When adding a kind here, also add it to `one_of_each_kind`.
 fn kind(input: &CheckInput) -> &'static str {
     match input {
+        CheckInput::Judgement(_) => "judgement",
         CheckInput::Writes(_) => "writes",
         CheckInput::Messages(_) => "messages",
         CheckInput::Consumer(_) => "consumer",
@@ -574,7 +606,7 @@ fn kind(input: &CheckInput) -> &'static str {
 fn every_kind_of_input_is_read_as_it_was_saved() {
     let inputs = one_of_each_kind();
     let kinds: std::collections::BTreeSet<&str> = inputs.iter().map(kind).collect();
-    assert_eq!(kinds.len(), 20, "{kinds:?}");
+    assert_eq!(kinds.len(), 21, "{kinds:?}");
     for input in inputs {
         let histories: BTreeMap<String, String> =
             input.clients().into_iter().map(|client| (client.to_owned(), "h.jsonl.gz".to_owned())).collect();

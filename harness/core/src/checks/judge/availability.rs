@@ -1,0 +1,155 @@
+//! Whether requests were served within their limits, whenever no fault excused them.
+
+use super::Judgement;
+use super::excuses::{Excusable, Excuse, is_lost_together};
+use crate::checks::input::{Failures, Latency, Unavailability};
+use crate::words::seconds;
+use crate::{Check, CheckResult, Finding, Metric, Outcome, check_kinds, findings, names};
+use gauntlet_histories::checkers::dns::PodAddress;
+use gauntlet_histories::checkers::{TimeWindow, availability};
+use gauntlet_histories::history::{Attempt, History, OperationGroup};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+check_kinds! {
+    pub ANSWERS_IN_TIME = "answers-in-time", "{subject} answers in time{during}";
+    pub FEW_REQUESTS_FAIL = "few-requests-fail", "no more requests to {subject} fail than allowed{during}";
+    pub UNAVAILABILITY = "unavailability", "{subject} is not unavailable for too long{during}";
+}
+
+findings! {
+    ExcusedOutage { us: u64, reason: String, otherwise: Finding } = "excused-outage"
+        => format!("an outage of {} is excused, since {reason}; otherwise {otherwise}", seconds(*us));
+}
+
+/// A shorter time without a success, in which nothing failed either, is no outage.
+const PAUSE_US: u64 = 2_000_000;
+
+/// The limits of some requests in a window.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Demand {
+    /// The promise, the subject and the situation of its results.
+    pub check: Check,
+    pub client: String,
+    /// The operations that count, or all of the client.
+    pub group: Option<OperationGroup>,
+    pub window: TimeWindow,
+    /// The keys of the workloads that answer.
+    pub servers: BTreeSet<String>,
+    /// A fault that takes all of the servers' replicas at once excuses nothing, whatever else it takes.
+    pub needs_spread: bool,
+    /// The longest time without a success, in microseconds.
+    pub unavailable_us: Limit<u64>,
+    pub failed_percent: Option<Limit<f64>>,
+    /// The 99th percentile of the latency, in microseconds.
+    pub p99_us: Option<Limit<u64>>,
+    /// As in [`Unavailability`].
+    pub pods: Vec<PodAddress>,
+    pub depends_on: Vec<String>,
+}
+
+/// A limit, and when it does not apply.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Limit<T> {
+    pub at_most: T,
+    pub excusable: Excusable,
+}
+
+impl Demand {
+    pub(super) fn check<'h>(
+        &self,
+        judgement: &Judgement,
+        histories: impl Fn(&str) -> Option<&'h History>,
+    ) -> Vec<CheckResult> {
+        let history = histories(&self.client);
+        let excused = |excusable| windows(&self.excuses(judgement, excusable));
+        let mut results = vec![self.unavailability(judgement, histories)];
+        if let Some(limit) = self.failed_percent {
+            let failures = Failures {
+                check: self.check.named(FEW_REQUESTS_FAIL),
+                client: self.client.clone(),
+                group: self.group.clone(),
+                window: self.window,
+                excused: excused(limit.excusable),
+                limit_percent: limit.at_most,
+            };
+            results.extend(unless_excused(failures.check(history), &failures.excused));
+        }
+        if let Some(limit) = self.p99_us {
+            let latency = Latency {
+                check: self.check.named(ANSWERS_IN_TIME),
+                client: self.client.clone(),
+                group: self.group.clone(),
+                window: self.window,
+                excused: excused(limit.excusable),
+                limit_us: limit.at_most,
+            };
+            results.extend(unless_excused(latency.check(history), &latency.excused));
+        }
+        results
+    }
+
+    fn excuses<'j>(&self, judgement: &'j Judgement, excusable: Excusable) -> Vec<Excuse<'j>> {
+        let is_own_defect = |excuse: &Excuse<'_>| {
+            let mut own = excuse.fault.targets.iter().filter(|target| self.servers.contains(&target.key()));
+            self.needs_spread && own.any(is_lost_together)
+        };
+        let mut excuses = judgement.excuses(&self.servers, excusable);
+        excuses.retain(|excuse| excuse.window.overlaps(self.window) && !is_own_defect(excuse));
+        excuses
+    }
+
+    fn unavailability<'h>(
+        &self,
+        judgement: &Judgement,
+        histories: impl Fn(&str) -> Option<&'h History>,
+    ) -> CheckResult {
+        let excuses = self.excuses(judgement, self.unavailable_us.excusable);
+        let outage = histories(&self.client).and_then(|history| self.longest_excused(history, &excuses));
+        let input = Unavailability {
+            check: self.check.named(UNAVAILABILITY),
+            client: self.client.clone(),
+            groups: self.group.clone().map(|group| vec![group]),
+            window: self.window,
+            excused: windows(&excuses),
+            limit_us: self.unavailable_us.at_most,
+            metric: Some(names::LONGEST_UNAVAILABILITY.to_owned()),
+            pods: self.pods.clone(),
+            depends_on: self.depends_on.clone(),
+        };
+        let mut result = input.check(histories);
+        let Some((us, reason)) = outage else { return result };
+        if result.outcome == Outcome::Held {
+            result.finding = ExcusedOutage { us, reason, otherwise: result.finding }.into();
+        }
+        result.with(Metric::seconds(names::EXCUSED_OUTAGE, us as f64 / 1e6))
+    }
+
+    /// The excused length of the outage that has most of it, and the reason that began closest to it.
+    fn longest_excused(&self, history: &History, excuses: &[Excuse<'_>]) -> Option<(u64, String)> {
+        let is_selected = |attempt: &Attempt| self.group.is_none() || attempt.group == self.group;
+        let excused = windows(excuses);
+        let excused_us = |outage: &TimeWindow| {
+            outage.length_us() - outage.without(&excused).into_iter().map(TimeWindow::length_us).sum::<u64>()
+        };
+        let failures = history.attempts.iter().filter(|attempt| is_selected(attempt) && !attempt.is_ok());
+        let failures_us: BTreeSet<u64> = failures.map(|attempt| attempt.invoked.wall_us).collect();
+        let has_failure =
+            |gap: &TimeWindow| failures_us.range(gap.from_us..).next().is_some_and(|at| gap.contains(*at));
+        let gaps = availability::outages(history, self.window, self.group.is_some(), is_selected).into_iter();
+        let gaps = gaps.map(|(_, gap)| TimeWindow { from_us: gap.from_us, to_us: gap.to_us });
+        let outage = gaps.filter(|gap| gap.length_us() > PAUSE_US || has_failure(gap)).max_by_key(excused_us)?;
+        let reasons = excuses.iter().filter(|excuse| excuse.window.overlaps(outage));
+        let closest = reasons.min_by_key(|excuse| excuse.window.from_us.abs_diff(outage.from_us))?;
+        Some((excused_us(&outage), closest.reason()))
+    }
+}
+
+fn windows(excuses: &[Excuse<'_>]) -> Vec<TimeWindow> {
+    excuses.iter().map(|excuse| excuse.window).collect()
+}
+
+/// `None` if excuses leave too few requests for a result.
+fn unless_excused(result: CheckResult, excused: &[TimeWindow]) -> Option<CheckResult> {
+    (result.outcome != Outcome::Unknown || excused.is_empty()).then_some(result)
+}

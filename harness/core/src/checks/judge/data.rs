@@ -1,0 +1,169 @@
+//! Integrity and durability of what a client wrote.
+
+use super::tolerance::{LossWindows, Tolerance};
+use super::{Hit, Judgement, SETTLES_WITHIN_US, hits};
+use crate::checks::input::{Allowance, Consumer, Jobs, Messages, Model, Records, Revisions, Transactions, Writes};
+use crate::checks::load::NO_UNKNOWN_VALUES;
+use crate::duration::micros;
+use crate::interval::{FaultInterval, Impact, Target};
+use crate::{Check, CheckResult, check_kinds};
+use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::history::History;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+check_kinds! {
+    CONSUMER_RESUMES = "consumer-resumes", "the consumer resumes where it left off";
+    pub MESSAGES_INTACT = "messages-intact", "messages acknowledged by {subject} are stored exactly once and in order";
+    REVISIONS_KEPT = "revisions-kept", "every member of {subject} has each write in its revision";
+}
+
+/// A client that writes.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Writer {
+    /// The promise and the subject of its results.
+    pub check: Check,
+    pub client: String,
+    pub data: Data,
+}
+
+/// What a client writes. An application may lose nothing that it has acknowledged, whatever its stores may.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Data {
+    Store(Box<StoreData>),
+    Jobs,
+    Records {
+        has_list: bool,
+        /// Records become visible after a delay, which a fault may prolong.
+        is_delayed: bool,
+    },
+}
+
+/// The data of a store's client.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct StoreData {
+    /// The key of the store's workload.
+    pub workload: String,
+    pub model: Model,
+    pub tolerance: Tolerance,
+    /// Whether the client asks replicas to confirm some of its writes.
+    pub confirms_by_replica: bool,
+    /// The stream of its messages, if it publishes any.
+    pub stream: String,
+    pub consumer: Option<DurableConsumer>,
+}
+
+/// A consumer of the stream. Its leader confirms an acknowledgement before the other replicas have it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DurableConsumer {
+    pub name: String,
+    /// What a member has confirmed within this time may be lost with it.
+    pub replicated_within: Duration,
+    /// How long a leader goes on without a quorum.
+    pub leads_alone_for: Duration,
+}
+
+impl Writer {
+    pub(super) fn check(&self, judgement: &Judgement, history: Option<&History>) -> Vec<CheckResult> {
+        let check = self.check.clone();
+        let client = self.client.clone();
+        match &self.data {
+            Data::Store(store) => store.check(self, &hits(&judgement.faults, &store.workload), history),
+            Data::Jobs => Jobs { check, client, faults: interruptions(judgement) }.check(history),
+            &Data::Records { has_list, is_delayed } => {
+                let only_final_state = is_delayed && !judgement.faults.is_empty();
+                let situations = judgement.situations.clone();
+                Records { check, client, has_list, only_final_state, situations }.check(history)
+            }
+        }
+    }
+}
+
+/// When runs of jobs may have been interrupted. Without a fault that is unknown: an earlier one may still have effects.
+fn interruptions(judgement: &Judgement) -> Option<Vec<TimeWindow>> {
+    let is_called = |target: &Target| judgement.workloads.values().any(|role| role.calls.contains(&target.key()));
+    let targets = judgement.faults.iter().flat_map(|fault| &fault.targets);
+    // A worker that is kept down loses its runs at once, and troubles nobody afterwards.
+    let lingering = targets.filter(|target| target.impact != Impact::KeptDown || is_called(target));
+    let lingering = lingering.map(|target| target.window.widened(0, SETTLES_WITHIN_US));
+    let windows: Vec<TimeWindow> = judgement.faults.iter().map(|fault| fault.window).chain(lingering).collect();
+    (!windows.is_empty()).then_some(windows)
+}
+
+impl StoreData {
+    /// Whether these faults may cost the store all its data, so that its durability is not judged.
+    pub fn may_lose_all(&self, faults: &[FaultInterval]) -> bool {
+        self.tolerance.loss_windows(&hits(faults, &self.workload)).is_none()
+    }
+
+    fn check(&self, writer: &Writer, hits: &[Hit<'_>], history: Option<&History>) -> Vec<CheckResult> {
+        match (self.model, self.tolerance.loss_windows(hits)) {
+            // A stream that is lost begins its sequence again.
+            (Model::Messages, None) => vec![],
+            (Model::Messages, Some(windows)) => self.messages(writer, hits, windows, history),
+            (_, Some(windows)) => self.writes(writer, windows, history),
+            (_, None) => {
+                let results = self.writes(writer, LossWindows::default(), history).into_iter();
+                results.filter(|result| result.check.is(NO_UNKNOWN_VALUES) && result.is_broken()).collect()
+            }
+        }
+    }
+
+    fn writes(&self, writer: &Writer, windows: LossWindows, history: Option<&History>) -> Vec<CheckResult> {
+        let client = writer.client.clone();
+        let share = self.tolerance.share.as_ref();
+        let mut check = writer.check.clone();
+        if let Some(share) = share.filter(|_| windows.unsynced.is_empty()) {
+            check.promise.clone_from(&share.promise);
+        }
+        let may_lose = windows != LossWindows::default();
+        let writes = Writes {
+            check: check.clone(),
+            client: client.clone(),
+            has_replicas: self.confirms_by_replica,
+            allowance: share.map_or(Allowance::ONLY_UNCONFIRMED, |share| share.allowance),
+            tolerated: windows.tolerated,
+            excused: windows.unsynced,
+        };
+        let mut results = writes.check(history);
+        match self.model {
+            Model::Revisions => results.push(Revisions { check: check.named(REVISIONS_KEPT), client }.check(history)),
+            Model::Transactions => results.extend(Transactions { check, client, may_lose }.check(history)),
+            _ => {}
+        }
+        results
+    }
+
+    fn messages(
+        &self,
+        writer: &Writer,
+        hits: &[Hit<'_>],
+        windows: LossWindows,
+        history: Option<&History>,
+    ) -> Vec<CheckResult> {
+        let messages = Messages {
+            check: writer.check.named(MESSAGES_INTACT),
+            client: writer.client.clone(),
+            stream: self.stream.clone(),
+            excused: windows.unsynced,
+        };
+        let consumer = self.consumer.as_ref().map(|consumer| Consumer {
+            check: writer.check.named(CONSUMER_RESUMES),
+            client: writer.client.clone(),
+            stream: self.stream.clone(),
+            consumer: consumer.name.clone(),
+            excused: hits.iter().map(|hit| self.unreplicated_acknowledgements(consumer, hit)).collect(),
+        });
+        std::iter::once(messages.check(history)).chain(consumer.map(|consumer| consumer.check(history))).collect()
+    }
+
+    fn unreplicated_acknowledgements(&self, consumer: &DurableConsumer, hit: &Hit<'_>) -> TimeWindow {
+        let Target { impact, window, .. } = *hit.target;
+        let spare = self.tolerance.replicas.map_or(0, |replicas| replicas.failover.spare);
+        let is_alone = impact == Impact::Partitioned || hit.lost > spare;
+        let alone_us = if is_alone { micros(consumer.leads_alone_for) } else { 0 };
+        let to_us = if impact.is_replacement() { window.to_us } else { hit.fault.effective_us };
+        TimeWindow { to_us, ..window }.widened(micros(consumer.replicated_within), alone_us)
+    }
+}

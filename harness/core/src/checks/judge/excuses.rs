@@ -1,0 +1,119 @@
+//! When a workload is allowed not to answer, and with it those that call it.
+
+use super::tolerance::Failover;
+use super::{Hit, Judgement, SETTLES_WITHIN_US, hits};
+use crate::duration::micros;
+use crate::interval::{FaultInterval, Impact, Target};
+use crate::words::{list, was};
+use gauntlet_histories::checkers::TimeWindow;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// A node may learn of the deletion of a pod this much sooner than Gauntlet.
+const NOTICED_WITHIN_US: u64 = 1_000_000;
+
+/// What others may expect of a workload, and what it needs.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Role {
+    /// The keys of the workloads that it calls.
+    pub calls: BTreeSet<String>,
+    /// Set if its pods are not interchangeable, as those of a store.
+    pub failover: Option<Failover>,
+}
+
+/// What excuses requests that are not served. Each includes those before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Excusable {
+    Nothing,
+    /// A fault takes the network, the DNS or the disk space of the server, or of something that it calls.
+    Impairment,
+    /// A fault takes the server's only replica, or something that it calls is allowed to be down.
+    Downtime,
+    /// The server is a store that fails over.
+    Failover,
+    /// The requests go to one particular pod, and a fault hits any of the workload's.
+    LossOfMember,
+}
+
+/// A time in which requests need not be served.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Excuse<'a> {
+    pub window: TimeWindow,
+    pub fault: &'a FaultInterval,
+    target: &'a Target,
+}
+
+impl Excuse<'_> {
+    /// `db-0 was killed`
+    pub fn reason(&self) -> String {
+        let Target { pods, impact, .. } = self.target;
+        format!("{} {} {}", list(pods), was(pods.len() as u64), impact.participle())
+    }
+}
+
+impl Judgement {
+    /// The excuses of requests to these workloads.
+    pub(super) fn excuses(&self, servers: &BTreeSet<String>, excusable: Excusable) -> Vec<Excuse<'_>> {
+        let callees = self.callees(servers);
+        let mut excuses = Vec::new();
+        for workload in servers.union(&callees) {
+            let is_callee = !servers.contains(workload);
+            let excusable = if is_callee && excusable >= Excusable::Downtime { Excusable::Failover } else { excusable };
+            let failover = self.workloads.get(workload).and_then(|role| role.failover);
+            for hit in hits(&self.faults, workload) {
+                let windows = downtimes(&hit, excusable, failover, is_callee).into_iter();
+                excuses.extend(windows.map(|window| Excuse { window, fault: hit.fault, target: hit.target }));
+            }
+        }
+        excuses
+    }
+
+    /// The workloads that these call, directly or through others.
+    fn callees(&self, callers: &BTreeSet<String>) -> BTreeSet<String> {
+        let mut callees = BTreeSet::new();
+        let mut open: Vec<&String> = callers.iter().collect();
+        while let Some(caller) = open.pop() {
+            let calls = self.workloads.get(caller).into_iter().flat_map(|role| &role.calls);
+            open.extend(calls.filter(|callee| callees.insert((*callee).clone())));
+        }
+        callees
+    }
+}
+
+/// When the workload need not answer because of this hit. Callers get time to follow a failover.
+fn downtimes(hit: &Hit<'_>, excusable: Excusable, failover: Option<Failover>, is_callee: bool) -> Vec<TimeWindow> {
+    let impact = hit.target.impact;
+    let whole = hit.target.window.widened(NOTICED_WITHIN_US, SETTLES_WITHIN_US);
+    let is_excused = (excusable >= Excusable::Impairment && matches!(impact, Impact::Impaired | Impact::Partitioned))
+        || (excusable >= Excusable::Downtime && leaves_no_replica(hit))
+        || (excusable >= Excusable::LossOfMember && hit.target.replicas > 1);
+    match failover.filter(|_| excusable >= Excusable::Failover) {
+        _ if is_excused => vec![whole],
+        Some(Failover { spare, within }) if impact.is_absence() && hit.lost <= spare => {
+            let follows_us = if is_callee { SETTLES_WITHIN_US } else { 0 };
+            let loss = TimeWindow { to_us: hit.fault.effective_us, ..whole };
+            let comeback = TimeWindow { from_us: hit.fault.window.to_us, ..whole };
+            vec![loss.widened(0, micros(within).saturating_add(follows_us)), comeback]
+        }
+        Some(_) => vec![whole],
+        None => vec![],
+    }
+}
+
+/// Whether no placement and no strategy of rollouts could have kept one of the workload's replicas.
+fn leaves_no_replica(hit: &Hit<'_>) -> bool {
+    let target = hit.target;
+    match target.impact {
+        Impact::Stopped => target.replicas <= 1 && target.remaining == 0,
+        _ => hit.lost >= target.replicas && !is_lost_together(target),
+    }
+}
+
+/// Whether several replicas were all on the lost nodes, or all stopped at once.
+pub(super) fn is_lost_together(target: &Target) -> bool {
+    match target.impact {
+        Impact::Stopped => target.replicas > 1 && target.remaining == 0,
+        impact => impact.is_of_node() && target.replicas > 1 && target.pods.len() >= target.replicas,
+    }
+}

@@ -1,0 +1,79 @@
+//! The one judge: a pure function of histories, fault intervals and what stores tolerate. It does not know the
+//! scenario, so a fault has the same verdict wherever it occurs.
+//!
+//! - `data`: integrity and durability; `tolerance`: which writes a store may lose
+//! - `availability`: the limits of requests; `excuses`: when a workload may be down
+
+mod availability;
+mod data;
+mod excuses;
+#[cfg(test)]
+mod tests;
+mod tolerance;
+
+use crate::interval::{FaultInterval, Target};
+use crate::{CheckResult, Situation};
+use gauntlet_histories::history::History;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+pub use availability::{ANSWERS_IN_TIME, Demand, FEW_REQUESTS_FAIL, Limit, UNAVAILABILITY};
+pub use data::{Data, DurableConsumer, MESSAGES_INTACT, StoreData, Writer};
+pub use excuses::{Excusable, Role};
+pub use tolerance::{Failover, Persistence, Replicas, Share, Tolerance, WRITTEN_BACK, unsynced_time};
+
+/// How long after a target's return its clients may still notice the fault. DNS keeps an address for up to 30 s, and
+/// a liveness probe with default settings takes as long to restart a program that does not reconnect.
+const SETTLES_WITHIN_US: u64 = 60_000_000;
+
+/// Everything that the judge needs beside the histories.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Judgement {
+    /// The faults that the clients have met.
+    pub faults: Vec<FaultInterval>,
+    /// The scenario's words for them, each from a time on.
+    pub situations: Vec<(u64, Situation)>,
+    /// By [`workload_key`](crate::interval::workload_key).
+    pub workloads: BTreeMap<String, Role>,
+    pub writers: Vec<Writer>,
+    pub demands: Vec<Demand>,
+}
+
+impl Judgement {
+    /// The clients whose histories it reads.
+    pub fn clients(&self) -> Vec<&str> {
+        let writers = self.writers.iter().map(|writer| writer.client.as_str());
+        let others = self.demands.iter().map(|demand| demand.client.as_str());
+        writers.chain(others).collect::<BTreeSet<_>>().into_iter().collect()
+    }
+
+    /// Judges the histories. Where nothing has happened to the deployment, only broken results are returned:
+    /// data that met no fault says nothing of durability.
+    pub fn check<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> Vec<CheckResult> {
+        let data = self.writers.iter().flat_map(|writer| writer.check(self, histories(&writer.client)));
+        let availability = self.demands.iter().flat_map(|demand| demand.check(self, &histories));
+        let is_undisturbed = self.faults.is_empty() && self.situations.is_empty();
+        data.chain(availability).filter(|result| result.is_broken() || !is_undisturbed).collect()
+    }
+}
+
+/// A target together with its fault.
+#[derive(Clone, Copy)]
+struct Hit<'a> {
+    fault: &'a FaultInterval,
+    target: &'a Target,
+    /// The number of the workload's pods that this and simultaneous faults hit.
+    lost: usize,
+}
+
+/// Every time that a workload was hit.
+fn hits<'a>(faults: &'a [FaultInterval], workload: &str) -> Vec<Hit<'a>> {
+    let targets = faults.iter().flat_map(|fault| fault.targets.iter().map(move |target| (fault, target)));
+    let own: Vec<(&FaultInterval, &Target)> = targets.filter(|(_, target)| target.key() == workload).collect();
+    let hit = |&(fault, target): &(&'a FaultInterval, &'a Target)| {
+        let simultaneous = own.iter().filter(|(_, other)| other.window.overlaps(target.window));
+        let pods: BTreeSet<&String> = simultaneous.flat_map(|(_, other)| &other.pods).collect();
+        Hit { fault, target, lost: pods.len() }
+    };
+    own.iter().map(hit).collect()
+}

@@ -1,0 +1,221 @@
+//! Tests of the judge on invented faults and histories. Times are in seconds.
+
+use super::*;
+use crate::checks::input::{Allowance, Model};
+use crate::interval::Impact::{self, *};
+use crate::{Check, Outcome, names};
+use gauntlet_histories::checkers::TimeWindow;
+use serde_json::{Value, json};
+use std::ops::Range;
+use std::time::Duration;
+
+const SECOND: u64 = 1_000_000;
+const LENGTH: u64 = 400;
+
+fn window(from: u64, to: u64) -> TimeWindow {
+    TimeWindow { from_us: from * SECOND, to_us: to * SECOND }
+}
+
+/// A fault from 100 to 200 that hits so many `pods`. The workload is back at 210.
+fn fault(workload: &str, impact: Impact, pods: usize, replicas: usize) -> FaultInterval {
+    let target = Target {
+        namespace: "shop".to_owned(),
+        workload: workload.to_owned(),
+        pods: (0..pods).map(|number| format!("{workload}-{number}")).collect(),
+        impact,
+        replicas,
+        remaining: replicas - pods,
+        window: window(100, 210),
+    };
+    FaultInterval {
+        kind: "test".to_owned(),
+        window: window(100, 200),
+        effective_us: 101 * SECOND,
+        targets: vec![target],
+    }
+}
+
+/// A write every second. Those in `failed` fail, and those in `lost` are missing in the end.
+fn history(failed: Range<u64>, lost: Range<u64>) -> History {
+    let at = |us: u64| json!({"mono_us": us, "wall_us": us});
+    let observe = |seen: Value| json!({"kind": "observe", "client": "c", "at": at(LENGTH * SECOND), "seen": seen});
+    let mut lines = Vec::new();
+    for id in 0..LENGTH {
+        let write = json!({"type": "write", "key": id.to_string(), "value": "v", "wait": null});
+        let outcome = if failed.contains(&id) { "failed" } else { "ok" };
+        lines
+            .push(json!({"kind": "invoke", "client": "c", "id": id, "process": 0, "at": at(id * SECOND), "op": write}));
+        lines.push(json!({"kind": "complete", "client": "c", "id": id, "at": at(id * SECOND + 1), "outcome": outcome}));
+    }
+    for id in 0..LENGTH {
+        let value = (!failed.contains(&id) && !lost.contains(&id)).then_some("v");
+        lines.push(observe(json!({"type": "value", "key": id.to_string(), "value": value})));
+    }
+    lines.push(observe(json!({"type": "dump_complete", "dump": {"of": "values"}, "count": LENGTH})));
+    History::parse(&lines.iter().map(|line| format!("{line}\n")).collect::<String>()).unwrap()
+}
+
+const FAILOVER: Failover = Failover { spare: 1, within: Duration::from_secs(20) };
+const EVERY_SECOND: Persistence = Persistence::SyncedWithin(Duration::from_secs(1));
+
+fn single(persistence: Persistence) -> Tolerance {
+    Tolerance { persistence, replicas: None, share: None }
+}
+
+fn replicated(alone_for: Option<u64>, percent: Option<f64>) -> Tolerance {
+    let acknowledges_alone_for = alone_for.map(Duration::from_secs);
+    let share = |plain_percent| Share { allowance: Allowance { plain_percent, replicated: 0 }, promise: "p".into() };
+    Tolerance {
+        persistence: EVERY_SECOND,
+        replicas: Some(Replicas { failover: FAILOVER, detects_after: Duration::from_secs(5), acknowledges_alone_for }),
+        share: percent.map(share),
+    }
+}
+
+/// The outcome of `acknowledged-writes` for the store `db`, if it has one.
+fn durability(tolerance: Tolerance, faults: Vec<FaultInterval>, lost: Range<u64>) -> Option<Outcome> {
+    let store = StoreData {
+        workload: "shop/db".to_owned(),
+        model: Model::Writes,
+        tolerance,
+        confirms_by_replica: false,
+        stream: String::new(),
+        consumer: None,
+    };
+    let writer = Writer { check: Check::new("s", "c", "p"), client: "c".to_owned(), data: Data::Store(store.into()) };
+    let history = history(0..0, lost);
+    let results = Judgement { faults, writers: vec![writer], ..Judgement::default() }.check(|_| Some(&history));
+    results.iter().find(|result| result.check.id.name() == "acknowledged-writes").map(|result| result.outcome)
+}
+
+const HELD: Option<Outcome> = Some(Outcome::Held);
+const BROKEN: Option<Outcome> = Some(Outcome::Broken);
+
+#[test]
+fn a_single_server_may_lose_what_the_end_of_its_process_explains() {
+    for (persistence, impact, lost, expected) in [
+        (EVERY_SECOND, PoweredOff, 98..101, HELD),
+        (EVERY_SECOND, PoweredOff, 97..101, BROKEN),
+        (EVERY_SECOND, Killed, 99..100, BROKEN),
+        (Persistence::SyncedWithin(Duration::ZERO), PoweredOff, 99..100, BROKEN),
+        (Persistence::SyncedWithin(Duration::from_secs(120)), PoweredOff, 0..100, None),
+        (Persistence::AtStop, Stopped, 99..100, BROKEN),
+        (Persistence::AtStop, Killed, 0..100, None),
+        (Persistence::Never, Stopped, 0..100, None),
+    ] {
+        let outcome = durability(single(persistence), vec![fault("db", impact, 1, 1)], lost.clone());
+        assert_eq!(outcome, expected, "{persistence:?} {impact:?} {lost:?}");
+    }
+}
+
+#[test]
+fn an_asynchronous_store_may_lose_a_window_and_no_older_write() {
+    for (alone_for, impact, pods, lost, expected) in [
+        (None, KeptDown, 1, 99..101, HELD),
+        (None, KeptDown, 1, 2..3, BROKEN),
+        (None, KeptDown, 1, 150..151, BROKEN),
+        (None, Unreachable, 1, 200..205, HELD),
+        (None, Stopped, 1, 300..301, BROKEN),
+        (None, Partitioned, 1, 100..200, HELD),
+        (Some(10), Partitioned, 1, 100..110, HELD),
+        (Some(10), Partitioned, 1, 100..120, BROKEN),
+        (Some(0), KeptDown, 1, 99..100, BROKEN),
+        (Some(0), PoweredOff, 1, 99..100, BROKEN),
+        (Some(0), PoweredOff, 3, 99..100, HELD),
+    ] {
+        let outcome = durability(replicated(alone_for, None), vec![fault("db", impact, pods, 3)], lost.clone());
+        assert_eq!(outcome, expected, "{alone_for:?} {impact:?} {pods} {lost:?}");
+    }
+}
+
+#[test]
+fn a_share_is_a_second_limit_and_never_widens_the_window() {
+    for (percent, lost, expected) in [(1.0, 99..101, HELD), (1.0, 2..3, BROKEN), (0.3, 99..101, BROKEN)] {
+        assert_eq!(durability(replicated(None, Some(percent)), vec![fault("db", KeptDown, 1, 3)], lost), expected);
+    }
+}
+
+#[test]
+fn a_fault_of_another_workload_excuses_no_loss() {
+    assert_eq!(durability(replicated(None, Some(1.0)), vec![fault("web", PoweredOff, 1, 1)], 99..100), BROKEN);
+}
+
+#[test]
+fn without_a_fault_only_a_loss_is_a_result() {
+    assert_eq!(durability(single(EVERY_SECOND), vec![], 0..0), None);
+    assert_eq!(durability(single(EVERY_SECOND), vec![], 5..6), BROKEN);
+}
+
+/// The results of requests to `server`. `web` calls `api`, which calls the store `db`.
+fn requests(server: &str, excusable: Excusable, fault: FaultInterval, failed: Range<u64>) -> Vec<CheckResult> {
+    let caller = |callee: &str| Role { calls: [callee.to_owned()].into(), failover: None };
+    let store = Role { failover: Some(FAILOVER), ..Role::default() };
+    let roles = [("shop/web", caller("shop/api")), ("shop/api", caller("shop/db")), ("shop/db", store)];
+    let demand = Demand {
+        check: Check::new("s", "c", "p"),
+        client: "c".to_owned(),
+        group: None,
+        window: window(100, LENGTH - 2),
+        servers: [format!("shop/{server}")].into(),
+        needs_spread: true,
+        unavailable_us: Limit { at_most: 5 * SECOND, excusable },
+        failed_percent: Some(Limit { at_most: 0.0, excusable }),
+        p99_us: None,
+        pods: vec![],
+        depends_on: vec![],
+    };
+    let workloads = roles.map(|(key, role)| (key.to_owned(), role)).into();
+    let history = history(failed, 0..0);
+    Judgement { faults: vec![fault], workloads, demands: vec![demand], ..Judgement::default() }
+        .check(|_| Some(&history))
+}
+
+#[test]
+fn an_application_is_excused_only_by_its_only_replica_its_network_or_what_it_calls() {
+    let mut surge = fault("web", Stopped, 1, 1);
+    surge.targets[0].remaining = 1;
+    let mut beside_its_database = fault("web", PoweredOff, 2, 2);
+    beside_its_database.targets.extend(fault("db", PoweredOff, 1, 1).targets);
+    for (fault, failed, expected) in [
+        (fault("web", Killed, 1, 1), 100..116, HELD),
+        (fault("web", Stopped, 1, 1), 100..116, HELD),
+        (fault("web", KeptDown, 2, 2), 100..200, HELD),
+        (fault("web", Impaired, 2, 2), 100..200, HELD),
+        (fault("db", Stopped, 1, 1), 100..265, HELD),
+        (fault("db", Stopped, 1, 1), 100..280, BROKEN),
+        (fault("db", KeptDown, 1, 3), 100..170, HELD),
+        (fault("db", KeptDown, 1, 3), 100..200, BROKEN),
+        (fault("web", Stopped, 1, 2), 100..116, BROKEN),
+        (fault("web", Stopped, 2, 2), 100..116, BROKEN),
+        (fault("api", Killed, 1, 2), 100..116, BROKEN),
+        (fault("api", PoweredOff, 2, 2), 100..116, BROKEN),
+        (fault("other", Killed, 1, 1), 100..116, BROKEN),
+        (surge, 100..116, BROKEN),
+        (beside_its_database, 100..116, BROKEN),
+    ] {
+        let results = requests("web", Excusable::Downtime, fault.clone(), failed.clone());
+        let outcomes: Vec<_> = results.iter().map(|result| Some(result.outcome)).collect();
+        assert_eq!(outcomes, [expected; 2], "{fault:?} {failed:?}");
+    }
+}
+
+#[test]
+fn a_store_must_answer_after_its_failover_unless_too_many_members_are_lost() {
+    for (pods, failed, expected) in [(1, 100..120, HELD), (1, 100..140, BROKEN), (2, 100..200, HELD)] {
+        let results = requests("db", Excusable::Failover, fault("db", PoweredOff, pods, 3), failed);
+        assert_eq!(Some(results[0].outcome), expected, "{pods}");
+    }
+}
+
+#[test]
+fn a_limit_of_an_experiment_has_no_excuse() {
+    assert!(requests("web", Excusable::Nothing, fault("web", Impaired, 2, 2), 100..116)[0].is_broken());
+}
+
+#[test]
+fn an_excuse_is_shown_with_its_length() {
+    let result = requests("web", Excusable::Downtime, fault("db", Killed, 1, 1), 101..116).remove(0);
+    assert!(result.finding.message.starts_with("an outage of 16"), "{}", result.finding);
+    assert!(result.finding.message.contains("is excused, since db-0 was killed"), "{}", result.finding);
+    assert!(result.metrics.iter().any(|metric| metric.id.as_str() == names::EXCUSED_OUTAGE && metric.value == 16.0));
+}
