@@ -4,6 +4,8 @@
 //! - [`client`]: how a client connects
 //! - [`recognition`]: how its servers are found in manifests
 //! - [`test_data`]: the test dataset of backups and migrations
+//! - [`tolerance`]: what a fault may cost
+//! - [`redundancy`]: an optional ability: how many members are in sync
 //! - [`replication`]: an optional ability: whether replicas can take over
 //! - [`leadership`]: an optional ability: which members accept writes
 //! - [`setting`]: server settings that the contract specifies
@@ -14,30 +16,31 @@ pub mod client;
 pub mod leadership;
 pub mod members;
 pub mod recognition;
+pub mod redundancy;
 pub mod replication;
 pub mod setting;
 pub mod test_data;
+pub mod tolerance;
 
 pub use members::Members;
 
 use client::{ClientSpec, Connection};
 use gauntlet_cluster::mutual_tls::Protocol;
-use gauntlet_core::checks::input::{Allowance, Model};
+use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::judge::{DurableConsumer, Tolerance};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::expectation;
 use gauntlet_core::manifests::container::{ConfigValue, Container};
 use leadership::Leadership;
+use redundancy::Redundancy;
 use replication::Replication;
 use setting::Setting;
 use std::any::Any;
 use std::sync::Arc;
 use std::time::Duration;
 use test_data::TestData;
-
-/// No acknowledged write may be lost.
-pub const NO_LOSS: Allowance = Allowance { plain_percent: 0.0, replicated: 0 };
 
 /// One kind of store, with the settings that the contract gives under `kind`.
 pub trait Driver: Any + Send + Sync {
@@ -90,25 +93,19 @@ pub trait Driver: Any + Send + Sync {
         Ok(())
     }
 
-    /// Whether a store without an allowance keeps everything if its servers are stopped with SIGTERM.
-    fn saves_when_stopped(&self) -> bool {
-        false
-    }
-
     /// The longest time between acknowledging a write and syncing it to disk. Zero if writes are synced before they are
     /// acknowledged; `None` if no sync is promised.
     fn synced_within(&self) -> Option<Duration> {
         Some(Duration::ZERO)
     }
 
-    /// How many acknowledged writes may be lost with a pod or a node, and the promise that says so.
-    /// `None` if the contract does not say, or the store is a cache.
-    fn allowance<'a>(&self, _deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
-        (!store.is_cache()).then(|| (NO_LOSS, durability(store)))
+    /// What a fault may cost, and when it must answer. By default no member can stand in for another.
+    fn tolerance(&self, _deployment: Deployment<'_>, store: &Store) -> Tolerance {
+        tolerance::without_replicas(store)
     }
 
-    /// The time whose writes may be lost with the power of one node, in addition to the allowance.
-    fn unsynced_on_node_loss(&self, _deployment: Deployment<'_>, _store: &Store) -> Option<Duration> {
+    /// The durable consumer of its client, under a load that has one.
+    fn consumer(&self, _deployment: Deployment<'_>, _store: &Store) -> Option<DurableConsumer> {
         None
     }
 
@@ -141,6 +138,10 @@ pub trait Driver: Any + Send + Sync {
     }
 
     fn leadership(&self, _store: &Store) -> Option<&dyn Leadership> {
+        None
+    }
+
+    fn redundancy(&self, _store: &Store) -> Option<&dyn Redundancy> {
         None
     }
 
@@ -207,21 +208,4 @@ pub fn durability(store: &Store) -> &str {
 /// The promises that the store's own entry names.
 pub fn promises(store: &Store) -> impl Iterator<Item = &str> {
     store.promise.iter().chain(&store.durability_promise).map(|promise| promise.as_str())
-}
-
-/// The loss that the store's objective under `failover` allows, and its promise.
-/// That of an inferred store is only a default.
-pub fn failover_allowance<'a>(deployment: Deployment<'a>, store: &Store) -> Option<(Allowance, &'a str)> {
-    let objective = deployment.failover(&store.name.value).filter(|_| !store.is_inferred())?;
-    let allowance = Allowance { plain_percent: objective.plain_loss_percent, replicated: objective.replicated_loss };
-    Some((allowance, objective.promise.as_str()))
-}
-
-/// The allowance of a database with one primary. A single server keeps what it has committed.
-/// Replicas may lack writes at a failover, unless the contract promises otherwise.
-pub fn allowance_of_primary<'a>(deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
-    let workload = deployment.workload(&store.workload.value);
-    let is_alone = workload.is_none_or(|workload| deployment.replicas(workload) == 1);
-    let keeps_all = (is_alone || store.durability().is_some()).then(|| (NO_LOSS, durability(store)));
-    failover_allowance(deployment, store).or(keeps_all).filter(|_| !store.is_cache())
 }

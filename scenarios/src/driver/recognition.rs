@@ -35,7 +35,7 @@ impl ServerSignature {
         let container = server.name().to_owned();
         let is_cache = !server.has_claim();
         Some(Candidate {
-            inferred: Inferred { container, programs: self.programs, is_named, is_cache },
+            inferred: Inferred { container, programs: self.programs, is_named, is_cache, ..Inferred::default() },
             port,
             obstacle: endpoints.is_empty().then(|| "no Service leads to it".to_owned()),
             endpoints,

@@ -34,8 +34,8 @@ pub trait Roles: Send + Sync {
     /// Checks that the pod is a replica in sync.
     fn is_replica(&self, pod: &str) -> impl Future<Output = Result<(), String>> + Send;
 
-    /// Checks that clients were served again in time, and lost no more than is allowed.
-    fn judge(&self, ctx: &ScenarioContext, histories: &Histories, check: &Check, during: TimeWindow);
+    /// Checks that clients were served again within the budget of a failover.
+    fn add_checks(&self, ctx: &ScenarioContext, histories: &Histories, check: &Check, during: TimeWindow);
 }
 
 /// How the primary is lost.
@@ -104,8 +104,12 @@ impl<R: Roles> Experiment for Failover<'_, R> {
         Ok(on.ctx.check_steady_state(&check, self.rejoins_within).await)
     }
 
-    fn judge(&self, ctx: &ScenarioContext, record: &Record<bool>) {
-        self.roles.judge(ctx, &record.histories, &self.check, record.during);
+    fn situation(&self, _: usize) -> Situation {
+        self.loss.situation(self.primary)
+    }
+
+    fn add_checks(&self, ctx: &ScenarioContext, record: &Record<bool>) {
+        self.roles.add_checks(ctx, &record.histories, &self.check, record.during);
     }
 }
 

@@ -1,25 +1,21 @@
 //! `store.partition`: a primary is cut off from its peers and not from its clients; then a primary is frozen and
 //! resumes. The store must return to one primary, and lose no more than its settings allow.
 
-use crate::clients::{Load, checks, now_us};
+use crate::clients::Load;
 use crate::dependency::calls;
+use crate::driver::Members;
 use crate::driver::checks::{NoFailover, ONE_PRIMARY, Primaries};
 use crate::driver::leadership::{self, Leadership, check_one_primary};
-use crate::driver::{self, Members, NO_LOSS};
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
+use crate::experiment::{self, Clients, Experiment, Faults, Observed, Stage};
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_chaos::traffic::CutTraffic;
 use gauntlet_cluster::traffic::Party;
-use gauntlet_core::checks::CheckInput;
-use gauntlet_core::checks::input::{Allowance, Model, Writes};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::duration::micros;
 use gauntlet_core::expectation::HAS_ONE_PRIMARY;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, Error, Finding, Info, Situation, Subject, findings};
-use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
-use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_engine::{Plan, Scenario, any_of};
 use kube::ResourceExt;
 use std::time::Duration;
 
@@ -36,9 +32,6 @@ const REPLACED_WITHIN: Duration = Duration::from_secs(60);
 /// How long the fault goes on once the old primary should have stopped accepting writes,
 /// so that it shows if it has not.
 const BEYOND_LIMIT: Duration = Duration::from_secs(5);
-
-/// Writes of this time before a fault may not have reached an asynchronous replica.
-const REPLICATION_LAG: Duration = Duration::from_secs(1);
 
 const CUT_OFF: usize = 0;
 const FROZEN: usize = 1;
@@ -67,11 +60,8 @@ impl Scenario for StorePartition {
             let run = move |ctx| async move {
                 let members = Members::new(ctx, store)?;
                 let primaries = vec![];
-                experiment::run(
-                    ctx,
-                    Partition { members, leadership, primaries, victim: String::new(), limit: None, excused: vec![] },
-                )
-                .await
+                experiment::run(ctx, Partition { members, leadership, primaries, victim: String::new(), limit: None })
+                    .await
             };
             Plan::new(run).about(Subject::store(&store.name.value)).judges(deployment.promises_of(&[HAS_ONE_PRIMARY]))
         });
@@ -87,8 +77,6 @@ struct Partition<'a> {
     victim: String,
     /// How long the victim may acknowledge writes that reach no replica.
     limit: Option<Duration>,
-    /// When writes were acknowledged that the settings allow to be lost.
-    excused: Vec<TimeWindow>,
 }
 
 impl Partition<'_> {
@@ -132,16 +120,6 @@ impl Partition<'_> {
     }
 }
 
-/// The time in which a primary may acknowledge writes that are lost. One that resumes has not seen the time pass.
-fn may_lose(step: usize, limit: Option<Duration>, observed: &Observed<()>, recovered_us: u64) -> Option<TimeWindow> {
-    let to_us = match limit {
-        Some(Duration::ZERO) => return None,
-        Some(limit) if step == CUT_OFF => observed.effective_us + micros(limit),
-        _ => recovered_us,
-    };
-    Some(TimeWindow { from_us: observed.injected_us.saturating_sub(micros(REPLICATION_LAG)), to_us })
-}
-
 impl Experiment for Partition<'_> {
     type Seen = ();
 
@@ -169,8 +147,8 @@ impl Experiment for Partition<'_> {
         Ok(experiment::faults(freeze))
     }
 
-    fn situation(&self, step: usize) -> Option<Situation> {
-        Some(self.hit(step))
+    fn situation(&self, step: usize) -> Situation {
+        self.hit(step)
     }
 
     async fn observe(&mut self, on: &Stage<'_>, step: usize) -> Result<(), Error> {
@@ -194,60 +172,12 @@ impl Experiment for Partition<'_> {
         Ok(())
     }
 
-    async fn recover(&mut self, on: &mut Stage<'_>, step: usize, observed: &Observed<()>) -> Result<bool, Error> {
+    async fn recover(&mut self, on: &mut Stage<'_>, step: usize, _: &Observed<()>) -> Result<bool, Error> {
         let situation = self.hit(step);
         let within = on.ctx.deployment().contract.steady_state.within.0;
         let found = check_one_primary(self.members, self.leadership, &self.check(situation.clone())).await;
-        self.excused.extend(may_lose(step, self.limit, observed, now_us()));
         let Some(primaries) = found else { return Ok(false) };
         self.primaries = primaries;
         on.check_recovery(HAS_ONE_PRIMARY.id, &situation, within).await
-    }
-
-    fn judge(&self, ctx: &ScenarioContext, record: &Record<()>) {
-        let store = self.members.store;
-        let histories = &record.histories;
-        let driver = driver::for_store(store);
-        let client = store.name.value.clone();
-        let promised = driver::failover_allowance(ctx.deployment(), store).filter(|(it, _)| it.plain_percent == 0.0);
-        let (excused, promise) =
-            promised.map_or((self.excused.clone(), HAS_ONE_PRIMARY.id), |(_, promise)| (vec![], promise));
-        let check = ctx.check("writes", promise).about(Subject::client(&client));
-        if driver.model() == Model::Transactions {
-            checks::transactions(ctx, histories, store, check.clone(), !excused.is_empty());
-        }
-        if driver.confirms_by_replica() {
-            checks::rows(ctx, histories, store, Allowance::ONLY_UNCONFIRMED, promise);
-        }
-        histories
-            .check(ctx, CheckInput::Writes(Writes { check, client, has_replicas: false, allowance: NO_LOSS, excused }));
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_the_writes_that_the_settings_do_not_protect_may_be_lost() {
-        let s = |seconds: u64| seconds * 1_000_000;
-        let observed = Observed {
-            seen: (),
-            injected_us: s(10),
-            effective_us: s(12),
-            observed_us: s(40),
-            first_healed_us: s(41),
-            healed_us: s(41),
-        };
-        for (step, limit, expected) in [
-            (CUT_OFF, Some(0), None),
-            (FROZEN, Some(0), None),
-            (CUT_OFF, Some(5), Some(17)),
-            (CUT_OFF, None, Some(50)),
-            (FROZEN, Some(5), Some(50)),
-        ] {
-            let expected = expected.map(|to| TimeWindow { from_us: s(9), to_us: s(to) });
-            assert_eq!(may_lose(step, limit.map(Duration::from_secs), &observed, s(50)), expected);
-        }
     }
 }

@@ -32,7 +32,7 @@ impl Scenario for Restart {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let within = deployment.contract.steady_state.within.0;
-        let plans = deployment.stores().filter(|store| (self.is_meant)(store)).map(|store| {
+        let plans = deployment.listed_stores().filter(|store| (self.is_meant)(store)).map(|store| {
             let run = move |ctx| async move {
                 experiment::run(ctx, PodsLost { members: Members::new(ctx, store)?, within }).await
             };
@@ -73,11 +73,14 @@ impl Experiment for PodsLost<'_> {
         Ok(observed.seen)
     }
 
-    fn judge(&self, ctx: &ScenarioContext, record: &Record<bool>) {
+    fn situation(&self, _: usize) -> Situation {
+        Situation::PodsKilled
+    }
+
+    fn add_checks(&self, ctx: &ScenarioContext, record: &Record<bool>) {
         let store = self.members.store;
         let client = store.name.as_str();
         let promise = driver::durability(store);
-        checks::committed_rows(ctx, &record.histories, store, promise);
         let metric = Some(names::LONGEST_UNAVAILABILITY);
         let served = Served { client, groups: None, window: record.during, limit: self.within, metric };
         let check = ctx.check(SERVED_AFTER_FAULT, promise).when(Situation::PodsKilled).about(Subject::client(client));

@@ -36,8 +36,8 @@ pub trait Voters: Send + Sync {
     /// Checks that all members catch up and that the steady state returns, and returns whether both hold.
     fn check_return(&self, on: &Stage<'_>, situation: &Situation) -> impl Future<Output = bool> + Send;
 
-    /// Checks what the clients recorded.
-    fn judge(&self, ctx: &ScenarioContext, histories: &Histories, windows: &[Window]);
+    /// Checks the budgets of elections, and that nothing was acknowledged without a quorum.
+    fn add_checks(&self, ctx: &ScenarioContext, histories: &Histories, windows: &[Window]);
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -111,7 +111,6 @@ fn shuffled(ctx: &ScenarioContext, mut chosen: Vec<String>, pods: &[String], cou
 #[derive(Debug, Clone)]
 pub struct Window {
     pub loss: Loss,
-    pub injected_us: u64,
     /// While the fault was proven to be in place.
     pub during: TimeWindow,
     /// When clients had to be served: during a loss that leaves them a quorum, and otherwise after it.
@@ -222,11 +221,15 @@ impl<V: Voters> Experiment for Consensus<'_, V> {
             self.check_survivors(&loss);
         }
         let during = TimeWindow { from_us: observed.effective_us, to_us: observed.observed_us };
-        self.windows.push(Window { loss, injected_us, during, served, limit });
+        self.windows.push(Window { loss, during, served, limit });
         Ok(is_whole)
     }
 
-    fn judge(&self, ctx: &ScenarioContext, record: &Record<()>) {
-        self.voters.judge(ctx, &record.histories, &self.windows);
+    fn situation(&self, step: usize) -> Situation {
+        self.losses[step].situation()
+    }
+
+    fn add_checks(&self, ctx: &ScenarioContext, record: &Record<()>) {
+        self.voters.add_checks(ctx, &record.histories, &self.windows);
     }
 }

@@ -79,6 +79,19 @@ impl EtcdStatus {
         leader.map(|leader| leader.pod().to_owned()).ok_or_else(|| "they follow no common leader".to_owned())
     }
 
+    /// The size of the largest group that follows one leader and has its revisions.
+    pub fn in_sync(&self) -> usize {
+        /// Members are asked one by one while clients write.
+        const IN_FLIGHT: u64 = 50;
+        let leaders = self.members.iter().filter(|member| member.error.is_none() && member.id == member.leader);
+        let size = |leader: &Member| {
+            let group = self.members.iter().filter(|it| it.cluster == leader.cluster && it.leader == leader.id);
+            let current = group.filter(|member| member.revision + IN_FLIGHT >= leader.revision);
+            current.map(|member| &member.id).collect::<BTreeSet<_>>().len()
+        };
+        leaders.map(size).max().unwrap_or(0)
+    }
+
     /// The last revision that any member has.
     pub fn newest(&self) -> u64 {
         self.members.iter().map(|member| member.revision).max().unwrap_or_default()

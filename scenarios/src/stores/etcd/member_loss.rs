@@ -109,8 +109,11 @@ impl Scenario for MemberLoss {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let plans = driver::each::<Etcd>(deployment).map(|(store, _)| {
-            let plan = Terms::new(deployment, store)
-                .map_or_else(Plan::impossible, |terms| Plan::new(move |ctx| run(ctx, terms)));
+            let plan = match Terms::new(deployment, store) {
+                Ok(terms) => Plan::new(move |ctx| run(ctx, terms)),
+                Err(why) if why.is::<TooFewEndpoints>() => Plan::untestable(why),
+                Err(why) => Plan::impossible(why),
+            };
             let objective = deployment.consensus(&store.name.value).map(|objective| &objective.promise);
             plan.about(Subject::store(&store.name.value)).judges(driver::promises(store)).judges(objective)
         });
@@ -171,7 +174,7 @@ impl Voters for Terms<'_> {
         ctx.check_steady_state(&Check { subject: None, ..check }, within).await && is_whole
     }
 
-    fn judge(&self, ctx: &ScenarioContext, histories: &Histories, windows: &[Window]) {
+    fn add_checks(&self, ctx: &ScenarioContext, histories: &Histories, windows: &[Window]) {
         let client = self.name();
         for window in windows {
             let check = |id| ctx.check(id, self.promise).about(Subject::client(client)).when(window.loss.situation());
@@ -185,8 +188,6 @@ impl Voters for Terms<'_> {
                 checks::needs_quorum(ctx, histories, client, check(READS_NEED_QUORUM), (window.during, reads));
             }
         }
-        // etcd acknowledges a write only once a majority has it on disk.
-        checks::committed_rows(ctx, histories, self.store, expectation::KEEPS_DATA.id);
     }
 }
 

@@ -11,11 +11,15 @@ pub(super) use recognition::recognise;
 
 use crate::backup::BackupScenario;
 use crate::driver::client::{ClientSpec, Connection};
+use crate::driver::redundancy::{ALL_DATA, Copies, PeerStatus, Redundancy};
 use crate::driver::test_data::{Agent, TestData};
 use crate::driver::{self, Driver};
+use crate::driver::{Members, tolerance};
 use answers::EtcdStatus;
 use async_trait::async_trait;
 use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::judge::Tolerance;
+use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
 use gauntlet_core::dataset::damage::Damage;
@@ -69,6 +73,14 @@ impl Driver for Etcd {
         self
     }
 
+    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+        tolerance::with_consensus(deployment, store, tolerance::members(deployment, store))
+    }
+
+    fn redundancy(&self, _: &Store) -> Option<&dyn Redundancy> {
+        Some(self)
+    }
+
     fn votes(&self) -> bool {
         true
     }
@@ -78,6 +90,13 @@ impl Driver for Etcd {
             validation
                 .add(&store.name, "etcd clients use neither TLS nor authentication: remove `clientTls` and `password`");
         }
+    }
+}
+
+#[async_trait]
+impl Redundancy for Etcd {
+    async fn copies(&self, _: Members<'_>, peers: PeerStatus<'_>) -> Result<Copies, String> {
+        Ok([(ALL_DATA.to_owned(), EtcdStatus::parse(&peers.await?)?.in_sync())].into())
     }
 }
 

@@ -8,8 +8,10 @@ use super::restart::Restart;
 use crate::backup::{self, BackupScenario};
 use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::test_data::{DumpPrograms, TestData};
+use crate::driver::tolerance;
 use crate::driver::{self, Driver};
-use gauntlet_core::checks::input::{Allowance, Model};
+use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::judge::Tolerance;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::StatusQuery;
@@ -87,8 +89,8 @@ impl Driver for Mysql {
         self
     }
 
-    fn allowance<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
-        driver::allowance_of_primary(deployment, store)
+    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+        tolerance::with_primary(deployment, store)
     }
 
     fn validate(&self, store: &Store, validation: &mut Validation<'_>) {

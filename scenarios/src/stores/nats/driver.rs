@@ -1,11 +1,17 @@
 //! The driver of JetStream.
 
+use super::peers::NatsStatus;
 use super::{DEFAULT_SYNC_INTERVAL, JetStream, recognition, tls};
 use crate::driver::client::{CONSUMER, ClientSpec, Connection};
+use crate::driver::redundancy::{Copies, PeerStatus, Redundancy};
 use crate::driver::setting::{SYNC_INTERVAL, Setting};
 use crate::driver::test_data::TestData;
 use crate::driver::{Driver, MutualTls, PeerPort};
+use crate::driver::{Members, tolerance};
+use crate::stores::consensus::LOST_QUORUM;
+use async_trait::async_trait;
 use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::judge::{DurableConsumer, Tolerance};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
 use gauntlet_core::duration::HumanDuration;
@@ -74,8 +80,17 @@ impl Driver for JetStream {
         }
     }
 
-    fn unsynced_on_node_loss(&self, _: Deployment<'_>, store: &Store) -> Option<Duration> {
-        self.synced_within().filter(|within| store.is_inferred() && self.servers == 1 && !within.is_zero())
+    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+        tolerance::with_consensus(deployment, store, self.stream_replicas)
+    }
+
+    fn redundancy(&self, _: &Store) -> Option<&dyn Redundancy> {
+        Some(self)
+    }
+
+    fn consumer(&self, deployment: Deployment<'_>, store: &Store) -> Option<DurableConsumer> {
+        let replicated_within = deployment.consensus(&store.name.value)?.forgotten_acks_within.0;
+        Some(DurableConsumer { name: CONSUMER.to_owned(), replicated_within, leads_alone_for: LOST_QUORUM })
     }
 
     fn votes(&self) -> bool {
@@ -106,5 +121,12 @@ impl Driver for JetStream {
             verifies_names: true,
         };
         Some(MutualTls { clients: tls::CLIENTS, peers: Some(routes) })
+    }
+}
+
+#[async_trait]
+impl Redundancy for JetStream {
+    async fn copies(&self, _: Members<'_>, peers: PeerStatus<'_>) -> Result<Copies, String> {
+        Ok(NatsStatus::parse(&peers.await?)?.copies())
     }
 }

@@ -85,7 +85,7 @@ impl Scenario for Losses {
             let plan = match jetstream.stream_replicas {
                 replicas @ ..3 => Plan::impossible(TooFewStreamReplicas { replicas }),
                 replicas if self.needs_streams_everywhere && replicas != jetstream.servers => {
-                    Plan::impossible(StreamsNotOnEveryServer)
+                    Plan::untestable(StreamsNotOnEveryServer)
                 }
                 _ => Plan::new(move |ctx| async move {
                     let members = Members::new(ctx, store)?;

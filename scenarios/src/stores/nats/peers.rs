@@ -1,6 +1,7 @@
 //! Parses and evaluates the replica state reported by the leaders of streams and consumers. Pure.
 
 use crate::certificate_names::NameNotCovered;
+use crate::driver::redundancy::Copies;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -88,6 +89,16 @@ impl NatsStatus {
 
     pub fn leader_of(&self, stream: &str) -> Option<&str> {
         self.stream(stream)?.group.as_ref()?.leader.as_deref()
+    }
+
+    /// The servers that have each stream, apart from the writes in flight.
+    pub fn copies(&self) -> Copies {
+        let is_in_sync = |peer: &&Peer| !peer.is_behind() || (!peer.offline && (1..=IN_FLIGHT).contains(&peer.lag));
+        let count = |stream: &Stream| {
+            let led = stream.group.as_ref().filter(|group| group.leader.as_ref().is_some_and(|it| !it.is_empty()));
+            led.map_or(0, |group| 1 + group.followers.iter().filter(is_in_sync).count())
+        };
+        self.streams.iter().map(|stream| (format!("stream {}", stream.name), count(stream))).collect()
     }
 
     /// The streams that a peer leads.

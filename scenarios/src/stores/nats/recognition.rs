@@ -22,6 +22,7 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
         candidate.obstacle = Some("it has no volume claim, so its streams are lost with its pods".to_owned());
     }
     if ["tls {", "tls:"].iter().any(|word| server.mentions(word)) {
+        candidate.inferred.has_tls = true;
         candidate.doubt = Some("its settings have tls: add `clientTls`, then uncomment this entry".to_owned());
     }
     if login(server).iter().any(|(_, value)| value.is_some()) {

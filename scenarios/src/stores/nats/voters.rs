@@ -7,17 +7,15 @@ use super::peers::{self, CaughtUp, NatsStatus};
 use crate::certificate_names::{NAMES_COVERED, NamesNotCovered};
 use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
 use crate::clients::{Client, Histories, now_us};
-use crate::driver::{Members, NO_LOSS};
+use crate::driver::Members;
 use crate::experiment::Stage;
-use crate::stores::consensus::{LOST_QUORUM, Limits, Loss, Voters, Window};
+use crate::stores::consensus::{Limits, Loss, Voters, Window};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_core::checks::load::NOTHING_ACKNOWLEDGED;
 use gauntlet_core::contract::objective::Consensus;
-use gauntlet_core::duration::micros;
 use gauntlet_core::words::list;
 use gauntlet_core::{Check, CheckKind, Error, Finding, Metric, Situation, Subject, check_kinds, findings, names};
 use gauntlet_engine::ScenarioContext;
-use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::OperationGroup;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -99,18 +97,11 @@ impl Voters for Peers<'_> {
         on.ctx.check_steady_state(&check, within).await && current.is_ok()
     }
 
-    fn judge(&self, ctx: &ScenarioContext, histories: &Histories, windows: &[Window]) {
+    fn add_checks(&self, ctx: &ScenarioContext, histories: &Histories, windows: &[Window]) {
         for window in windows {
             self.check_minority(ctx, histories, window);
             self.check_served(ctx, histories, window);
         }
-        for client in self.pinned(histories) {
-            checks::messages(ctx, histories, client, self.durability());
-        }
-        let unsure: Vec<TimeWindow> = windows.iter().filter_map(|window| self.unsure(window)).collect();
-        checks::consumer(ctx, histories, self.name(), &unsure, self.durability());
-        // No fault was injected into the other stores, so they may lose nothing.
-        checks::acknowledged_data(ctx, histories, NO_LOSS, &self.objective.promise);
     }
 }
 
@@ -223,18 +214,6 @@ impl<'a> Peers<'a> {
                 served,
             );
         }
-    }
-
-    /// When the consumer's leader may have confirmed acks that it never replicated.
-    fn unsure(&self, window: &Window) -> Option<TimeWindow> {
-        let alone_for = match window.loss {
-            Loss::Member(_) => Duration::ZERO,
-            Loss::Quorum(_) | Loss::FromPeers(_) => LOST_QUORUM,
-            // It stays connected to its peers, so everything it confirms is replicated.
-            Loss::FromClients(_) => return None,
-        };
-        let from_us = window.injected_us.saturating_sub(micros(self.objective.forgotten_acks_within.0));
-        Some(TimeWindow { from_us, to_us: window.during.from_us + micros(alone_for) })
     }
 }
 

@@ -18,10 +18,13 @@ use super::restart::Restart;
 use crate::backup::{self, BackupScenario};
 use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::leadership::Leadership;
+use crate::driver::redundancy::{ALL_DATA, Copies, PeerStatus, Redundancy};
 use crate::driver::test_data::{DumpPrograms, TestData};
+use crate::driver::tolerance;
 use crate::driver::{self, Driver, Members};
 use async_trait::async_trait;
-use gauntlet_core::checks::input::{Allowance, Model};
+use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::judge::Tolerance;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::StatusQuery;
 use gauntlet_core::contract::store::{Store, StoreKind};
@@ -105,8 +108,12 @@ impl Driver for Postgres {
         self
     }
 
-    fn allowance<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
-        driver::allowance_of_primary(deployment, store)
+    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+        tolerance::with_primary(deployment, store)
+    }
+
+    fn redundancy(&self, _: &Store) -> Option<&dyn Redundancy> {
+        Some(self)
     }
 
     fn leadership(&self, _: &Store) -> Option<&dyn Leadership> {
@@ -126,6 +133,19 @@ impl Leadership for Postgres {
     /// With a synchronous replica, commits wait for it.
     async fn acknowledges_alone_for(&self, members: Members<'_>, primary: &str) -> Option<Duration> {
         Servers(members).state(primary).await.ok()?.is_confirmed().then_some(Duration::ZERO)
+    }
+}
+
+#[async_trait]
+impl Redundancy for Postgres {
+    async fn copies(&self, members: Members<'_>, _: PeerStatus<'_>) -> Result<Copies, String> {
+        let answers = Servers(members).states().await;
+        let states = || answers.iter().filter_map(|(_, answer)| answer.as_ref().ok());
+        if let Some((pod, Err(why))) = answers.first().filter(|_| states().count() == 0) {
+            return Err(format!("{pod} does not answer: {why}"));
+        }
+        let primary = usize::from(states().any(|state| state.is_primary));
+        Ok([(ALL_DATA.to_owned(), primary + states().filter(|state| state.is_streaming).count())].into())
     }
 }
 

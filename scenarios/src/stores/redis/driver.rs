@@ -5,16 +5,17 @@ use super::placement::PlacedCluster;
 use super::{Cluster, Sentinel, Single, recognition, replication, running, settings, tls};
 use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::leadership::Leadership;
+use crate::driver::redundancy::Redundancy;
 use crate::driver::replication::{Placement, Replication};
 use crate::driver::setting::Setting;
 use crate::driver::test_data::TestData;
-use crate::driver::{self, Driver, Members, MutualTls, NO_LOSS, PeerPort};
+use crate::driver::{Driver, Members, MutualTls, PeerPort, tolerance};
 use async_trait::async_trait;
 use gauntlet_core::Error;
-use gauntlet_core::checks::input::{Allowance, Model};
+use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::judge::{Persistence, Share, Tolerance};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::objective::Drain;
 use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
 use gauntlet_core::manifests::container::{ConfigValue, Container};
 use serde_json::json;
@@ -89,12 +90,12 @@ impl Driver for Cluster {
         self.append_only.then_some(SYNC_INTERVAL)
     }
 
-    fn allowance<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
-        replicated(deployment, store, self.append_only, self.replicas_per_primary)
+    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+        replicated(deployment, store, self.replicas_per_primary, Duration::from_millis(self.node_timeout_ms))
     }
 
-    fn unsynced_on_node_loss(&self, deployment: Deployment<'_>, store: &Store) -> Option<Duration> {
-        self.synced_within().filter(|_| objective(deployment, store, |_| true).is_none())
+    fn redundancy(&self, store: &Store) -> Option<&dyn Redundancy> {
+        (!store.cli.is_empty()).then_some(self)
     }
 
     fn confirms_by_replica(&self) -> bool {
@@ -196,19 +197,15 @@ impl Driver for Single {
         self.append_only.then_some(SYNC_INTERVAL)
     }
 
-    /// Without an append-only file it keeps nothing. With one and no objective, its promise of durability allows no
-    /// loss but that of unsynced writes.
-    fn allowance<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
-        let keeps = self.append_only && (store.durability().is_some() || (store.is_inferred() && !store.is_cache()));
-        self.objective(deployment, store).or(keeps.then(|| (NO_LOSS, driver::durability(store))))
-    }
-
-    fn saves_when_stopped(&self) -> bool {
-        self.saves
-    }
-
-    fn unsynced_on_node_loss(&self, deployment: Deployment<'_>, store: &Store) -> Option<Duration> {
-        self.synced_within().filter(|_| self.objective(deployment, store).is_none())
+    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+        let mut own = tolerance::without_replicas(store);
+        if own.persistence == Persistence::Never && self.saves {
+            own.persistence = Persistence::AtStop;
+        }
+        // The limit of drains does not cover a cache, or a server that has another promise.
+        let covers = |share: &Share| self.append_only && store.durability().is_none_or(|it| it.value == share.promise);
+        let share = tolerance::failover_share(deployment, store).or(tolerance::drain_share(deployment).filter(covers));
+        Tolerance { share, ..own }
     }
 
     fn size_problem(&self, members: u32) -> Option<String> {
@@ -221,15 +218,6 @@ impl Driver for Single {
 
     fn mutual_tls(&self, _: &Store) -> Option<MutualTls> {
         Some(MutualTls { clients: tls::CLIENTS, peers: None })
-    }
-}
-
-impl Single {
-    /// The drain's limit does not cover a single server that has another promise.
-    fn objective<'a>(&self, deployment: Deployment<'a>, store: &Store) -> Option<(Allowance, &'a str)> {
-        objective(deployment, store, |drain| {
-            self.append_only && store.durability().is_none_or(|own| own.value == drain.promise.value)
-        })
     }
 }
 
@@ -277,13 +265,12 @@ impl Driver for Sentinel {
         self.append_only.then_some(SYNC_INTERVAL)
     }
 
-    fn allowance<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
-        replicated(deployment, store, self.append_only, self.replicas)
+    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+        replicated(deployment, store, self.replicas, self.down_after.unwrap_or(tolerance::DETECTS_AFTER))
     }
 
-    /// A primary that returns before it is replaced makes its replicas drop what it had not synced.
-    fn unsynced_on_node_loss(&self, _: Deployment<'_>, _: &Store) -> Option<Duration> {
-        self.synced_within()
+    fn redundancy(&self, store: &Store) -> Option<&dyn Redundancy> {
+        (!store.cli.is_empty()).then_some(self)
     }
 
     fn confirms_by_replica(&self) -> bool {
@@ -306,31 +293,14 @@ impl Driver for Sentinel {
     }
 }
 
-/// The allowance of primaries with so many replicas. An inferred store with an append-only file keeps
-/// what they confirmed.
-fn replicated<'a>(
-    deployment: Deployment<'a>,
-    store: &'a Store,
-    append_only: bool,
-    replicas: u32,
-) -> Option<(Allowance, &'a str)> {
-    let allowance = if replicas == 0 { NO_LOSS } else { Allowance::ONLY_UNCONFIRMED };
-    let inferred = (store.is_inferred() && append_only).then(|| (allowance, driver::durability(store)));
-    objective(deployment, store, |_| true).or(inferred)
-}
-
-/// Redis replicates asynchronously, so some writes are lost by design: as many as the objective for a failover allows,
-/// or else that for drains if it `covers` the store.
-fn objective<'a>(
-    deployment: Deployment<'a>,
-    store: &Store,
-    covers: impl Fn(&Drain) -> bool,
-) -> Option<(Allowance, &'a str)> {
-    let drain =
-        deployment.contract.objectives.drain.as_ref().filter(|it| deployment.is_promised(&it.promise) && covers(it));
-    let of_drain =
-        drain.map(|it| (Allowance { plain_percent: it.plain_loss_percent, replicated: 0 }, it.promise.as_str()));
-    driver::failover_allowance(deployment, store).or(of_drain)
+/// Primaries with so many replicas each. Without a limit for failovers, that for drains applies.
+fn replicated(deployment: Deployment<'_>, store: &Store, replicas: u32, detects_after: Duration) -> Tolerance {
+    let of_drains = tolerance::drain_share(deployment).filter(|_| !store.is_cache());
+    Tolerance {
+        replicas: (replicas > 0).then(|| tolerance::asynchronous(deployment, store, detects_after)),
+        share: tolerance::failover_share(deployment, store).or(of_drains),
+        ..tolerance::without_replicas(store)
+    }
 }
 
 fn client(connection: &Connection<'_>) -> ClientSpec {

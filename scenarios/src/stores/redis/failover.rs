@@ -5,7 +5,7 @@
 use super::live::Nodes;
 use super::topology::{self, Node, Topology};
 use super::{Cluster, Sentinel, replication, sentinel, settings};
-use crate::clients::checks::{self, Allowance, Served};
+use crate::clients::checks::{self, Served};
 use crate::clients::{Histories, Load};
 use crate::driver::checks::{NoCli, NoFailover, NoMemberAnswered, REPLICA_TAKEOVER, TakenOver};
 use crate::driver::{self, Members};
@@ -50,14 +50,14 @@ impl Scenario for RedisFailover {
             let name = store.name.as_str();
             let objective = deployment.failover(&store.name.value)?;
             let plan = match driver::downcast::<Cluster>(store) {
-                Some(cluster) if store.is_inferred() && cluster.replicas_per_primary == 0 => return None,
+                Some(cluster) if objective.is_inferred && cluster.replicas_per_primary == 0 => return None,
                 Some(cluster) => Plan::new(move |ctx| run(ctx, store, cluster, objective)),
                 None => {
                     let kind = driver::downcast::<Sentinel>(store)?;
                     Plan::new(move |ctx| sentinel::run(ctx, store, kind, objective))
                 }
             };
-            let plan = if store.cli.is_empty() { Plan::impossible(NoCli { store: name.to_owned() }) } else { plan };
+            let plan = if store.cli.is_empty() { Plan::untestable(NoCli { store: name.to_owned() }) } else { plan };
             Some(plan.about(Subject::store(name)).judges(driver::promises(store)).judges([&objective.promise]))
         });
         any_of(plans, NoFailover { store_type: "Redis" })
@@ -78,7 +78,7 @@ async fn run(ctx: &ScenarioContext, store: &Store, cluster: &Cluster, objective:
     ctx.note(format!("victim: {} (node {}), budget {}", victim.pod, victim.node.id, HumanDuration(budget)));
     let failover = Failover {
         members,
-        roles: Shard { nodes, victim: &victim, objective, budget },
+        roles: Shard { nodes, victim: &victim, budget },
         primary: &victim.pod,
         loss: Loss::Server,
         load: Load::every_ms(50),
@@ -93,7 +93,6 @@ async fn run(ctx: &ScenarioContext, store: &Store, cluster: &Cluster, objective:
 struct Shard<'a> {
     nodes: Nodes<'a>,
     victim: &'a Victim,
-    objective: &'a Objective,
     budget: Duration,
 }
 
@@ -111,18 +110,13 @@ impl Roles for Shard<'_> {
         self.nodes.not_in_sync(pod).await.map_or(Ok(()), Err)
     }
 
-    fn judge(&self, ctx: &ScenarioContext, histories: &Histories, check: &Check, window: TimeWindow) {
+    fn add_checks(&self, ctx: &ScenarioContext, histories: &Histories, check: &Check, window: TimeWindow) {
         let client = self.nodes.0.store.name.as_str();
-        let objective = self.objective;
         let shard = |group: &OperationGroup| matches!(group, OperationGroup::Shard(owner) if self.victim.owns(owner));
         let groups = Some(histories.groups(client, shard));
         let metric = Some(names::FAILOVER_TIME);
         let served = Served { client, groups, window, limit: self.budget, metric };
         checks::served(ctx, histories, check.named(SHARD_SERVED), served);
-        let allowance =
-            Allowance { plain_percent: objective.plain_loss_percent, replicated: objective.replicated_loss };
-        let allowance = if self.nodes.0.store.is_inferred() { Allowance::ONLY_UNCONFIRMED } else { allowance };
-        checks::acknowledged_data(ctx, histories, allowance, &objective.promise);
     }
 }
 

@@ -5,6 +5,7 @@
 //! - [`topology`]: one node's view of its cluster, and what several views agree on
 //! - `live`: querying the nodes
 //! - `replication`: whether replicas are in sync with their primaries
+//! - `redundancy`: how many servers have the data of each shard
 //! - `leadership`: which servers accept writes
 //! - `settings`: the promised settings, and whether nodes run with them
 //! - `placement`: whether they can fail over when a Kubernetes node is lost
@@ -16,6 +17,7 @@ mod leadership;
 mod live;
 mod placement;
 mod recognition;
+mod redundancy;
 mod replication;
 mod running;
 mod sentinel;

@@ -49,6 +49,7 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
         candidate.doubt = Some(why.to_owned());
     }
     if directive("tls-port").is_some() {
+        candidate.inferred.has_tls = true;
         candidate.doubt = Some("its settings have tls-port: add `clientTls`, then uncomment this entry".to_owned());
     } else if candidate.password.is_none() && directive("requirepass").is_some() {
         candidate.doubt = Some(no_password("requirepass"));

@@ -5,8 +5,8 @@ use super::Sentinel;
 use super::live::Nodes;
 use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
 use crate::clients::{Histories, Load};
+use crate::driver::Members;
 use crate::driver::checks::{NoMemberAnswered, ONE_PRIMARY, Primaries, REPLICA_TAKEOVER, REPLICAS_IN_SYNC, TakenOver};
-use crate::driver::{self, Members};
 use crate::experiment::{self, Stage};
 use crate::stores::failover::{Failover, Loss, MIN_SUCCESSES, Roles};
 use gauntlet_core::contract::objective::Failover as Objective;
@@ -96,14 +96,10 @@ impl Roles for Watched<'_> {
         self.nodes.not_in_sync(pod).await.map_or(Ok(()), Err)
     }
 
-    fn judge(&self, ctx: &ScenarioContext, histories: &Histories, check: &Check, window: TimeWindow) {
+    fn add_checks(&self, ctx: &ScenarioContext, histories: &Histories, check: &Check, window: TimeWindow) {
         let store = self.nodes.0.store;
         let client = store.name.as_str();
         let served = Served { client, groups: None, window, limit: self.within, metric: Some(names::FAILOVER_TIME) };
         checks::served(ctx, histories, check.named(SERVED_AFTER_FAULT).about(Subject::client(client)), served);
-        match driver::for_store(store).allowance(ctx.deployment(), store) {
-            Some((allowance, promise)) => checks::rows(ctx, histories, store, allowance, promise),
-            None => checks::loss_not_judged(ctx, store),
-        }
     }
 }

@@ -32,7 +32,8 @@ pub fn append_only_settings(append_only: bool, store: &Store) -> Vec<Setting<'_>
 }
 
 pub fn node_timeout<'a>(ms: u64, deployment: Deployment<'a>, store: &'a Store) -> Setting<'a> {
-    let promise = deployment.failover(&store.name.value).map(|failover| &failover.promise).or(store.promise.as_ref());
+    let promised = deployment.failover(&store.name.value).filter(|failover| !failover.is_inferred);
+    let promise = promised.map(|failover| &failover.promise).or(store.promise.as_ref());
     Setting::new(NODE_TIMEOUT, "cluster-node-timeout", &ms.to_string(), &NODE_TIMEOUT_MS.to_string(), promise)
 }
 

@@ -1,0 +1,91 @@
+//! The tolerances that several kinds of stores share. The judge applies them to the faults that have hit a store.
+
+use gauntlet_core::checks::input::Allowance;
+use gauntlet_core::checks::judge::{Failover, Persistence, Replicas, Share, Tolerance};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::Store;
+use std::time::Duration;
+
+/// Longer than Sentinel, a Redis Cluster, Patroni and Raft take by default to replace a primary.
+const FAILS_OVER_WITHIN: Duration = Duration::from_secs(60);
+/// The default of Sentinel's `down-after-milliseconds`, and of Patroni's `ttl`.
+pub const DETECTS_AFTER: Duration = Duration::from_secs(30);
+
+/// A store in which no member has a copy of another's data.
+pub fn without_replicas(store: &Store) -> Tolerance {
+    let synced_within = super::for_store(store).synced_within().filter(|_| !store.is_cache());
+    let persistence = synced_within.map_or(Persistence::Never, Persistence::SyncedWithin);
+    Tolerance { persistence, replicas: None, share: None }
+}
+
+/// A store that acknowledges a write once most of so many `voters` have it.
+pub fn with_consensus(deployment: Deployment<'_>, store: &Store, voters: u32) -> Tolerance {
+    let within = deployment.consensus(&store.name.value).map_or(FAILS_OVER_WITHIN, |it| it.resume.at_most.0);
+    let failover = Failover { spare: voters.saturating_sub(1) as usize / 2, within };
+    let replicas = Replicas { failover, detects_after: Duration::ZERO, acknowledges_alone_for: Some(Duration::ZERO) };
+    Tolerance { replicas: (voters > 1).then_some(replicas), ..without_replicas(store) }
+}
+
+/// A database with one primary. Replicas may lack its last writes, unless the contract promises otherwise.
+pub fn with_primary(deployment: Deployment<'_>, store: &Store) -> Tolerance {
+    let keeps_all = store.durability().map(|it| Share { allowance: Allowance::NONE, promise: it.value.clone() });
+    Tolerance {
+        replicas: (members(deployment, store) > 1).then(|| asynchronous(deployment, store, DETECTS_AFTER)),
+        share: failover_share(deployment, store).or(keeps_all),
+        ..without_replicas(store)
+    }
+}
+
+/// Replicas that follow a primary. One must take over only if the store has an objective under `failover`.
+pub fn asynchronous(deployment: Deployment<'_>, store: &Store, detects_after: Duration) -> Replicas {
+    let objective = deployment.failover(&store.name.value);
+    let promised = objective.filter(|it| !it.is_inferred).map(|it| it.budget.at_most.0);
+    let within = promised.unwrap_or(FAILS_OVER_WITHIN.max(detects_after * 2));
+    let failover = Failover { spare: usize::from(objective.is_some()), within };
+    Replicas { failover, detects_after, acknowledges_alone_for: None }
+}
+
+/// The limit that the contract sets under `failover`.
+pub fn failover_share(deployment: Deployment<'_>, store: &Store) -> Option<Share> {
+    let objective = deployment.failover(&store.name.value).filter(|objective| !objective.is_inferred)?;
+    let allowance = Allowance { plain_percent: objective.plain_loss_percent, replicated: objective.replicated_loss };
+    Some(Share { allowance, promise: objective.promise.value.clone() })
+}
+
+/// The limit that the contract sets under `drain`.
+pub fn drain_share(deployment: Deployment<'_>) -> Option<Share> {
+    let drain = deployment.contract.objectives.drain.as_ref().filter(|it| deployment.is_promised(&it.promise))?;
+    let allowance = Allowance { plain_percent: drain.plain_loss_percent, replicated: 0 };
+    Some(Share { allowance, promise: drain.promise.value.clone() })
+}
+
+/// The number of the store's members.
+pub fn members(deployment: Deployment<'_>, store: &Store) -> u32 {
+    deployment.workload(&store.workload.value).map_or(1, |workload| deployment.replicas(workload))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::driver;
+
+    #[test]
+    fn a_listed_store_has_the_tolerance_of_its_settings_and_the_share_of_its_contract() {
+        let synced = |seconds| Persistence::SyncedWithin(Duration::from_secs(seconds));
+        for (system, overlay, store, expected) in [
+            ("cordum", "production", "redis", (synced(1), Some(1), Some(1.0))),
+            ("cordum", "production", "nats", (synced(1), Some(1), None)),
+            ("cordum", "helm", "redis", (synced(1), None, None)),
+            ("cordum", "base", "redis", (Persistence::Never, None, None)),
+            ("ledger", "production", "postgres", (synced(0), Some(1), Some(0.0))),
+            ("pinboard", "sentinel", "board", (synced(1), Some(0), None)),
+        ] {
+            let contract = crate::systems::load(system).unwrap().contract;
+            let deployment = contract.deployment(Some(overlay)).unwrap();
+            let store = deployment.store(store).unwrap();
+            let Tolerance { persistence, replicas, share } = driver::for_store(store).tolerance(deployment, store);
+            let found = (persistence, replicas.map(|it| it.failover.spare), share.map(|it| it.allowance.plain_percent));
+            assert_eq!(found, expected, "{system} {overlay}");
+        }
+    }
+}
