@@ -2,8 +2,10 @@
 //!
 //! An [`Experiment`] says which clients run, which faults it has, and what must hold. [`run`] does the rest.
 
-use crate::clients::{Fleet, Histories, Load, Writers, checks, now_us, start_load, start_probes, start_probes_with};
-use futures::future::try_join_all;
+use crate::clients::{
+    Fleet, Histories, Load, StatedLimits, now_us, start_load, start_probes, start_probes_with, start_writers,
+};
+use futures::future::{OptionFuture, try_join_all};
 use gauntlet_chaos::Fault;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::event::Phase;
@@ -38,10 +40,12 @@ pub trait Experiment: Send {
         async { Ok(1) }
     }
 
-    /// What the system goes through in a step, for results that the runner records.
-    /// It is asked for after the step's faults.
-    fn situation(&self, _step: usize) -> Option<Situation> {
-        None
+    /// What the system goes through in a step, in the words of its results. It is asked for after the step's faults.
+    fn situation(&self, step: usize) -> Situation;
+
+    /// The limits that the contract states for a step, in place of the judge's defaults.
+    fn limits(&self, _ctx: &ScenarioContext, _step: usize) -> Vec<StatedLimits> {
+        vec![]
     }
 
     /// A step without faults is left out.
@@ -58,19 +62,18 @@ pub trait Experiment: Send {
         observed: &Observed<Self::Seen>,
     ) -> impl Future<Output = Result<bool, Error>> + Send;
 
-    /// Checks what the clients recorded, if at least one step was taken.
-    fn judge(&self, ctx: &ScenarioContext, record: &Record<Self::Seen>);
+    /// Adds checks to those of the judge, if at least one step was taken.
+    fn add_checks(&self, _ctx: &ScenarioContext, _record: &Record<Self::Seen>) {}
 }
 
 /// Who uses the system during an experiment.
 #[derive(Debug, Clone, Copy)]
 pub enum Clients {
-    /// The clients of stores, pipelines and records. The experiment judges the data of the first two.
+    /// The clients of stores, pipelines and records.
     OfData(Load),
     /// Requests to every Service.
     OfServices,
     /// Requests to every Service, and beside them the clients of stores, pipelines and records with this load.
-    /// The runner judges their data.
     All(Load),
 }
 
@@ -81,7 +84,7 @@ pub struct Stage<'a> {
     /// The client of the Services, or with [`Clients::OfData`] those of the data.
     pub fleet: Fleet<'a>,
     /// The clients beside that of the Services.
-    pub writers: Option<Writers<'a>>,
+    pub writers: Option<Fleet<'a>>,
     control: Control,
 }
 
@@ -95,8 +98,6 @@ pub struct Record<T> {
     pub steps: Vec<Observed<T>>,
     /// From the first injection until the faults of the last step began to be healed.
     pub during: TimeWindow,
-    /// From the first injection until the end of the last recovery.
-    pub until_recovered: TimeWindow,
 }
 
 /// Responses from each Service that show that it is available. More would dilute the share of failed requests.
@@ -106,12 +107,14 @@ pub const SERVED_WITHIN: Duration = Duration::from_secs(30);
 
 impl<'a> Stage<'a> {
     fn fleets(&mut self) -> impl Iterator<Item = &mut Fleet<'a>> {
-        std::iter::once(&mut self.fleet).chain(self.writers.as_mut().map(Writers::fleet_mut))
+        std::iter::once(&mut self.fleet).chain(&mut self.writers)
     }
 
-    /// As [`Fleet::enter`], for all clients.
-    pub fn enter(&mut self, situation: &Situation) {
-        self.fleets().for_each(|fleet| fleet.enter(situation.clone()));
+    /// Judges all clients, and returns the histories of [`Stage::fleet`] and of [`Stage::writers`].
+    async fn finish(self, is_steady: bool) -> Result<(Histories, Option<Histories>), Error> {
+        let histories = self.fleet.finish_after_recovery(is_steady).await;
+        let of_writers = OptionFuture::from(self.writers.map(|fleet| fleet.finish_after_recovery(is_steady))).await;
+        Ok((histories?, of_writers.transpose()?))
     }
 
     /// Checks that the steady state returns `within` this time, and that all clients are served again.
@@ -139,7 +142,7 @@ impl<'a> Stage<'a> {
     pub async fn peek(&self) -> Result<BTreeMap<&'a str, History>, Error> {
         let mut histories = self.fleet.peek().await?;
         if let Some(writers) = &self.writers {
-            histories.extend(writers.fleet().peek().await?);
+            histories.extend(writers.peek().await?);
         }
         Ok(histories)
     }
@@ -159,13 +162,6 @@ impl<'a> Stage<'a> {
     }
 }
 
-impl<T> Record<T> {
-    /// Checks that Services with several pods were served in the window, with the default limit of unavailability.
-    pub fn check_services(&self, ctx: &ScenarioContext, situation: &Situation, window: TimeWindow) {
-        checks::services_served(ctx, &self.histories, situation, window, checks::SHORTEST_LIMIT);
-    }
-}
-
 /// Runs the clients without a fault, and then through the experiment's steps.
 /// A fault without proof of its effect ends the experiment, and makes the verdict inconclusive.
 ///
@@ -176,37 +172,41 @@ pub async fn run(ctx: &ScenarioContext, mut experiment: impl Experiment) -> Resu
     let Some(mut on) = start(ctx, &narrowed, experiment.clients()).await? else { return Ok(()) };
     let ctx = on.ctx;
     let mut steps = Vec::new();
-    let mut is_steady = false;
-    let mut recovered_us = 0;
-    for step in 0..experiment.prepare(&on).await? {
-        let faults = experiment.faults(&on, step).await?;
+    let taken = take_steps(&mut experiment, &mut on, &mut steps).await;
+    // An error does not take back what clients have seen in earlier steps.
+    let is_steady = if steps.is_empty() { taken.clone()? } else { matches!(taken, Ok(true)) };
+    let finished = on.finish(is_steady).await;
+    taken?;
+    let (histories, of_writers) = finished?;
+    let (Some(first), Some(last)) = (steps.first(), steps.last()) else { return Ok(()) };
+    let during = TimeWindow { from_us: first.injected_us, to_us: last.observed_us };
+    ctx.phase(Phase::Judge);
+    experiment.add_checks(ctx, &Record { histories, of_writers, steps, during });
+    Ok(())
+}
+
+/// Adds each step that was taken to `steps`, and returns whether the system has recovered from the last.
+async fn take_steps<E: Experiment>(
+    experiment: &mut E,
+    on: &mut Stage<'_>,
+    steps: &mut Vec<Observed<E::Seen>>,
+) -> Result<bool, Error> {
+    for step in 0..experiment.prepare(on).await? {
+        let faults = experiment.faults(on, step).await?;
         if faults.is_empty() {
             continue;
         }
-        is_steady = false;
-        experiment.situation(step).iter().for_each(|situation| on.enter(situation));
-        let observe = Box::pin(observe(&mut experiment, &on, step, &mut steps));
-        let Some(observed) = ctx.with_faults(faults, &on.control, observe).await? else { break };
-        is_steady = experiment.recover(&mut on, step, &observed).await?;
-        recovered_us = now_us();
+        let limits = experiment.limits(on.ctx, step);
+        on.fleets().for_each(|fleet| fleet.enter_with(experiment.situation(step), limits.clone()));
+        let observe = Box::pin(observe(experiment, on, step, steps));
+        let Some(observed) = on.ctx.with_faults(faults, &on.control, observe).await? else { return Ok(false) };
+        let recovery = experiment.recover(on, step, &observed).await;
         steps.push(observed);
-        if !is_steady {
-            break;
+        if !recovery? {
+            return Ok(false);
         }
     }
-    let histories = on.fleet.finish_after_recovery(is_steady).await?;
-    let (Some(first), Some(last)) = (steps.first(), steps.last()) else {
-        return Writers::conclude(on.writers, None).await;
-    };
-    let during = TimeWindow { from_us: first.injected_us, to_us: last.observed_us };
-    let of_writers = match on.writers {
-        Some(writers) => Some(writers.judge(is_steady).await?),
-        None => None,
-    };
-    ctx.phase(Phase::Judge);
-    let until_recovered = TimeWindow { to_us: recovered_us, ..during };
-    experiment.judge(ctx, &Record { histories, of_writers, steps, during, until_recovered });
-    Ok(())
+    Ok(!steps.is_empty())
 }
 
 /// Observes a step. A run that pauses at a failure also judges the histories so far, since most failures would
@@ -221,7 +221,10 @@ async fn observe<E: Experiment>(
     let seen = experiment.observe(on, step).await?;
     let Some(preview) = on.ctx.preview() else { return Ok(seen) };
     let to_us = now_us();
-    let histories = on.fleet.so_far("preview").await?;
+    let histories = on.fleet.preview(&preview).await?;
+    if let Some(writers) = &on.writers {
+        writers.preview(&preview).await?;
+    }
     let during = TimeWindow { from_us, to_us };
     let mut all = std::mem::take(steps);
     all.push(Observed {
@@ -232,8 +235,8 @@ async fn observe<E: Experiment>(
         first_healed_us: to_us,
         healed_us: to_us,
     });
-    let mut record = Record { histories, of_writers: None, steps: all, during, until_recovered: during };
-    experiment.judge(&preview, &record);
+    let mut record = Record { histories, of_writers: None, steps: all, during };
+    experiment.add_checks(&preview, &record);
     let own = record.steps.pop().ok_or_else(|| Error::harness("the record of the step is gone"))?;
     *steps = record.steps;
     Ok(own.seen)
@@ -259,7 +262,7 @@ async fn start<'a>(
             let Some((ctx, control, fleet)) = start_probes_with(ctx, narrowed, of_services).await? else {
                 return Ok(None);
             };
-            let (control, writers) = Writers::start_with(ctx, narrowed, control, load).await?;
+            let (control, writers) = start_writers(ctx, narrowed, control, load).await?;
             Stage { ctx, fleet, writers, control }
         }
     }))

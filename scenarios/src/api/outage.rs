@@ -1,8 +1,8 @@
 //! `api.outage`: the API server is down for two minutes. Services must keep serving clients, jobs must keep
 //! finishing, and controllers must catch up afterwards. It needs no contract.
 
-use crate::clients::checks::UNAVAILABILITY;
-use crate::clients::{Histories, Load, checks};
+use crate::clients::StatedLimits;
+use crate::clients::{Load, checks};
 use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
 use gauntlet_chaos::api_outage::ApiOutage;
 use gauntlet_chaos::replace::PodId;
@@ -10,10 +10,10 @@ use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, findings};
+use gauntlet_core::{Error, Finding, Info, Situation, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
-use gauntlet_histories::checkers::TimeWindow;
 use std::time::Duration;
 
 /// The API server was unavailable.
@@ -95,25 +95,24 @@ impl Experiment for ApiAway {
         Ok(is_steady)
     }
 
-    /// Pod changes during the outage reach the API server only afterwards, and Services follow then.
-    fn judge(&self, ctx: &ScenarioContext, record: &Record<()>) {
-        record.check_services(ctx, &API_AWAY, record.until_recovered);
+    fn situation(&self, _: usize) -> Situation {
+        API_AWAY
+    }
+
+    /// Each pipeline keeps accepting jobs.
+    fn limits(&self, ctx: &ScenarioContext, _: usize) -> Vec<StatedLimits> {
+        let limit = |pipeline: &Pipeline| {
+            let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
+            StatedLimits::unavailability(&pipeline.name, promise, pipeline.done_within.0.max(checks::SHORTEST_LIMIT))
+        };
+        ctx.deployment().pipelines().map(limit).collect()
+    }
+
+    fn add_checks(&self, ctx: &ScenarioContext, record: &Record<()>) {
         if let Some(histories) = &record.of_writers {
-            check_jobs(ctx, histories, record.until_recovered);
+            checks::jobs_done(ctx, histories, &API_AWAY, INTERRUPTED_JOBS_PERCENT);
         }
     }
-}
-
-/// Checks that each pipeline kept accepting jobs during the window, and completed them in time.
-fn check_jobs(ctx: &ScenarioContext, histories: &Histories, window: TimeWindow) {
-    for pipeline in ctx.deployment().pipelines() {
-        let client = pipeline.name.as_str();
-        let limit = pipeline.done_within.0.max(checks::SHORTEST_LIMIT);
-        let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
-        let check = ctx.check(UNAVAILABILITY, promise).when(API_AWAY).about(Subject::client(client));
-        checks::served(ctx, histories, check, checks::Served { client, groups: None, window, limit, metric: None });
-    }
-    checks::jobs_done(ctx, histories, &API_AWAY, INTERRUPTED_JOBS_PERCENT);
 }
 
 /// One ready pod of each Deployment that has several. Stores may need all their pods, and a single replica would leave

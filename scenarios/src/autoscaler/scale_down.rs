@@ -4,7 +4,7 @@
 
 use super::replicas::ReplicaHistory;
 use super::target::{NoCpuAutoscaler, Target, has_autoscaler, merged, record_absent, targets, timed_out};
-use crate::clients::{checks, now_us, start_probes};
+use crate::clients::start_probes;
 use futures::future::try_join_all;
 use gauntlet_chaos::load::{LoadPods, Scaled};
 use gauntlet_cluster::poll::TimedOut;
@@ -12,12 +12,11 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::{HumanDuration, micros};
 use gauntlet_core::finding::AsExpected;
-use gauntlet_core::scaling::down::{ScaleDown, ScaledDown, first_removal};
+use gauntlet_core::scaling::down::{ScaleDown, ScaledDown};
 use gauntlet_core::scaling::is_disabled;
 use gauntlet_core::words::seconds;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, check_kinds, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
-use gauntlet_histories::checkers::TimeWindow;
 use serde_json::Value;
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -102,20 +101,12 @@ impl AutoscalerScaleDown {
             return Ok(());
         }
         let others = OnceLock::new();
-        let Some((ctx, control, fleet)) = start_probes(ctx, &others).await? else { return Ok(()) };
+        let Some((ctx, control, mut fleet)) = start_probes(ctx, &others).await? else { return Ok(()) };
         let faults = cases.iter().map(Case::fault).collect();
         let observe = try_join_all(cases.iter().map(|case| case.watch(ctx)));
-        let Some(observed) = ctx.with_faults(faults, &control, observe).await? else {
-            return fleet.finish().await.map(drop);
-        };
-        fleet.check_recovery().await?;
-        let histories = fleet.finish().await?;
-        // Start at the first removal: the quiet minutes before it would dilute the error rate.
-        if let Some(from_us) = observed.seen.into_iter().flatten().min() {
-            let window = TimeWindow { from_us, to_us: observed.healed_us };
-            checks::services_served(ctx, &histories, &SCALED_DOWN, window, checks::SHORTEST_LIMIT);
-        }
-        Ok(())
+        fleet.enter(SCALED_DOWN);
+        let observed = ctx.with_faults(faults, &control, observe).await?;
+        fleet.finish_after_recovery(observed.is_some()).await.map(drop)
     }
 }
 
@@ -164,9 +155,8 @@ impl Case {
         LoadPods::new(Scaled { replicas, ..scaled.clone() }, autoscaler, aim * TIMES)
     }
 
-    /// Stops the load once pods were added, and records the scale-down. Returns when the first pod was removed, in
-    /// microseconds since the Unix epoch.
-    async fn watch(&self, ctx: &ScenarioContext) -> Result<Option<u64>, Error> {
+    /// Stops the load once pods were added, and records the scale-down.
+    async fn watch(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let scaled = &self.target.scaled;
         let workload = self.target.workload();
         let has_more = |snapshot: &Snapshot| match workload.counts(snapshot) {
@@ -179,9 +169,8 @@ impl Case {
         if added.is_err() {
             let none = Finding::from(NoPodAdded { after_us: micros(ADDED_WITHIN) });
             ctx.record(self.check.unknown(none));
-            return Ok(None);
+            return Ok(());
         }
-        let ended_us = now_us();
         let history = ReplicaHistory::begin(workload);
         let judged = self.await_removal(ctx, &history).await;
         let is_needed = matches!(judged, Ok(ScaledDown::TooLate(..))) && self.target.wants_no_fewer(ctx).await;
@@ -190,8 +179,7 @@ impl Case {
             Ok(seen) => self.result(seen),
             Err(late) => self.check.unknown(late.finding(None)),
         });
-        let after_us = |(_, removed): (_, Duration)| micros(removed);
-        Ok(first_removal(&history.steps()).map(after_us).map(|after| ended_us.saturating_add(after)))
+        Ok(())
     }
 
     /// Waits until the scale-down in `history` can be judged.

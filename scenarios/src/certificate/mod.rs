@@ -8,9 +8,9 @@ mod section;
 mod servers;
 
 use crate::clients::Load;
-use crate::clients::checks::{self, SHORTEST_LIMIT, Served, UNAVAILABILITY};
-use crate::clients::client::SERVICES;
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
+use crate::clients::StatedLimits;
+use crate::clients::checks::SHORTEST_LIMIT;
+use crate::experiment::{self, Clients, Experiment, Faults, Observed, Stage};
 use futures::future::join_all;
 use gauntlet_chaos::renewal::RenewCertificate;
 use gauntlet_cluster::host::programs::Tool;
@@ -27,7 +27,6 @@ use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::words::{list, seconds};
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
-use gauntlet_histories::history::OperationGroup;
 use section::Renewal;
 use servers::{File, Server};
 use std::time::{Duration, Instant};
@@ -206,15 +205,13 @@ impl Experiment for Renewing<'_> {
         Ok(observed.seen)
     }
 
+    fn situation(&self, _: usize) -> Situation {
+        RENEWED
+    }
+
     /// Unless the procedure restarts it, a single pod has to keep serving too.
-    fn judge(&self, ctx: &ScenarioContext, record: &Record<bool>) {
-        record.check_services(ctx, &RENEWED, record.during);
-        for endpoint in ctx.endpoints.iter().filter(|it| it.replicas == 1 && self.procedure.is_none()) {
-            let check = ctx.check(UNAVAILABILITY, self.promise).about(Subject::client(&endpoint.name)).when(RENEWED);
-            let groups = Some(vec![OperationGroup::Service(endpoint.name.clone())]);
-            let served =
-                Served { client: SERVICES, groups, window: record.during, limit: SHORTEST_LIMIT, metric: None };
-            checks::served(ctx, &record.histories, check, served);
-        }
+    fn limits(&self, ctx: &ScenarioContext, _: usize) -> Vec<StatedLimits> {
+        let single = ctx.endpoints.iter().filter(|it| it.replicas == 1 && self.procedure.is_none());
+        single.map(|endpoint| StatedLimits::unavailability(&endpoint.name, self.promise, SHORTEST_LIMIT)).collect()
     }
 }

@@ -52,17 +52,24 @@ impl Server {
     }
 }
 
-/// `None` if failures are only measured.
-pub fn errors_at_most(ctx: &ScenarioContext, endpoint: &Endpoint, situation: &Situation) -> Option<Percent> {
-    let promised = ctx.deployment().serving(endpoint).and_then(|objective| {
-        let of_rollout = objective.rollout_limit(situation).map(|it| it.errors_at_most);
-        of_rollout.or(objective.limits(situation.is_planned()).errors_at_most)
-    });
-    let by_default = || match Server::for_endpoint(ctx, endpoint) {
+/// The contract's limit for the endpoint, if it has one.
+pub fn promised_errors(
+    ctx: &ScenarioContext,
+    endpoint: &Endpoint,
+    situation: &Situation,
+    is_planned: bool,
+) -> Option<Percent> {
+    let objective = ctx.deployment().serving(endpoint)?;
+    let of_rollout = objective.rollout_limit(situation).map(|it| it.errors_at_most);
+    of_rollout.or(objective.limits(is_planned).errors_at_most)
+}
+
+/// The limit for planned disruptions if the contract has none. A headless Service has no endpoint.
+pub fn default_errors(ctx: &ScenarioContext, endpoint: Option<&Endpoint>) -> Percent {
+    match endpoint.map_or(Server::Other, |endpoint| Server::for_endpoint(ctx, endpoint)) {
         Server::Store => Server::Store.allowance(),
         server => ctx.errors_at_most.unwrap_or(server.allowance()),
-    };
-    promised.or_else(|| (endpoint.replicas > 1 && situation.is_planned()).then(by_default))
+    }
 }
 
 /// The promise that checks of the endpoint count for in this situation.

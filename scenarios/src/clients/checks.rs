@@ -1,57 +1,38 @@
-//! Checks of what a fleet's clients recorded. The checkers are `gauntlet-core`'s, so that a saved run can be checked
-//! again by the same code.
+//! The control, and the checks of histories that scenarios add to those of the judge.
 
 use super::client::{Client, Load, SERVICES};
 use super::fleet::Histories;
-use super::{allowance, now_us};
+use super::now_us;
+use crate::driver;
 use crate::driver::client::CONSUMER;
-use crate::driver::{self, NO_LOSS};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::CheckInput;
-use gauntlet_core::checks::findings::{FailedRequests, WithoutPods};
-use gauntlet_core::checks::input::{
-    self, Consumer, Jobs, LoadClient, LoadControl, Messages, Model, NeedsQuorum, Records, Refusals, Revisions,
-    Transactions, Writes,
-};
-use gauntlet_core::checks::kinds::ALWAYS_A_POD;
-use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::objective::{Percent, RequestLimits};
-use gauntlet_core::contract::store::Store;
+use gauntlet_core::checks::findings::FailedRequests;
+use gauntlet_core::checks::input::{self, LoadClient, LoadControl, NeedsQuorum, Refusals};
 use gauntlet_core::duration::micros;
 use gauntlet_core::finding::{AsExpected, RequestFailed};
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::quantile::quantile;
+use gauntlet_core::timeline::typical_failure;
 use gauntlet_core::words::milliseconds;
-use gauntlet_core::{
-    Check, CheckKind, CheckResult, Control, Finding, Metric, Proof, Situation, Subject, Unit, expectation, names,
-};
+use gauntlet_core::{Check, Control, Finding, Proof, Situation, Subject, expectation};
 use gauntlet_core::{check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_histories::checkers::jobs::JobsNotDone;
 use gauntlet_histories::checkers::jobs::{not_done, refusal};
-use gauntlet_histories::checkers::{Shortfall, TimeWindow, availability, latency};
-use gauntlet_histories::history::{Attempt, History, Operation, OperationGroup, Reply};
+use gauntlet_histories::checkers::{Shortfall, TimeWindow};
+use gauntlet_histories::history::{Attempt, History, OperationGroup};
 use gauntlet_lint::NoIngressAllowed;
 use std::time::Duration;
 
-pub use gauntlet_core::checks::input::Allowance;
-
 check_kinds! {
-    ANSWERS_IN_TIME = "answers-in-time", "{subject} answers in time{during}";
-    CONSUMER_RESUMES = "consumer-resumes", "the consumer resumes where it left off";
-    pub FEW_REQUESTS_FAIL = "few-requests-fail", "no more requests to {subject} fail than allowed{during}";
     JOBS_DONE = "jobs-done", "jobs are accepted and completed in time", "{subject} does not complete jobs: {finding}";
-    pub MESSAGES_INTACT = "messages-intact", "messages acknowledged by {subject} are stored exactly once and in order";
-    REVISIONS_KEPT = "revisions-kept", "every member of {subject} has each write in its revision";
     pub SERVED_AFTER_FAULT = "served-again", "{clients} served again in time{after}";
     pub SERVICE_ANSWERS = "service-answers", "the Service {subject} answers{during}",
         "the Service {subject} does not answer: {finding}";
-    pub UNAVAILABILITY = "unavailability", "{subject} is not unavailable for too long{during}";
 }
 
 findings! {
-    PodsNotWatched = "pods-not-watched" => "its pods were not watched";
     NoSuchService = "no-such-service" => "the manifests have no such Service";
     NoAddress { host: String } = "no-address" => format!("no controller has published an address for {host}");
     BusyMachine { every_us: u64, intended_us: u64 } = "busy-machine" => {
@@ -62,114 +43,17 @@ findings! {
              every {intended}"
         )
     };
-    LossNotJudged { store: String, is_cache: bool } = "loss-not-judged" => match is_cache {
+    pub LossNotJudged { store: String, is_cache: bool } = "loss-not-judged" => match is_cache {
         true => format!("{store} has no volume claim, so it is taken for a cache: lost writes are not judged"),
-        false => format!("{store} may lose writes by design when a server fails: only a contract can say how many"),
+        false => format!("{store} does not write to disk in time for this fault, so lost writes are not judged"),
     };
     NoClients = "no-clients" => "the deployment has nothing that clients could use: only pods are watched";
-}
-
-/// Checks everything that clients wrote, under the promises of what they used.
-pub fn acknowledged_data(ctx: &ScenarioContext, histories: &Histories, allowance: Allowance, promise: &str) {
-    for client in Client::all(ctx.deployment()) {
-        acknowledged_to(ctx, histories, client, allowance, promise);
-    }
-}
-
-/// Checks everything that one client wrote, under its store's promise or else `promise`.
-pub fn acknowledged_to(
-    ctx: &ScenarioContext,
-    histories: &Histories,
-    client: Client<'_>,
-    allowance: Allowance,
-    promise: &str,
-) {
-    let name = client.name();
-    match (client.model(), client.store()) {
-        (Model::Messages, Some(store)) => {
-            messages(ctx, histories, name, store.durability().map_or(promise, |promise| promise.as_str()));
-        }
-        (_, Some(store)) if is_synced_first(store) => committed_rows(ctx, histories, store, promise),
-        (_, Some(store)) => rows(ctx, histories, store, allowance, promise),
-        (Model::Jobs, None) => jobs(ctx, histories, name, None, promise_of_jobs(ctx.deployment(), promise)),
-        // Requests write nothing, and records are judged whenever their client finishes.
-        (_, None) => {}
-    }
-}
-
-/// Whether the store acknowledges nothing before it is on disk.
-fn is_synced_first(store: &Store) -> bool {
-    driver::for_store(store).synced_within() == Some(Duration::ZERO)
-}
-
-/// Checks a client's writes after a power loss. Writes acknowledged in the `excused` windows need not have reached the
-/// disk.
-pub fn synced_data(
-    ctx: &ScenarioContext,
-    histories: &Histories,
-    client: Client<'_>,
-    (allowance, promise): (Allowance, &str),
-    excused: Vec<TimeWindow>,
-) {
-    let name = client.name().to_owned();
-    let check = |check: CheckKind| ctx.check(check, promise).about(Subject::client(&name));
-    let input = match (client.model(), client.store()) {
-        (Model::Messages, _) => {
-            let check = check(MESSAGES_INTACT);
-            let stream = histories.stream.clone();
-            CheckInput::Messages(Messages { check, client: name, stream, excused })
-        }
-        (_, Some(store)) if !is_synced_first(store) => {
-            let check = check("writes".into());
-            let has_replicas = driver::for_store(store).confirms_by_replica();
-            CheckInput::Writes(Writes { check, client: name, has_replicas, allowance, excused })
-        }
-        _ => return acknowledged_to(ctx, histories, client, allowance, promise),
-    };
-    histories.check(ctx, input);
-}
-
-/// Checks that every accepted job finished once and was not rerun needlessly: if the `faults` windows are known, reruns
-/// that they do not explain count too.
-pub fn jobs(
-    ctx: &ScenarioContext,
-    histories: &Histories,
-    client: &str,
-    faults: Option<Vec<TimeWindow>>,
-    promise: &str,
-) {
-    let check = ctx.check("jobs", promise).about(Subject::client(client));
-    histories.check(ctx, CheckInput::Jobs(Jobs { check, client: client.to_owned(), faults }));
-}
-
-/// Checks the records of every client of records in the histories. All results have the `situation`,
-/// unless a broken one falls into one of the `situations`.
-pub fn records(
-    ctx: &ScenarioContext,
-    histories: &Histories,
-    situation: Option<&Situation>,
-    situations: &[(u64, Situation)],
-) {
-    for records in ctx.deployment().records().filter(|records| histories.get(&records.name).is_some()) {
-        let client = records.name.value.clone();
-        let has_list = records.list.is_some();
-        let check = ctx.check("records", records.promise()).about(Subject::client(&client));
-        let only_final_state = !records.visible_within.0.is_zero() && situation != Some(&Situation::NoFault);
-        let check = Check { situation: situation.cloned(), ..check };
-        let situations = situations.to_vec();
-        histories.check(ctx, CheckInput::Records(Records { check, client, has_list, only_final_state, situations }));
-    }
-}
-
-/// The promise of the contract's objective for jobs, or `otherwise`.
-fn promise_of_jobs<'a>(deployment: Deployment<'a>, otherwise: &'a str) -> &'a str {
-    deployment.contract.objectives.jobs.as_ref().map_or(otherwise, |jobs| jobs.promise.as_str())
 }
 
 /// Whether every accepted job has ended once and in the promised state, without a time limit.
 /// Results have the situation of `check`.
 pub fn jobs_done_after(ctx: &ScenarioContext, histories: &Histories, check: &Check) -> bool {
-    let mut are_done = true;
+    let mut are_done = !histories.is_broken;
     for pipeline in ctx.deployment().pipelines() {
         let client = pipeline.name.value.clone();
         let check = check.named("jobs").about(Subject::client(&client));
@@ -178,8 +62,6 @@ pub fn jobs_done_after(ctx: &ScenarioContext, histories: &Histories, check: &Che
             ctx.record(check.named(JOBS_DONE).broken(finding));
             are_done = false;
         }
-        let checked = histories.check(ctx, CheckInput::Jobs(Jobs { check, client, faults: None }));
-        are_done &= !checked.results.iter().any(CheckResult::is_broken);
     }
     are_done
 }
@@ -209,56 +91,6 @@ fn is_tolerated(finding: &Finding, percent: u64) -> bool {
     finding.read::<JobsNotDone>().is_some_and(|it| (it.late + it.states.values().sum::<u64>()) * 100 <= it.of * percent)
 }
 
-/// Checks that every row or key that a database acknowledged still exists, whatever the fault.
-pub fn committed_rows(ctx: &ScenarioContext, histories: &Histories, store: &Store, promise: &str) {
-    let promise = store.durability().map_or(promise, |promise| promise.as_str());
-    rows(ctx, histories, store, NO_LOSS, promise);
-}
-
-/// Like `committed_rows`, but `allowance` permits some loss.
-pub fn rows(ctx: &ScenarioContext, histories: &Histories, store: &Store, allowance: Allowance, promise: &str) {
-    let name = &store.name.value;
-    let check = ctx.check("writes", promise).about(Subject::client(name));
-    let model = driver::for_store(store).model();
-    let has_replicas = driver::for_store(store).confirms_by_replica();
-    let input = Writes { check, client: name.clone(), has_replicas, allowance, excused: vec![] };
-    histories.check(ctx, CheckInput::Writes(input));
-    if model == Model::Revisions {
-        revisions(ctx, histories, store, promise);
-    }
-    if model == Model::Transactions {
-        let may_lose = allowance.plain_percent > 0.0;
-        transactions(ctx, histories, store, ctx.check("transactions", promise), may_lose);
-    }
-}
-
-/// Checks that clients saw transactions atomically, and saw all earlier acknowledged ones unless a lost
-/// primary `may_lose` some.
-pub fn transactions(ctx: &ScenarioContext, histories: &Histories, store: &Store, check: Check, may_lose: bool) {
-    let client = store.name.value.clone();
-    let check = check.about(Subject::client(&client));
-    histories.check(ctx, CheckInput::Transactions(Transactions { check, client, may_lose }));
-}
-
-/// Checks the transactions of every store that has them after a control that was not clean: no fault excuses those
-/// anomalies.
-pub fn transactions_without_fault(ctx: &ScenarioContext, histories: &Histories) {
-    for client in Client::for_load(ctx.deployment(), &ctx.endpoints, histories.load) {
-        let Some(store) = client.store().filter(|_| client.model() == Model::Transactions) else { continue };
-        let promise = store.durability().map_or(expectation::KEEPS_DATA.id, |promise| promise.as_str());
-        let check = ctx.check("transactions", promise).when(Situation::NoFault);
-        transactions(ctx, histories, store, check, false);
-    }
-}
-
-/// Checks that every write that the store acknowledged was read at its revision, from any member.
-fn revisions(ctx: &ScenarioContext, histories: &Histories, store: &Store, promise: &str) {
-    let name = &store.name.value;
-    let promise = store.durability().map_or(promise, |promise| promise.as_str());
-    let check = ctx.check(REVISIONS_KEPT, promise).about(Subject::client(name));
-    histories.check(ctx, CheckInput::Revisions(Revisions { check, client: name.clone() }));
-}
-
 /// Checks that no request of a group succeeded while there was no quorum for it.
 pub fn needs_quorum(
     ctx: &ScenarioContext,
@@ -268,27 +100,6 @@ pub fn needs_quorum(
     (window, group): (TimeWindow, OperationGroup),
 ) {
     histories.check(ctx, CheckInput::NeedsQuorum(NeedsQuorum { check, client: client.to_owned(), group, window }));
-}
-
-/// Checks that everything that a client published is there once and in order.
-pub fn messages(ctx: &ScenarioContext, histories: &Histories, client: &str, promise: &str) {
-    let check = ctx.check(MESSAGES_INTACT, promise).about(Subject::client(client));
-    let client = client.to_owned();
-    let stream = histories.stream.clone();
-    histories.check(ctx, CheckInput::Messages(Messages { check, client, stream, excused: vec![] }));
-}
-
-/// Checks that a fleet's durable consumer resumed at its position. Acknowledgements in the `excused` windows may have
-/// been lost.
-pub fn consumer(ctx: &ScenarioContext, histories: &Histories, store: &str, excused: &[TimeWindow], promise: &str) {
-    let input = Consumer {
-        check: ctx.check(CONSUMER_RESUMES, promise).about(Subject::client(store)),
-        client: store.to_owned(),
-        stream: histories.stream.clone(),
-        consumer: CONSUMER.to_owned(),
-        excused: excused.to_vec(),
-    };
-    histories.check(ctx, CheckInput::Consumer(input));
 }
 
 /// Checks that no publish of a client was acknowledged while there was no quorum for it.
@@ -318,6 +129,7 @@ pub fn served(ctx: &ScenarioContext, histories: &Histories, check: Check, served
         client: served.client.to_owned(),
         groups: served.groups,
         window: served.window,
+        excused: vec![],
         limit_us: micros(served.limit),
         metric: served.metric.map(str::to_owned),
         pods: if histories.load.looks_up { ctx.pod_addresses() } else { vec![] },
@@ -328,14 +140,6 @@ pub fn served(ctx: &ScenarioContext, histories: &Histories, check: Check, served
 
 /// The default unavailability limit of a Service if the contract sets none. Scenarios allow at least this.
 pub const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
-
-/// Says why the data of a store without an allowance is not judged.
-pub fn loss_not_judged(ctx: &ScenarioContext, store: &Store) {
-    match store.is_inferred() {
-        true => ctx.remark(LossNotJudged { store: store.name.value.clone(), is_cache: store.is_cache() }),
-        false => ctx.note(format!("{}: the contract does not say how much it may lose", store.name.value)),
-    }
-}
 
 /// Evaluates the control: whether the same clients, without a fault, saw nothing that could be blamed on one.
 pub fn control(ctx: &ScenarioContext, histories: &Histories) -> Control {
@@ -457,7 +261,8 @@ fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint, closed
         check.unknown(slowness)
     } else if failed < all {
         let limit_percent = FAILED_WITHOUT_FAULT_PERCENT as f64;
-        check.broken(FailedRequests { failed, of: all, limit_percent, in_short_bursts: false })
+        let finding = Finding::from(FailedRequests { failed, of: all, limit_percent, in_short_bursts: false });
+        check.broken(finding.example(typical_failure(attempts())))
     } else if let Some(error) = attempts().find_map(|attempt| attempt.error.clone()) {
         check.broken(RequestFailed { url: endpoint.url.clone(), message: error })
     } else {
@@ -499,151 +304,10 @@ fn slowness(begun_us: impl Iterator<Item = u64>, endpoint: &Endpoint) -> Option<
     (times.len() >= MIN_REQUESTS && ms > configured * SLOWER_AT_MOST).then_some(reason)
 }
 
-/// Checks the longest unavailability in `window` of each Service that has several pods or an objective; `limit` is the
-/// default limit. Also checks [failures and latency](requests_served).
-pub fn services_served(
-    ctx: &ScenarioContext,
-    histories: &Histories,
-    situation: &Situation,
-    window: TimeWindow,
-    limit: Duration,
-) {
-    for endpoint in ctx.endpoints.iter() {
-        let group = OperationGroup::Service(endpoint.name.clone());
-        let objective = ctx.deployment().serving(endpoint);
-        let promise = allowance::promise(ctx, endpoint, situation);
-        let check = |name| {
-            let check = ctx.check(name, promise).when(situation.clone());
-            check.about(Subject::client(&endpoint.name))
-        };
-        if let Some(slowness) = too_busy(histories, endpoint, window) {
-            ctx.record(check(UNAVAILABILITY).unknown(slowness));
-            continue;
-        }
-        // An unavailability limit in the contract replaces this check.
-        if endpoint.replicas > 1
-            && situation.is_planned()
-            && objective.is_none_or(|it| it.unavailable_at_most.is_none())
-        {
-            always_a_pod(ctx, endpoint, check(ALWAYS_A_POD), window);
-        }
-        let limits = objective.map(|objective| objective.limits(situation.is_planned())).unwrap_or_default();
-        let limits = RequestLimits { errors_at_most: allowance::errors_at_most(ctx, endpoint, situation), ..limits };
-        requests_served(ctx, histories, endpoint, (limits, window), check);
-        measure_reopened(ctx, histories, endpoint, window);
-        let is_judged = endpoint.replicas > 1 || objective.is_some_and(|it| it.unavailable_at_most.is_some());
-        if is_judged {
-            let limit = objective.and_then(|objective| objective.unavailable_at_most).map_or(limit, |limit| limit.0);
-            let client = SERVICES;
-            let groups = Some(vec![group]);
-            let metric = Some(names::LONGEST_UNAVAILABILITY);
-            served(ctx, histories, check(UNAVAILABILITY), Served { client, groups, window, limit, metric });
-        } else {
-            measure_unavailability(ctx, histories, endpoint, window);
-        }
-    }
-}
-
-/// Checks how many requests to a Service failed and how long they took, where that has a limit. It is measured anyway.
-fn requests_served(
-    ctx: &ScenarioContext,
-    histories: &Histories,
-    endpoint: &Endpoint,
-    (limits, window): (RequestLimits, TimeWindow),
-    check: impl Fn(CheckKind) -> Check,
-) {
-    let client = SERVICES.to_owned();
-    let group = OperationGroup::Service(endpoint.name.clone());
-    match limits.errors_at_most {
-        Some(Percent(limit_percent)) => {
-            let check = check(FEW_REQUESTS_FAIL);
-            let client = client.clone();
-            let group = group.clone();
-            histories.check(ctx, CheckInput::Failures(input::Failures { check, client, group, window, limit_percent }));
-        }
-        None => measure_failures(ctx, histories, endpoint, window),
-    }
-    measure_latency(ctx, histories, endpoint, window, limits.p99.is_none());
-    if let Some(limit) = limits.p99 {
-        let check = check(ANSWERS_IN_TIME);
-        let limit_us = micros(limit.0);
-        histories.check(ctx, CheckInput::Latency(input::Latency { check, client, group, window, limit_us }));
-    }
-}
-
-/// An inconclusive finding if a busy machine explains the failed requests in `window`.
-fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> Option<Finding> {
-    let is_its = is_request_to(endpoint);
-    let in_time =
-        |attempt: &&Attempt| is_its(attempt) && (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us);
-    let attempts: Vec<&Attempt> = histories.get(SERVICES)?.attempts.iter().filter(in_time).collect();
-    why_late(attempts, endpoint)
-}
-
-/// Checks that a planned replacement always leaves a ready pod, however short the gap: real programs start more slowly
-/// than their stand-ins.
-fn always_a_pod(ctx: &ScenarioContext, endpoint: &Endpoint, check: Check, window: TimeWindow) {
-    ctx.record(match ctx.longest_without_pods(endpoint, window) {
-        Some(gap) if gap.to_us == gap.from_us => check.held(AsExpected),
-        Some(gap) => check.broken(WithoutPods { us: gap.to_us - gap.from_us }).at(gap.from_us / 1000),
-        None => check.unknown(PodsNotWatched),
-    });
-}
-
 /// Selects the requests to an endpoint.
 pub fn is_request_to(endpoint: &Endpoint) -> impl Fn(&Attempt) -> bool {
     let group = OperationGroup::Service(endpoint.name.clone());
     move |attempt| attempt.group.as_ref() == Some(&group)
-}
-
-fn measure_failures(ctx: &ScenarioContext, histories: &Histories, endpoint: &Endpoint, window: TimeWindow) {
-    let Some(history) = histories.get(SERVICES) else { return };
-    let seen = availability::check(history, window.from_us, window.to_us, 0, is_request_to(endpoint)).overall;
-    let all = seen.ok + seen.failed + seen.unknown;
-    let percent = (all - seen.ok) as f64 * 100.0 / all.max(1) as f64;
-    let metric = Metric::new(names::FAILED_REQUESTS, percent, Unit::Percent);
-    ctx.measure(Metric { subject: Some(Subject::client(&endpoint.name)), ..metric });
-}
-
-/// Measures p50 and p95 latency, and p99 unless a check reports it.
-fn measure_latency(
-    ctx: &ScenarioContext,
-    histories: &Histories,
-    endpoint: &Endpoint,
-    window: TimeWindow,
-    with_p99: bool,
-) {
-    let Some(history) = histories.get(SERVICES) else { return };
-    let times = latency::sorted_micros(history, window, is_request_to(endpoint));
-    let percentiles = [(names::LATENCY_P50, 50), (names::LATENCY_P95, 95), (names::LATENCY_P99, 99)];
-    for (name, percent) in percentiles.into_iter().filter(|(_, percent)| *percent < 99 || with_p99) {
-        let Some(us) = quantile(&times, percent) else { continue };
-        let metric = Metric::seconds(name, us as f64 / 1e6);
-        ctx.measure(Metric { subject: Some(Subject::client(&endpoint.name)), ..metric });
-    }
-}
-
-/// Measures how often a client's WebSocket or event stream broke and was reopened at once. No request fails then, but
-/// the client misses what was sent in between.
-fn measure_reopened(ctx: &ScenarioContext, histories: &Histories, endpoint: &Endpoint, window: TimeWindow) {
-    let is_its = is_request_to(endpoint);
-    let attempts = histories.get(SERVICES).into_iter().flat_map(|history| &history.attempts);
-    let mut lasting = attempts
-        .filter(|attempt| matches!(attempt.op, Operation::WebSocket { .. } | Operation::EventStream { .. }))
-        .filter(|attempt| is_its(attempt) && (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us))
-        .peekable();
-    if lasting.peek().is_some() {
-        let reopened = lasting.filter(|attempt| attempt.reply == Some(Reply::Reopened)).count();
-        let metric = Metric::new(names::STREAMS_REOPENED, reopened as f64, Unit::Connections);
-        ctx.measure(Metric { subject: Some(Subject::client(&endpoint.name)), ..metric });
-    }
-}
-
-fn measure_unavailability(ctx: &ScenarioContext, histories: &Histories, endpoint: &Endpoint, window: TimeWindow) {
-    let Some(history) = histories.get(SERVICES) else { return };
-    let worst = availability::check_workers(history, window.from_us, window.to_us, is_request_to(endpoint)).overall;
-    let metric = Metric::seconds(names::LONGEST_UNAVAILABILITY, worst.longest_gap.length_us() as f64 / 1e6);
-    ctx.measure(Metric { subject: Some(Subject::client(&endpoint.name)), ..metric });
 }
 
 #[cfg(test)]

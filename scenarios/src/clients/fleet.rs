@@ -1,7 +1,9 @@
 //! Starts, monitors and stops a fleet of clients.
 
 use super::client::{Client, Load, Placement, SecretRef};
+use super::period::{Period, StatedLimits};
 use super::{inferred, pods, record_hosts};
+use crate::driver::redundancy::Copies;
 use futures::future::try_join_all;
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
@@ -15,7 +17,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::{CheckInput, Checked};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, Situation};
+use gauntlet_core::{CheckResult, Error, Situation};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::bus::now_us;
 use gauntlet_engine::histories::{self, ClientHistories};
@@ -28,6 +30,7 @@ use kube::runtime::conditions::is_deleted;
 use kube::runtime::wait::await_condition;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 /// Clients are harness pods, which start quickly unless something is wrong.
@@ -53,10 +56,23 @@ pub struct Fleet<'a> {
     pub(super) clients: Vec<Client<'a>>,
     placement: Placement,
     pub(super) part: String,
-    /// The situations that the scenario has named, with the times at which they began.
-    pub(super) situations: Vec<(u64, Situation)>,
+    /// When the load began and ended, in microseconds since 1970.
+    pub(super) started_us: u64,
+    pub(super) stopped_us: OnceLock<u64>,
+    /// What the stores with replicas said before the first fault, by their names.
+    pub(super) surveys: BTreeMap<&'a str, Survey>,
+    pub(super) periods: Vec<Period>,
     /// The clients that have recovered from the last of them, once that is checked.
     pub(super) recovered: Option<Vec<Client<'a>>>,
+}
+
+/// What a store with replicas says of itself.
+pub(super) struct Survey {
+    pub members: usize,
+    /// `None` if its driver cannot count them.
+    pub copies: Option<Result<Copies, String>>,
+    /// How long a primary acknowledges writes that reach no replica, if its settings have a limit.
+    pub acknowledges_alone_for: Option<Duration>,
 }
 
 /// The recorded histories of a fleet's clients.
@@ -64,6 +80,8 @@ pub struct Histories {
     pub stream: String,
     /// The load that the clients generated.
     pub load: Load,
+    /// Whether the judge has found a broken check in them.
+    pub is_broken: bool,
     by_client: ClientHistories,
 }
 
@@ -78,7 +96,7 @@ impl Histories {
         let history = History::from_entries(entries).with_context(|| format!("the history of {client} is damaged"))?;
         ctx.client_series(client, "fault", &history);
         let by_client = [(client.to_owned(), (file, history))].into();
-        Ok(Self { stream: String::new(), load: Load::every_ms(0), by_client })
+        Ok(Self { stream: String::new(), load: Load::every_ms(0), is_broken: false, by_client })
     }
 
     /// The history of the client of that store or pipeline.
@@ -134,7 +152,17 @@ impl<'a> Fleet<'a> {
         }
         let tokens = valid_tokens(ctx).await?;
         let placement = Placement { run, fleet, node, image, load, seed: ctx.seed, settled_within, addresses, tokens };
-        let fleet = Self { ctx, clients, placement, part: part.to_owned(), situations: vec![], recovered: None };
+        let fleet = Self {
+            ctx,
+            clients,
+            placement,
+            part: part.to_owned(),
+            started_us: now_us(),
+            stopped_us: OnceLock::new(),
+            surveys: BTreeMap::new(),
+            periods: vec![],
+            recovered: None,
+        };
         fleet.await_free_name().await?;
         let mut objects = pods::policies(ctx.deployment(), &fleet.clients);
         if !asked.is_empty() {
@@ -186,10 +214,32 @@ impl<'a> Fleet<'a> {
         }
     }
 
-    /// Names what the system goes through from now on, for the results of the clients' recovery and of their records.
+    /// Names what the system goes through from now on. The results of that time have these words.
     pub fn enter(&mut self, situation: Situation) {
-        self.situations.push((now_us(), situation));
+        self.enter_with(situation, vec![]);
+    }
+
+    /// As [`Fleet::enter`], with limits that the contract states for the situation.
+    pub fn enter_with(&mut self, situation: Situation, limits: Vec<StatedLimits>) {
+        if self.periods.last().is_none_or(|last| last.situation != situation) {
+            self.periods.push(Period { from_us: now_us(), situation, limits });
+        }
         self.recovered = None;
+    }
+
+    /// Removes a client that can no longer do its work. The result says why its history is not judged.
+    ///
+    /// # Errors
+    /// Its pod could not be deleted.
+    pub async fn dismiss(&mut self, name: &str, why: CheckResult) -> Result<(), Error> {
+        for (_, pod, namespace) in self.pods().into_iter().filter(|(client, ..)| *client == name) {
+            let pods: Api<Pod> = Api::namespaced(self.ctx.access().client.clone(), &namespace);
+            pods.delete(&pod, &DeleteParams::default()).await.with_context(|| format!("cannot delete {pod}"))?;
+        }
+        self.clients.retain(|client| client.name() != name);
+        self.surveys.remove(name);
+        self.ctx.record(why);
+        Ok(())
     }
 
     /// Stops the load. The clients stay until [`Fleet::finish`].
@@ -197,6 +247,7 @@ impl<'a> Fleet<'a> {
     /// # Errors
     /// A client does not answer.
     pub async fn stop(&self) -> Result<(), Error> {
+        self.stopped_us.get_or_init(now_us);
         self.send_to_all("stop").await
     }
 
@@ -370,8 +421,8 @@ impl<'a> Fleet<'a> {
     ///
     /// # Errors
     /// A history could not be fetched. Failed read-backs are recorded in the history instead.
-    pub async fn finish(self) -> Result<Histories, Error> {
-        self.send_to_all("stop").await?;
+    pub(super) async fn collect(&self) -> Result<Histories, Error> {
+        self.stop().await?;
         let verified = self.clients.iter().map(async |client| self.send_command(client, "verify").await);
         try_join_all(verified).await?;
         let mut by_client = BTreeMap::new();
@@ -380,8 +431,7 @@ impl<'a> Fleet<'a> {
             self.ctx.client_series(client.name(), &self.part, &history);
             by_client.insert(client.name().to_owned(), (file, history));
         }
-        self.remove().await?;
-        Ok(Histories { stream: self.placement.stream(), load: self.placement.load, by_client })
+        Ok(Histories { stream: self.placement.stream(), load: self.placement.load, is_broken: false, by_client })
     }
 
     /// Like [`Fleet::finish`], for clients that write nothing and whose last requests are meant to fail:
@@ -405,7 +455,7 @@ impl<'a> Fleet<'a> {
             let name = format!("{}-{part}", self.placement.pod_name(client));
             by_client.insert(client.name().to_owned(), self.history(client, &name).await?);
         }
-        Ok(Histories { stream: self.placement.stream(), load: self.placement.load, by_client })
+        Ok(Histories { stream: self.placement.stream(), load: self.placement.load, is_broken: false, by_client })
     }
 
     /// Fetches a client's history and returns it with its file name. The client's file is authoritative; a copy that
@@ -429,7 +479,7 @@ impl<'a> Fleet<'a> {
     }
 
     /// Removes the clients and waits until they are gone. Their namespace follows some seconds later.
-    async fn remove(&self) -> Result<(), Error> {
+    pub(super) async fn remove(&self) -> Result<(), Error> {
         let client = &self.ctx.access().client;
         let name = self.placement.namespace();
         let doing = || format!("cannot remove the clients in namespace {name}");

@@ -6,9 +6,10 @@
 //! - `record_hosts`: the Services and secrets of clients of records
 //! - [`pods`]: the Kubernetes objects of a fleet
 //! - [`fleet`]: starts, monitors and stops a fleet
-//! - [`checks`]: from histories to results; [`allowance`]: how many requests may fail
+//! - `judgement`: hands every history to the judge; `period`: the situations that a scenario names
+//! - [`checks`]: the control, and checks that scenarios add; [`allowance`]: how many requests may fail
 //! - [`recovery`]: checks that clients are served again after a fault
-//! - [`writers`]: clients of stores and pipelines, run beside the Services client
+//! - `redundancy`: checks that stores have all their members in sync again
 //! - [`component_pod`]: a harness pod in place of a cluster component
 //! - [`tool`]: a harness pod that runs one-off commands
 
@@ -19,22 +20,24 @@ pub mod component_pod;
 pub mod environment;
 pub mod fleet;
 pub mod inferred;
+mod judgement;
+mod period;
 pub mod pods;
 mod record_hosts;
 pub mod recovery;
+mod redundancy;
 pub mod tool;
-pub mod writers;
 
 pub use client::{Client, Load};
 pub use fleet::{Fleet, Histories};
 pub use gauntlet_engine::bus::now_us;
-pub use writers::Writers;
+pub use period::StatedLimits;
 
 use gauntlet_core::contract::records::Records;
 use gauntlet_core::event::Phase;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::words::count;
-use gauntlet_core::{Control, Error, Proof, Situation, findings};
+use gauntlet_core::{Control, Error, Proof, findings};
 use gauntlet_engine::ScenarioContext;
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -66,12 +69,24 @@ pub async fn start_load(ctx: &ScenarioContext, load: Load) -> Result<(Control, F
     start_parts(ctx, load, ["control", "fault"]).await
 }
 
-/// Like [`start_load`], while the client of [`start_probes`] keeps running.
+/// Like [`start_load`], while the client of [`start_probes`] keeps running, whose control is `asked`. There are no
+/// writers if nothing keeps data, `asked` is not clean, or `others` is set: a Service has then failed without a fault,
+/// and may be that of a store.
 ///
 /// # Errors
 /// As [`start_load`].
-pub async fn start_load_beside(ctx: &ScenarioContext, load: Load) -> Result<(Control, Fleet<'_>), Error> {
-    start_parts(ctx, load, ["data-control", "data"]).await
+pub async fn start_writers<'a>(
+    ctx: &'a ScenarioContext,
+    others: &OnceLock<ScenarioContext>,
+    asked: Control,
+    load: Load,
+) -> Result<(Control, Option<Fleet<'a>>), Error> {
+    if others.get().is_some() || !asked.is_clean() || Client::for_load(ctx.deployment(), &[], load).is_empty() {
+        ctx.note("no client writes to a store, so this does not test whether data is kept");
+        return Ok((asked, None));
+    }
+    let (control, fleet) = start_parts(ctx, load, ["data-control", "data"]).await?;
+    Ok((control, Some(fleet)))
 }
 
 /// Fleets that exist at the same time have different names.
@@ -86,7 +101,7 @@ async fn start_parts<'a>(
     // Lookups happen only while a client is not served, which a clean control does not see.
     let described = format!("{:?} of {clients:?}", Load { looks_up: false, ..load });
     let control = ctx.control(described, Box::pin(run_control(ctx, control, load))).await?;
-    let fleet = Fleet::start(ctx, fault, load).await?;
+    let mut fleet = Fleet::start(ctx, fault, load).await?;
     // A control that is not clean already explains the problem, which an error would hide.
     match fleet.await_progress(|_| true, MIN_SUCCESSES, progress_timeout(ctx)).await? {
         Err(late) if control.is_clean() => {
@@ -94,7 +109,10 @@ async fn start_parts<'a>(
             let has_records = ctx.deployment().records().next().is_some();
             Err(if has_records { error.hint("a slow API needs a lower `writesPerSecond`") } else { error })
         }
-        _ => Ok((control, fleet)),
+        _ => {
+            fleet.survey().await?;
+            Ok((control, fleet))
+        }
     }
 }
 
@@ -114,10 +132,7 @@ async fn run_control(ctx: &ScenarioContext, part: &str, load: Load) -> Result<Co
         false => Proof::Missing(ClientsStalled { operations: MIN_SUCCESSES, is_after_backup: false }.into()).into(),
     };
     checks::jobs_done_without_fault(ctx, &histories);
-    if !control.is_clean() {
-        checks::transactions_without_fault(ctx, &histories);
-        checks::records(ctx, &histories, Some(&Situation::NoFault), &[]);
-    }
+
     Ok(control)
 }
 

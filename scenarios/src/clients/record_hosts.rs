@@ -5,7 +5,7 @@ use super::environment::variable_of;
 use gauntlet_core::contract::records::Records;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::{Error, suggest};
+use gauntlet_core::{Error, dns, suggest};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::{Secret, Service};
 use kube::Api;
@@ -66,11 +66,9 @@ fn service_name(object: &Value) -> Option<(&str, &str)> {
 
 /// The one of these Services that a host names, alone or with a pod in front.
 fn service_of<'a>(host: &str, services: &[(&'a str, &'a str)]) -> Result<(&'a str, &'a str), Error> {
-    let inside = host.strip_suffix(".svc.cluster.local").or_else(|| host.strip_suffix(".svc")).unwrap_or(host);
-    let is_named = |service: &&(&str, &str)| match inside.split('.').collect::<Vec<_>>()[..] {
-        [name] => name == service.1,
-        [name, namespace] | [_, name, namespace] => (namespace, name) == **service,
-        _ => false,
+    let is_named = |service: &&(&str, &str)| {
+        dns::service_of(host)
+            .is_some_and(|(name, namespace)| name == service.1 && namespace.is_none_or(|it| it == service.0))
     };
     match services.iter().filter(is_named).collect::<Vec<_>>()[..] {
         [service] => Ok(*service),

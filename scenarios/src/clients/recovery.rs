@@ -1,9 +1,9 @@
 //! Checks that every client is served again after a fault. Ready pods and intact data do not show that: a database may
 //! have come back read-only, and an application may never reconnect to it.
 
-use super::checks::{self, FAILED_WITHOUT_FAULT_PERCENT, promise_to_answer};
+use super::checks::{FAILED_WITHOUT_FAULT_PERCENT, promise_to_answer};
 use super::fleet::ended;
-use super::writers::allowed;
+use super::judgement::promise_to_recover;
 use super::{Client, Fleet, Histories, Load};
 use futures::future::join_all;
 use gauntlet_core::checks::input::Model;
@@ -46,7 +46,6 @@ const FIRST_PAUSE: Duration = Duration::from_secs(5);
 impl<'a> Fleet<'a> {
     /// Like [`Fleet::finish`], after a fault. If the deployment `is_steady` again, every client must be served first,
     /// and new jobs must succeed. Otherwise the caller has already recorded a failure.
-    /// Records are judged in either case.
     ///
     /// # Errors
     /// A client could not be started or stopped, or a history could not be fetched.
@@ -54,14 +53,11 @@ impl<'a> Fleet<'a> {
         let ctx = self.ctx;
         let part = self.part.clone();
         let began = Instant::now();
-        let recovered = match self.recovered.take() {
-            Some(recovered) => recovered,
-            None if is_steady => self.check_recovery().await?,
-            None => vec![],
-        };
-        let situations = std::mem::take(&mut self.situations);
+        if is_steady && self.recovered.is_none() {
+            self.has_recovered().await?;
+        }
+        let recovered = self.recovered.take().unwrap_or_default();
         let histories = self.finish().await?;
-        checks::records(ctx, &histories, None, &situations);
         for client in recovered {
             let Client::Jobs(pipeline) = client else { continue };
             check_new_jobs(ctx, pipeline, &histories, &part, began + time_to_recover(ctx.deployment(), client)).await?;
@@ -69,21 +65,20 @@ impl<'a> Fleet<'a> {
         Ok(histories)
     }
 
-    /// Checks that every client is served after the situation that was [entered](Fleet::enter) last,
-    /// and returns whether all are.
+    /// Checks that stores have their redundancy again and every client is served, and returns whether both hold.
     ///
     /// # Errors
     /// A history could not be fetched.
     pub async fn has_recovered(&mut self) -> Result<bool, Error> {
-        let recovered = self.check_recovery().await?;
-        Ok(self.recovered.insert(recovered).len() == self.clients.len())
+        let (is_redundant, recovered) = tokio::join!(Box::pin(self.check_redundancy()), self.check_recovery());
+        Ok(self.recovered.insert(recovered?).len() == self.clients.len() && is_redundant)
     }
 
     /// Checks that every client is served, and returns those that are.
     ///
     /// # Errors
     /// A history could not be fetched.
-    pub async fn check_recovery(&self) -> Result<Vec<Client<'a>>, Error> {
+    async fn check_recovery(&self) -> Result<Vec<Client<'a>>, Error> {
         let waits: Vec<_> = self.clients.iter().map(|client| self.await_recovery(*client)).collect();
         let timeouts = join_all(waits).await;
         let is_any_behind = timeouts.iter().any(|it| matches!(it, Some((_, Stalled::Behind(_)))));
@@ -92,7 +87,7 @@ impl<'a> Fleet<'a> {
         for (client, timeout) in self.clients.iter().zip(&timeouts) {
             let history = so_far.as_ref().and_then(|histories| histories.get(client.name()));
             for (check, group) in checks_of(self.ctx, *client) {
-                let check = Check { situation: self.situations.last().map(|(_, it)| it.clone()), ..check };
+                let check = Check { situation: self.periods.last().map(|it| it.situation.clone()), ..check };
                 self.ctx.record(judge(&check, group.as_ref(), timeout.as_ref(), history));
             }
             recovered.extend(timeout.is_none().then_some(*client));
@@ -183,8 +178,8 @@ impl Samples {
 /// The checks of a client, each with the group of operations that it covers; `None` stands for all.
 fn checks_of(ctx: &ScenarioContext, client: Client<'_>) -> Vec<(Check, Option<OperationGroup>)> {
     let Client::Services(endpoints) = client else {
-        let promise = allowed(ctx.deployment(), client).map_or(expectation::REPLACES.id, |(_, promise)| promise);
-        return vec![(ctx.check(CLIENT_RECOVERS, promise).about(Subject::client(client.name())), None)];
+        let promise = promise_to_recover(ctx.deployment(), client);
+        return vec![(ctx.check(CLIENT_RECOVERS, &promise).about(Subject::client(client.name())), None)];
     };
     let checks = endpoints.iter().map(|endpoint| {
         let check = ctx.check(SERVICE_RECOVERS, promise_to_answer(ctx, endpoint));

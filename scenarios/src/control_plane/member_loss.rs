@@ -5,10 +5,11 @@
 use super::api_client::{self, ApiClient};
 use super::members::Members;
 use super::restarts::Restarts;
-use crate::clients::checks::{self, Allowance, SERVED_AFTER_FAULT, Served};
+use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
 use crate::clients::{ClientsStalled, Histories, now_us, start_probes};
 use gauntlet_chaos::control_plane::ControlPlaneOutage;
 use gauntlet_core::checks::CheckInput;
+use gauntlet_core::checks::input::Allowance;
 use gauntlet_core::checks::input::Writes;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::checks::load::WRITES_NEED_QUORUM;
@@ -69,7 +70,7 @@ impl Scenario for ControlPlaneMemberLoss {
 impl ControlPlaneMemberLoss {
     async fn run(&self, ctx: &ScenarioContext, objective: &ControlPlane) -> Result<(), Error> {
         let others = OnceLock::new();
-        let Some((ctx, control, fleet)) = start_probes(ctx, &others).await? else { return Ok(()) };
+        let Some((ctx, control, mut fleet)) = start_probes(ctx, &others).await? else { return Ok(()) };
         let members = Members::new(ctx, objective.promise.as_str())?;
         let client = ApiClient::start(ctx).await?;
         let control = match client.await_writes(ctx, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await
@@ -85,9 +86,11 @@ impl ControlPlaneMemberLoss {
         move_leader(&members, &leader, &victims[0]).await?;
 
         let mut loss = Loss { ctx, objective, members, restarts, client, control };
+        fleet.enter(CONTROL_PLANE_LEADER_LOST);
         let mut windows = Vec::from_iter(loss.lose_leader(&victims[0]).await?);
         // A member that does not come back would be one more that is down.
         if windows.last().is_some_and(|window| window.is_whole) {
+            fleet.enter(Situation::QuorumLost);
             windows.extend(loss.lose_quorum(victims).await?);
         }
         let written = loss.client.finish(ctx).await?;
@@ -96,11 +99,7 @@ impl ControlPlaneMemberLoss {
         let Some(last) = windows.last().filter(|last| last.is_whole) else { return Ok(()) };
         let check = ctx.check(STEADY_STATE, objective.promise.as_str()).when(last.situation.clone());
         let is_steady = ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;
-        let requested = fleet.finish_after_recovery(is_steady).await?;
-        for window in &windows {
-            checks::services_served(ctx, &requested, &window.situation, window.disturbed, checks::SHORTEST_LIMIT);
-        }
-        Ok(())
+        fleet.finish_after_recovery(is_steady).await.map(drop)
     }
 }
 
@@ -130,8 +129,7 @@ async fn move_leader(members: &Members<'_>, leader: &str, node: &str) -> Result<
 /// What one fault and the recovery from it are judged by. Times are in microseconds since the Unix epoch.
 struct Window {
     situation: Situation,
-    /// From the fault until the control plane was whole again.
-    disturbed: TimeWindow,
+
     /// The API had to accept writes, with no pause longer than `within`.
     served: TimeWindow,
     within: Duration,
@@ -164,8 +162,7 @@ impl Loss<'_> {
         let Some(observed) = ctx.with_fault(fault, &self.control, observe).await? else { return Ok(None) };
         let is_whole = self.check_return(&situation).await;
         let served = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
-        let disturbed = TimeWindow { from_us: observed.injected_us, to_us: now_us() };
-        Ok(Some(Window { situation, disturbed, served, within, unserved: None, is_whole }))
+        Ok(Some(Window { situation, served, within, unserved: None, is_whole }))
     }
 
     /// Keeps these nodes down for [`WITHOUT_QUORUM_FOR`]. `None` if the fault had no effect.
@@ -183,9 +180,8 @@ impl Loss<'_> {
         self.client.await_writes(ctx, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await;
         let since = |from_us| TimeWindow { from_us, to_us: now_us() };
         let unserved = Some(TimeWindow { from_us: observed.effective_us, to_us: observed.observed_us });
-        let disturbed = since(observed.injected_us);
         let served = since(observed.observed_us);
-        Ok(Some(Window { situation, disturbed, served, within, unserved, is_whole }))
+        Ok(Some(Window { situation, served, within, unserved, is_whole }))
     }
 
     /// Checks that the control plane is whole again, and returns whether it is. Only then are restarts visible.
@@ -212,8 +208,9 @@ fn judge_writes(ctx: &ScenarioContext, objective: &ControlPlane, written: &Histo
         }
     }
     let check = check("writes".into());
-    let allowance = Allowance { plain_percent: 0.0, replicated: 0 };
-    let writes = Writes { check, client: client.to_owned(), has_replicas: false, allowance, excused: vec![] };
+    let allowance = Allowance::NONE;
+    let writes =
+        Writes { check, client: client.to_owned(), has_replicas: false, allowance, tolerated: vec![], excused: vec![] };
     written.check(ctx, CheckInput::Writes(writes));
 }
 

@@ -8,7 +8,7 @@ use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
 use gauntlet_core::connections::{Edge, Peer};
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::expectation::Expectation;
+use gauntlet_core::expectation::{BOUNDS_REQUESTS, Expectation, HAS_ONE_PRIMARY, OUTLASTS_DEPENDENCIES};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::{Error, Finding, findings};
 use gauntlet_engine::ScenarioContext;
@@ -16,7 +16,7 @@ use kube::ResourceExt;
 use std::collections::BTreeSet;
 
 findings! {
-    pub NoDependencies = "no-dependencies" => "no workload is known to call another one";
+    pub NoDependencies = "no-dependencies" => "no workload that runs its real program is known to call another one";
     OnlyProbes = "only-probes"
         => "clients request only the paths of probes, which may not use a dependency: add `records` to a \
         contract, or --get URL, to test that requests succeed again";
@@ -26,12 +26,11 @@ findings! {
 ///
 /// # Errors
 /// It has fewer than two.
-pub fn may_have_dependencies(deployment: Deployment<'_>) -> Result<(), Finding> {
-    let is_listed = !deployment.contract.promises.is_empty();
-    // A contract need not list its workloads.
-    let may_have = is_listed || deployment.records().next().is_some();
+pub fn may_have_dependencies(deployment: Deployment<'_>, expectation: Expectation) -> Result<(), Finding> {
     let has_two = deployment.workloads().filter(|workload| workload.kind.is_serving()).count() > 1;
-    if may_have || has_two { Ok(()) } else { Err(NoDependencies.into()) }
+    // What is promised is tried in any case: an operator may create further workloads.
+    let is_promised = !promises(deployment, expectation).is_empty();
+    if has_two || is_promised { Ok(()) } else { Err(NoDependencies.into()) }
 }
 
 /// The promises that list the expectation, and those of the records.
@@ -57,10 +56,14 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
     graph.add(ctx.recent_calls().await?.edges().to_vec());
     let all = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&all);
+    // How a stand-in takes a fault says nothing about its program, so its calls count only on request.
+    let is_promised = |expectation| !promises(ctx.deployment(), expectation).is_empty();
+    let is_requested =
+        ctx.is_selected || [OUTLASTS_DEPENDENCIES, BOUNDS_REQUESTS, HAS_ONE_PRIMARY].into_iter().any(is_promised);
     let is_made = |edge: &&Edge| {
         let callers = manifests.workloads.iter().filter(|it| Peer::from_manifest(it.manifest) == edge.from);
         let mut containers = callers.flat_map(|caller| caller.containers());
-        edge.is_observed || !containers.any(|it| is_substitute(it, &ctx.deployment().contract.images))
+        (edge.is_observed && is_requested) || !containers.any(|it| is_substitute(it, &ctx.deployment().contract.images))
     };
     let found = edges::dependencies(graph.edges().iter().filter(is_made), &ctx.workloads);
     Ok(found.into_iter().filter(|it| !ports(ctx, it).is_empty()).collect())

@@ -4,7 +4,7 @@
 use super::calls;
 use crate::clients::tool::ToolPod;
 use crate::driver::{Members, leadership};
-use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
+use crate::experiment::{self, Experiment, Faults, Observed, Stage};
 use gauntlet_chaos::replace::{KillPods, PodId};
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::ready::is_ready;
@@ -178,8 +178,8 @@ impl Experiment for DnsAway {
         Ok(faults)
     }
 
-    fn situation(&self, _: usize) -> Option<Situation> {
-        Some(DNS_AWAY)
+    fn situation(&self, _: usize) -> Situation {
+        DNS_AWAY
     }
 
     async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<(), Error> {
@@ -204,7 +204,4 @@ impl Experiment for DnsAway {
         }
         Ok(is_whole)
     }
-
-    /// Requests may fail while names do not resolve, and the runner judges recovery and what was acknowledged.
-    fn judge(&self, _: &ScenarioContext, _: &Record<()>) {}
 }

@@ -5,7 +5,7 @@ use super::calls::{self, NoDependencies};
 use super::edges::{Dependency, named};
 use super::restarts::{self, History};
 use crate::clients::Load;
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
+use crate::experiment::{self, Clients, Experiment, Faults, Observed, Stage};
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::traffic::Effect;
@@ -70,7 +70,7 @@ impl Scenario for DependencyOutage {
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        calls::may_have_dependencies(deployment)?;
+        calls::may_have_dependencies(deployment, OUTLASTS_DEPENDENCIES)?;
         Ok(vec![Plan::new(run).judges(calls::promises(deployment, OUTLASTS_DEPENDENCIES))])
     }
 }
@@ -166,8 +166,9 @@ impl Experiment for Outages {
         Ok(experiment::faults(group.iter().map(|dependency| calls::disturbed(on.ctx, dependency, *effect))))
     }
 
-    fn situation(&self, step: usize) -> Option<Situation> {
-        self.steps.get(step).map(|(group, _, word)| situation(group, word))
+    fn situation(&self, step: usize) -> Situation {
+        let (group, _, word) = &self.steps[step];
+        situation(group, word)
     }
 
     /// The length is a parameter of the fault, not a timeout.
@@ -191,7 +192,4 @@ impl Experiment for Outages {
         let has_recovered = on.check_recovery(OUTLASTS_DEPENDENCIES.id, &situation(group, word), within).await?;
         self.check_restarts(on.ctx, step).await.map(|()| has_recovered)
     }
-
-    /// Requests may fail while a dependency is away, and the runner judges what was acknowledged.
-    fn judge(&self, _: &ScenarioContext, _: &Record<()>) {}
 }

@@ -6,7 +6,7 @@ use super::edges::{Dependency, named};
 use super::responses::{Sample, samples};
 use crate::clients::client::PATIENCE;
 use crate::clients::{Load, now_us};
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
+use crate::experiment::{self, Clients, Experiment, Faults, Observed, Stage};
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::traffic::Effect;
 use gauntlet_core::contract::Deployment;
@@ -70,7 +70,7 @@ impl Scenario for DependencySlow {
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        calls::may_have_dependencies(deployment)?;
+        calls::may_have_dependencies(deployment, BOUNDS_REQUESTS)?;
         let plan = Plan::new(|ctx| experiment::run(ctx, Delays::default()));
         Ok(vec![plan.judges(calls::promises(deployment, BOUNDS_REQUESTS))])
     }
@@ -158,8 +158,8 @@ impl Experiment for Delays {
         Ok(experiment::faults(group.iter().map(|dependency| calls::disturbed(on.ctx, dependency, effect))))
     }
 
-    fn situation(&self, step: usize) -> Option<Situation> {
-        Some(self.delayed(step))
+    fn situation(&self, step: usize) -> Situation {
+        self.delayed(step)
     }
 
     /// The length is a parameter of the fault, not a timeout.
@@ -183,9 +183,6 @@ impl Experiment for Delays {
         }
         Ok(has_recovered)
     }
-
-    /// Each step is judged at its recovery, and the runner judges what was acknowledged.
-    fn judge(&self, _: &ScenarioContext, _: &Record<()>) {}
 }
 
 fn check_ends(

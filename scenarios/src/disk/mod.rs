@@ -5,7 +5,7 @@ mod writes;
 
 use crate::clients::{Load, now_us};
 use crate::dependency::calls;
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
+use crate::experiment::{self, Clients, Experiment, Faults, Observed, Stage};
 use gauntlet_chaos::full_volume::VolumesFull;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::contract::Deployment;
@@ -123,8 +123,8 @@ impl Experiment for Full {
         Ok(experiment::faults([self.steps[step].1.clone()]))
     }
 
-    fn situation(&self, step: usize) -> Option<Situation> {
-        Some(situation(&self.steps[step].0))
+    fn situation(&self, step: usize) -> Situation {
+        situation(&self.steps[step].0)
     }
 
     async fn observe(&mut self, on: &Stage<'_>, step: usize) -> Result<(), Error> {
@@ -166,7 +166,4 @@ impl Experiment for Full {
         let within = on.ctx.deployment().contract.steady_state.within.0 + FAIL_WITHIN;
         on.check_recovery(OUTLASTS_FULL_VOLUME.id, &situation(&self.steps[step].0), within).await
     }
-
-    /// Each step is judged while it lasts, and the runner judges what was acknowledged.
-    fn judge(&self, _: &ScenarioContext, _: &Record<()>) {}
 }

@@ -158,7 +158,7 @@ fn also_counted(workload: &WorkloadEntry, snapshot: &Snapshot) -> Vec<Arc<Pod>> 
 /// The promise that a pod breaks by existing: the contract lists its workload only for other overlays.
 fn broken_by<'a>(pod: &Arc<Pod>, deployment: Deployment<'a>, snapshot: &Snapshot) -> Option<&'a Ref> {
     let has_it = |workload: &&WorkloadEntry| ready::pods_of(workload, snapshot).contains(pod);
-    if deployment.workloads().any(|workload| has_it(&workload)) {
+    if deployment.listed_workloads().any(|workload| has_it(&workload)) {
         return None;
     }
     let mut promises = deployment.contract.workloads.iter().filter(has_it).filter_map(|it| it.promise.as_ref());

@@ -2,7 +2,7 @@
 //! It needs no contract.
 
 use super::{DRAIN_COMPLETES, empty_node};
-use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
+use crate::experiment::{self, Experiment, Faults, Observed, Stage};
 use gauntlet_chaos::cordon::Cordon;
 use gauntlet_cluster::nodes;
 use gauntlet_core::contract::Deployment;
@@ -12,7 +12,7 @@ use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::time::Duration;
 
 /// Nodes were drained one after the other.
-const NODES_DRAINED: Situation =
+pub(super) const NODES_DRAINED: Situation =
     Situation::planned("nodes-drained", "while nodes are drained", "while nodes are drained");
 
 /// Drain timeout: the usual one for `kubectl drain` during an upgrade.
@@ -80,7 +80,7 @@ impl Experiment for Drains<'_> {
         Ok(goes_on)
     }
 
-    fn judge(&self, ctx: &ScenarioContext, record: &Record<bool>) {
-        record.check_services(ctx, &NODES_DRAINED, record.until_recovered);
+    fn situation(&self, _: usize) -> Situation {
+        NODES_DRAINED
     }
 }

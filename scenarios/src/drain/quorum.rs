@@ -2,11 +2,12 @@
 //! while clients work. No eviction may take a quorum's members below its floor, evictions beyond a budget are refused,
 //! and clients lose nothing.
 
+use super::nodes::NODES_DRAINED;
 use super::watch::Watcher;
 use super::{DRAIN_COMPLETES, attempt, empty_node};
-use crate::clients::checks::{Allowance, Served, UNAVAILABILITY, acknowledged_data, served};
+use crate::clients::StatedLimits;
 use crate::clients::fleet::Histories;
-use crate::clients::{Client, Load, now_us, start_load};
+use crate::clients::{Load, now_us, start_load};
 use futures::future::join_all;
 use gauntlet_chaos::cordon::Cordon;
 use gauntlet_cluster::nodes;
@@ -19,9 +20,7 @@ use gauntlet_core::contract::policy::{Budget, Quorum};
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::{
-    Capability, CheckKind, Control, Error, Finding, Info, Situation, Subject, check_kinds, findings, names,
-};
+use gauntlet_core::{Capability, CheckKind, Control, Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use gauntlet_histories::checkers::TimeWindow;
 
@@ -66,8 +65,13 @@ impl Scenario for DrainQuorum {
 
 impl DrainQuorum {
     async fn run(&self, ctx: &ScenarioContext, drain: &Drain) -> Result<(), Error> {
-        let (control, fleet) = start_load(ctx, Load { looks_up: true, ..Load::every_ms(50) }).await?;
+        let (control, mut fleet) = start_load(ctx, Load { looks_up: true, ..Load::every_ms(50) }).await?;
         let from_us = now_us();
+        let limits = drain
+            .unavailable_at_most
+            .iter()
+            .map(|it| StatedLimits::unavailability(&it.of, &drain.promise, it.window.0));
+        fleet.enter_with(NODES_DRAINED, limits.collect());
         let watcher = Watcher::new();
         let is_steady = tokio::select! {
             () = watcher.run(ctx.deployment(), ctx.view()) => false,
@@ -80,9 +84,7 @@ impl DrainQuorum {
         for quorum in ctx.deployment().quorums() {
             check_quorum(ctx, &watcher, quorum, QUORUM_KEPT);
         }
-        check_unavailability(ctx, drain, &histories, window);
-        let allowance = Allowance { plain_percent: drain.plain_loss_percent, replicated: 0 };
-        acknowledged_data(ctx, &histories, allowance, drain.promise.as_str());
+        check_cut_requests(ctx, drain, &histories, window);
         Ok(())
     }
 }
@@ -186,19 +188,12 @@ pub(crate) fn check_quorum(ctx: &ScenarioContext, watcher: &Watcher, quorum: &Qu
     }));
 }
 
-fn check_unavailability(ctx: &ScenarioContext, drain: &Drain, histories: &Histories, window: TimeWindow) {
-    let present: Vec<&str> = Client::all(ctx.deployment()).iter().map(Client::name).collect();
-    for allowed in drain.unavailable_at_most.iter().filter(|allowed| present.contains(&allowed.of.as_str())) {
-        let client = allowed.of.as_str();
-        let limit = allowed.window.0;
-        let check = ctx.check(UNAVAILABILITY, drain.promise.as_str()).about(Subject::client(client));
-        let metric = Some(names::LONGEST_UNAVAILABILITY);
-        served(ctx, histories, check.clone(), Served { client, groups: None, window, limit, metric });
-        if let Some(limit) = allowed.cut_at_most {
-            let check = check.named(REQUESTS_NOT_CUT);
-            let client = client.to_owned();
-            histories.check(ctx, CheckInput::Cuts(Cuts { check, client, window, limit }));
-        }
+fn check_cut_requests(ctx: &ScenarioContext, drain: &Drain, histories: &Histories, window: TimeWindow) {
+    for allowed in drain.unavailable_at_most.iter().filter(|allowed| histories.get(&allowed.of).is_some()) {
+        let Some(limit) = allowed.cut_at_most else { continue };
+        let client = allowed.of.value.clone();
+        let check = ctx.check(REQUESTS_NOT_CUT, drain.promise.as_str()).about(Subject::client(&client));
+        histories.check(ctx, CheckInput::Cuts(Cuts { check, client, window, limit }));
     }
 }
 

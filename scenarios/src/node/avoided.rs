@@ -2,13 +2,14 @@
 //! some requests must fail. Afterwards Services exclude these pods, unless they publish not-ready addresses.
 
 use super::pods::{is_behind, node_of};
-use crate::clients::checks::FEW_REQUESTS_FAIL;
 use crate::clients::client::SERVICES;
 use crate::clients::{Fleet, Histories, checks, now_us};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::findings::FailedRequests;
+use gauntlet_core::checks::judge::FEW_REQUESTS_FAIL;
 use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::timeline::typical_failure;
 use gauntlet_core::{Finding, Situation, Subject, expectation};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_histories::checkers::TimeWindow;
@@ -89,9 +90,10 @@ impl AfterNotice {
             });
             let median_failure = attempts.iter().filter(|it| !it.is_ok()).nth(failed as usize / 2);
             let amid_us = median_failure.map_or(0, |attempt| attempt.invoked.wall_us);
+            let example = typical_failure(attempts.iter().copied());
             ctx.record(match checks::why_late(attempts, endpoint).filter(|_| is_too_much) {
                 Some(slowness) => check.unknown(slowness),
-                None if is_too_much => check.broken(finding).at(amid_us / 1000),
+                None if is_too_much => check.broken(finding.example(example)).at(amid_us / 1000),
                 None => check.held(finding),
             });
         }

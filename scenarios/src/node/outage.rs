@@ -7,8 +7,8 @@
 use super::avoided::AfterNotice;
 use super::pods::node_of;
 use super::volumes::check_bound;
+use crate::clients::Client;
 use crate::clients::tool::ToolPod;
-use crate::clients::{Client, checks};
 use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::startup::WorkloadRef;
@@ -16,7 +16,6 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{node_loss, ready};
 use gauntlet_core::{Check, CheckKind, Error, Situation, check_kinds, expectation};
 use gauntlet_engine::ScenarioContext;
-use gauntlet_histories::checkers::TimeWindow;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::Arc;
@@ -31,9 +30,6 @@ check_kinds! {
 /// How long the cluster may take to mark a node unreachable: its controller waits 40 s or 50 s for a heartbeat
 /// (`--node-monitor-grace-period`), and checks every 5 s.
 const NOTICED_WITHIN: Duration = Duration::from_secs(90);
-
-/// Until the cluster detects the loss, connections also go to dead pods, and some clients need several attempts.
-const LIMIT: Duration = Duration::from_secs(10);
 
 /// Takes nodes out of service until the cluster detects it, restores them, and judges the deployment's behaviour.
 /// `once_noticed` makes further checks while they are out.
@@ -90,12 +86,10 @@ impl<F: Future<Output = Result<(), Error>> + Send> Experiment for NodesOut<'_, F
         Ok(Some(after_notice))
     }
 
-    async fn recover(&mut self, on: &mut Stage<'_>, _: usize, observed: &Observed<Self::Seen>) -> Result<bool, Error> {
+    async fn recover(&mut self, on: &mut Stage<'_>, _: usize, _: &Observed<Self::Seen>) -> Result<bool, Error> {
         let ctx = on.ctx;
         let is_stopped = self.outage == Outage::Stop;
-        if let Some(writers) = on.writers.as_mut().filter(|_| is_stopped) {
-            writers.lost_power(TimeWindow { from_us: observed.injected_us, to_us: observed.effective_us });
-        }
+
         let is_steady = on.check_steady_state(expectation::REPLACES.id, self.situation.clone()).await;
         if is_steady && !is_stopped {
             let check = self.check(ctx, NONE_LEFT_OVER);
@@ -106,8 +100,11 @@ impl<F: Future<Output = Result<(), Error>> + Send> Experiment for NodesOut<'_, F
         Ok(is_steady)
     }
 
-    fn judge(&self, ctx: &ScenarioContext, record: &Record<Self::Seen>) {
-        checks::services_served(ctx, &record.histories, self.situation, record.during, LIMIT);
+    fn situation(&self, _: usize) -> Situation {
+        self.situation.clone()
+    }
+
+    fn add_checks(&self, ctx: &ScenarioContext, record: &Record<Self::Seen>) {
         for after_notice in record.steps.iter().flat_map(|step| &step.seen) {
             after_notice.check(ctx, &record.histories, self.situation);
         }

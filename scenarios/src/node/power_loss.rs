@@ -5,15 +5,16 @@
 //! less than a store may lose, the power is cut again, since a store that never syncs would be indistinguishable from
 //! one that does.
 
-use crate::clients::checks::{self, Allowance, MESSAGES_INTACT, SERVED_AFTER_FAULT, Served};
-use crate::clients::writers::{SYNC_LAG, allowed, may_lose};
-use crate::clients::{Client, Histories, Writers, now_us};
-use crate::driver::{self, NO_LOSS};
+use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
+use crate::clients::{Client, Histories, Load, now_us, start_load};
+use crate::driver;
 use crate::volumes::own::OwnVolumes;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::judge::MESSAGES_INTACT;
+use gauntlet_core::checks::judge::{WRITTEN_BACK, unsynced_time};
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::checks::load::ACKNOWLEDGED_WRITES;
 use gauntlet_core::contract::Deployment;
@@ -42,9 +43,6 @@ findings! {
     NoDurableStore = "no-durable-store" => "this overlay has no store that has to write to disk";
     NoDurableStoreVolumes = "no-durable-store-volumes" => "no store that has to write to disk has persistent volumes";
 }
-
-/// Linux writes back older data by itself (`vm.dirty_expire_centisecs`), so no store can lose more.
-const WRITTEN_BACK: Duration = Duration::from_secs(30);
 
 /// The margin by which lost unsynced data must exceed a store's allowance for a cut to be conclusive.
 const MARGIN: Duration = Duration::from_secs(2);
@@ -82,7 +80,7 @@ impl Scenario for StorePowerLoss {
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        let on_disk = || deployment.stores().filter(|store| driver::for_store(store).synced_within().is_some());
+        let on_disk = || deployment.listed_stores().filter(|store| driver::for_store(store).synced_within().is_some());
         on_disk().next().ok_or(NoDurableStore)?;
         Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(on_disk().filter_map(Store::durability))])
     }
@@ -118,7 +116,6 @@ struct StoreOnDisk<'a> {
     client: Client<'a>,
     /// Writes acknowledged within this time before a cut may be lost.
     may_lose: Duration,
-    allowance: Allowance,
     nodes: Vec<String>,
     /// Namespace and name of the claim of one of its members.
     claim: (String, String),
@@ -140,14 +137,10 @@ fn on_disks<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<StoreOnD
         let workload = deployment.workload(&store.workload.value)?;
         let pods = ready::pods_of(workload, snapshot);
         let client = Client::Store(store);
-        let allowance = allowed(deployment, client).map(|(allowance, _)| allowance);
-        // With several servers another may take over, and the contract does not say how much data it must have.
-        let allowance = allowance.or((deployment.replicas(workload) == 1).then_some(NO_LOSS))?;
         Some(StoreOnDisk {
             store,
             client,
-            may_lose: may_lose(driver::for_store(store).synced_within()?),
-            allowance,
+            may_lose: unsynced_time(driver::for_store(store).synced_within()?),
             nodes: pods.iter().filter_map(|pod| pod.spec.as_ref()?.node_name.clone()).collect(),
             claim: pods.iter().find_map(claim_of)?,
         })
@@ -212,16 +205,14 @@ impl Cut {
         Some(Self { at_us, lost_us: at_us.saturating_sub(kept_us) })
     }
 
+    /// Only the loss of writes before the injection, from which the judge counts what a store may lose.
+    fn before(self, injected_us: u64) -> Self {
+        Self { lost_us: self.lost_us.saturating_sub(self.at_us.saturating_sub(injected_us)), ..self }
+    }
+
     /// Whether a store that never syncs would have lost more than one that `may_lose` so much.
     fn is_conclusive(self, may_lose: Duration) -> bool {
         may_lose >= WRITTEN_BACK || self.lost_us >= micros(may_lose + MARGIN)
-    }
-
-    /// The window in which acknowledged writes may be lost. Nothing is acknowledged without power.
-    fn excuses(self, may_lose: Duration) -> Option<TimeWindow> {
-        let window =
-            TimeWindow { from_us: self.at_us.saturating_sub(micros(may_lose)), to_us: self.at_us + micros(SYNC_LAG) };
-        (!may_lose.is_zero()).then_some(window)
     }
 }
 
@@ -236,20 +227,21 @@ impl Trial<'_> {
     async fn run(&self) -> Result<(), Error> {
         let ctx = self.ctx;
         let within = self.ctx.deployment().contract.steady_state.within.0;
-        let (control, writers) = Writers::alone(ctx).await?;
+        let (control, mut fleet) = start_load(ctx, Load { looks_up: true, ..Load::every_ms(50) }).await?;
+        fleet.enter(POWER_CUT);
         let is_store = |name: &str| self.stores.iter().any(|store| store.name() == name);
         let writing = writing_time(self.stores.iter().map(|store| store.may_lose));
         let mut cuts: Vec<Cut> = Vec::new();
         let (injected_us, healed_us) = loop {
-            let written = writers.fleet().progress_of(is_store, WRITTEN, WRITTEN_WITHIN);
+            let written = fleet.progress_of(is_store, WRITTEN, WRITTEN_WITHIN);
             tokio::join!(written, tokio::time::sleep(writing)).0?;
             let outage = NodeOutage::new(self.nodes.clone(), Outage::Stop);
             let Some(observed) = ctx.with_fault(outage, &control, async { Ok(()) }).await? else {
-                return writers.finish(false).await.map(drop);
+                return fleet.finish().await.map(drop);
             };
             let cut = self.cut(cuts.last().copied()).await?;
             ctx.note(format!("a disk lost the unsynced writes of the last {} ms", cut.lost_us / 1000));
-            cuts.push(cut);
+            cuts.push(cut.before(observed.injected_us));
             let is_conclusive =
                 self.stores.iter().all(|store| cuts.iter().any(|cut| cut.is_conclusive(store.may_lose)));
             if is_conclusive || cuts.len() == CUTS || ctx.steady_state(within).await.is_err() {
@@ -259,12 +251,12 @@ impl Trial<'_> {
         };
         let check = ctx.check(STEADY_STATE, expectation::REPLACES.id).when(POWER_CUT);
         let is_steady = ctx.check_steady_state(&check, within).await;
-        writers.fleet().await_service_of(is_store, MIN_SUCCESSES, within).await?;
+        fleet.await_service_of(is_store, MIN_SUCCESSES, within).await?;
         let window = TimeWindow { from_us: injected_us, to_us: now_us() };
-        let histories = writers.finish(is_steady).await?;
+        let histories = fleet.finish_after_recovery(is_steady).await?;
         // No client can be served without power.
         let limit = within + Duration::from_secs(healed_us.saturating_sub(injected_us).div_ceil(1_000_000));
-        self.stores.iter().for_each(|store| judge(ctx, &histories, store, &cuts, (window, limit)));
+        self.stores.iter().for_each(|store| add_checks(ctx, &histories, store, &cuts, (window, limit)));
         Ok(())
     }
 
@@ -273,7 +265,10 @@ impl Trial<'_> {
     async fn cut(&self, before: Option<Cut>) -> Result<Cut, Error> {
         let look = async || {
             let note = self.own.read(UNSYNCED, LOST).await.map_err(|error| error.message)?;
-            let cut = note.as_deref().and_then(Cut::parse).filter(|cut| Some(*cut) != before);
+            let cut = note
+                .as_deref()
+                .and_then(Cut::parse)
+                .filter(|cut| before.is_none_or(|before| before.at_us != cut.at_us));
             cut.ok_or_else(|| "its pod has not restarted".to_owned())
         };
         let reported = self.ctx.poll_until("a report of the disk's lost writes", REPORTED_WITHIN, look).await;
@@ -281,8 +276,8 @@ impl Trial<'_> {
     }
 }
 
-/// Checks that the store's clients are served again, and that data that had to be on disk survived.
-fn judge(
+/// Checks that the store's clients are served again, and that a cut could have shown a loss.
+fn add_checks(
     ctx: &ScenarioContext,
     histories: &Histories,
     store: &StoreOnDisk<'_>,
@@ -301,10 +296,7 @@ fn judge(
         let is_stream = store.client.model() == Model::Messages;
         let check = check(if is_stream { MESSAGES_INTACT } else { ACKNOWLEDGED_WRITES });
         ctx.record(if may_lose_all { check.not_judged(finding) } else { check.unknown(finding) });
-        return;
     }
-    let excused = cuts.iter().filter_map(|cut| cut.excuses(store.may_lose)).collect();
-    checks::synced_data(ctx, histories, store.client, (store.allowance, store.promise()), excused);
 }
 
 #[cfg(test)]
@@ -318,19 +310,19 @@ mod tests {
         let cut = Cut::parse("00000000000005000000 00000000000012000000").unwrap();
         assert_eq!(cut, Cut { at_us: 12 * SECOND, lost_us: 7 * SECOND });
         for (synced_within, expected) in [(0, true), (1, true), (4, true), (5, false), (120, true)] {
-            assert_eq!(cut.is_conclusive(may_lose(Duration::from_secs(synced_within))), expected, "{synced_within}");
+            assert_eq!(
+                cut.is_conclusive(unsynced_time(Duration::from_secs(synced_within))),
+                expected,
+                "{synced_within}"
+            );
         }
         assert_eq!(Cut::parse(""), None);
     }
 
     #[test]
-    fn only_what_was_acknowledged_right_before_the_cut_may_be_lost() {
+    fn writes_after_the_injection_do_not_make_a_cut_conclusive() {
         let cut = Cut { at_us: 12 * SECOND, lost_us: 7 * SECOND };
-        assert_eq!(cut.excuses(may_lose(Duration::ZERO)), None);
-        let window = cut.excuses(may_lose(Duration::from_secs(1))).unwrap();
-        for (at, expected) in [(9, false), (10, true), (12, true), (14, false)] {
-            assert_eq!(window.contains(at * SECOND), expected, "{at}");
-        }
+        assert!(!cut.before(8 * SECOND).is_conclusive(Duration::from_secs(2)));
     }
 
     #[test]

@@ -35,7 +35,6 @@ findings! {
         => format!("the loss of {zone} leaves {pods} of its pods, promised at least {quorum}")
         => "{subject} has too many pods in one zone: {finding}";
     pub TooFewZones = "too-few-zones" => "the nodes are not in two zones or more, of which one has several nodes";
-    NoZonesPromised = "no-zones-promised" => "no promise of this overlay is about zones";
     NoReplicatedWorkload = "no-replicated-workload" => "no workload has several replicas";
     NoZoneSpreadWorkload = "no-zone-spread-workload" => "no workload with several pods asks to be spread over zones";
 }
@@ -53,16 +52,13 @@ impl Scenario for ZoneLoss {
             deadline: HumanDuration::from_secs(1500),
             needs_contract: false,
             takes_long: true,
+            is_optional: true,
             expected: HumanDuration::from_secs(150),
             ..Info::USUAL
         }
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        // Without a contract, the running pods determine whether zone spreading is requested.
-        if !deployment.contract.promises.is_empty() && !is_promised(deployment) {
-            return Err(NoZonesPromised.into());
-        }
         let mut serving = deployment.workloads().filter(|workload| workload.kind.is_serving());
         serving.find(|workload| deployment.replicas(workload) > 1).ok_or(NoReplicatedWorkload)?;
         let quorums = deployment.quorums().filter(|quorum| quorum.after_zone_loss).map(|quorum| &quorum.promise);

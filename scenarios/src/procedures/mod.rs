@@ -11,8 +11,7 @@ mod groups;
 mod manifests;
 pub mod section;
 
-use crate::clients::now_us;
-use crate::clients::{Load, Writers, checks, start_probes};
+use crate::clients::{Fleet, Load, start_probes, start_writers};
 use crate::procedures::section::Procedure;
 use follow::Commands;
 use gauntlet_cluster::host::programs::Tool;
@@ -22,7 +21,6 @@ use gauntlet_core::contract::section::Section;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Capability, Error, Finding, Info, Situation, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
-use gauntlet_histories::checkers::TimeWindow;
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -33,9 +31,6 @@ const PROCEDURES_FOLLOWED: Situation =
 findings! {
     NoProceduresPromised = "no-procedures-promised" => "the contract lists no `procedures`";
 }
-
-/// How long a Service with several pods may be unavailable: pods are replaced one at a time.
-const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 /// Responses from each Service that show that it is available afterwards.
 const SERVED: u64 = 50;
@@ -81,26 +76,25 @@ impl ProceduresPrinted {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let others = OnceLock::new();
         let Some((ctx, control, fleet)) = start_probes(ctx, &others).await? else { return Ok(()) };
-        let (control, mut writers) = Writers::start_with(ctx, &others, control, Load::LIGHT).await?;
-        let situation = PROCEDURES_FOLLOWED;
-        let check = ctx.check(STEADY_STATE, expectation::RESTARTS.id).when(situation.clone());
-        // Healing undoes the procedures, so all clients must recover before it.
+        let (control, writers) = start_writers(ctx, &others, control, Load::LIGHT).await?;
+        let mut fleets: Vec<Fleet<'_>> = std::iter::once(fleet).chain(writers).collect();
+        fleets.iter_mut().for_each(|fleet| fleet.enter(PROCEDURES_FOLLOWED));
+        let check = ctx.check(STEADY_STATE, expectation::RESTARTS.id).when(PROCEDURES_FOLLOWED);
+        // Healing undoes the procedures, so all clients must recover and end before it.
         let observe = async {
             let is_steady = ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;
             if is_steady {
-                fleet.await_service(SERVED, SERVED_WITHIN).await?;
-                fleet.check_recovery().await?;
+                fleets[0].await_service(SERVED, SERVED_WITHIN).await?;
             }
-            let recovered_us = now_us();
-            Writers::conclude(writers.take(), Some(is_steady)).await?;
-            Ok(recovered_us)
+            for fleet in std::mem::take(&mut fleets) {
+                fleet.finish_after_recovery(is_steady).await?;
+            }
+            Ok(())
         };
-        let observed = ctx.with_fault(Commands::new(ctx).await?, &control, observe).await?;
-        let histories = fleet.finish().await?;
-        if let Some(observed) = &observed {
-            let window = TimeWindow { from_us: observed.injected_us, to_us: observed.seen };
-            checks::services_served(ctx, &histories, &situation, window, LIMIT);
+        ctx.with_fault(Commands::new(ctx).await?, &control, observe).await?;
+        for fleet in fleets {
+            fleet.finish().await?;
         }
-        Writers::conclude(writers, None).await
+        Ok(())
     }
 }

@@ -1,7 +1,7 @@
 //! `worker.loss`: the workers that process clients' jobs are killed under load, several times. No job may be lost,
 //! finish twice or be rerun needlessly, and the history must show that a run was interrupted and repeated.
 
-use crate::clients::{Fleet, Load, checks, start_load};
+use crate::clients::{Fleet, Load, start_load};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_core::checks::kinds::STEADY_STATE;
@@ -75,9 +75,9 @@ impl WorkerLoss {
         let (control, mut fleet) = start_load(ctx, load).await?;
         let mut interrupted = InterruptedJobs::default();
         for series in 1..=SERIES {
+            fleet.enter(WORKERS_KILLED);
             let (faults, is_steady) = kill_workers(ctx, pipeline, &control, &fleet).await?;
             let histories = fleet.finish_after_recovery(is_steady).await?;
-            checks::jobs(ctx, &histories, client, faults.clone(), promise);
             // Without these, the result is already inconclusive.
             let Some(faults) = faults else { return Ok(()) };
             let Some(history) = histories.get(client) else { return Ok(()) };
@@ -93,6 +93,7 @@ impl WorkerLoss {
             fleet
                 .await_service_of(|name| name == client, MIN_SUCCESSES, deployment.contract.steady_state.within.0)
                 .await?;
+            fleet.survey().await?;
         }
         ctx.record(check.with_outcome(interrupted.outcome(), JobsInterrupted { jobs: interrupted }));
         Ok(())

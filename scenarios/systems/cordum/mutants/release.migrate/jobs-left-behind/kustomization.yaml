@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: jobs-left-behind
   annotations:
-    gauntlet.test/breaks: migration
+    gauntlet.test/breaks: scheduler.locking
     gauntlet.test/check: release.migrate/no-job-lost
 resources:
   - ../../../deploy/k8s/production

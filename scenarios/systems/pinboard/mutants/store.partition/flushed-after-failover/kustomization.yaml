@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: flushed-after-failover
   annotations:
-    gauntlet.test/breaks: store.has-one-primary
+    gauntlet.test/breaks: kubernetes.keeps-data
     gauntlet.test/check: store.partition/acknowledged-writes
     gauntlet.test/overlay: sentinel
 resources:

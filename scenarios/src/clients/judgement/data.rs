@@ -1,0 +1,91 @@
+//! What each client wrote, under which promise, and what its store tolerates.
+
+use super::servers;
+use crate::clients::checks::LossNotJudged;
+use crate::clients::{Client, Fleet, Histories};
+use crate::driver::{self, tolerance};
+use gauntlet_core::checks::input::Allowance;
+use gauntlet_core::checks::judge::{Data, Persistence, StoreData, Tolerance, Writer};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::interval::FaultInterval;
+use gauntlet_core::{Check, Situation, Subject, expectation};
+use gauntlet_engine::ScenarioContext;
+
+/// The kind of the fault under which a node is drained.
+const DRAIN: &str = "cordon";
+
+/// Every client of the fleet that writes. Stores that may have lost everything get a remark.
+pub(super) fn writers(
+    ctx: &ScenarioContext,
+    fleet: &Fleet<'_>,
+    histories: &Histories,
+    faults: &[FaultInterval],
+    situation: Option<&Situation>,
+) -> Vec<Writer> {
+    let deployment = ctx.deployment();
+    let writer = |client: &Client<'_>| {
+        let data = match *client {
+            Client::Store(store) | Client::Pinned(store, _) => {
+                let driver = driver::for_store(store);
+                let consumes = histories.load.consume && matches!(client, Client::Store(_));
+                let data = StoreData {
+                    workload: servers::workload_of(deployment, store),
+                    model: driver.model(),
+                    tolerance: live_tolerance(fleet, store, faults),
+                    confirms_by_replica: driver.confirms_by_replica(),
+                    stream: histories.stream.clone(),
+                    consumer: driver.consumer(deployment, store).filter(|_| consumes),
+                };
+                if !faults.is_empty() && data.may_lose_all(faults) {
+                    ctx.remark(LossNotJudged { store: store.name.value.clone(), is_cache: store.is_cache() });
+                }
+                Data::Store(Box::new(data))
+            }
+            Client::Jobs(_) => Data::Jobs,
+            Client::Records(records) => {
+                Data::Records { has_list: records.list.is_some(), is_delayed: !records.visible_within.0.is_zero() }
+            }
+            Client::Services(_) => return None,
+        };
+        let check = ctx.check("data", promise_to_keep(deployment, *client)).about(Subject::client(client.name()));
+        Some(Writer { check: Check { situation: situation.cloned(), ..check }, client: client.name().to_owned(), data })
+    };
+    fleet.clients.iter().filter_map(writer).collect()
+}
+
+/// The driver's tolerance, with what the servers have said. Drains may have a share of their own.
+fn live_tolerance(fleet: &Fleet<'_>, store: &Store, faults: &[FaultInterval]) -> Tolerance {
+    let deployment = fleet.ctx.deployment();
+    let mut tolerance = driver::for_store(store).tolerance(deployment, store);
+    if let Some((replicas, survey)) = tolerance.replicas.as_mut().zip(fleet.surveys.get(store.name.as_str())) {
+        replicas.acknowledges_alone_for = replicas.acknowledges_alone_for.or(survey.acknowledges_alone_for);
+    }
+    let may_lose = tolerance.share.as_ref().is_some_and(|share| share.allowance != Allowance::NONE);
+    if may_lose && faults.iter().any(|fault| fault.kind == DRAIN) {
+        tolerance.share = tolerance::drain_share(deployment).or(tolerance.share);
+    }
+    tolerance
+}
+
+/// The promise that what was acknowledged to the client is kept.
+fn promise_to_keep<'a>(deployment: Deployment<'a>, client: Client<'a>) -> &'a str {
+    match client {
+        Client::Store(store) | Client::Pinned(store, _) => driver::durability(store),
+        Client::Jobs(pipeline) => {
+            let of_objective = deployment.contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);
+            of_objective.or(pipeline.promise.as_ref()).map_or(expectation::REPLACES.id, |it| it.as_str())
+        }
+        Client::Records(records) => records.promise(),
+        Client::Services(_) => expectation::REPLACES.id,
+    }
+}
+
+/// The promise that the client can work again after a fault.
+pub fn promise_to_recover(deployment: Deployment<'_>, client: Client<'_>) -> String {
+    match client.store().map(|store| driver::for_store(store).tolerance(deployment, store)) {
+        Some(Tolerance { share: Some(share), .. }) => share.promise,
+        Some(Tolerance { persistence: Persistence::Never, .. }) => expectation::REPLACES.id.to_owned(),
+        _ => promise_to_keep(deployment, client).to_owned(),
+    }
+}

@@ -1,0 +1,190 @@
+//! The limits of each client's requests: those of the contract, or else the defaults for the kind of fault.
+
+use super::data::promise_to_recover;
+use super::servers;
+use crate::clients::checks::{SHORTEST_LIMIT, is_request_to, why_late};
+use crate::clients::client::SERVICES;
+use crate::clients::period::Period;
+use crate::clients::{Client, Histories, allowance};
+use gauntlet_core::checks::findings::WithoutPods;
+use gauntlet_core::checks::judge::{Demand, Excusable, Limit, UNAVAILABILITY};
+use gauntlet_core::checks::kinds::ALWAYS_A_POD;
+use gauntlet_core::duration::micros;
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::interval::{FaultInterval, Impact};
+use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::{Check, Finding, Situation, Subject, expectation, findings};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::history::{Attempt, OperationGroup};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+findings! {
+    PodsNotWatched = "pods-not-watched" => "its pods were not watched";
+}
+
+/// Until the cluster detects a lost node, connections also go to dead pods, and some clients need several attempts.
+const LIMIT_WITHOUT_NODE: Duration = Duration::from_secs(10);
+
+const UNNAMED: Situation = Situation::unplanned("fault", "during the fault", "after the fault");
+
+/// A time in which the load has met faults.
+pub(super) struct Part<'a> {
+    pub period: Option<&'a Period>,
+    pub window: TimeWindow,
+    pub faults: Vec<&'a FaultInterval>,
+}
+
+impl Part<'_> {
+    /// One for each client of data, and for each endpoint.
+    pub fn demands(&self, ctx: &ScenarioContext, clients: &[Client<'_>], histories: &Histories) -> Vec<Demand> {
+        let mut demands = Vec::new();
+        for &client in clients {
+            match client {
+                Client::Services(endpoints) => {
+                    demands.extend(endpoints.iter().filter_map(|it| self.for_endpoint(ctx, it, histories)))
+                }
+                Client::Store(_) | Client::Pinned(..) => demands.push(self.for_store(ctx, client)),
+                Client::Jobs(_) | Client::Records(_) => demands.push(self.for_application(ctx, client)),
+            }
+        }
+        for demand in &mut demands {
+            self.apply_stated_limits(ctx, demand);
+            if histories.load.looks_up {
+                let stores = clients.iter().filter(|client| client.store().is_some()).map(|it| it.name().to_owned());
+                demand.pods = ctx.pod_addresses();
+                demand.depends_on = stores.filter(|_| ctx.deployment().store(&demand.client).is_none()).collect();
+            }
+        }
+        demands
+    }
+
+    fn situation(&self) -> Situation {
+        self.period.map_or(UNNAMED, |period| period.situation.clone())
+    }
+
+    fn impacts(&self) -> BTreeSet<Impact> {
+        self.faults.iter().flat_map(|fault| &fault.targets).map(|target| target.impact).collect()
+    }
+
+    /// Whether no request has to fail, since pods are only stopped in order.
+    fn is_planned(&self) -> bool {
+        self.situation().is_planned() || self.impacts() == [Impact::Stopped].into()
+    }
+
+    /// Only the default limit of unavailability, for a client of this name.
+    fn usual(&self, ctx: &ScenarioContext, name: &str, promise: &str, excusable: Excusable) -> Demand {
+        let is_without_node = self.impacts().into_iter().any(Impact::is_of_node);
+        let limit = if is_without_node { LIMIT_WITHOUT_NODE } else { SHORTEST_LIMIT };
+        Demand {
+            check: ctx.check(UNAVAILABILITY, promise).when(self.situation()).about(Subject::client(name)),
+            client: name.to_owned(),
+            group: None,
+            window: self.window,
+            servers: BTreeSet::new(),
+            needs_spread: false,
+            unavailable_us: Limit { at_most: micros(limit), excusable },
+            failed_percent: None,
+            p99_us: None,
+            pods: vec![],
+            depends_on: vec![],
+        }
+    }
+
+    fn for_store(&self, ctx: &ScenarioContext, client: Client<'_>) -> Demand {
+        let is_pinned = matches!(client, Client::Pinned(..));
+        let excusable = if is_pinned { Excusable::LossOfMember } else { Excusable::Failover };
+        let usual = self.usual(ctx, client.name(), &promise_to_recover(ctx.deployment(), client), excusable);
+        Demand { servers: servers::behind_client(ctx, client), ..usual }
+    }
+
+    /// Real requests have the limits of their Service, also if that has one replica.
+    fn for_application(&self, ctx: &ScenarioContext, client: Client<'_>) -> Demand {
+        let excusable = Excusable::Downtime;
+        let situation = self.situation();
+        let endpoint = servers::hosts(client).first().and_then(|host| servers::endpoint_of(ctx, host));
+        let promise = endpoint.map_or(expectation::SERVES.id, |it| allowance::promise(ctx, it, &situation));
+        let mut demand = self.usual(ctx, client.name(), promise, excusable);
+        demand.servers = servers::behind_client(ctx, client);
+        let promised = endpoint.and_then(|it| allowance::promised_errors(ctx, it, &situation, self.is_planned()));
+        let share = promised.or_else(|| self.is_planned().then(|| allowance::default_errors(ctx, endpoint)));
+        demand.failed_percent = share.map(|share| Limit { at_most: share.0, excusable });
+        if let Some(limit) = endpoint.and_then(|it| ctx.deployment().serving(it)?.unavailable_at_most) {
+            demand.unavailable_us.at_most = micros(limit.0);
+        }
+        demand
+    }
+
+    /// `None` if a result says that the machine was too busy.
+    fn for_endpoint(&self, ctx: &ScenarioContext, endpoint: &Endpoint, histories: &Histories) -> Option<Demand> {
+        let is_replicated = endpoint.replicas > 1;
+        let excusable = if is_replicated { Excusable::Downtime } else { Excusable::LossOfMember };
+        let mut demand = Demand {
+            client: SERVICES.to_owned(),
+            group: Some(OperationGroup::Service(endpoint.name.clone())),
+            servers: servers::behind_endpoint(ctx, endpoint),
+            needs_spread: true,
+            ..self.usual(ctx, &endpoint.name, allowance::promise(ctx, endpoint, &self.situation()), excusable)
+        };
+        // An impaired server slows its client too.
+        let is_impaired = self.impacts().contains(&Impact::Impaired);
+        if let Some(slowness) = too_busy(histories, endpoint, self.window).filter(|_| !is_impaired) {
+            ctx.record(demand.check.unknown(slowness));
+            return None;
+        }
+        let objective = ctx.deployment().serving(endpoint);
+        let stated = |time: Duration| Limit { at_most: micros(time), excusable: Excusable::Impairment };
+        match objective.and_then(|it| it.unavailable_at_most) {
+            Some(limit) => demand.unavailable_us = stated(limit.0),
+            None if is_replicated && self.situation().is_planned() => {
+                always_a_pod(ctx, endpoint, demand.check.named(ALWAYS_A_POD), self.window)
+            }
+            None => {}
+        }
+        demand.p99_us = objective.and_then(|it| it.limits(self.is_planned()).p99).map(|limit| stated(limit.0));
+        demand.failed_percent = self.failures_at(ctx, endpoint);
+        Some(demand)
+    }
+
+    fn failures_at(&self, ctx: &ScenarioContext, endpoint: &Endpoint) -> Option<Limit<f64>> {
+        if let Some(share) = allowance::promised_errors(ctx, endpoint, &self.situation(), self.is_planned()) {
+            return Some(Limit { at_most: share.0, excusable: Excusable::Impairment });
+        }
+        // On the path of a probe every response is a success, also while a dependency is down.
+        let is_real = ctx.deployment().serving(endpoint).is_some_and(|objective| objective.url.is_some());
+        let excusable = if is_real { Excusable::Downtime } else { Excusable::Impairment };
+        let is_limited = self.is_planned() && endpoint.replicas > 1;
+        is_limited.then(|| Limit { at_most: allowance::default_errors(ctx, Some(endpoint)).0, excusable })
+    }
+
+    fn apply_stated_limits(&self, ctx: &ScenarioContext, demand: &mut Demand) {
+        let mut limits = self.period.iter().flat_map(|period| &period.limits);
+        let Some(stated) = limits.find(|limits| limits.subject == demand.check.subject_name()) else { return };
+        let excusable = Excusable::Nothing;
+        demand.check.promise = ctx.deployment().contract.promise_of(&stated.promise).to_owned();
+        demand.failed_percent = stated.errors_at_most.map(|share| Limit { at_most: share.0, excusable });
+        if let Some(limit) = stated.unavailable_at_most {
+            demand.unavailable_us = Limit { at_most: micros(limit), excusable };
+        }
+    }
+}
+
+/// An inconclusive finding if a busy machine explains the failed requests in `window`.
+fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> Option<Finding> {
+    let is_its = is_request_to(endpoint);
+    let in_time =
+        |attempt: &&Attempt| is_its(attempt) && (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us);
+    let attempts: Vec<&Attempt> = histories.get(SERVICES)?.attempts.iter().filter(in_time).collect();
+    why_late(attempts, endpoint)
+}
+
+/// Checks that a planned replacement always leaves a ready pod, however short the gap: real programs start more slowly
+/// than their stand-ins.
+fn always_a_pod(ctx: &ScenarioContext, endpoint: &Endpoint, check: Check, window: TimeWindow) {
+    ctx.record(match ctx.longest_without_pods(endpoint, window) {
+        Some(gap) if gap.to_us == gap.from_us => check.held(AsExpected),
+        Some(gap) => check.broken(WithoutPods { us: gap.to_us - gap.from_us }).at(gap.from_us / 1000),
+        None => check.unknown(PodsNotWatched),
+    });
+}

@@ -1,0 +1,89 @@
+//! Hands the histories of a fleet to the judge. A fleet ends only here, so that no scenario can leave one out.
+//!
+//! - `data`: what each client wrote, and what its store tolerates
+//! - `demands`: the limits of each client's requests
+//! - `servers`: which workloads answer a client, and whom they call
+//! - `measurements`: what is reported of requests without a limit
+
+mod data;
+mod demands;
+mod measurements;
+mod servers;
+
+pub(super) use data::promise_to_recover;
+
+use super::{Fleet, Histories, now_us};
+use gauntlet_core::checks::CheckInput;
+use gauntlet_core::checks::judge::Judgement;
+use gauntlet_core::interval::FaultInterval;
+use gauntlet_core::{CheckResult, Error, Situation};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_histories::checkers::TimeWindow;
+
+impl Fleet<'_> {
+    /// Stops the load, lets every client read its data back, and saves and judges the histories.
+    /// They are returned for the checks that a scenario adds.
+    ///
+    /// # Errors
+    /// A history could not be fetched. Failed read-backs are recorded in the history instead.
+    pub async fn finish(self) -> Result<Histories, Error> {
+        let mut histories = self.collect().await?;
+        histories.is_broken = self.judge(self.ctx, &histories).await.iter().any(CheckResult::is_broken);
+        self.remove().await.map(|()| histories)
+    }
+
+    /// Judges the histories so far, on the context of a preview.
+    ///
+    /// # Errors
+    /// A history could not be fetched.
+    pub async fn preview(&self, preview: &ScenarioContext) -> Result<Histories, Error> {
+        let histories = self.so_far("preview").await?;
+        self.judge(preview, &histories).await;
+        Ok(histories)
+    }
+
+    async fn judge(&self, ctx: &ScenarioContext, histories: &Histories) -> Vec<CheckResult> {
+        let all = ctx.fault_intervals();
+        let situation = all.is_empty().then_some(Situation::NoFault);
+        let faults = met_since(all, self.started_us);
+        let periods = self.periods.iter().filter(|_| situation.is_none());
+        let mut judgement = Judgement {
+            situations: periods.map(|period| (period.from_us, period.situation.clone())).collect(),
+            writers: data::writers(ctx, self, histories, &faults, situation.as_ref()),
+            faults,
+            ..Judgement::default()
+        };
+        if !judgement.faults.is_empty() {
+            judgement.workloads = servers::roles(ctx).await;
+            let parts = self.disturbed_parts(&judgement.faults);
+            judgement.demands = parts.iter().flat_map(|part| part.demands(ctx, &self.clients, histories)).collect();
+            judgement.demands.iter().for_each(|demand| measurements::report(ctx, histories, demand));
+        }
+        if judgement.clients().is_empty() {
+            return vec![];
+        }
+        histories.check(ctx, CheckInput::Judgement(judgement)).results
+    }
+
+    /// The times in which the load met a fault, whether the scenario has named them or not.
+    fn disturbed_parts<'p>(&'p self, faults: &'p [FaultInterval]) -> Vec<demands::Part<'p>> {
+        let stopped_us = self.stopped_us.get().copied().unwrap_or_else(now_us);
+        let unnamed = faults.first().map(|fault| (fault.window.from_us, None));
+        let named = self.periods.iter().map(|period| (period.from_us, Some(period)));
+        let begins: Vec<_> = unnamed.into_iter().chain(named).collect();
+        let ends = begins.iter().skip(1).map(|(from_us, _)| stopped_us.min(*from_us)).chain([stopped_us]);
+        let parts = begins.iter().zip(ends).map(|(&(from_us, period), to_us)| {
+            let window = TimeWindow { from_us, to_us };
+            let faults = faults.iter().filter(|fault| window.contains(fault.window.from_us)).collect();
+            demands::Part { period, window, faults }
+        });
+        parts.filter(|part| !part.faults.is_empty()).collect()
+    }
+}
+
+/// The faults and targets that clients have met who began at this time.
+fn met_since(mut faults: Vec<FaultInterval>, started_us: u64) -> Vec<FaultInterval> {
+    faults.retain(|fault| fault.window.to_us >= started_us);
+    faults.iter_mut().for_each(|fault| fault.targets.retain(|target| target.window.to_us >= started_us));
+    faults
+}

@@ -1,0 +1,118 @@
+//! Which workloads answer a client, and whom they call. Workloads are known by their keys.
+
+use crate::clients::Client;
+use crate::driver;
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_core::checks::judge::{Failover, Role};
+use gauntlet_core::connections::Peer;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::dns;
+use gauntlet_core::interval::workload_key;
+use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::manifests::selector;
+use gauntlet_engine::ScenarioContext;
+use kube::ResourceExt;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+fn key(workload: &WorkloadRef) -> String {
+    workload_key(&workload.namespace, &workload.name)
+}
+
+/// The workload of a store.
+pub(super) fn workload_of(deployment: Deployment<'_>, store: &Store) -> String {
+    let namespace = deployment.workload(&store.workload.value).map_or("default", |it| it.namespace.as_str());
+    workload_key(namespace, &store.workload.value)
+}
+
+/// The calls of each workload, by its settings and as observed, and how it stands the loss of a pod.
+pub(super) async fn roles(ctx: &ScenarioContext) -> BTreeMap<String, Role> {
+    let deployment = ctx.deployment();
+    // Without a driver it is unknown which member of a StatefulSet the others can do without.
+    let role =
+        |it: &WorkloadRef| Role { failover: (it.kind == "StatefulSet").then(Failover::default), ..Role::default() };
+    let mut roles: BTreeMap<String, Role> = ctx.workloads.iter().map(|it| (key(it), role(it))).collect();
+    for store in deployment.stores() {
+        let replicas = driver::for_store(store).tolerance(deployment, store).replicas;
+        let role = roles.entry(workload_of(deployment, store)).or_default();
+        role.failover = Some(replicas.map(|replicas| replicas.failover).unwrap_or_default());
+    }
+    let mut graph = ctx.connections();
+    match ctx.recent_calls().await {
+        Ok(recent) => graph.add(recent.edges().to_vec()),
+        Err(error) => ctx.note(format!("only earlier calls can excuse an outage: {error}")),
+    }
+    for edge in graph.edges().iter().filter(|edge| edge.from != edge.to) {
+        if let Some(role) = roles.get_mut(&workload_key(&edge.from.namespace, &edge.from.name)) {
+            role.calls.extend(behind_peer(ctx, &edge.to));
+        }
+    }
+    roles
+}
+
+fn behind_peer(ctx: &ScenarioContext, peer: &Peer) -> BTreeSet<String> {
+    if peer.kind == "Service" {
+        return behind_service(ctx, &peer.name, Some(&peer.namespace));
+    }
+    ctx.workloads.iter().filter(|it| it.namespace == peer.namespace && it.name == peer.name).map(key).collect()
+}
+
+/// The workloads whose pods a Service selects. One without a selector may lead to any store of its namespace, as that
+/// of Patroni does.
+fn behind_service(ctx: &ScenarioContext, name: &str, namespace: Option<&str>) -> BTreeSet<String> {
+    let is_named = |object: &&Value| object["kind"] == "Service" && object["metadata"]["name"] == name;
+    let snapshot = ctx.view().snapshot();
+    let mut servers = BTreeSet::new();
+    for service in ctx.deployed_objects().iter().filter(is_named) {
+        let own = service["metadata"]["namespace"].as_str().unwrap_or("default");
+        let labels: Option<BTreeMap<String, String>> = serde_json::from_value(service["spec"]["selector"].clone()).ok();
+        let is_behind = |workload: &&WorkloadRef| match &labels {
+            Some(labels) => workload.pods(&snapshot).any(|pod| selector::carries(pod.labels(), labels)),
+            None => ctx.deployment().stores().any(|store| store.workload.value == workload.name),
+        };
+        let near = ctx.workloads.iter().filter(|it| it.namespace == own && namespace.is_none_or(|asked| asked == own));
+        servers.extend(near.filter(is_behind).map(key));
+    }
+    servers
+}
+
+/// The workloads that answer at an endpoint, with the deployment's controller in front of them.
+pub(super) fn behind_endpoint(ctx: &ScenarioContext, endpoint: &Endpoint) -> BTreeSet<String> {
+    let mut servers = behind_service(ctx, &endpoint.service, Some(&endpoint.namespace));
+    if let Some((namespace, name)) = endpoint.entrance.as_ref().map(|entrance| &entrance.service) {
+        servers.extend(behind_service(ctx, name, Some(namespace)));
+    }
+    servers
+}
+
+/// The endpoint with this host, or that of the Service which it names.
+pub(super) fn endpoint_of<'a>(ctx: &'a ScenarioContext, host: &str) -> Option<&'a Endpoint> {
+    ctx.endpoints.iter().find(|endpoint| endpoint.is_outside() && endpoint.host() == host).or_else(|| {
+        let (name, namespace) = dns::service_of(host)?;
+        ctx.endpoints.iter().find(|it| it.service == name && namespace.is_none_or(|own| own == it.namespace))
+    })
+}
+
+/// The hosts that a client of data sends requests to, that of its writes first.
+pub(super) fn hosts(client: Client<'_>) -> Vec<&str> {
+    match client {
+        Client::Store(store) | Client::Pinned(store, _) => {
+            store.endpoints.iter().filter_map(|endpoint| endpoint.split(':').next()).collect()
+        }
+        Client::Jobs(pipeline) => vec![pipeline.submit.host()],
+        Client::Records(records) => vec![records.write.host(), records.read.host()],
+        Client::Services(_) => vec![],
+    }
+}
+
+/// The workloads that answer a client of data. A pooler or Sentinels may stand in front of a store.
+pub(super) fn behind_client(ctx: &ScenarioContext, client: Client<'_>) -> BTreeSet<String> {
+    let behind_host = |host| match (endpoint_of(ctx, host), dns::service_of(host)) {
+        (Some(endpoint), _) => behind_endpoint(ctx, endpoint),
+        (None, Some((name, namespace))) => behind_service(ctx, name, namespace),
+        (None, None) => BTreeSet::new(),
+    };
+    let own = client.store().map(|store| workload_of(ctx.deployment(), store));
+    hosts(client).into_iter().flat_map(behind_host).chain(own).collect()
+}

@@ -1,0 +1,36 @@
+//! The parts of a fleet's work, as the scenario names them.
+
+use gauntlet_core::Situation;
+use gauntlet_core::contract::objective::Percent;
+use std::time::Duration;
+
+/// The time from one situation until the next, or until the load stops.
+#[derive(Debug, Clone)]
+pub struct Period {
+    /// In microseconds since 1970.
+    pub from_us: u64,
+    pub situation: Situation,
+    pub limits: Vec<StatedLimits>,
+}
+
+/// Limits that the contract states for one period. They replace the default ones, and no fault excuses them.
+#[derive(Debug, Clone)]
+pub struct StatedLimits {
+    /// The name of an endpoint, a store, a pipeline or records.
+    pub subject: String,
+    pub promise: String,
+    pub unavailable_at_most: Option<Duration>,
+    pub errors_at_most: Option<Percent>,
+}
+
+impl StatedLimits {
+    /// Only a limit of the time without a success.
+    pub fn unavailability(subject: &str, promise: &str, limit: Duration) -> Self {
+        Self {
+            subject: subject.to_owned(),
+            promise: promise.to_owned(),
+            unavailable_at_most: Some(limit),
+            errors_at_most: None,
+        }
+    }
+}
