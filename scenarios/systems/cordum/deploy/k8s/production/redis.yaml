@@ -158,6 +158,10 @@ data:
       echo "waiting for the cluster to agree"
       sleep 1
     done
+    # A node that becomes a replica does not sync that to disk (finding 55).
+    for node in $nodes; do
+      echo "$node saves its role: $(cli -h "${node%:*}" CLUSTER SAVECONFIG)"
+    done
 ---
 apiVersion: v1
 kind: Service
