@@ -22,8 +22,12 @@ pub enum Anomaly {
     Phantom { what: Item, found: Item, refused: bool },
     /// Present more than once.
     Duplicate { what: Item, times: u32 },
-    /// `earlier` was acknowledged before `later` began, yet is ordered after it.
+    /// `earlier` had taken effect before `later` began, yet is ordered after it.
     Reordered { earlier: Item, later: Item },
+    /// Acknowledged with one sequence, and stored with another.
+    Moved { what: Item, acknowledged: u64, found: u64 },
+    /// One revision or sequence belongs to two writes.
+    SharedPosition { position: Item, first: Item, second: Item },
     /// Acknowledged while no quorum existed.
     AckedWithoutQuorum { what: Item, at_us: u64 },
     /// Read at `at_us` as `found`, after the write of the version `confirmed` was acknowledged.
@@ -34,6 +38,18 @@ pub enum Anomaly {
         found: Option<u64>,
         at_us: u64,
     },
+    /// Read as `found`, after another read had returned the later version `before`.
+    ReadWentBack {
+        what: Item,
+        before: u64,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        found: Option<u64>,
+        /// Absent for the final state.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        at_us: Option<u64>,
+    },
+    /// Read at `at_us` as `found`, before the write of that began.
+    ReadBeforeWrite { what: Item, found: Item, at_us: u64 },
     /// Missing at `at_us`, so long after its acknowledgement, though it is there in the end.
     NotVisible { what: Item, after_us: u64, at_us: u64 },
     /// Read with another value than the one that was written.
@@ -78,10 +94,10 @@ impl Anomaly {
             Self::Lost { .. } => AnomalyKind::Lost,
             Self::Phantom { .. } => AnomalyKind::Phantom,
             Self::Duplicate { .. } => AnomalyKind::Duplicate,
-            Self::Reordered { .. } => AnomalyKind::Reordered,
+            Self::Reordered { .. } | Self::Moved { .. } | Self::SharedPosition { .. } => AnomalyKind::Reordered,
             Self::AckedWithoutQuorum { .. } => AnomalyKind::AckedWithoutQuorum,
-            Self::StaleRead { .. } | Self::NotVisible { .. } => AnomalyKind::StaleRead,
-            Self::WrongValue { .. } => AnomalyKind::WrongValue,
+            Self::StaleRead { .. } | Self::ReadWentBack { .. } | Self::NotVisible { .. } => AnomalyKind::StaleRead,
+            Self::ReadBeforeWrite { .. } | Self::WrongValue { .. } => AnomalyKind::WrongValue,
             Self::WrongTotal { .. } => AnomalyKind::WrongTotal,
             Self::Undelivered { .. } => AnomalyKind::Undelivered,
             Self::Redelivered { .. } => AnomalyKind::Redelivered,
@@ -100,7 +116,9 @@ impl Anomaly {
     pub fn at_us(&self) -> Option<u64> {
         match self {
             Self::Lost { acked_us, .. } => Some(*acked_us),
+            Self::ReadWentBack { at_us, .. } => *at_us,
             Self::AckedWithoutQuorum { at_us, .. }
+            | Self::ReadBeforeWrite { at_us, .. }
             | Self::Redelivered { at_us, .. }
             | Self::FloorWentBack { at_us, .. }
             | Self::StaleRead { at_us, .. }
@@ -111,6 +129,8 @@ impl Anomaly {
             | Self::Duplicate { .. }
             | Self::WrongValue { .. }
             | Self::Reordered { .. }
+            | Self::Moved { .. }
+            | Self::SharedPosition { .. }
             | Self::Undelivered { .. }
             | Self::NotEnded { .. } => None,
         }

@@ -92,24 +92,56 @@ pub fn check_workers(history: &History, from_us: u64, to_us: u64, select: impl F
     worst.unwrap_or_else(|| check(history, from_us, to_us, 0, &select))
 }
 
-/// Every gap of every group that begins in the window, among the attempts that `select` picks.
-pub fn all_gaps(
+/// Every time without success that begins in the window and in which the client kept trying, among the attempts that
+/// `select` picks: for each group, and if `by_worker` for each of its workers. A time in which the client was idle
+/// divides a gap, and what was observed on either side of it stands.
+pub fn outages(
     history: &History,
     window: TimeWindow,
+    by_worker: bool,
     select: impl Fn(&Attempt) -> bool,
 ) -> Vec<(Option<&OperationGroup>, Gap)> {
-    let mut by_group: BTreeMap<Option<&OperationGroup>, Vec<&Attempt>> = BTreeMap::new();
+    let mut series: BTreeMap<(Option<&OperationGroup>, Option<u32>), Vec<&Attempt>> = BTreeMap::new();
     for attempt in history.attempts.iter().filter(|attempt| select(attempt)) {
-        by_group.entry(attempt.group.as_ref()).or_default().push(attempt);
+        series.entry((attempt.group.as_ref(), by_worker.then_some(attempt.process))).or_default().push(attempt);
     }
     // Attempts without a group count only where there are no groups.
-    if by_group.len() > 1 {
-        by_group.remove(&None);
+    if series.keys().any(|(group, _)| group.is_some()) {
+        series.retain(|(group, _), _| group.is_some());
     }
-    let of_group = |(group, attempts): (_, Vec<&Attempt>)| {
-        gaps(&attempts, window.from_us, window.to_us).into_iter().map(move |gap| (group, gap))
-    };
-    by_group.into_iter().flat_map(of_group).collect()
+    let mut outages = Vec::new();
+    for ((group, _), attempts) in series {
+        let busy = busy_times(&attempts);
+        for gap in gaps(&attempts, window.from_us, window.to_us) {
+            let part = |busy: &TimeWindow| Gap {
+                from_us: gap.from_us.max(busy.from_us),
+                to_us: gap.to_us.min(busy.to_us),
+                untried_us: 0,
+            };
+            let parts = busy.iter().map(part).filter(|part| part.length_us() > 0 && part.from_us <= window.to_us);
+            outages.extend(parts.map(|part| (group, part)));
+        }
+    }
+    outages
+}
+
+/// The times in which attempts followed each other with pauses of at most [`IDLE_US`].
+fn busy_times(attempts: &[&Attempt]) -> Vec<TimeWindow> {
+    let mut under_way: Vec<(u64, u64)> = attempts.iter().map(|attempt| under_way(attempt)).collect();
+    under_way.sort_unstable();
+    let mut busy: Vec<TimeWindow> = Vec::new();
+    for (from_us, to_us) in under_way {
+        match busy.last_mut() {
+            Some(last) if from_us.saturating_sub(last.to_us) <= IDLE_US => last.to_us = last.to_us.max(to_us),
+            _ => busy.push(TimeWindow { from_us, to_us }),
+        }
+    }
+    busy
+}
+
+/// When an attempt began and ended. One that never completed has no end.
+fn under_way(attempt: &Attempt) -> (u64, u64) {
+    (attempt.invoked.wall_us, attempt.completed.map_or(u64::MAX, |at| at.wall_us))
 }
 
 /// The number of failed requests out of a total.
@@ -142,7 +174,7 @@ pub fn worst_share(
             first += 1;
         }
         let share = Share { failed, of: (last - first + 1) as u64 };
-        let is_whole = at - window.from_us >= span_us;
+        let is_whole = at - window.from_us >= span_us && requests.get(last + 1).is_none_or(|(next, _)| next > at);
         if is_whole && share.of >= needed && share.failed * worst.of > worst.failed * share.of {
             worst = share;
         }
@@ -201,14 +233,14 @@ fn gaps(attempts: &[&Attempt], from_us: u64, to_us: u64) -> Vec<Gap> {
 }
 
 fn last_activity(attempts: &[&Attempt]) -> u64 {
-    let end = |attempt: &&Attempt| attempt.completed.unwrap_or(attempt.invoked).wall_us;
+    let end = |attempt: &&Attempt| attempt.ended_us();
     attempts.iter().map(end).max().unwrap_or(0)
 }
 
 fn longest_untried(attempts: &[&Attempt], gap: &Gap) -> u64 {
     let mut under_way: Vec<(u64, u64)> = attempts
         .iter()
-        .map(|attempt| (attempt.invoked.wall_us, attempt.completed.map_or(u64::MAX, |at| at.wall_us)))
+        .map(|attempt| under_way(attempt))
         .filter(|(begin, end)| *begin < gap.to_us && *end > gap.from_us)
         .collect();
     under_way.sort_unstable();

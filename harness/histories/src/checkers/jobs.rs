@@ -30,6 +30,7 @@ pub struct Report {
     pub accepted: Tally,
     pub ended: u64,
     pub failed: u64,
+    /// Submissions that may have made a job whose id is not known.
     pub unknown: u64,
     pub findings: Vec<Anomaly>,
     pub insufficient: Vec<Shortfall>,
@@ -178,7 +179,10 @@ impl Report {
                     accepted.entry(job.as_str()).or_insert(attempt.completed.unwrap_or_default().wall_us);
                     handed_out.entry(job).or_default().insert(name);
                 }
-                (Outcome::Ok, _) => self.insufficient.push(Shortfall::WithoutId { submission: name.clone() }),
+                (Outcome::Ok, _) => {
+                    self.unknown += 1;
+                    self.insufficient.push(Shortfall::WithoutId { submission: name.clone() });
+                }
                 (Outcome::Refused | Outcome::Failed, _) => self.failed += 1,
                 (Outcome::Unknown, _) => self.unknown += 1,
             }

@@ -24,6 +24,7 @@ pub mod jobs;
 pub mod latency;
 pub mod nats;
 pub mod nats_consumer;
+mod order;
 pub mod records;
 pub mod registers;
 pub mod revisions;
@@ -33,20 +34,44 @@ pub mod transfers;
 pub mod writes;
 
 #[cfg(test)]
-mod properties;
+mod model_tests;
 
 pub use anomaly::{Anomalies, Anomaly, AnomalyKind, Conclusion, Counted, Shortfall, Tally};
 
 use serde::{Deserialize, Serialize};
 
 /// A wall-clock interval, in microseconds since 1970, both ends included.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct TimeWindow {
     pub from_us: u64,
     pub to_us: u64,
 }
 
 impl TimeWindow {
+    pub fn overlaps(self, other: Self) -> bool {
+        self.from_us <= other.to_us && other.from_us <= self.to_us
+    }
+
+    pub fn length_us(self) -> u64 {
+        self.to_us.saturating_sub(self.from_us)
+    }
+
+    /// Begins so much earlier, and ends so much later.
+    #[must_use]
+    pub fn widened(self, before_us: u64, after_us: u64) -> Self {
+        Self { from_us: self.from_us.saturating_sub(before_us), to_us: self.to_us.saturating_add(after_us) }
+    }
+
+    /// The parts that lie in none of the `others`, in order.
+    pub fn without(self, others: &[Self]) -> Vec<Self> {
+        let cut = |part: Self, other: &Self| {
+            let before = Self { to_us: part.to_us.min(other.from_us), ..part };
+            let after = Self { from_us: part.from_us.max(other.to_us), ..part };
+            [before, after].into_iter().filter(|rest| rest.length_us() > 0)
+        };
+        others.iter().fold(vec![self], |parts, other| parts.into_iter().flat_map(|part| cut(part, other)).collect())
+    }
+
     pub fn contains(self, at_us: u64) -> bool {
         (self.from_us..=self.to_us).contains(&at_us)
     }

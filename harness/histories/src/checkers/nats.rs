@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::TimeWindow;
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall, Tally};
+use super::order::{Clock, Placed, inversions};
 use crate::history::{Attempt, Dump, History, Observation, Operation, Outcome, Reply};
 use crate::item::Item;
 
@@ -46,13 +47,15 @@ pub fn check(history: &History, stream: &str, needed: u64) -> Report {
     }
     let complete = history.is_complete(&Dump::Stream { stream: stream.to_owned() });
     let stored = stored(history, stream);
-    if complete {
-        report.judge_lost(&publishes, &stored);
-    } else {
+    let clock = Clock::new(history);
+    let replaced = replaced(&clock, &publishes, &stored);
+    report.judge_lost(&publishes, |msg_id| !stored.contains_key(msg_id) && (complete || replaced.contains(msg_id)));
+    if !complete {
         report.insufficient.push(Shortfall::NotReadToEnd { what: Item::Stream { name: stream.to_owned() } });
     }
     report.judge_stored(&publishes, &stored);
-    report.judge_order(&publishes, &stored);
+    report.judge_sequences(&publishes, &stored);
+    report.judge_order(&clock, &publishes, &stored);
     if report.published.acked < needed {
         let seen = report.published.acked;
         report.insufficient.push(Shortfall::TooFew { operations: Counted::Publishes, seen, needed });
@@ -66,7 +69,7 @@ pub fn check(history: &History, stream: &str, needed: u64) -> Report {
 pub fn acked_without_quorum(history: &History, stream: &str, without_quorum: &[TimeWindow]) -> Vec<Anomaly> {
     let publishes = publishes(history, stream);
     let mut begun: BTreeMap<&str, u64> = BTreeMap::new();
-    for (msg_id, attempt) in &publishes {
+    for (msg_id, attempt) in publishes.iter().filter(|(_, attempt)| !attempt.outcome.is_without_effect()) {
         let first = begun.entry(msg_id).or_insert(attempt.invoked.wall_us);
         *first = (*first).min(attempt.invoked.wall_us);
     }
@@ -75,7 +78,7 @@ pub fn acked_without_quorum(history: &History, stream: &str, without_quorum: &[T
         let is_within = |span: &&TimeWindow| span.from_us <= attempt.invoked.wall_us && at_us <= span.to_us;
         let span = without_quorum.iter().find(is_within)?;
         let is_earlier_duplicate =
-            !is_first_copy(attempt) && begun.get(msg_id).is_some_and(|first| *first < span.from_us);
+            sequence(attempt).is_none() && begun.get(msg_id).is_some_and(|first| *first < span.from_us);
         (attempt.is_ok() && !is_earlier_duplicate).then(|| Anomaly::AckedWithoutQuorum { what: message(msg_id), at_us })
     };
     publishes.iter().filter_map(finding).collect()
@@ -114,12 +117,29 @@ fn stored<'a>(history: &'a History, stream: &str) -> BTreeMap<&'a str, Vec<u64>>
     stored
 }
 
+/// The messages whose sequence went to another message afterwards. That shows a loss even without a complete dump.
+fn replaced<'a>(
+    clock: &Clock<'_>,
+    publishes: &[(&'a str, &Attempt)],
+    stored: &BTreeMap<&'a str, Vec<u64>>,
+) -> HashSet<&'a str> {
+    let mut in_order = publishes.to_vec();
+    in_order.sort_by_key(|(_, attempt)| clock.succeeded(attempt));
+    let acknowledged = || in_order.iter().filter_map(|(msg_id, attempt)| Some((sequence(attempt)?, *msg_id)));
+    let last_owners: HashMap<u64, &str> = acknowledged().chain(positions(stored)).collect();
+    acknowledged().filter(|(sequence, msg_id)| last_owners[sequence] != *msg_id).map(|(_, msg_id)| msg_id).collect()
+}
+
+/// Each sequence of the dump with its message.
+fn positions<'a>(stored: &BTreeMap<&'a str, Vec<u64>>) -> impl Iterator<Item = (u64, &'a str)> {
+    stored.iter().flat_map(|(msg_id, sequences)| sequences.iter().map(|sequence| (*sequence, *msg_id)))
+}
+
 impl Report {
-    /// An acknowledged message is lost if the stream has no message with its id.
-    fn judge_lost(&mut self, publishes: &[(&str, &Attempt)], stored: &BTreeMap<&str, Vec<u64>>) {
+    fn judge_lost(&mut self, publishes: &[(&str, &Attempt)], is_gone: impl Fn(&str) -> bool) {
         let mut judged = HashSet::new();
         for (msg_id, attempt) in publishes.iter().filter(|(_, attempt)| attempt.is_ok()) {
-            if !stored.contains_key(msg_id) && judged.insert(*msg_id) {
+            if is_gone(msg_id) && judged.insert(*msg_id) {
                 self.published.lost += 1;
                 let acked_us = attempt.completed.unwrap_or_default().wall_us;
                 self.findings.push(Anomaly::Lost { what: message(msg_id), acked_us, found: None });
@@ -147,35 +167,55 @@ impl Report {
         }
     }
 
-    /// Two messages are out of order where the first was acknowledged before the second was begun and yet has the
-    /// greater sequence. Publishes that overlap have no order. One sweep by sequence: it suffices to compare with
-    /// the message begun last of those before.
-    fn judge_order(&mut self, publishes: &[(&str, &Attempt)], stored: &BTreeMap<&str, Vec<u64>>) {
-        let mut seen = HashSet::new();
-        let mut placed: Vec<(u64, &str, &Attempt)> = publishes
-            .iter()
-            .filter(|(msg_id, attempt)| is_first_copy(attempt) && seen.insert(*msg_id))
-            .filter_map(|(msg_id, attempt)| Some((*stored.get(msg_id)?.first()?, *msg_id, *attempt)))
-            .collect();
-        placed.sort_by_key(|(sequence, ..)| *sequence);
-        let mut begun_last: Option<(&str, &Attempt)> = None;
-        for (_, msg_id, attempt) in placed {
-            if let Some((before_id, before)) = begun_last
-                && let Some(completed) = attempt.completed
-                && completed.wall_us < before.invoked.wall_us
+    /// A message has the sequence with which it was acknowledged, and no other message has that.
+    fn judge_sequences(&mut self, publishes: &[(&str, &Attempt)], stored: &BTreeMap<&str, Vec<u64>>) {
+        for (msg_id, attempt) in publishes {
+            if let Some(acknowledged) = sequence(attempt)
+                && let Some(sequences) = stored.get(msg_id)
+                && !sequences.contains(&acknowledged)
             {
-                self.findings.push(Anomaly::Reordered { earlier: message(msg_id), later: message(before_id) });
+                self.findings.push(Anomaly::Moved { what: message(msg_id), acknowledged, found: sequences[0] });
             }
-            if begun_last.is_none_or(|(_, last)| last.invoked.wall_us < attempt.invoked.wall_us) {
-                begun_last = Some((msg_id, attempt));
+        }
+        let mut owners = HashMap::new();
+        for (sequence, msg_id) in positions(stored) {
+            if let Some(other) = owners.insert(sequence, msg_id) {
+                let position = Item::Sequence { sequence };
+                self.findings.push(Anomaly::SharedPosition {
+                    position,
+                    first: message(other),
+                    second: message(msg_id),
+                });
             }
+        }
+    }
+
+    /// A message was stored by the publish that was acknowledged with its sequence. Without one, it was stored at any
+    /// time after its first publish that was not refused.
+    fn judge_order(&mut self, clock: &Clock<'_>, publishes: &[(&str, &Attempt)], stored: &BTreeMap<&str, Vec<u64>>) {
+        let mut possible = publishes.to_vec();
+        possible.retain(|(_, attempt)| !attempt.outcome.is_without_effect());
+        possible.sort_by_key(|(msg_id, attempt)| (*msg_id, sequence(attempt).is_none(), clock.began(attempt)));
+        possible.dedup_by_key(|(msg_id, _)| *msg_id);
+        let placed = possible.into_iter().filter_map(|(name, attempt)| {
+            // A message that is stored twice has no one place.
+            let [position] = stored.get(name)?[..] else { return None };
+            let not_after_us = sequence(attempt).and(clock.succeeded(attempt));
+            Some(Placed { name, position, not_before_us: clock.began(attempt), not_after_us })
+        });
+        for (earlier, later) in inversions(placed.collect()) {
+            self.findings.push(Anomaly::Reordered { earlier: message(earlier), later: message(later) });
         }
     }
 }
 
-/// An acknowledgement marked as duplicate refers to an earlier publish, so its times imply no order.
-fn is_first_copy(attempt: &Attempt) -> bool {
-    matches!(attempt.reply, Some(Reply::Publish { duplicate: false, .. })) && attempt.is_ok()
+/// The sequence with which this publish stored its message. An acknowledgement marked as duplicate refers to another
+/// publish, so it implies no order.
+fn sequence(attempt: &Attempt) -> Option<u64> {
+    match attempt.reply {
+        Some(Reply::Publish { sequence, duplicate: false }) if attempt.is_ok() => Some(sequence),
+        _ => None,
+    }
 }
 
 #[cfg(test)]

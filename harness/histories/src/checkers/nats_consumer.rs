@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::TimeWindow;
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
+use super::order::Clock;
 use crate::history::{Attempt, Dump, History, Observation, Operation, Reply};
 use crate::item::Item;
 
@@ -55,11 +56,12 @@ pub fn check(history: &History, stream: &str, consumer: &str, needed: u64, excus
     };
     let attempts: Vec<&Attempt> = history.attempts.iter().filter(|attempt| mine(&attempt.op)).collect();
     let given: Vec<(u64, &Attempt)> = attempts.iter().filter_map(|a| Some((sequence(a)?, *a))).collect();
-    let confirmed = confirmed(&given, excused);
+    let clock = Clock::new(history);
+    let confirmed = confirmed(&clock, &given, excused);
     let mut report = Report { confirmed: confirmed.len() as u64, ..Report::default() };
-    report.judge_redelivered(&given, &confirmed);
+    report.judge_redelivered(&clock, &given, &confirmed);
     let last = history.observations.iter().rev().find_map(|seen| final_floor(seen, stream, consumer));
-    report.judge_floors(&floors(&attempts), &prefixes(&given, &confirmed), excused, last);
+    report.judge_floors(&floors(&clock, &attempts), &prefixes(&given, &confirmed), excused, last);
     report.judge_undelivered(history, stream, consumer, &given);
     if report.confirmed < needed {
         let seen = report.confirmed;
@@ -85,13 +87,11 @@ struct Confirmed {
 }
 
 /// When the acknowledgement of each message was confirmed.
-fn confirmed(given: &[(u64, &Attempt)], excused: &[TimeWindow]) -> BTreeMap<u64, Confirmed> {
+fn confirmed(clock: &Clock<'_>, given: &[(u64, &Attempt)], excused: &[TimeWindow]) -> BTreeMap<u64, Confirmed> {
     let mut times: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
     for (sequence, attempt) in given {
-        if attempt.is_ok()
-            && let Some(at) = attempt.completed
-        {
-            times.entry(*sequence).or_default().push(at.wall_us);
+        if let Some(at_us) = clock.succeeded(attempt) {
+            times.entry(*sequence).or_default().push(at_us);
         }
     }
     let is_binding = |at: &u64| !is_excused(*at, excused);
@@ -116,17 +116,19 @@ fn prefixes(given: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) -> 
         *deliveries.entry(*sequence).or_default() += 1;
     }
     let mut since = 0;
-    let mut excused_us = 0;
+    let mut excused_us = None;
     let mut prefixes = Vec::new();
     for (sequence, times) in deliveries {
         match confirmed.get(&sequence) {
             Some(Confirmed { binding_us: Some(at), .. }) => {
                 since = since.max(*at);
-                if *at > excused_us {
+                if Some(*at) > excused_us {
                     prefixes.push((since, sequence));
                 }
             }
-            Some(Confirmed { binding_us: None, first_us }) if times == 1 => excused_us = excused_us.max(*first_us),
+            Some(Confirmed { binding_us: None, first_us }) if times == 1 => {
+                excused_us = excused_us.max(Some(*first_us))
+            }
             _ => break,
         }
     }
@@ -134,11 +136,16 @@ fn prefixes(given: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) -> 
 }
 
 impl Report {
-    fn judge_redelivered(&mut self, given: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) {
+    fn judge_redelivered(
+        &mut self,
+        clock: &Clock<'_>,
+        given: &[(u64, &Attempt)],
+        confirmed: &BTreeMap<u64, Confirmed>,
+    ) {
         let mut reported = BTreeSet::new();
         let mut forgotten = BTreeSet::new();
         for (sequence, attempt) in given {
-            let at_us = attempt.invoked.wall_us;
+            let at_us = clock.began(attempt);
             let Some(confirmed) = confirmed.get(sequence).filter(|confirmed| confirmed.first_us < at_us) else {
                 continue;
             };
@@ -202,10 +209,10 @@ struct Floor {
 }
 
 /// The reported floors, in request order.
-fn floors(attempts: &[&Attempt]) -> Vec<Floor> {
-    let floor = |attempt: &&Attempt| match (attempt.is_ok(), &attempt.reply, attempt.completed) {
-        (true, Some(Reply::Floor { floor }), Some(at)) => {
-            Some(Floor { asked_us: attempt.invoked.wall_us, answered_us: at.wall_us, floor: *floor })
+fn floors(clock: &Clock<'_>, attempts: &[&Attempt]) -> Vec<Floor> {
+    let floor = |attempt: &&Attempt| match attempt.reply {
+        Some(Reply::Floor { floor }) => {
+            Some(Floor { asked_us: clock.began(attempt), answered_us: clock.succeeded(attempt)?, floor })
         }
         _ => None,
     };

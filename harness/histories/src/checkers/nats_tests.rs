@@ -7,9 +7,26 @@ fn judge(attempts: Vec<Attempt>, messages: Vec<Observation>) -> Report {
     check(&history(attempts, messages, stream()), "S", 0)
 }
 
+fn acked(msg_id: &str, begin: u64, sequence: u64) -> Attempt {
+    Attempt { reply: Some(Reply::Publish { sequence, duplicate: false }), ..publish(msg_id, begin, Outcome::Ok) }
+}
+
+#[test]
+fn a_sequence_is_given_twice_only_after_a_loss() {
+    let publishes = || vec![acked("a", 0, 1), acked("b", 10, 1)];
+    let both = judge(publishes(), vec![stored_message(1, "a"), stored_message(2, "b")]);
+    assert_eq!(both.findings, [Anomaly::Moved { what: message("b"), acknowledged: 1, found: 2 }]);
+    let unread = check(&History { attempts: publishes(), observations: vec![] }, "S", 0);
+    for mut report in [judge(publishes(), vec![stored_message(1, "b")]), unread] {
+        assert_eq!(report.findings, [Anomaly::Lost { what: message("a"), acked_us: 5, found: None }]);
+        report.excuse(&[TimeWindow { from_us: 0, to_us: 5 }]);
+        assert_eq!(report.findings, []);
+    }
+}
+
 #[test]
 fn acknowledged_once_and_in_order_is_clean() {
-    let publishes = vec![publish("a", 0, Outcome::Ok), publish("b", 10, Outcome::Ok)];
+    let publishes = vec![acked("a", 0, 1), acked("b", 10, 2)];
     let report = judge(publishes, vec![stored_message(1, "a"), stored_message(2, "b")]);
     assert_eq!(report.conclude(), Conclusion::Clean);
     assert_eq!(report.published, Tally { acked: 2, lost: 0 });
@@ -24,23 +41,22 @@ fn missing_message_is_lost() {
 
 #[test]
 fn message_stored_twice_is_a_duplicate_but_read_twice_is_not() {
-    let twice = |first, second| {
-        judge(vec![publish("a", 0, Outcome::Ok)], vec![stored_message(first, "a"), stored_message(second, "a")])
-    };
+    let twice =
+        |first, second| judge(vec![acked("a", 0, 1)], vec![stored_message(first, "a"), stored_message(second, "a")]);
     assert!(matches!(&twice(1, 2).findings[..], [Anomaly::Duplicate { times: 2, .. }]));
     assert_eq!(twice(1, 1).conclude(), Conclusion::Clean);
 }
 
 #[test]
 fn later_publish_before_an_earlier_one_is_reordered() {
-    let publishes = vec![publish("a", 0, Outcome::Ok), publish("b", 10, Outcome::Ok)];
+    let publishes = vec![acked("a", 0, 2), acked("b", 10, 1)];
     let report = judge(publishes, vec![stored_message(1, "b"), stored_message(2, "a")]);
     assert!(matches!(&report.findings[..], [Anomaly::Reordered { earlier, .. }] if *earlier == message("a")));
 }
 
 #[test]
 fn overlapping_publishes_have_no_order() {
-    let publishes = vec![publish("a", 0, Outcome::Ok), publish("b", 3, Outcome::Ok)];
+    let publishes = vec![acked("a", 0, 2), acked("b", 3, 1)];
     let report = judge(publishes, vec![stored_message(1, "b"), stored_message(2, "a")]);
     assert_eq!(report.conclude(), Conclusion::Clean);
 }

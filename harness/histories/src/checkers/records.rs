@@ -7,6 +7,7 @@
 use std::collections::HashMap;
 
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
+use super::order::Clock;
 use crate::history::{Attempt, Dump, History, Observation, Operation, Reply};
 use crate::item::Item;
 
@@ -21,7 +22,7 @@ pub struct Found {
 impl Found {
     fn add(&mut self, attempt: &Attempt, anomaly: Anomaly) {
         self.anomalies.push(anomaly);
-        let at_us = attempt.completed.unwrap_or(attempt.invoked).wall_us;
+        let at_us = attempt.ended_us();
         self.first_us = Some(self.first_us.map_or(at_us, |first| first.min(at_us)));
     }
 }
@@ -61,16 +62,18 @@ struct ValueHistory<'a> {
 }
 
 /// Judges every write; at least `needed` must be acknowledged and read. With `only_final_state`,
-/// reads before the end do not count.
+/// a record may be missing before the end. It may never have another value.
 pub fn check(history: &History, needed: u64, only_final_state: bool) -> Report {
     let mut report = Report::default();
-    let mut by_value = seen(history, only_final_state);
+    let clock = Clock::new(history);
+    let mut by_value = seen(history);
     let mut unread = 0;
     let mut unlisted = 0;
     for write in &history.attempts {
         let Operation::WriteRecord { id, value } = &write.op else { continue };
         let id = if let Some(Reply::WriteRecord { id }) = &write.reply { id } else { id };
-        let seen = by_value.remove(value.as_str()).unwrap_or_default();
+        let mut seen = by_value.remove(value.as_str()).unwrap_or_default();
+        seen.reads.retain(|(read, found)| found.is_some() || (!only_final_state && clock.precedes(write, read)));
         report.judge(write, Item::Record { id: id.clone() }, value, &seen);
         unread += u64::from(write.is_ok() && seen.last.is_none());
         unlisted += u64::from(write.is_ok() && seen.last == Some(Some(value)) && seen.listed == 0);
@@ -79,9 +82,9 @@ pub fn check(history: &History, needed: u64, only_final_state: bool) -> Report {
     report
 }
 
-fn seen(history: &History, only_final_state: bool) -> HashMap<&str, ValueHistory<'_>> {
+fn seen(history: &History) -> HashMap<&str, ValueHistory<'_>> {
     let mut by_value: HashMap<&str, ValueHistory<'_>> = HashMap::new();
-    for read in history.attempts.iter().filter(|_| !only_final_state) {
+    for read in &history.attempts {
         if let Operation::ReadRecord { value } = &read.op
             && let Some(Reply::ReadRecord { found }) = &read.reply
         {
@@ -197,6 +200,7 @@ mod tests {
     #[test]
     fn a_record_that_may_be_held_back_only_has_to_be_there_in_the_end() {
         assert_eq!(check(&one(Outcome::Ok, None, Some("v"), 1), 1, true).conclude(), Conclusion::Clean);
+        assert_eq!(counts(&check(&one(Outcome::Ok, Some("w"), Some("v"), 1), 1, true)), [0, 0, 1, 0]);
         assert_eq!(counts(&check(&one(Outcome::Ok, None, None, 0), 1, true)), [1, 0, 0, 0]);
     }
 

@@ -1,13 +1,13 @@
-//! Checks reads of PostgreSQL registers against the versions that were acknowledged before them.
+//! Checks that the reads of PostgreSQL registers are linearizable.
 //!
 //! Each register has one writer with increasing versions, and a late write never lowers the version. So a read must see
-//! the last version that was acknowledged before the read began, or a later one: a write in flight or with unknown
-//! outcome may or may not be visible. The same client writes and reads a register, so its monotonic clock gives the
-//! order, even if the wall clock is set back.
+//! the highest version that was acknowledged or read before it began, or a later one whose write has begun. A write in
+//! flight or with unknown outcome may or may not be visible, but once it was read it stays.
 
 use std::collections::BTreeMap;
 
-use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
+use super::anomaly::{Anomaly, AnomalyKind, Conclusion, Counted, Shortfall};
+use super::order::Clock;
 use crate::history::{Attempt, History, Operation, Reply};
 use crate::item::Item;
 
@@ -21,89 +21,109 @@ pub struct Report {
 }
 
 impl Report {
+    /// Excludes the reads that a loss of writes explains. Versions that nobody had written remain.
+    pub fn excuse_losses(&mut self) {
+        self.findings.retain(|anomaly| anomaly.kind() != AnomalyKind::StaleRead);
+    }
+
     pub fn conclude(&self) -> Conclusion {
         Conclusion::new(&self.findings, &self.insufficient)
     }
 }
 
-/// The writes of one register.
-#[derive(Default)]
-struct Writes {
-    /// The time of each acknowledgement and the highest version acknowledged by then, in chronological order.
-    acknowledged: Vec<(u64, u64)>,
-    /// Every attempted version, and whether all its attempts were refused.
-    refused: BTreeMap<u64, bool>,
-}
+/// The highest version that was known at each time, in chronological order.
+struct Highest(Vec<(u64, u64)>);
 
-impl Writes {
-    fn add(&mut self, attempt: &Attempt, version: u64) {
-        *self.refused.entry(version).or_insert(true) &= attempt.outcome.is_without_effect();
-        if let Some(completed) = attempt.completed.filter(|_| attempt.is_ok()) {
-            self.acknowledged.push((completed.mono_us, version));
-        }
-    }
-
-    fn put_in_order(&mut self) {
-        self.acknowledged.sort_unstable();
+impl Highest {
+    fn new<'a>(clock: &Clock<'_>, versions: impl Iterator<Item = (&'a Attempt, u64)>) -> Self {
+        let timed = versions.filter_map(|(attempt, version)| Some((clock.succeeded(attempt)?, version)));
+        let mut known: Vec<(u64, u64)> = timed.collect();
+        known.sort_unstable();
         let mut highest = 0;
-        for (_, version) in &mut self.acknowledged {
+        for (_, version) in &mut known {
             highest = highest.max(*version);
             *version = highest;
         }
+        Self(known)
     }
 
-    /// The highest version that was acknowledged before that time.
-    fn newest_before(&self, at_us: u64) -> Option<u64> {
-        let before = self.acknowledged.partition_point(|(acked_us, _)| *acked_us < at_us);
-        before.checked_sub(1).map(|last| self.acknowledged[last].1)
+    fn before(&self, at_us: u64) -> Option<u64> {
+        let earlier = self.0.partition_point(|(known_us, _)| *known_us < at_us);
+        self.0[..earlier].last().map(|(_, version)| *version)
+    }
+}
+
+/// The operations on one register.
+#[derive(Default)]
+struct Register<'a> {
+    /// The attempts to write each version.
+    writes: BTreeMap<u64, Vec<&'a Attempt>>,
+    /// The answered reads, with what each found.
+    reads: Vec<(&'a Attempt, Option<u64>)>,
+}
+
+impl Register<'_> {
+    /// The anomaly of a read whose version no write explains.
+    fn unwritten(&self, clock: &Clock<'_>, what: &Item, read: &Attempt, version: u64) -> Option<Anomaly> {
+        let writes = self.writes.get(&version).map_or(&[][..], Vec::as_slice);
+        let possible = writes.iter().filter(|write| !write.outcome.is_without_effect());
+        let found = Item::Version { version };
+        let Some(first) = possible.min_by_key(|write| clock.began(write)) else {
+            return Some(Anomaly::Phantom { what: what.clone(), found, refused: !writes.is_empty() });
+        };
+        let at_us = read.ended_us();
+        clock.precedes(read, first).then(|| Anomaly::ReadBeforeWrite { what: what.clone(), found, at_us })
+    }
+
+    fn judge(&self, clock: &Clock<'_>, what: &Item, report: &mut Report) {
+        let writes = self.writes.iter().flat_map(|(version, writes)| writes.iter().map(|write| (*write, *version)));
+        let acknowledged = Highest::new(clock, writes);
+        let reads = self.reads.iter().filter_map(|(read, version)| Some((*read, (*version)?)));
+        let explained = reads.filter(|(read, version)| self.unwritten(clock, what, read, *version).is_none());
+        let seen = Highest::new(clock, explained);
+        for &(read, found) in &self.reads {
+            let began_us = clock.began(read);
+            let at_us = read.ended_us();
+            let is_newer = |version: &u64| found < Some(*version);
+            report.reads += u64::from(acknowledged.before(began_us).is_some());
+            if let Some(anomaly) = found.and_then(|version| self.unwritten(clock, what, read, version)) {
+                report.findings.push(anomaly);
+            } else if let Some(confirmed) = acknowledged.before(began_us).filter(is_newer) {
+                report.findings.push(Anomaly::StaleRead { what: what.clone(), confirmed, found, at_us });
+            } else if let Some(before) = seen.before(began_us).filter(is_newer) {
+                report.findings.push(Anomaly::ReadWentBack { what: what.clone(), before, found, at_us: Some(at_us) });
+            }
+        }
     }
 }
 
 /// Judges every read of a register. Fewer than `needed` reads after an acknowledged write are insufficient.
 pub fn check(history: &History, needed: u64) -> Report {
-    let writes = writes(history);
+    let clock = Clock::new(history);
     let mut report = Report::default();
-    let nothing = Writes::default();
-    for attempt in &history.attempts {
-        let Operation::ReadRegister { register } = &attempt.op else {
-            continue;
-        };
-        let Some(Reply::Register { version }) = &attempt.reply else {
-            continue;
-        };
-        let of_it = writes.get(register.as_str()).unwrap_or(&nothing);
-        let what = Item::Register { name: register.clone() };
-        if let Some(version) = version
-            && of_it.refused.get(version) != Some(&false)
-        {
-            let refused = of_it.refused.contains_key(version);
-            let phantom = Anomaly::Phantom { what: what.clone(), found: Item::Version { version: *version }, refused };
-            report.findings.push(phantom);
-        }
-        let Some(confirmed) = of_it.newest_before(attempt.invoked.mono_us) else { continue };
-        report.reads += 1;
-        if version.is_none_or(|version| version < confirmed) {
-            let at_us = attempt.completed.unwrap_or(attempt.invoked).wall_us;
-            report.findings.push(Anomaly::StaleRead { what, confirmed, found: *version, at_us });
-        }
+    for (name, register) in registers(history) {
+        register.judge(&clock, &Item::Register { name: name.to_owned() }, &mut report);
     }
     if report.reads < needed {
-        let operations = Counted::Reads;
-        let seen = report.reads;
-        report.insufficient.push(Shortfall::TooFew { operations, seen, needed });
+        report.insufficient.push(Shortfall::TooFew { operations: Counted::Reads, seen: report.reads, needed });
     }
     report
 }
 
-fn writes(history: &History) -> BTreeMap<&str, Writes> {
-    let mut writes: BTreeMap<&str, Writes> = BTreeMap::new();
+fn registers(history: &History) -> BTreeMap<&str, Register<'_>> {
+    let mut registers: BTreeMap<&str, Register<'_>> = BTreeMap::new();
     for attempt in &history.attempts {
-        if let Operation::SetRegister { register, version } = &attempt.op {
-            writes.entry(register).or_default().add(attempt, *version);
+        match (&attempt.op, &attempt.reply) {
+            (Operation::SetRegister { register, version }, _) => {
+                registers.entry(register).or_default().writes.entry(*version).or_default().push(attempt);
+            }
+            (Operation::ReadRegister { register }, Some(Reply::Register { version })) => {
+                registers.entry(register).or_default().reads.push((attempt, *version));
+            }
+            _ => {}
         }
     }
-    writes.values_mut().for_each(Writes::put_in_order);
-    writes
+    registers
 }
 
 #[cfg(test)]
@@ -156,6 +176,15 @@ mod tests {
             let report = judge(attempts.chain([read(found, read_at)]).collect());
             assert_eq!(report.findings.is_empty(), is_right, "{writes:?}, read at {read_at}: {found:?}");
         }
+    }
+
+    #[test]
+    fn a_loss_explains_a_read_that_goes_back_and_none_from_the_future() {
+        let mut report =
+            judge(vec![read(Some(1), 0), write(1, 10, Outcome::Unknown), read(Some(1), 20), read(None, 30)]);
+        assert!(matches!(report.findings[..], [Anomaly::ReadBeforeWrite { .. }, Anomaly::ReadWentBack { .. }]));
+        report.excuse_losses();
+        assert!(matches!(report.findings[..], [Anomaly::ReadBeforeWrite { at_us: 5, .. }]));
     }
 
     #[test]

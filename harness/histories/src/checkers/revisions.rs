@@ -1,11 +1,14 @@
-//! Checks acknowledged etcd writes against the revisions at which their keys were read: by a linearizable read from
-//! another member right after the write, and in the final dump. Every key is written once, so there is one correct
-//! answer. [`writes`](super::writes) reports keys that are missing from the final dump.
+//! Checks that writes to etcd and reads of their keys are linearizable in the order of their revisions. Each key is
+//! written once, read from another member right afterwards, and read again in the final dump.
+//!
+//! [`writes`](super::writes) reports acknowledged keys that are missing from the final dump. Their revisions may have
+//! been given again, which is no further anomaly.
 
 use std::collections::BTreeMap;
 
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
-use crate::history::{History, Observation, Operation, Reply, Stamp};
+use super::order::{Clock, Placed, inversions};
+use crate::history::{Attempt, History, Observation, Operation, Reply};
 use crate::item::Item;
 
 /// The result of checking the revisions.
@@ -14,7 +17,6 @@ pub struct Report {
     pub acknowledged: u64,
     /// Answered reads that began after the write of their key was acknowledged.
     pub reads: u64,
-    /// One for each key that was read at another revision, or not found.
     pub findings: Vec<Anomaly>,
     pub insufficient: Vec<Shortfall>,
 }
@@ -25,57 +27,138 @@ impl Report {
     }
 }
 
-/// Judges every read of a key whose write was acknowledged. Fewer than `needed` reads are insufficient.
+/// Judges every key that was written. Fewer than `needed` reads after an acknowledged write are insufficient.
 pub fn check(history: &History, needed: u64) -> Report {
-    let written = acknowledged(history);
-    let mut report = Report { acknowledged: written.len() as u64, ..Report::default() };
-    let mut wrong: BTreeMap<&str, Anomaly> = BTreeMap::new();
-    let mut compare = |key, (revision, acked): (u64, Stamp), found: Option<u64>| {
-        if found != Some(revision) {
-            let what = Item::KeyAtRevision { key: str::to_owned(key), revision };
-            let found = found.map(|revision| Item::Revision { revision });
-            wrong.entry(key).or_insert(Anomaly::Lost { what, acked_us: acked.wall_us, found });
-        }
-    };
-    for attempt in &history.attempts {
-        let Operation::Read { key } = &attempt.op else {
-            continue;
-        };
-        let Some(Reply::Read { revision }) = &attempt.reply else {
-            continue;
-        };
-        let Some(write) = written.get(key.as_str()).filter(|(_, acked)| acked.mono_us <= attempt.invoked.mono_us)
-        else {
-            continue;
-        };
-        report.reads += 1;
-        compare(key.as_str(), *write, *revision);
-    }
-    for seen in &history.observations {
-        if let Observation::Value { key, revision: Some(revision), .. } = seen
-            && let Some(write) = written.get(key.as_str())
-        {
-            compare(key.as_str(), *write, Some(*revision));
+    let clock = Clock::new(history);
+    let mut report = Report::default();
+    let mut placed = Vec::new();
+    for key in keys(history).values() {
+        report.acknowledged += u64::from(key.write.is_ok());
+        report.reads += key.reads.iter().filter(|(read, _)| clock.precedes(key.write, read)).count() as u64;
+        let Some((witness, revision)) = key.first_seen(&clock) else { continue };
+        match key.unwritten(&clock, witness, revision).or_else(|| key.changed(&clock, witness, revision)) {
+            Some(anomaly) => report.findings.push(anomaly),
+            None if key.last == Some(None) => {}
+            None => placed.push(key.placed(&clock, witness, revision)),
         }
     }
-    report.findings = wrong.into_values().collect();
+    report.findings.extend(out_of_order(placed));
     if report.reads < needed {
-        let operations = Counted::Reads;
-        let seen = report.reads;
-        report.insufficient.push(Shortfall::TooFew { operations, seen, needed });
+        report.insufficient.push(Shortfall::TooFew { operations: Counted::Reads, seen: report.reads, needed });
     }
     report
 }
 
-/// The revision of each acknowledged key, and when that was acknowledged.
-fn acknowledged(history: &History) -> BTreeMap<&str, (u64, Stamp)> {
-    let writes = history.attempts.iter().filter_map(|attempt| match (&attempt.op, &attempt.reply) {
-        (Operation::Write { key, .. }, Some(Reply::Revision { revision })) => {
-            Some((key.as_str(), (*revision, attempt.completed?)))
+/// What was seen of one key.
+struct Key<'a> {
+    name: &'a str,
+    write: &'a Attempt,
+    /// The answered reads, with the revision that each found.
+    reads: Vec<(&'a Attempt, Option<u64>)>,
+    /// Its revision in the final dump, if it was read there.
+    last: Option<Option<u64>>,
+}
+
+impl<'a> Key<'a> {
+    fn acknowledged(&self) -> Option<u64> {
+        match self.write.reply {
+            Some(Reply::Revision { revision }) => Some(revision),
+            _ => None,
         }
-        _ => None,
+    }
+
+    /// The witness of the key, which is the operation that first showed it, and the revision then.
+    /// A key that only the final dump shows has no witness.
+    fn first_seen(&self, clock: &Clock<'_>) -> Option<(Option<&'a Attempt>, u64)> {
+        let answers = self.reads.iter().copied().chain([(self.write, self.acknowledged())]);
+        let shown = answers.filter_map(|(attempt, revision)| Some((attempt, revision?)));
+        match shown.min_by_key(|(attempt, _)| clock.succeeded(attempt)) {
+            Some((attempt, revision)) => Some((Some(attempt), revision)),
+            None => Some((None, self.last??)),
+        }
+    }
+
+    /// The anomaly of a key that was seen though its write was refused, or had not begun.
+    fn unwritten(&self, clock: &Clock<'_>, witness: Option<&Attempt>, revision: u64) -> Option<Anomaly> {
+        let found = Item::Revision { revision };
+        if self.write.outcome.is_without_effect() {
+            return Some(Anomaly::Phantom { what: item(self.name), found, refused: true });
+        }
+        let early = witness.filter(|read| clock.precedes(read, self.write))?;
+        Some(Anomaly::ReadBeforeWrite { what: item(self.name), found, at_us: early.ended_us() })
+    }
+
+    /// The anomaly of a key that had another revision too, or was missing after its witness.
+    fn changed(&self, clock: &Clock<'_>, witness: Option<&Attempt>, first: u64) -> Option<Anomaly> {
+        let revision = self.acknowledged().unwrap_or(first);
+        let is_later = |read: &Attempt| witness.is_some_and(|witness| clock.precedes(witness, read));
+        let reads = self.reads.iter().filter(|(read, found)| found.is_some() || is_later(read));
+        let last = self.last.filter(|found| found.is_some() || !self.write.is_ok()).map(|found| (None, found));
+        let mut answers = reads.map(|(read, found)| (Some(read.ended_us()), *found)).chain(last);
+        let (at_us, found) = answers.find(|(_, found)| *found != Some(revision))?;
+        if !self.write.is_ok() {
+            return Some(Anomaly::ReadWentBack { what: item(self.name), before: revision, found, at_us });
+        }
+        let what = Item::KeyAtRevision { key: self.name.to_owned(), revision };
+        let found = found.map(|revision| Item::Revision { revision });
+        Some(Anomaly::Lost { what, acked_us: self.write.ended_us(), found })
+    }
+
+    /// The write took effect after it and every read that missed it began, and before its witness ended.
+    fn placed(&self, clock: &Clock<'_>, witness: Option<&Attempt>, revision: u64) -> Placed<'a> {
+        let misses = self.reads.iter().filter(|(_, found)| found.is_none());
+        Placed {
+            name: self.name,
+            position: revision,
+            not_before_us: misses.map(|(read, _)| clock.began(read)).fold(clock.began(self.write), u64::max),
+            not_after_us: witness.and_then(|witness| clock.succeeded(witness)),
+        }
+    }
+}
+
+fn item(key: &str) -> Item {
+    Item::Key { key: key.to_owned() }
+}
+
+/// Keys that share a revision, and revisions that contradict the order of the other writes.
+fn out_of_order(mut writes: Vec<Placed<'_>>) -> Vec<Anomaly> {
+    writes.sort_by_key(|write| (write.position, write.not_before_us));
+    let shared = writes.windows(2).filter(|pair| pair[0].position == pair[1].position).map(|pair| {
+        let position = Item::Revision { revision: pair[0].position };
+        Anomaly::SharedPosition { position, first: item(pair[0].name), second: item(pair[1].name) }
     });
-    writes.collect()
+    let mut found: Vec<Anomaly> = shared.collect();
+    writes.dedup_by_key(|write| write.position);
+    for (earlier, later) in inversions(writes) {
+        found.push(Anomaly::Reordered { earlier: item(earlier), later: item(later) });
+    }
+    found
+}
+
+fn keys(history: &History) -> BTreeMap<&str, Key<'_>> {
+    let mut keys = BTreeMap::new();
+    for write in &history.attempts {
+        if let Operation::Write { key: name, .. } = &write.op {
+            keys.insert(name.as_str(), Key { name, write, reads: vec![], last: None });
+        }
+    }
+    for read in &history.attempts {
+        if let Operation::Read { key } = &read.op
+            && let Some(Reply::Read { revision }) = read.reply
+            && let Some(key) = keys.get_mut(key.as_str())
+        {
+            key.reads.push((read, revision));
+        }
+    }
+    for seen in &history.observations {
+        if let Observation::Value { key, value, revision } = seen
+            && value.is_some() == revision.is_some()
+            && let Some(key) = keys.get_mut(key.as_str())
+        {
+            key.last = Some(*revision);
+        }
+    }
+    keys
 }
 
 #[cfg(test)]
@@ -116,6 +199,14 @@ mod tests {
             let report = check(&history, 0);
             assert_eq!(report.findings.len(), wrong, "{read_at} {found:?} {in_the_end:?}");
         }
+    }
+
+    #[test]
+    fn a_revision_is_given_twice_only_after_a_loss() {
+        let judge =
+            |last| check(&history(vec![put("a", 7, 0), put("b", 7, 10)], vec![seen("a", last)], Dump::Values), 0);
+        assert!(matches!(judge(Some(7)).findings[..], [Anomaly::SharedPosition { .. }]));
+        assert_eq!(judge(None).findings, []);
     }
 
     #[test]

@@ -31,8 +31,12 @@ fn anomaly(anomaly: &Anomaly) -> String {
         }
         Anomaly::Duplicate { what, times } => format!("{what} appears {times} times"),
         Anomaly::Reordered { earlier, later } => {
-            format!("{earlier} was acknowledged before {later} was sent, but is ordered after it")
+            format!("{earlier} was stored before {later}, but is ordered after it")
         }
+        Anomaly::Moved { what, acknowledged, found } => {
+            format!("{what} was acknowledged with sequence {acknowledged}, but is stored with sequence {found}")
+        }
+        Anomaly::SharedPosition { position, first, second } => format!("{first} and {second} both got {position}"),
         Anomaly::AckedWithoutQuorum { what, .. } => {
             format!("{what} was acknowledged while there was no quorum")
         }
@@ -42,6 +46,13 @@ fn anomaly(anomaly: &Anomaly) -> String {
         Anomaly::StaleRead { what, confirmed, found: None, .. } => {
             format!("{what} was missing after version {confirmed} was acknowledged")
         }
+        Anomaly::ReadWentBack { what, before, found: Some(found), .. } => {
+            format!("{what} was read in version {found} after version {before} had been read")
+        }
+        Anomaly::ReadWentBack { what, before, found: None, .. } => {
+            format!("{what} was missing after version {before} had been read")
+        }
+        Anomaly::ReadBeforeWrite { what, found, .. } => format!("{what} was read in {found} before that was written"),
         Anomaly::NotVisible { what, after_us, .. } => {
             format!("{what} was not found {} after it was acknowledged", milliseconds(*after_us))
         }

@@ -34,7 +34,7 @@ pub fn check(history: &History, needed: u64) -> Report {
             (Operation::Total { expected }, Some(Reply::Total { total })) => {
                 report.reads += 1;
                 if total != expected {
-                    let at_us = attempt.completed.unwrap_or(attempt.invoked).wall_us;
+                    let at_us = attempt.ended_us();
                     report.findings.push(Anomaly::WrongTotal { expected: *expected, total: *total, at_us });
                 }
             }

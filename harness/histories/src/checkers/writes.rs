@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::TimeWindow;
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall, Tally};
+use super::order::Clock;
 use crate::history::{Attempt, Dump, History, Observation, Operation, Outcome, Reply};
 use crate::item::Item;
 
@@ -66,13 +67,14 @@ impl Report {
 /// Judges every write of the history against its final state.
 pub fn check(history: &History, needs: Needs) -> Report {
     let mut report = Report::default();
+    let clock = Clock::new(history);
     let values = read_back(history);
     for (key, writes) in writes_by_key(history) {
         for write in &writes {
             report.count(write);
         }
         match values.get(key) {
-            Some(found) => report.judge_key(key, &writes, found.as_deref()),
+            Some(found) => report.judge_key(&clock, key, &writes, found.as_deref()),
             None => report.unread += writes.iter().filter(|write| write.attempt.is_ok()).count() as u64,
         }
     }
@@ -94,18 +96,6 @@ struct Write<'a> {
     attempt: &'a Attempt,
     value: &'a str,
     confirmed: bool,
-}
-
-impl Write<'_> {
-    /// Acknowledged before `other` was begun, on one client's clock or, between clients, on the wall clock.
-    fn precedes(&self, other: &Write<'_>) -> bool {
-        let Some(completed) = self.attempt.completed else { return false };
-        if self.attempt.client == other.attempt.client {
-            completed.mono_us < other.attempt.invoked.mono_us
-        } else {
-            completed.wall_us < other.attempt.invoked.wall_us
-        }
-    }
 }
 
 fn writes_by_key(history: &History) -> BTreeMap<&str, Vec<Write<'_>>> {
@@ -163,29 +153,19 @@ impl Report {
 
     /// The key may hold any value that no acknowledged write definitely replaced. An acknowledged write is lost if the
     /// key is missing, or if the value found was definitely written before it.
-    fn judge_key(&mut self, key: &str, writes: &[Write<'_>], found: Option<&str>) {
-        let source = found.map(|value| (value, writes.iter().find(|write| write.value == value)));
-        if let Some((value, None)) = source {
-            let what = Item::Key { key: key.to_owned() };
-            let found = Item::Value { value: value.to_owned() };
-            self.phantoms.push(Anomaly::Phantom { what, found, refused: false });
-            return;
-        }
-        let source = source.and_then(|(_, write)| write);
-        if let Some(write) = source
-            && write.attempt.outcome.is_without_effect()
+    fn judge_key(&mut self, clock: &Clock<'_>, key: &str, writes: &[Write<'_>], found: Option<&str>) {
+        let of_value = || writes.iter().filter(|write| Some(write.value) == found).map(|write| write.attempt);
+        let sources = || of_value().filter(|source| !source.outcome.is_without_effect());
+        if let Some(value) = found
+            && sources().next().is_none()
         {
             let what = Item::Key { key: key.to_owned() };
-            let found = Item::Value { value: write.value.to_owned() };
-            self.phantoms.push(Anomaly::Phantom { what, found, refused: true });
+            let found = Item::Value { value: value.to_owned() };
+            self.phantoms.push(Anomaly::Phantom { what, found, refused: of_value().next().is_some() });
+            return;
         }
         for write in writes.iter().filter(|write| write.attempt.is_ok()) {
-            let lost = match source {
-                None => true,
-                // A write without known completion may have taken effect at any later time.
-                Some(source) => source.attempt.outcome == Outcome::Ok && source.precedes(write),
-            };
-            if lost {
+            if sources().all(|source| clock.precedes(source, write.attempt)) {
                 self.lose(key, write, found);
             }
         }

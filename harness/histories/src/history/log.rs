@@ -28,6 +28,11 @@ impl Attempt {
     pub fn is_ok(&self) -> bool {
         self.outcome == Outcome::Ok
     }
+
+    /// When it completed, or else when it began, on the wall clock.
+    pub fn ended_us(&self) -> u64 {
+        self.completed.unwrap_or(self.invoked).wall_us
+    }
 }
 
 /// Every operation in order of invocation, and what was read back afterwards.

@@ -1,0 +1,120 @@
+//! Each checker against a model, on random small histories.
+//!
+//! The models share no code with the checkers. Those of stores try every order of the operations on a sequential
+//! store; those of times look at every instant. Seeds are fixed, and a failure prints its history.
+
+mod pipelines;
+mod stores;
+mod times;
+
+use std::fmt::Debug;
+
+use rand::rngs::StdRng;
+use rand::{Rng, SeedableRng};
+
+use super::testing::attempt;
+use crate::history::{Attempt, History, Operation, Outcome, Reply};
+
+const CASES: u64 = 10_000;
+const SECOND: u64 = 1_000_000;
+
+struct Dice(StdRng);
+
+impl Dice {
+    fn below(&mut self, end: u64) -> u64 {
+        self.0.random_range(0..end)
+    }
+
+    fn one_in(&mut self, times: u64) -> bool {
+        self.below(times) == 0
+    }
+
+    fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[self.0.random_range(0..choices.len())]
+    }
+
+    /// An operation that succeeds. Times are a few whole seconds, so that operations often touch or overlap.
+    fn answered(&mut self, op: Operation, reply: Reply) -> Attempt {
+        let begin = self.below(12) * SECOND;
+        attempt(op, begin, Some(begin + self.below(4) * SECOND), Outcome::Ok, Some(reply))
+    }
+
+    /// An operation with any outcome.
+    fn tried(&mut self, op: Operation, reply: Reply) -> Attempt {
+        let answered = self.answered(op, reply);
+        if self.below(5) < 3 {
+            return answered;
+        }
+        let outcome = self.pick(&[Outcome::Unknown, Outcome::Unknown, Outcome::Failed, Outcome::Refused]);
+        let completed = answered.completed.filter(|_| outcome != Outcome::Unknown || !self.one_in(3));
+        Attempt { outcome, completed, reply: None, ..answered }
+    }
+
+    /// The same events as recorded by two clients whose monotonic clocks differ, or by one whose wall clock is set.
+    fn with_other_clocks(&mut self, history: &History) -> History {
+        let mut history = history.clone();
+        let has_two = self.one_in(2);
+        let set_at = self.below(12) * SECOND;
+        for attempt in &mut history.attempts {
+            let is_second = has_two && self.one_in(2);
+            if is_second {
+                attempt.client = "d".into();
+            }
+            for stamp in std::iter::once(&mut attempt.invoked).chain(&mut attempt.completed) {
+                stamp.wall_us += if !has_two && stamp.mono_us < set_at { 20 * SECOND } else { 0 };
+                stamp.mono_us += if is_second { 20 * SECOND } else { 0 };
+            }
+        }
+        history
+    }
+}
+
+/// Runs a comparison, which returns whether its history was correct. Neither kind of history may be rare.
+fn compare(case: impl Fn(&mut Dice) -> bool) {
+    let correct = (0..CASES).filter(|seed| case(&mut Dice(StdRng::seed_from_u64(*seed)))).count() as u64;
+    assert!(correct.min(CASES - correct) >= CASES / 20, "{correct} of {CASES} histories are correct");
+}
+
+/// Asserts that a checker has findings exactly if the model rejects the history.
+#[track_caller]
+fn agree(is_correct: bool, findings: &[impl Debug], history: &History) -> bool {
+    assert_eq!(findings.is_empty(), is_correct, "{findings:?} in {history:#?}");
+    is_correct
+}
+
+fn begin(attempt: &Attempt) -> u64 {
+    attempt.invoked.mono_us
+}
+
+fn end(attempt: &Attempt) -> u64 {
+    attempt.completed.map_or(u64::MAX, |at| at.mono_us)
+}
+
+/// A sequential system.
+struct Model<'a, State> {
+    /// The state after an operation; `None` if its reply is impossible in this state.
+    step: &'a dyn Fn(&State, &Attempt) -> Option<State>,
+    /// Whether the state is the one that was read in the end.
+    is_final: &'a dyn Fn(&State) -> bool,
+}
+
+impl<State: Default> Model<'_, State> {
+    /// Whether some order explains the history. It has every success, any of the operations with an unknown outcome,
+    /// and nothing before a success that had ended when it began.
+    fn explains(&self, history: &History) -> bool {
+        let possible = history.attempts.iter().filter(|it| matches!(it.outcome, Outcome::Ok | Outcome::Unknown));
+        self.search(&State::default(), &possible.collect::<Vec<_>>())
+    }
+
+    fn search(&self, state: &State, left: &[&Attempt]) -> bool {
+        if !left.iter().any(|attempt| attempt.is_ok()) && (self.is_final)(state) {
+            return true;
+        }
+        (0..left.len()).any(|place| {
+            let mut rest = left.to_vec();
+            let next = rest.remove(place);
+            let is_too_early = rest.iter().any(|other| other.is_ok() && end(other) < begin(next));
+            !is_too_early && (self.step)(state, next).is_some_and(|state| self.search(&state, &rest))
+        })
+    }
+}

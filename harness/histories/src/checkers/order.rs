@@ -1,0 +1,68 @@
+//! The order in which operations happened, and where the order of a store contradicts it.
+
+use std::collections::HashMap;
+
+use crate::history::{Attempt, History, Stamp};
+
+/// One time line for all clients of a history, in microseconds since 1970. It follows each client's monotonic clock
+/// from its first reading of the wall clock, so a wall clock that is set later reorders nothing.
+pub(super) struct Clock<'a> {
+    first: HashMap<&'a str, Stamp>,
+}
+
+impl<'a> Clock<'a> {
+    pub fn new(history: &'a History) -> Self {
+        let mut first = HashMap::new();
+        for attempt in &history.attempts {
+            let known = first.entry(attempt.client.as_str()).or_insert(attempt.invoked);
+            *known = attempt.invoked.min(*known);
+        }
+        Self { first }
+    }
+
+    pub fn began(&self, attempt: &Attempt) -> u64 {
+        self.at(attempt, attempt.invoked)
+    }
+
+    /// `None` unless it succeeded: an operation with an unknown outcome may take effect at any later time.
+    pub fn succeeded(&self, attempt: &Attempt) -> Option<u64> {
+        attempt.completed.filter(|_| attempt.is_ok()).map(|stamp| self.at(attempt, stamp))
+    }
+
+    /// Whether `earlier` had succeeded before `later` began.
+    pub fn precedes(&self, earlier: &Attempt, later: &Attempt) -> bool {
+        self.succeeded(earlier).is_some_and(|at_us| at_us < self.began(later))
+    }
+
+    fn at(&self, attempt: &Attempt, stamp: Stamp) -> u64 {
+        let first = self.first.get(attempt.client.as_str()).unwrap_or(&stamp);
+        first.wall_us.saturating_add(stamp.mono_us.saturating_sub(first.mono_us))
+    }
+}
+
+/// A write with its position in the order of a store, and the times between which it took effect.
+pub(super) struct Placed<'a> {
+    pub name: &'a str,
+    pub position: u64,
+    pub not_before_us: u64,
+    pub not_after_us: Option<u64>,
+}
+
+/// Each write that took effect before one with a lower position, together with that one. Writes that overlap have no
+/// order. In one sweep by position it suffices to compare with the write that began last.
+pub(super) fn inversions(mut writes: Vec<Placed<'_>>) -> Vec<(&str, &str)> {
+    writes.sort_by_key(|write| (write.position, write.not_before_us));
+    let mut found = Vec::new();
+    let mut begun_last: Option<&Placed<'_>> = None;
+    for write in &writes {
+        if let Some(last) = begun_last
+            && write.not_after_us.is_some_and(|at_us| at_us < last.not_before_us)
+        {
+            found.push((write.name, last.name));
+        }
+        if begun_last.is_none_or(|last| last.not_before_us < write.not_before_us) {
+            begun_last = Some(write);
+        }
+    }
+    found
+}
