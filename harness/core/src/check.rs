@@ -363,7 +363,15 @@ impl Check {
 
     pub fn with_outcome(&self, outcome: Outcome, finding: impl Into<Finding>) -> CheckResult {
         let finding = finding.into();
-        CheckResult { check: self.clone(), outcome, unconfirmed_outcome: None, finding, metrics: vec![], moment: None }
+        CheckResult {
+            check: self.clone(),
+            outcome,
+            unconfirmed_outcome: None,
+            finding,
+            metrics: vec![],
+            moment: None,
+            recorded_ms: None,
+        }
     }
 
     /// Whether `other` may be the same check from an equal run that randomly chose other pods.
@@ -424,6 +432,9 @@ pub struct CheckResult {
     /// When the promise was broken, where that is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moment: Option<Moment>,
+    /// When a broken result was recorded, in milliseconds since 1970. Nothing that happened later has caused it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recorded_ms: Option<u64>,
 }
 
 impl CheckResult {

@@ -2,12 +2,16 @@
 //!
 //! [`Observations::judge`] is the only way to `passed`. It requires proof that every fault took effect and was healed,
 //! a clean control for each fault, and at least one check that held, warned or whose failure is accepted.
-//! If any of these is missing, the verdict is inconclusive.
+//! If any of these is missing, the verdict is inconclusive, unless a failure was proven before.
+
+mod proven;
 
 use crate::capability::Capability;
 use crate::cause::Explanation;
-use crate::check::{Check, CheckResult, Metric, Outcome, Situation};
+use crate::check::{Check, CheckResult, Metric, Outcome};
+use crate::coverage::Coverage;
 use crate::finding::Finding;
+use crate::interval::FaultInterval;
 use crate::proof::Proof;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -74,8 +78,14 @@ pub struct FaultRecord {
     /// When it was injected, in milliseconds since 1970.
     #[serde(default)]
     pub at_ms: u64,
+    /// What it hit, and for how long.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub interval: Option<FaultInterval>,
     /// Proof that the fault took effect.
     pub effect: Proof,
+    /// When its healing began, in milliseconds since 1970. Absent if the scenario ended before.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub healing_ms: Option<u64>,
     /// Proof that the fault is healed.
     pub healed: Proof,
     /// The same load without the fault was clean.
@@ -87,7 +97,16 @@ impl FaultRecord {
     pub fn new(id: FaultId, description: impl Into<String>, control: Control) -> Self {
         let effect = Proof::unchecked();
         let healed = Proof::unchecked();
-        Self { id, description: description.into(), at_ms: 0, effect, healed, control }
+        Self {
+            id,
+            description: description.into(),
+            at_ms: 0,
+            interval: None,
+            healing_ms: None,
+            effect,
+            healed,
+            control,
+        }
     }
 
     fn gaps(&self) -> impl Iterator<Item = Reason> + '_ {
@@ -137,6 +156,12 @@ pub struct Observations {
     /// What is known of the causes of broken checks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub explanations: Vec<Explanation>,
+    /// Errors that ended the scenario early, or left a fault in place. What was seen before them stands.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub errors: Vec<String>,
+    /// What the scenario has tested of each workload.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub coverage: Vec<Coverage>,
 }
 
 /// Proof that a verdict came from [`Observations::judge`]. The only other way to construct it is to deserialize a run's
@@ -160,7 +185,7 @@ impl Passed {
 #[serde(rename_all = "kebab-case", tag = "verdict")]
 pub enum Verdict {
     Passed(Passed),
-    /// At least one check is broken, and every fault was proven.
+    /// At least one check is broken, and the faults up to then were proven.
     Failed,
     /// Neither a pass nor a failure could be established.
     Inconclusive {
@@ -189,6 +214,10 @@ pub enum Reason {
     /// A check whose outcome is unknown.
     Undecided {
         check: Check,
+    },
+    /// The scenario was asked for by its full name, and would have been skipped.
+    NotRun {
+        reason: SkipReason,
     },
     /// An error kept Gauntlet from doing its work.
     Error {
@@ -232,6 +261,17 @@ impl Verdict {
         Self::Inconclusive { reasons: vec![Reason::Error { message: message.into() }] }
     }
 
+    /// The verdict of a scenario that was asked for by its full name. It stays skipped only if another scenario has
+    /// already kept the run from passing.
+    #[must_use]
+    pub fn required(self) -> Self {
+        match self {
+            Self::Skipped { reason: SkipReason::Stopped | SkipReason::NotStarted } => self,
+            Self::Skipped { reason } => Self::Inconclusive { reasons: vec![Reason::NotRun { reason }] },
+            other => other,
+        }
+    }
+
     /// One word, as tables and reports show it.
     pub fn word(&self) -> &'static str {
         match self {
@@ -252,11 +292,13 @@ impl Verdict {
 impl Observations {
     /// Derives the verdict from these observations alone.
     pub fn judge(&self) -> Verdict {
-        let is_broken = self.checks.iter().any(CheckResult::is_broken);
-        // A check that is broken without a fault needs no fault proofs.
-        if self.checks.iter().any(|result| result.is_broken() && result.check.situation == Some(Situation::NoFault)) {
+        if self.checks.iter().any(|result| self.is_proven_failure(result)) {
             return Verdict::Failed;
         }
+        if !self.errors.is_empty() {
+            return Verdict::Inconclusive { reasons: self.unproven() };
+        }
+        let is_broken = self.checks.iter().any(CheckResult::is_broken);
         if let Some(capability) = self.lacking
             && !is_broken
         {
@@ -276,7 +318,7 @@ impl Observations {
         if is_nothing_judged && !self.checks.is_empty() && self.faults.is_empty() {
             return Verdict::Skipped { reason: self.not_judged() };
         }
-        let mut reasons: Vec<Reason> = self.faults.iter().flat_map(FaultRecord::gaps).collect();
+        let mut reasons = self.unproven();
         if self.faults.is_empty() && !self.without_fault {
             reasons.push(Reason::NoFault);
         }
@@ -285,9 +327,6 @@ impl Observations {
             reasons.push(Reason::NoCheck);
         } else if confirmed == 0 {
             reasons.push(Reason::NothingConfirmed);
-        }
-        if reasons.is_empty() && is_broken {
-            return Verdict::Failed;
         }
         let unknown = self.checks.iter().filter(|result| result.outcome == Outcome::Unknown);
         reasons.extend(unknown.map(|result| Reason::Undecided { check: result.check.clone() }));
@@ -306,9 +345,12 @@ impl Observations {
         SkipReason::NotJudged { reasons }
     }
 
-    /// Inconclusive if there are errors, otherwise the result of [`Self::judge`].
-    pub fn judge_with(&self, errors: Vec<Reason>) -> Verdict {
-        if errors.is_empty() { self.judge() } else { Verdict::Inconclusive { reasons: errors } }
+    /// The errors, or else the proofs that faults lack. After an error, missing proofs are only its consequence.
+    pub fn unproven(&self) -> Vec<Reason> {
+        if self.errors.is_empty() {
+            return self.faults.iter().flat_map(FaultRecord::gaps).collect();
+        }
+        self.errors.iter().map(|message| Reason::Error { message: message.clone() }).collect()
     }
 
     /// One metric for each quantity and subject.

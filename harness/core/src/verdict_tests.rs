@@ -1,7 +1,11 @@
 //! Tests of the verdict derived from observations.
 
 use super::*;
+use crate::check::Moment;
 use crate::finding::{AsExpected, Finding};
+use crate::timeline::Loss;
+use gauntlet_histories::checkers::testing::{history, set};
+use gauntlet_histories::history::{self, Dump};
 
 fn shown() -> Proof {
     Proof::Shown(Finding::quote("seen"))
@@ -32,7 +36,7 @@ fn a_broken_promise_under_a_proven_fault_fails() {
 }
 
 #[test]
-fn any_missing_proof_is_inconclusive_whatever_the_checks_say() {
+fn any_missing_proof_is_inconclusive_if_no_failure_is_known_to_precede_it() {
     let gaps: [fn(&mut FaultRecord); 3] = [
         |fault| fault.effect = Proof::unchecked(),
         |fault| fault.healed = Proof::unchecked(),
@@ -146,12 +150,48 @@ fn an_unknown_check_is_inconclusive() {
 }
 
 #[test]
-fn errors_outweigh_whatever_was_seen() {
-    let observations =
-        Observations { faults: vec![proven()], checks: vec![check(Outcome::Held)], ..Observations::default() };
-    let errors = Verdict::error("lost the cluster").errors();
-    assert_eq!(observations.judge_with(errors).word(), "inconclusive");
-    assert_eq!(observations.judge_with(vec![]).word(), "passed");
+fn an_error_prevents_a_pass_and_leaves_a_proven_failure() {
+    let in_place = FaultRecord { healed: Proof::unchecked(), ..proven() };
+    let without_control = FaultRecord { control: Control::NotRun, ..proven() };
+    for (fault, outcome, expected) in [
+        (proven(), Outcome::Held, Verdict::error("late")),
+        (proven(), Outcome::Broken, Verdict::Failed),
+        (in_place, Outcome::Broken, Verdict::Failed),
+        (without_control, Outcome::Broken, Verdict::error("late")),
+    ] {
+        let checks = vec![CheckResult { recorded_ms: Some(15), ..check(outcome) }];
+        let seen = Observations { faults: vec![fault], checks, errors: vec!["late".into()], ..Observations::default() };
+        assert_eq!(seen.judge(), expected, "{seen:?}");
+    }
+}
+
+#[test]
+fn a_missing_proof_leaves_the_failures_before_it() {
+    let first = FaultRecord { at_ms: 10, healing_ms: Some(20), ..proven() };
+    let second = FaultRecord { at_ms: 30, healing_ms: Some(40), ..proven() };
+    let unproven = [
+        FaultRecord { effect: Proof::unchecked(), ..second.clone() },
+        FaultRecord { healed: Proof::unchecked(), ..second.clone() },
+        FaultRecord { control: Control::NotRun, ..second },
+    ];
+    let recorded = |at_ms| CheckResult { recorded_ms: Some(at_ms), ..check(Outcome::Broken) };
+    let written = history(vec![set("k", "v", 0, history::Outcome::Ok)], vec![], Dump::Values);
+    let loss = Moment { loss: Loss::from_history(&written, &[5]), ..Moment::default() };
+    for (result, expected) in [
+        (recorded(15), [true, true, true]),
+        (recorded(35), [false, true, false]),
+        (recorded(50), [false, false, false]),
+        (recorded(50).at(15), [true, true, false]),
+        (recorded(50).at(35), [false, true, false]),
+        (recorded(50).at(45), [false, false, false]),
+        (recorded(50).at_moment(loss), [true, false, false]),
+    ] {
+        let fails = |faults| {
+            Observations { faults, checks: vec![result.clone()], ..Observations::default() }.judge() == Verdict::Failed
+        };
+        assert_eq!(unproven.clone().map(|second| fails(vec![first.clone(), second])), expected, "{result:?}");
+        assert_eq!(unproven.clone().map(|only| fails(vec![only])), [false, expected[1], false], "{result:?}");
+    }
 }
 
 #[test]

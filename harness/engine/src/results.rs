@@ -40,6 +40,7 @@ impl ScenarioContext {
         let result = if self.is_unconfirmed(&result.check.promise) { result.unconfirmed() } else { result };
         let result = self.processors.unless_overloaded(accepted::counted(&self.accepted, result));
         let result = self.late_rules.unless_late(result);
+        let result = CheckResult { recorded_ms: result.is_broken().then(|| now_us() / 1000), ..result };
         self.emitter.emit(Event::Checked { scenario: self.name.clone(), result: result.clone() });
         if result.is_broken() {
             self.diagnostics.suspect();

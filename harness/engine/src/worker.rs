@@ -19,6 +19,7 @@ use crate::stages::{EventProgress, Stages, elapsed_ms};
 use crate::startup::{self, StartupFailure};
 use crate::subjects;
 use crate::system::System;
+use crate::{coverage, untested};
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::open_faults::{heal_all, still_open};
 use gauntlet_cluster::node_loss::NODES_PER_ZONE;
@@ -185,7 +186,7 @@ fn left_open(verdict: &Verdict, observations: &Observations) -> Option<String> {
         Reason::Unproven { fault, .. } => Some(format!("a proof of {fault} is missing")),
         Reason::Undecided { check } => Some(format!("unknown: {}", check.title())),
         Reason::Error { message } => message.lines().next().map(str::to_owned),
-        Reason::NoFault | Reason::NoCheck | Reason::NothingConfirmed => None,
+        Reason::NoFault | Reason::NoCheck | Reason::NothingConfirmed | Reason::NotRun { .. } => None,
     });
     open.filter(|_| !observations.checks.iter().any(CheckResult::is_broken))
 }
@@ -412,7 +413,7 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     deployed.disturbed_by = deployed.disturbed_by.max((!info.disturbs_nothing).then_some(queued.position));
     placement::record(shared, &ctx);
     let recorder = Recorder::start(&ctx, diagnostics::namespaces(&shared.options.system));
-    let result = match attempt(shared, planned, &deployed, &ctx).await {
+    let result = match attempt(shared, planned, &ctx).await {
         Ok(()) => Ok(()),
         Err(Broken::Off(error)) => Err(error),
         Err(Broken::Cluster(error)) => {
@@ -431,12 +432,17 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
         shared.emitter.emit(Event::Note { scenario: Some(name.clone()), text });
     }
     let mut observations = ctx.observations.lock().unwrap_or_else(PoisonError::into_inner).clone();
-    let result = result.and_then(|()| check_runtime(&ctx, &observations));
-    let verdict = verdict(result, &unhealed, &observations);
-    let may_be_repeated = unhealed.is_empty() && !shared.interrupted.is_cancelled();
+    observations.errors = result.err().iter().chain(&unhealed).map(|error| error.message.clone()).collect();
+    let verdict = match check_surroundings(shared, &ctx, &observations).await {
+        Ok(()) => observations.judge(),
+        Err(error) => voided(error, &mut observations),
+    };
+    observations.coverage = coverage::of_scenario(&ctx, &observations);
+    let is_only_untested = untested::is_only_reason(&verdict);
+    let may_be_repeated = unhealed.is_empty() && !is_only_untested && !shared.interrupted.is_cancelled();
     let open =
         left_open(&verdict, &observations).filter(|_| may_be_repeated && shared.capacity.was_crowded_since(mark));
-    if (is_stopped && unhealed.is_empty()) || open.is_some() {
+    if (is_stopped && unhealed.is_empty() && verdict != Verdict::Failed) || open.is_some() {
         match open.filter(|_| !is_stopped) {
             Some(open) => postpone(shared, queued, open),
             None => finish_without_running(shared, planned, Verdict::Skipped { reason: SkipReason::Stopped }),
@@ -445,7 +451,7 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
         retire(shared, &deployed, None).await;
         return None;
     }
-    let clean = matches!(verdict, Verdict::Passed(_) | Verdict::Skipped { .. });
+    let clean = is_only_untested || matches!(verdict, Verdict::Passed(_) | Verdict::Skipped { .. });
     let (diagnostics, facts) = diagnose(shared, &ctx, clean, before).await;
     observations.explanations = shared.explain(&observations, &facts);
     let took_ms = elapsed_ms(started);
@@ -460,6 +466,16 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     }
     retire(shared, &deployed, Some(&format!("{name} {word}"))).await;
     None
+}
+
+/// Fails if something other than the deployment may be why checks did not hold. What has ended a scenario may have
+/// broken its last checks too: the loss of the cluster, or Ctrl-C, which also reaches the programs that it runs.
+async fn check_surroundings(shared: &Shared, ctx: &ScenarioContext, observations: &Observations) -> Result<(), Error> {
+    if !observations.errors.is_empty() && observations.checks.iter().any(CheckResult::is_broken) {
+        let answer = shared.interrupted.run_until_cancelled(ctx.access().version()).await;
+        answer.ok_or_else(|| Error::harness("interrupted"))??;
+    }
+    check_runtime(ctx, observations)
 }
 
 /// Checks that did not hold say nothing about the deployment if a node could not create one of its containers.
@@ -557,6 +573,7 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         pod_addresses: Arc::default(),
         is_disturbed: Arc::default(),
         disturbances: Arc::default(),
+        intervals: Arc::default(),
         omitted_phases: &[],
         subject: 0,
         fault_context: FaultContext {
@@ -569,6 +586,8 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         redactor: shared.collector.redactor().clone(),
         diagnostics: Arc::new(DiagnosticsSession::new(&name, shared.collector.clone(), shared.options.diagnostics.all)),
         observations: Arc::new(Mutex::new(Observations::default())),
+        clients: Arc::default(),
+        confirmed: deployed.confirmed.clone(),
         controls: shared.controls(planned),
         pause: (shared.options.on_failure == OnFailure::Pause).then(Arc::default),
         is_preview: false,
@@ -583,12 +602,11 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
 }
 
 /// Runs the scenario's code within its deadline. A panic becomes an ordinary error.
-async fn attempt(shared: &Shared, planned: &Planned, deployed: &Deployed, ctx: &ScenarioContext) -> Result<(), Broken> {
+async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> Result<(), Broken> {
     std::fs::create_dir_all(&ctx.folder)
         .map_err(|error| Broken::Off(Error::harness(format!("cannot create {}: {error}", ctx.folder.display()))))?;
     let scenario = planned.scenario;
-    let confirming = subjects::with_stores(ctx.clone(), shared.options.confirm_stores, deployed.confirmed.clone());
-    let mut task = tokio::spawn(async move { subjects::run(scenario, confirming.await?).await });
+    let mut task = tokio::spawn(subjects::run(scenario, ctx.clone(), shared.options.confirm_stores));
     let subjects = planned.scenario.plan(ctx.deployment()).map_or(1, |plans| plans.len());
     let deadline = HumanDuration(planned.scenario.info().deadline.0 * u32::try_from(subjects).unwrap_or(1));
     let progress = EventProgress { emitter: shared.emitter.clone(), scenario: None };
@@ -621,9 +639,11 @@ fn panic_message(error: tokio::task::JoinError) -> String {
     text.or_else(|| payload.downcast_ref::<&str>().map(|s| (*s).to_owned())).unwrap_or_else(|| "no message".to_owned())
 }
 
-fn verdict(result: Result<(), Error>, unhealed: &[Error], observations: &Observations) -> Verdict {
-    let errors = result.err().into_iter().chain(unhealed.iter().cloned());
-    observations.judge_with(errors.map(|error| Reason::Error { message: error.message }).collect())
+/// The verdict after an error that may explain all that was seen. It takes over the other errors.
+fn voided(error: Error, observations: &mut Observations) -> Verdict {
+    let mut messages: Vec<String> = std::iter::once(error.message).chain(observations.errors.drain(..)).collect();
+    messages.dedup();
+    Verdict::Inconclusive { reasons: messages.into_iter().map(|message| Reason::Error { message }).collect() }
 }
 
 fn finish_without_running(shared: &Shared, planned: &Planned, verdict: Verdict) {
@@ -641,6 +661,8 @@ fn finish(
     took_ms: u64,
     diagnostics: Option<String>,
 ) {
+    let is_required = shared.options.required.iter().any(|name| name == planned.scenario.info().name);
+    let verdict = if is_required { verdict.required() } else { verdict };
     shared.judged(name, verdict.clone(), &observations.all_metrics());
     shared.emitter.emit(Event::ScenarioFinished {
         scenario: name.to_owned(),
@@ -657,9 +679,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_error_is_inconclusive_whatever_was_seen() {
-        let verdict = verdict(Err(Error::harness("lost the cluster")), &[], &Observations::default());
-        assert_eq!(verdict, Verdict::error("lost the cluster"));
+    fn a_fault_of_the_machine_is_named_before_the_error_that_followed() {
+        let mut seen = Observations { errors: vec!["late".into()], ..Observations::default() };
+        let reasons = ["no runtime", "late"].map(|message| Reason::Error { message: message.into() });
+        assert_eq!(voided(Error::harness("no runtime"), &mut seen).errors(), reasons);
+        assert!(seen.errors.is_empty());
     }
 
     #[test]
@@ -667,12 +691,6 @@ mod tests {
         assert!(!sees_healed_faults(Info { needs: &[Capability::ShapeNetwork], ..Info::USUAL }));
         assert!(sees_healed_faults(Info { needs: &[Capability::DrainNodes], ..Info::USUAL }));
         assert!(sees_healed_faults(Info { disturbs_nothing: true, ..Info::USUAL }));
-    }
-
-    #[test]
-    fn a_fault_that_could_not_be_healed_is_never_a_pass() {
-        let verdict = verdict(Ok(()), &[Error::harness("cannot uncordon n")], &Observations::default());
-        assert_eq!(verdict.word(), "inconclusive");
     }
 
     #[test]

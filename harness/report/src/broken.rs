@@ -22,8 +22,9 @@ pub struct Broken<'a> {
 /// One entry per broken promise of a scenario. A result with a summary sentence leads; ties go to one with a known
 /// moment.
 pub fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<Broken<'a>> {
+    let seen = &outcome.observations;
     let mut results: Vec<&CheckResult> =
-        outcome.observations.checks.iter().filter(|result| result.is_broken()).collect();
+        seen.checks.iter().filter(|result| result.is_broken() && !seen.is_in_doubt(result)).collect();
     let mut promises: Vec<&str> = Vec::new();
     for result in &results {
         if !promises.contains(&result.check.promise.as_str()) {
@@ -122,7 +123,8 @@ impl ScenarioOutcome {
         match self.verdict {
             Verdict::Failed => {
                 let broken = broken_promises(run, self);
-                broken.iter().flat_map(Broken::lines).chain(self.not_up_either()).collect()
+                let open = text::verdict::left_open(&self.observations);
+                broken.iter().flat_map(Broken::lines).chain(self.not_up_either()).chain(open).collect()
             }
             _ => text::verdict::reasons(&self.verdict, &self.observations),
         }
@@ -174,6 +176,20 @@ mod tests {
             assert_eq!(lines[0], expected);
             assert!(lines[1].starts_with("  expected: served in time; seen: after 9.1 s"), "{lines:?}");
         }
+    }
+
+    #[test]
+    fn a_failure_is_followed_by_the_later_error_and_by_what_that_may_explain() {
+        let mut seen = observations(Outcome::Broken);
+        seen.faults[0].healing_ms = Some(20);
+        seen.faults[0].healed = gauntlet_core::Proof::unchecked();
+        seen.checks[0].recorded_ms = Some(10);
+        seen.checks.push(Check::new("a", "steady", "q").broken(Finding::quote("no pod")).at(30));
+        seen.errors.push("cannot start the node".into());
+        let events = [header(&["a"]), finished("a", seen.judge(), seen)];
+        let run = RunModel::from_records(&events.map(|event| Record::new(0, event)));
+        let reasons = run.outcomes[0].reasons(&run);
+        assert_eq!(reasons[2..], ["not completed: cannot start the node", "looks broken: steady: no pod"]);
     }
 
     #[test]

@@ -7,7 +7,7 @@ use crate::repeats;
 use crate::reporter::Reporter;
 use crate::scope;
 use crate::text;
-use crate::{baseline, promises};
+use crate::{baseline, conclusion, coverage, promises};
 use gauntlet_core::baseline::{Change, Comparison};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Metric, Verdict};
@@ -52,7 +52,7 @@ pub fn render(run: &RunModel) -> String {
     let of = header.map_or(String::new(), |h| {
         format!(": {} {} on {}", escaped(&h.system), escaped(&h.overlay), escaped(&h.provider))
     });
-    let _ = writeln!(text, "## Gauntlet{of}\n\n**{}**\n", counts(run));
+    let _ = writeln!(text, "## Gauntlet{of}\n\n**{}**\n", conclusion::line(run));
     let tested: Vec<String> =
         scope::tested(run).into_iter().skip(2).map(|(name, value)| format!("{name}: {}", escaped(&value))).collect();
     if !tested.is_empty() {
@@ -81,6 +81,7 @@ pub fn render(run: &RunModel) -> String {
     for name in run.unjudged() {
         let _ = writeln!(text, "| {} | no verdict | | the run ended early |", escaped(name));
     }
+    text.push_str(&workloads(run));
     if let Some(comparison) = &run.compared {
         text.push_str(&compared(comparison));
     }
@@ -94,9 +95,7 @@ pub fn render(run: &RunModel) -> String {
     }
     text.push_str(&times(run));
     text.push_str(&promises(run));
-    for caveat in run.caveats().into_iter().chain(run.images().map(|(image, supply)| format!("{image}: {supply}"))) {
-        let _ = writeln!(text, "\n{}", escaped(&caveat));
-    }
+    text.push_str(&notes(run));
     if let Some(header) = header {
         let _ = writeln!(text, "\nRun `{}`, seed {}.", header.run, header.seed);
     }
@@ -153,22 +152,28 @@ fn times(run: &RunModel) -> String {
     )
 }
 
-fn counts(run: &RunModel) -> String {
-    let mut counts: Vec<String> = ["passed", "failed", "inconclusive", "skipped"]
-        .into_iter()
-        .filter_map(|word| {
-            Some(run.count(word))
-                .filter(|n| *n > 0)
-                .map(|n| format!("{n} {word}{}", if word == "passed" { run.passed_suffix() } else { "" }))
-        })
-        .collect();
-    if !run.unjudged().is_empty() {
-        counts.push(format!("{} without a verdict", run.unjudged().len()));
+/// What was tested of each workload, with the warnings and the gaps.
+fn workloads(run: &RunModel) -> String {
+    let row = |cells: [String; 5]| format!("| {} |\n", cells.map(|cell| escaped(&cell)).join(" | "));
+    let mut text: String = coverage::rows(run).into_iter().map(row).collect();
+    if !text.is_empty() {
+        text = format!("\n| {} |\n|---|---|---|---|---|\n{text}", coverage::COLUMNS.join(" | "));
     }
-    if run.interrupted {
-        counts.push("interrupted".to_owned());
+    let gaps = coverage::gaps(run).into_iter().map(|gap| format!("gap: {gap}"));
+    text + "\n" + &items(run.warnings().into_iter().chain(gaps))
+}
+
+fn notes(run: &RunModel) -> String {
+    let images = run.images().map(|(image, supply)| format!("{image}: {supply}"));
+    let notes = items(run.caveats().into_iter().chain(images));
+    if notes.is_empty() {
+        return notes;
     }
-    if counts.is_empty() { "nothing was judged".to_owned() } else { counts.join(", ") }
+    format!("\n<details><summary>Notes on this run</summary>\n\n{notes}\n</details>\n")
+}
+
+fn items(texts: impl Iterator<Item = String>) -> String {
+    texts.map(|text| format!("- {}\n", escaped(&text))).collect()
 }
 
 /// The reasons why a scenario did not pass, one line each.
@@ -178,7 +183,12 @@ fn reasons(run: &RunModel, outcome: &ScenarioOutcome) -> Vec<String> {
         Verdict::Failed => {
             let lines =
                 |broken: &Broken<'_>| broken.lines().iter().map(|line| escaped(line.trim())).collect::<Vec<_>>();
-            broken::broken_promises(run, outcome).iter().map(|broken| lines(broken).join("\n  <br>")).collect()
+            let open = text::verdict::left_open(&outcome.observations).into_iter().map(|reason| escaped(&reason));
+            broken::broken_promises(run, outcome)
+                .iter()
+                .map(|broken| lines(broken).join("\n  <br>"))
+                .chain(open)
+                .collect()
         }
         other => {
             let reasons = text::verdict::reasons(other, &outcome.observations);
@@ -228,7 +238,7 @@ mod tests {
         assert!(broken < text.find("| scenario |").unwrap(), "{text}");
         for expected in [
             "## Gauntlet: shop production on embedded",
-            "**1 passed, 1 failed, 1 inconclusive, 1 skipped**",
+            "**FAILED: 1 passed, 1 failed, 1 inconclusive, 1 skipped**",
             "| a.passed | passed | 1m1s | failover time 9.1 of 12 s |",
             "- **c.inconclusive** inconclusive: lost the cluster",
             "gauntlet run --seed 42 --exact --only b.failed",

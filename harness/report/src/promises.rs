@@ -34,7 +34,9 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
         let meant = seen.iter().filter(|(outcome, result)| is_meant(outcome, result));
         meant.map(|(outcome, _)| outcome.scenario.as_str()).collect()
     };
-    let broken = scenarios(&|outcome, result| result.is_broken() && is_proven(outcome));
+    let broken = scenarios(&|outcome, result| {
+        result.is_broken() && outcome.verdict == Verdict::Failed && !outcome.observations.is_in_doubt(result)
+    });
     if !broken.is_empty() {
         return PromiseResult::Broken { scenarios: broken };
     }
@@ -89,7 +91,7 @@ fn unnumbered(name: &str) -> &str {
 
 /// Whether a scenario's observations count: every fault is proven, and no error occurred.
 fn is_proven(outcome: &ScenarioOutcome) -> bool {
-    let Verdict::Inconclusive { reasons } = &outcome.verdict else { return true };
+    let Verdict::Inconclusive { reasons } = &outcome.verdict else { return outcome.observations.unproven().is_empty() };
     !reasons.iter().any(|reason| matches!(reason, Reason::Unproven { .. } | Reason::NoFault | Reason::Error { .. }))
 }
 

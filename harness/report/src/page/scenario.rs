@@ -143,6 +143,7 @@ fn scenario(run: &RunModel, name: &str, outcome: Option<&ScenarioOutcome>) -> Sc
     let verdict = outcome.map(|outcome| &outcome.verdict);
     let reasons = match verdict {
         Some(verdict @ (Verdict::Inconclusive { .. } | Verdict::Skipped { .. })) => reasons(verdict, observations),
+        Some(Verdict::Failed) => crate::text::verdict::left_open(observations),
         Some(_) => vec![],
         None => vec!["the run ended before this scenario was judged".to_owned()],
     };

@@ -4,6 +4,7 @@ use crate::matrix;
 use crate::text::check::word;
 use crate::text::metric;
 use crate::text::promise::word_of_check;
+use gauntlet_core::coverage::is_untested;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::{Event, RunHeader, Stage};
 use gauntlet_core::verdict::Reason;
@@ -25,6 +26,9 @@ pub fn essential(event: &Event) -> Option<String> {
         Event::FaultHealed { scenario, proof: missing @ Proof::Missing(_), .. } => {
             Some(format!("[{scenario}] not proven that the fault was healed: {missing}"))
         }
+        Event::Checked { scenario, result } if is_untested(&result.check) => {
+            Some(format!("[{scenario}] {}", result.finding))
+        }
         Event::Checked { scenario, result } if matches!(result.outcome, Outcome::Broken | Outcome::Unknown) => {
             let mark = if result.is_broken() { "BROKEN" } else { word(result) };
             Some(format!(
@@ -35,8 +39,9 @@ pub fn essential(event: &Event) -> Option<String> {
         }
         // The table names them together.
         Event::ScenarioFinished { verdict: Verdict::Skipped { .. }, .. } => None,
-        Event::ScenarioFinished { scenario, verdict, took_ms, .. } => {
-            let why = error(verdict).map(|message| format!(": {message}")).unwrap_or_default();
+        Event::ScenarioFinished { scenario, verdict, took_ms, observations, .. } => {
+            let error = error(verdict).or(observations.errors.first().map(String::as_str));
+            let why = error.map(|message| format!(": {message}")).unwrap_or_default();
             Some(format!("[{scenario}] {} after {}{why}", verdict.word(), span(*took_ms)))
         }
         Event::Error { stage, message, hints } => {

@@ -1,5 +1,6 @@
 //! Why a scenario has its verdict.
 
+use gauntlet_core::coverage;
 use gauntlet_core::verdict::{Claim, Control, FaultRecord, Reason, SkipReason};
 use gauntlet_core::{Observations, Outcome, Verdict};
 
@@ -18,6 +19,14 @@ pub fn reasons(verdict: &Verdict, seen: &Observations) -> Vec<String> {
     }
 }
 
+/// What a failed scenario has left open: errors or missing proofs, and the broken checks that these may explain.
+pub fn left_open(seen: &Observations) -> Vec<String> {
+    let unproven = seen.unproven().into_iter().map(|why| format!("not completed: {}", reason(&why, seen)));
+    let in_doubt = seen.checks.iter().filter(|result| result.is_broken() && seen.is_in_doubt(result));
+    let looks_broken = in_doubt.map(|result| format!("looks broken: {}: {}", result.check.title(), result.finding));
+    unproven.chain(looks_broken).collect()
+}
+
 fn reason(reason: &Reason, seen: &Observations) -> String {
     match reason {
         Reason::Unproven { fault, claim } => {
@@ -29,9 +38,16 @@ fn reason(reason: &Reason, seen: &Observations) -> String {
         Reason::NothingConfirmed => "no person has confirmed any of the promises that were checked".to_owned(),
         Reason::Undecided { check } => {
             let result = seen.checks.iter().find(|result| result.check == *check && result.outcome == Outcome::Unknown);
+            if let Some(untested) = result.filter(|_| coverage::is_untested(check)) {
+                return untested.finding.to_string();
+            }
             let text = result.map_or_else(|| check.id.to_string(), |r| format!("{}: {}", r.check.title(), r.finding));
             format!("unknown: {text}")
         }
+        Reason::NotRun { reason } => format!(
+            "it was asked for by name, and did not run: {}\nhint: --allow-empty lets it be skipped",
+            skipped(reason)
+        ),
         Reason::Error { message } => message.clone(),
     }
 }

@@ -1,0 +1,37 @@
+//! Which broken checks are proven failures. A missing proof casts doubt on what happened from then on, and on nothing
+//! before.
+//!
+//! Histories are judged when a scenario ends, so a result counts from its moment, if it has one.
+
+use super::{FaultRecord, Observations};
+use crate::check::{CheckResult, Situation};
+
+impl Observations {
+    pub(super) fn is_proven_failure(&self, result: &CheckResult) -> bool {
+        let has_cause = self.faults.first().is_some_and(|first| first.effect.is_shown() && first.control.is_clean());
+        result.is_broken() && (has_cause || self.without_fault || is_without_fault(result)) && !self.is_in_doubt(result)
+    }
+
+    /// Whether a fault that lacks a proof may be why this result is broken.
+    pub fn is_in_doubt(&self, result: &CheckResult) -> bool {
+        !is_without_fault(result) && self.faults.iter().any(|fault| casts_doubt(fault, result))
+    }
+}
+
+fn is_without_fault(result: &CheckResult) -> bool {
+    result.check.situation == Some(Situation::NoFault)
+}
+
+fn casts_doubt(fault: &FaultRecord, result: &CheckResult) -> bool {
+    let moment = result.moment.as_ref();
+    let happened_ms = moment.map(|moment| moment.at_ms).or(result.recorded_ms);
+    // The moment of a loss is that of the write. It shows only in the final read, from which a fault that is still in
+    // place may hide data.
+    let seen_ms = if moment.is_some_and(|moment| moment.loss.is_some()) { result.recorded_ms } else { happened_ms };
+    let is_by = |at_ms: Option<u64>, limit_ms: u64| at_ms.is_some_and(|at_ms| at_ms <= limit_ms);
+    let has_effect = fault.effect.is_shown() || is_by(happened_ms, fault.at_ms);
+    // Clients that have problems without a fault may have had them at any moment of their history.
+    let has_control = fault.control.is_clean() || is_by(result.recorded_ms, fault.at_ms);
+    let is_healed = fault.healed.is_shown() || is_by(seen_ms, fault.healing_ms.unwrap_or(u64::MAX));
+    !(has_effect && has_control && is_healed)
+}
