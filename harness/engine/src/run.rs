@@ -166,8 +166,7 @@ async fn execute(
             emitter.emit(Event::Note { scenario: None, text: rendered.by.to_string() });
             let digest = digest(emitter, &listing, &rendered.objects, &supplied, &options.expected);
             let objects = adapted(options.provider.as_ref(), rendered.objects.clone(), &options.system);
-            let promised = options.system.deployment().filter(|_| options.system.has_own_contract());
-            let misfits = promised.and_then(|it| misfits(it, &rendered.objects));
+            let misfits = options.system.deployment().and_then(|it| misfits(it, &rendered.objects));
             let placed = placed_anywhere(&rendered.objects, &objects);
             let known = [left_out(&rendered.objects, &objects), placed, misfits, own_keys(&objects)];
             for remark in known.into_iter().flatten().chain(options.provider.remarks(&objects)) {
@@ -183,6 +182,7 @@ async fn execute(
     options.system = options.system.with_containers(&objects).with_namespaces(&objects);
     options.system.supplies = used_supplies(&supplied, &options.system, &objects);
     options.redactor.learn(objects.iter().chain(&options.system.left_out));
+    options.redactor.learn_requests(&options.system.contract);
     if setup_error.is_none() {
         emitter.emit(Event::Contents(contents(&options, &rendered)));
     }

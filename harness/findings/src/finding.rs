@@ -66,6 +66,16 @@ impl Finding {
         Self { summary: Some(summary.into()), ..self }
     }
 
+    /// Adds one of the things that the finding counts, if there is any: as the value `example`, and as a line.
+    #[must_use]
+    pub fn example(mut self, example: Option<String>) -> Self {
+        if let Some(example) = example {
+            self.message = format!("{}\n    for example: {example}", self.message);
+            self.values.insert("example".to_owned(), example.into());
+        }
+        self
+    }
+
     /// Adds a line of advice to the message.
     #[must_use]
     pub fn hint(self, advice: &str) -> Self {

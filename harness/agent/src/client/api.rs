@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use gauntlet_core::contract::request::{Part, Request, Response, Values, fill, placeholders};
-use gauntlet_core::words::shortened;
 use gauntlet_histories::history::Outcome;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, COOKIE, HeaderMap, HeaderName};
 use reqwest::redirect::Policy;
@@ -16,12 +15,10 @@ use tokio_util::sync::CancellationToken;
 
 use super::config::ApiConfig;
 use super::connection::{HTTP1, Tls, innermost};
+use super::excerpt::excerpt;
 use super::recorder::Completion;
 use crate::settings::env;
 use crate::{http_client, lifecycle};
-
-/// How much of a body a message quotes, in characters.
-const QUOTED: usize = 300;
 
 const PATIENCE: Duration = Duration::from_secs(50);
 
@@ -192,7 +189,7 @@ impl Api {
         let session = self.session();
         let secrets = session.values.iter().chain(&session.cookies).filter(|(_, it)| it.len() >= SHORTEST_SECRET);
         let text = secrets.fold(text.to_owned(), |text, (name, secret)| text.replace(secret, &format!("{{{name}}}")));
-        shortened(&text.split_whitespace().take(QUOTED).collect::<Vec<_>>().join(" "), QUOTED)
+        excerpt(&text)
     }
 
     /// The request with only the placeholders replaced that are no secrets.
@@ -200,9 +197,7 @@ impl Api {
         let request = request.filled(&self.with_client(own));
         let (method, url) = request.target();
         let body = body(&request);
-        body.map_or(format!("{method} {url}"), |(_, body)| {
-            format!("{method} {url} with `{}`", shortened(&body, QUOTED))
-        })
+        body.map_or(format!("{method} {url}"), |(_, body)| format!("{method} {url} with `{}`", excerpt(&body)))
     }
 
     fn with_client(&self, own: &Values) -> Values {

@@ -15,6 +15,7 @@ mod api;
 pub(crate) mod config;
 pub(crate) mod connection;
 mod control;
+mod excerpt;
 mod lookups;
 mod pipeline;
 pub(crate) mod read_back;

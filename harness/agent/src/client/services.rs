@@ -27,6 +27,7 @@ use tonic_health::pb::health_client::HealthClient;
 
 use super::config::{Config, ServiceConfig};
 use super::connection::{HTTP1, HTTP2, Tls, address_of, host, innermost, is_refusal, was_not_processed};
+use super::excerpt::excerpt;
 use super::recorder::{Completion, Recorder};
 use super::store_clients::StoreClients;
 use super::streams::{Streams, with_header};
@@ -44,6 +45,9 @@ const SILENT_AT_MOST: Duration = Duration::from_secs(3);
 
 /// A connection that closes this soon after a request may have been closed before the request arrived.
 const CROSSED_WITHIN: Duration = Duration::from_millis(250);
+
+/// How long a failed request waits for the body of its response.
+const BODY_WITHIN: Duration = Duration::from_millis(100);
 
 /// Two clients: one that connects for each request, and one that keeps its connections.
 struct HttpClients {
@@ -302,7 +306,7 @@ impl ServicesClient {
             Ok(answer) if is_good(service, answer.status()) => {
                 Completion::ok(Reply::HttpProbe { status: answer.status().as_u16() })
             }
-            Ok(answer) => Completion::failed(format!("status {}", answer.status().as_u16())),
+            Ok(answer) => Completion::failed(described(service, answer).await),
             Err(error) if error.is_connect() => unserved(Chain::new(&error), innermost(&error)),
             // It may have been served.
             Err(error) => Completion::unknown(innermost(&error)),
@@ -325,6 +329,17 @@ impl Client for ServicesClient {
     async fn verify(&self, _: &Arc<Recorder>) -> Result<()> {
         Ok(())
     }
+}
+
+/// The status of a response, and the start of its body without the request's token.
+async fn described(service: &ServiceConfig, answer: reqwest::Response) -> String {
+    let status = format!("status {}", answer.status().as_u16());
+    let Ok(Ok(body)) = timeout(BODY_WITHIN, answer.bytes()).await else { return status };
+    let mut body = String::from_utf8_lossy(&body).into_owned();
+    if let Some(token) = service.header.as_ref().and_then(|(_, value)| value.split_whitespace().last()) {
+        body = body.replace(token, "{token}");
+    }
+    if body.trim().is_empty() { status } else { format!("{status} `{}`", excerpt(&body)) }
 }
 
 /// The completion of a request that was definitely not served.
@@ -521,12 +536,13 @@ mod tests {
         let address = listener.local_addr().unwrap();
         let router = Router::new()
             .route("/good", get(|| async { "" }))
-            .route("/bad", get(|| async { StatusCode::SERVICE_UNAVAILABLE }));
+            .route("/bad", get(|| async { (StatusCode::SERVICE_UNAVAILABLE, "cannot verify t0ken") }));
         let server = tokio::spawn(axum::serve(listener, router).into_future());
         let client = ServicesClient::new(&Config::default()).unwrap();
         let service =
             |url: &str| ServiceConfig { url: url.replace("ADDRESS", &address.to_string()), ..Default::default() };
-        let bad = service("http://ADDRESS/bad");
+        let header = Some(("Authorization".to_owned(), "Bearer t0ken".to_owned()));
+        let bad = ServiceConfig { header, ..service("http://ADDRESS/bad") };
         for keeps in [false, true] {
             for url in ["http://ADDRESS/good", "h2c://ADDRESS/good"] {
                 assert!(client.get(&service(url), keeps).await.error.is_none(), "{url}");
@@ -536,7 +552,7 @@ mod tests {
                 ServiceConfig { expect: Some(200), ..bad.clone() },
                 ServiceConfig { fails_on_server_errors: true, ..bad.clone() },
             ] {
-                assert_eq!(client.get(&bad, keeps).await.error.as_deref(), Some("status 503"));
+                assert_eq!(client.get(&bad, keeps).await.error.as_deref(), Some("status 503 `cannot verify {token}`"));
             }
         }
         assert!(client.connect(&address.to_string()).await.error.is_none());

@@ -9,6 +9,7 @@
 //! - [`keys`]: values of variables and ConfigMaps that look like keys
 //! - [`plain`]: high-confidence detection of plaintext secrets, for findings about manifests
 //! - [`learned`]: extracts secrets from objects, so that they are recognized elsewhere
+//! - [`requests`]: credentials in the requests of a contract
 //! - [`known`]: finds known values in any text
 //! - [`tokens`]: candidate secrets within a document stored in a Secret
 //! - [`forms`], [`view`]: encodings of values, and decoded views of text
@@ -27,6 +28,7 @@ mod object;
 mod pairs;
 mod patterns;
 pub mod plain;
+mod requests;
 mod sentences;
 mod shape;
 mod spans;
@@ -34,6 +36,7 @@ mod tokens;
 mod url;
 mod view;
 
+use crate::contract::Contract;
 use crate::event::Record;
 use known::Known;
 use learned::Learned;
@@ -86,7 +89,15 @@ impl Redactor {
     /// Adds the secrets in these objects to the known values: Secret data, and values in other objects that are
     /// redacted by position or pattern.
     pub fn learn<'a>(&self, objects: impl IntoIterator<Item = &'a Value>) {
-        let learned = Learned::from_objects(objects);
+        self.add(Learned::from_objects(objects));
+    }
+
+    /// Adds the credentials that are written out in the contract's requests to the known values.
+    pub fn learn_requests(&self, contract: &Contract) {
+        self.add(Learned { candidates: requests::credentials(contract), ..Learned::default() });
+    }
+
+    fn add(&self, learned: Learned) {
         // Hold the write lock throughout, or a concurrent update would be lost.
         let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
         *known = Arc::new(known.with(learned, &self.public));

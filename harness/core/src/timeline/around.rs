@@ -83,7 +83,7 @@ fn ending(name: &str) -> String {
     if skipped == 0 { name.to_owned() } else { format!("…{}", name.chars().skip(skipped).collect::<String>()) }
 }
 
-fn what(operation: &Operation) -> String {
+pub(super) fn what(operation: &Operation) -> String {
     match operation {
         Operation::Write { key, wait: None, .. } => format!("write {}", ending(key)),
         Operation::Write { key, wait: Some(n), .. } => format!("write {}, wait for {n}", ending(key)),

@@ -9,10 +9,12 @@
 mod around;
 mod loss;
 mod series;
+mod typical;
 
 pub use around::{Operations, around};
 pub use loss::Loss;
 pub use series::{Series, series};
+pub use typical::typical_failure;
 
 use serde::{Deserialize, Serialize};
 

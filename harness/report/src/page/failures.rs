@@ -48,6 +48,9 @@ pub struct LogEnd {
 /// The lines of a log that are shown with a failure.
 const LOG_LINES: usize = 15;
 
+/// The characters of a text at the top of the page.
+const FIRST_SCREEN: usize = 180;
+
 pub fn failures(run: &RunModel) -> Vec<Failure> {
     let broken = run.outcomes.iter().filter(|o| matches!(o.verdict, Verdict::Failed));
     let broken = broken.flat_map(|outcome| broken_promises(run, outcome));
@@ -107,7 +110,7 @@ fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
     let failure = |broken: &Broken<'_>| Failure {
         word: "failed",
         sentence: broken.sentence(),
-        detail: first_screen(&sentence(&broken::seen(broken.lead))),
+        detail: detail(broken.lead),
         also: broken.others.iter().map(|result| also(result)).collect(),
         // Without a summary, the headline already shows the promise.
         says: broken.says.filter(|_| summary(broken.lead).is_some()).map(str::to_owned),
@@ -128,11 +131,17 @@ fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
     broken::broken_promises(run, outcome).iter().map(failure).collect()
 }
 
+/// What was expected and seen. An example gets room of its own.
+fn detail(result: &CheckResult) -> String {
+    let example = result.finding.values.get("example").and_then(|example| example.as_str());
+    shortened(&sentence(&broken::seen(result)), FIRST_SCREEN + example.map_or(0, str::len))
+}
+
 fn also(result: &CheckResult) -> String {
     first_screen(&summary(result).unwrap_or_else(|| sentence(&broken::seen(result))))
 }
 
 /// Truncates a text for the top of the page. The scenario's checks have the full text.
 fn first_screen(text: &str) -> String {
-    shortened(text, 180)
+    shortened(text, FIRST_SCREEN)
 }

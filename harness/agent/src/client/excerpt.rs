@@ -1,0 +1,24 @@
+//! The start of a request's or a response's body, for messages.
+
+/// How much of a body a message quotes, in characters.
+const QUOTED: usize = 300;
+
+/// The start of a text on one line. It ends between two values: the redactor would not recognise half a secret.
+pub fn excerpt(text: &str) -> String {
+    let line = text.split_whitespace().take(QUOTED).collect::<Vec<_>>().join(" ");
+    let Some((end, _)) = line.char_indices().nth(QUOTED) else { return line };
+    let whole = line[..end].rfind([' ', '"', '&', '<']).unwrap_or(0);
+    format!("{}…", &line[..whole])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_value_is_cut_in_half() {
+        assert_eq!(excerpt("no\n  database\n"), "no database");
+        let padding = "a".repeat(QUOTED - 15);
+        assert_eq!(excerpt(&format!("{padding}&password=correct-horse")), format!("{padding}…"));
+    }
+}

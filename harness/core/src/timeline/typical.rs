@@ -1,0 +1,54 @@
+//! One failed request that stands for many.
+
+use super::around::what;
+use gauntlet_histories::history::{Attempt, Operation};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+/// The first request with the most frequent kind of error, and its response. `None` if none has an error.
+pub fn typical_failure<'a>(attempts: impl IntoIterator<Item = &'a Attempt>) -> Option<String> {
+    let mut by_kind: BTreeMap<Vec<&str>, Vec<&Attempt>> = BTreeMap::new();
+    for attempt in attempts.into_iter().filter(|attempt| !attempt.is_ok()) {
+        if let Some(error) = &attempt.error {
+            by_kind.entry(kind(error)).or_default().push(attempt);
+        }
+    }
+    let first = by_kind.values().max_by_key(|alike| (alike.len(), Reverse(alike[0].invoked.wall_us)))?[0];
+    let error = first.error.clone()?;
+    Some(match first.op {
+        // The errors of a contract's templates begin with the request.
+        Operation::WriteRecord { .. } | Operation::ReadRecord { .. } | Operation::JobSubmit { .. } => error,
+        _ => format!("{}: {error}", what(&first.op)),
+    })
+}
+
+/// The words of an error without ids, addresses and times. A number that may be an HTTP status stays.
+fn kind(error: &str) -> Vec<&str> {
+    let is_status =
+        |word: &str| word.trim_end_matches([',', ':']).parse().is_ok_and(|it: u16| (100..600).contains(&it));
+    let has_digit = |word: &str| word.contains(|letter: char| letter.is_ascii_digit());
+    error.split_whitespace().filter(|word| is_status(word) || !has_digit(word)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_histories::checkers::testing::attempt;
+    use gauntlet_histories::history::Outcome;
+
+    #[test]
+    fn errors_that_differ_only_in_ids_are_of_one_kind() {
+        let probe = Operation::HttpProbe { target: "http://web/".into() };
+        let read = Operation::ReadRecord { value: "v".into() };
+        for (op, errors, expected) in [
+            (&probe, &[][..], None),
+            (&probe, &["status 502", "status 503", "status 503"], Some("GET http://web/: status 503")),
+            (&read, &["GET /a1 timed out", "GET /b2 got 500", "GET /c3 got 500"], Some("GET /b2 got 500")),
+        ] {
+            let failed = attempt(op.clone(), 0, Some(1), Outcome::Failed, None);
+            let with_error = |error: &&str| Attempt { error: Some((*error).into()), ..failed.clone() };
+            let attempts: Vec<Attempt> = errors.iter().map(with_error).collect();
+            assert_eq!(typical_failure(&attempts).as_deref(), expected);
+        }
+    }
+}
