@@ -227,6 +227,14 @@ pub const KEEPS_RECORDS: Expectation = Expectation {
     page: "https://www.rfc-editor.org/rfc/rfc9110#name-successful-2xx",
 };
 
+pub const PASSES_OWN_TESTS: Expectation = Expectation {
+    id: "system.passes-own-tests",
+    says: "The contract's own tests and experiments pass",
+    reason: "They say what the system's authors require of it under faults",
+    reference: "Site Reliability Engineering, Testing for Reliability",
+    page: "https://sre.google/sre-book/testing-reliability/",
+};
+
 pub const OUTLASTS_DEPENDENCIES: Expectation = Expectation {
     id: "kubernetes.outlasts-dependencies",
     says: "A workload is not restarted while a dependency is away, and recovers by itself",
@@ -276,8 +284,24 @@ pub const OUTLASTS_FULL_VOLUME: Expectation = Expectation {
     page: "concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims",
 };
 
+pub const USES_CLAIMS: Expectation = Expectation {
+    id: "kubernetes.uses-claims",
+    says: "A program that writes files uses its volume claim",
+    reason: "A claim that is mounted beside the data folder stays empty, and the data is deleted with the pod",
+    reference: "Kubernetes documentation, Volumes",
+    page: "concepts/storage/volumes/",
+};
+
+pub const COMPLETE: Expectation = Expectation {
+    id: "coverage.complete",
+    says: "Every subject of a selected scenario can be tested",
+    reason: "A store or a backup that was left out would look as if it had passed",
+    reference: "Site Reliability Engineering, Testing for Reliability",
+    page: "https://sre.google/sre-book/testing-reliability/",
+};
+
 /// All expectations.
-pub const ALL: [Expectation; 32] = [
+pub const ALL: [Expectation; 35] = [
     ACCEPTED,
     REFERS,
     STARTS,
@@ -304,12 +328,15 @@ pub const ALL: [Expectation; 32] = [
     SPREADS,
     HELM,
     KEEPS_RECORDS,
+    PASSES_OWN_TESTS,
     OUTLASTS_DEPENDENCIES,
     BOUNDS_REQUESTS,
     OUTLASTS_DNS,
     HAS_ONE_PRIMARY,
     RENEWS_CERTIFICATES,
     OUTLASTS_FULL_VOLUME,
+    USES_CLAIMS,
+    COMPLETE,
 ];
 
 impl Expectation {

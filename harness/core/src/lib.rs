@@ -11,8 +11,10 @@
 //! - [`property`], [`startup`]: findings about compared properties, and about workloads that do not start
 //! - [`words`]: numbers, times and lists in sentences
 //! - [`checks`]: results computed from what a run recorded, also in a recheck
+//! - [`interval`]: when a fault was in place, and what it hit
 //! - [`proof`]: observations that show that a fault took effect and was healed
 //! - [`verdict`]: proofs and results, and the verdict that follows from them
+//! - [`coverage`]: what was tested of each workload
 //! - [`accepted`]: known failures that do not affect the verdict
 //! - [`expectation`]: expectations that apply to every deployment, regardless of its contract
 //! - [`scaling`]: when an autoscaler adds and removes pods, and whether it did
@@ -50,6 +52,7 @@ pub mod confinement;
 pub mod connections;
 pub mod contents;
 pub mod contract;
+pub mod coverage;
 pub mod database_migration;
 pub mod dataset;
 pub mod digest;
@@ -57,6 +60,7 @@ pub mod dns;
 pub mod error;
 pub mod event;
 pub mod expectation;
+pub mod interval;
 pub mod manifests;
 pub mod matrix;
 pub mod names;

@@ -13,6 +13,7 @@ use async_trait::async_trait;
 use embedded_apimachinery::delays::Delay;
 use embedded_node::agent::load::Load;
 use embedded_node::image::{Catalogue, LateImages};
+use embedded_node::runtime::written::WrittenFile;
 use embedded_traffic::activity::Activity;
 use embedded_traffic::{Counters, TrafficFault};
 use serde::de::DeserializeOwned;
@@ -45,6 +46,8 @@ pub enum Request {
     HoldContainer(ContainerId),
     /// Lets a held container be restarted.
     ReleaseContainer(ContainerId),
+    /// What is in the places to which a container may write; the reply is a list of [`WrittenFile`]s.
+    WrittenFiles(ContainerId),
     /// Powers off a node: its containers die at once, and its kubelet and its pods' traffic stop.
     StopNode { node: String },
     /// Freezes a node's containers, kubelet and traffic; nothing is lost.
@@ -136,6 +139,10 @@ impl Client {
 
     pub async fn fill_volume(&self, volume: &str, is_full: bool) -> Result<()> {
         self.request(&Request::FillVolume { volume: volume.to_owned(), is_full }).await
+    }
+
+    pub async fn written_files(&self, container: ContainerId) -> Result<Vec<WrittenFile>> {
+        self.request(&Request::WrittenFiles(container)).await
     }
 
     pub async fn volume_room(&self, volume: &str) -> Result<u64> {
@@ -282,6 +289,9 @@ pub trait NodeFaults: Send + Sync {
     /// The bytes that can still be written to a PersistentVolume.
     fn volume_room(&self, volume: &str) -> Result<u64, String>;
 
+    /// The files in the places to which a running container may write.
+    async fn written(&self, container: &ContainerId) -> Result<Vec<WrittenFile>, String>;
+
     /// Lets pods look busy to autoscalers; a load with the same id is replaced.
     fn load(&self, id: &str, load: Load);
 
@@ -355,6 +365,7 @@ impl Server {
             Request::Info => value(&self.info),
             Request::HoldContainer(container) => self.nodes.hold(&container).await.and_then(value),
             Request::ReleaseContainer(container) => self.nodes.release(&container).await.and_then(value),
+            Request::WrittenFiles(container) => self.nodes.written(&container).await.and_then(value),
             Request::StopNode { node } => self.nodes.stop_node(&node).await.and_then(value),
             Request::FreezeNode { node } => self.nodes.freeze_node(&node).await.and_then(value),
             Request::DisconnectNode { node } => self.nodes.disconnect_node(&node).await.and_then(value),
@@ -481,6 +492,10 @@ mod tests {
 
         fn fill_volume(&self, volume: &str, _: bool) -> Result<(), String> {
             Err(format!("asked to fill {volume}"))
+        }
+
+        async fn written(&self, _: &ContainerId) -> Result<Vec<WrittenFile>, String> {
+            Ok(vec![])
         }
 
         fn volume_room(&self, _: &str) -> Result<u64, String> {

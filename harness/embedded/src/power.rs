@@ -13,6 +13,7 @@ use embedded_network::{ClusterNetwork, NodeIndex};
 use embedded_node::agent::NodeAgent;
 use embedded_node::agent::load::Load;
 use embedded_node::agent::power::Phase;
+use embedded_node::runtime::written::WrittenFile;
 use embedded_traffic::{Effect, Party, TrafficFault};
 
 use crate::admin::{ContainerId, NodeFaults};
@@ -76,6 +77,10 @@ impl NodeFaults for Faults {
     fn fill_volume(&self, volume: &str, is_full: bool) -> Result<(), String> {
         let change = if is_full { separate_volumes::fill } else { separate_volumes::free };
         change(&self.directory(volume)?).map_err(|error| error.to_string())
+    }
+
+    async fn written(&self, target: &ContainerId) -> Result<Vec<WrittenFile>, String> {
+        self.agent.written(&target.namespace, &target.pod, &target.container).await.map_err(|error| error.to_string())
     }
 
     fn volume_room(&self, volume: &str) -> Result<u64, String> {

@@ -12,6 +12,7 @@ use crate::traffic::{Activity, OutsideHost};
 use async_trait::async_trait;
 use beyond_api::{ApiLifecycle, Containers, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad, Traffic, Volumes};
 use gauntlet_core::contract::workload::Image;
+use gauntlet_core::coverage::ContainerFile;
 use gauntlet_core::startup::Delay;
 use gauntlet_core::supply::Supplies;
 use gauntlet_core::{Capability, Contract, Error, Finding, Seed};
@@ -222,6 +223,14 @@ pub trait Cluster: Send + Sync {
     /// What has run for images that no manifest names, such as those of an operator's pods.
     async fn late_images(&self) -> Result<Supplies, Error> {
         Ok(Supplies::new())
+    }
+
+    /// The files in the places to which a running container may write, as far as its node tells.
+    ///
+    /// # Errors
+    /// The container does not run, or the cluster does not answer.
+    async fn files(&self, _namespace: &str, _pod: &str, _container: &str) -> Result<Vec<ContainerFile>, Error> {
+        Ok(vec![])
     }
 
     /// Whether a container is killed at its memory limit.

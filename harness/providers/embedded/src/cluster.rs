@@ -8,6 +8,7 @@ use gauntlet_cluster::provider::Diagnostics;
 use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic, Volumes};
 use gauntlet_cluster::traffic::{Activity, Counters, DialOutcome, OutsideHost, TrafficFault};
 use gauntlet_cluster::{Access, Cluster, Progress};
+use gauntlet_core::coverage::ContainerFile;
 use gauntlet_core::duration::micros;
 use gauntlet_core::startup::{Delay, DelayKind};
 use gauntlet_core::supply::{Supplies, Supply};
@@ -272,6 +273,12 @@ impl Cluster for Running {
             supplies.insert(name, supply);
         }
         Ok(supplies)
+    }
+
+    async fn files(&self, namespace: &str, pod: &str, container: &str) -> Result<Vec<ContainerFile>, Error> {
+        let id = ContainerId { namespace: namespace.to_owned(), pod: pod.to_owned(), container: container.to_owned() };
+        let files = with_timeout(format!("cannot list the files of {pod}"), self.admin().written_files(id)).await?;
+        Ok(files.into_iter().map(|it| ContainerFile { mount: it.mount, path: it.path, is_new: it.is_new }).collect())
     }
 
     fn enforces_limits(&self) -> bool {

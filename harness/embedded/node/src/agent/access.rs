@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use crate::runtime::session::{ExecOptions, ExecOutput, ExecSession, LogOptions, LogStream};
+use crate::runtime::written::WrittenFile;
 use embedded_apimachinery::resource::PODS;
 use embedded_apimachinery::{Object, Status, object};
 use futures::StreamExt;
@@ -63,6 +64,15 @@ impl NodeAgent {
         // The log of a container that ended meanwhile has nothing new.
         let has_ended = running.exit.borrow().is_some();
         if has_ended { Err(not_attachable(pod, &slot.name)) } else { Ok(listen(log)) }
+    }
+
+    /// The files in the places to which a running container may write.
+    pub async fn written(&self, namespace: &str, pod: &str, container: &str) -> Result<Vec<WrittenFile>, Status> {
+        let pod = self.pod(namespace, pod)?;
+        let slot = self.slot(&pod, container)?;
+        let running =
+            slot.running().ok_or_else(|| Status::internal(format!("container {container} is not running")))?;
+        self.machine.runtime.written(&running.id).await.map_err(Status::internal)
     }
 
     /// A connection to `port` inside the pod's network namespace.

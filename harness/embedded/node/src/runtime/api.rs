@@ -9,6 +9,7 @@ use tokio::sync::watch;
 
 use super::config::{ContainerConfig, Exit};
 use super::usage::Usage;
+use super::written::WrittenFile;
 
 #[derive(Debug, thiserror::Error)]
 pub enum RuntimeError {
@@ -49,6 +50,11 @@ pub trait ContainerRuntime: Send + Sync {
     /// The container's writable layer: what it writes outside of volumes. `None` if it has none.
     fn files(&self, _id: &str) -> Option<PathBuf> {
         None
+    }
+
+    /// The files in the container's writable layer and in its writable volumes.
+    async fn written(&self, id: &str) -> Result<Vec<WrittenFile>, RuntimeError> {
+        Err(RuntimeError::NotRunning(id.to_owned()))
     }
 
     /// The resource usage of each running container, by id. Containers without data are omitted.

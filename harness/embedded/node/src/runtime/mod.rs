@@ -9,7 +9,7 @@
 //! - `exec`: commands inside a container; `attach`: attaching to the container itself; `console`: terminals of commands
 //! - `log`: container logs, in files with timestamps
 //! - `cgroup`: limits, where the host lets us set them
-//! - [`usage`]: resource usage of containers
+//! - [`usage`]: resource usage of containers; [`written`]: their files
 //! - `standstill`: freezing containers with signals, where cgroups are not writable
 //! - `syncs`: observing container syncs, to simulate power loss; `renames`: files that replace others
 //! - `socket`: receiving file descriptors from the runtime program
@@ -36,6 +36,7 @@ mod standstill;
 mod syncs;
 pub mod usage;
 mod write_through;
+pub mod written;
 
 pub use api::{ContainerRuntime, RuntimeError, Started};
 pub use exec::dispatch;

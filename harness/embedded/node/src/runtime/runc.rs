@@ -30,6 +30,7 @@ use super::image_volumes;
 use super::log::{self, Logs};
 use super::socket::RuntimeSocket;
 use super::usage::{self, Usage};
+use super::written::{self, WrittenFile};
 use super::{exec, locked_flags, overlay, rootfs, spec, standstill, syncs};
 use crate::programs::find_program;
 
@@ -374,6 +375,13 @@ impl ContainerRuntime for Runc {
 
     fn files(&self, id: &str) -> Option<PathBuf> {
         [overlay::WRITTEN, "rootfs"].into_iter().map(|name| self.bundle(id).join(name)).find(|path| path.exists())
+    }
+
+    async fn written(&self, id: &str) -> Result<Vec<WrittenFile>, RuntimeError> {
+        let layer = self.files(id).ok_or_else(|| RuntimeError::NotRunning(id.to_owned()))?;
+        let bundle = self.bundle(id);
+        let listed = tokio::task::spawn_blocking(move || written::list(&bundle, layer)).await;
+        listed.map_err(std::io::Error::other).flatten().map_err(RuntimeError::io(format!("listing the files of {id}")))
     }
 
     async fn usage(&self) -> HashMap<String, Usage> {

@@ -1,0 +1,115 @@
+//! What a scenario or a run has tested of each workload, and what it could not test.
+
+use crate::check::Check;
+use crate::expectation;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// What was tested of one workload.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Coverage {
+    pub namespace: String,
+    pub workload: String,
+    /// What ran in its containers.
+    pub programs: BTreeSet<Program>,
+    /// What Gauntlet's clients sent to it.
+    pub requests: BTreeSet<Requests>,
+    /// What is known of its data: one entry from each scenario, and none if it keeps no data.
+    pub data: BTreeSet<Data>,
+    /// The kinds of the faults that were proven to take effect on it.
+    pub faults: BTreeSet<String>,
+    pub gaps: BTreeSet<Gap>,
+}
+
+/// What runs in a container.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Program {
+    /// Its image.
+    Real,
+    /// The program of the same name from this machine's packages.
+    Packaged,
+    StandIn,
+}
+
+/// A kind of requests, from those that show most to those that show least.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Requests {
+    Records,
+    Jobs,
+    /// Writes and reads in the protocol of a store.
+    Writes,
+    /// Requests for a URL that a contract or an Ingress names.
+    Urls,
+    /// The request of its readiness probe, or the ping of a store's protocol.
+    Probes,
+    /// TCP connections on which nothing is sent.
+    Connections,
+}
+
+/// What a scenario has found out about a workload's data, from the least to the most important.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Data {
+    NotVerified,
+    /// It is a store without a volume claim, and nothing was verified.
+    NoVolume,
+    /// Only the place of its files was checked.
+    FilesOnly,
+    /// Clients wrote while it met a fault, but no loss would have been a failure.
+    LossNotJudged,
+    /// What it had acknowledged was read back.
+    Verified,
+    Lost,
+}
+
+/// Why a part of a workload is not tested by any scenario. A gap does not affect the exit code.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Gap {
+    StandIn,
+    /// It keeps data, and no client can write to it.
+    NoDriver,
+    /// It has a Service, and the contract describes no requests that write.
+    NoRecords,
+}
+
+/// One entry for each workload, with all that these entries say about it.
+pub fn merged<'a>(entries: impl IntoIterator<Item = &'a Coverage>) -> Vec<Coverage> {
+    let mut all: Vec<Coverage> = Vec::new();
+    for entry in entries {
+        let Some(known) = all.iter_mut().find(|it| it.namespace == entry.namespace && it.workload == entry.workload)
+        else {
+            all.push(entry.clone());
+            continue;
+        };
+        known.programs.extend(&entry.programs);
+        known.requests.extend(&entry.requests);
+        known.data.extend(&entry.data);
+        known.faults.extend(entry.faults.iter().cloned());
+        known.gaps.extend(&entry.gaps);
+    }
+    all
+}
+
+/// Whether the check stands for a subject that could not be tested.
+pub fn is_untested(check: &Check) -> bool {
+    check.promise == expectation::COMPLETE.id
+}
+
+/// A file that is not empty, in a place to which a container may write.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ContainerFile {
+    /// Where its volume is mounted; `/` for the container's own file system.
+    pub mount: String,
+    /// Its absolute path in the container.
+    pub path: String,
+    /// Whether it has changed since the container was created.
+    pub is_new: bool,
+}
