@@ -29,15 +29,19 @@
 //! - `stages`: stages and progress as events
 //! - `connections`: the graph of who calls whom
 //! - `containers`: ends and restarts of containers; `killed`: why one was killed
+//! - [`confirmed`]: the inferred stores that clients can use; `untested`: subjects that cannot be tested
+//! - `coverage`: what a scenario has tested of each workload
 //! - `options`: the configuration of a run
 //! - `shared`: what the workers of a run share
 
 pub mod bus;
 mod capacity;
 pub mod clean;
+pub mod confirmed;
 mod connections;
 mod containers;
 pub mod context;
+mod coverage;
 pub mod diagnostics;
 mod diagnostics_session;
 mod excerpt;
@@ -73,6 +77,7 @@ pub mod startup;
 mod subjects;
 mod supplies;
 pub mod system;
+mod untested;
 pub mod worker;
 
 pub use context::ScenarioContext;

@@ -45,6 +45,8 @@ pub struct Options {
     pub is_smoke_test: bool,
     /// Exit successfully even if every scenario was skipped.
     pub allow_empty: bool,
+    /// Scenarios with exactly these names are inconclusive where others are skipped.
+    pub required: Vec<String>,
     pub folder: Folder,
     /// Removes secrets from all output.
     pub redactor: Redactor,

@@ -1,12 +1,13 @@
 //! The [`Scenario`] trait, and the [`Plan`]s that a scenario makes for a deployment.
 
+use crate::confirmed::Confirmed;
 use crate::context::ScenarioContext;
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::admission::Answers;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
-use gauntlet_core::{Capability, CheckResult, Contract, Error, Finding, Info, Subject};
+use gauntlet_core::{Capability, CheckResult, Error, Finding, Info, Subject};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -56,8 +57,8 @@ pub trait Scenario: Send + Sync {
     }
 }
 
-/// Returns the context's contract with only those inferred stores that clients can use on its cluster.
-pub type ConfirmStores = fn(&ScenarioContext) -> BoxFuture<'_, Result<Contract, Error>>;
+/// Finds out which inferred stores clients can use on the context's cluster.
+pub type ConfirmStores = fn(&ScenarioContext) -> BoxFuture<'_, Result<Confirmed, Error>>;
 
 type Work<'a> = Box<dyn FnOnce(&'a ScenarioContext) -> BoxFuture<'a, Result<(), Error>> + Send + 'a>;
 
@@ -68,6 +69,7 @@ pub struct Plan<'a> {
     /// Reports count a promise as held only once every scenario that plans to judge it has.
     pub promises: BTreeSet<String>,
     pub(crate) work: Result<Work<'a>, Finding>,
+    pub(crate) is_untestable: bool,
 }
 
 impl<'a> Plan<'a> {
@@ -78,12 +80,22 @@ impl<'a> Plan<'a> {
     where
         F: Future<Output = Result<(), Error>> + Send + 'a,
     {
-        Self { subject: None, promises: BTreeSet::new(), work: Ok(Box::new(|ctx| Box::pin(work(ctx)))) }
+        Self {
+            subject: None,
+            promises: BTreeSet::new(),
+            is_untestable: false,
+            work: Ok(Box::new(|ctx| Box::pin(work(ctx)))),
+        }
     }
 
-    /// A subject that cannot be tested, for this reason. Its promises are reported as not judged.
+    /// A subject that has what the scenario is about, and cannot be tested: see [`ScenarioContext::cannot_test`].
+    pub fn untestable(why: impl Into<Finding>) -> Self {
+        Self { is_untestable: true, ..Self::impossible(why) }
+    }
+
+    /// A subject that lacks what the scenario is about, such as replicas. Its promises are reported as not judged.
     pub fn impossible(why: impl Into<Finding>) -> Self {
-        Self { subject: None, promises: BTreeSet::new(), work: Err(why.into()) }
+        Self { subject: None, promises: BTreeSet::new(), is_untestable: false, work: Err(why.into()) }
     }
 
     #[must_use]
@@ -98,7 +110,7 @@ impl<'a> Plan<'a> {
         self
     }
 
-    /// Why the subject cannot be tested, if it is [impossible](Self::impossible).
+    /// Why the subject cannot be tested, if it is [impossible](Self::impossible) or [untestable](Self::untestable).
     pub fn obstacle(&self) -> Option<&Finding> {
         self.work.as_ref().err()
     }
@@ -113,7 +125,7 @@ pub fn any_of<'a>(
     none: impl Into<Finding>,
 ) -> Result<Vec<Plan<'a>>, Finding> {
     let plans: Vec<Plan<'a>> = plans.into_iter().collect();
-    if plans.iter().any(|plan| plan.obstacle().is_none()) {
+    if plans.iter().any(|plan| plan.obstacle().is_none() || plan.is_untestable) {
         return Ok(plans);
     }
     Err(plans.first().and_then(Plan::obstacle).cloned().unwrap_or_else(|| none.into()))

@@ -1,6 +1,7 @@
 //! Deploys an overlay on a new cluster and waits for its steady state.
 
 use crate::bus::Emitter;
+use crate::confirmed::Confirmed;
 use crate::connections::Connections;
 use crate::diagnostics::{self, Collector, Target};
 use crate::failure::{self, Facts};
@@ -20,7 +21,6 @@ use gauntlet_cluster::self_test::{self, Volume};
 use gauntlet_cluster::startup::{Created, Operators, WorkloadRef, workloads};
 use gauntlet_cluster::view::View;
 use gauntlet_cluster::{Access, Cluster, Provider, apply, node_loss, prerequisites};
-use gauntlet_core::Contract;
 use gauntlet_core::connections::Edge;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::manifests::{Manifest, custom};
@@ -61,7 +61,7 @@ pub struct Deployed {
     pub(crate) replicas: Replicas,
     pub(crate) connections: Arc<Connections>,
     /// The contract once its inferred stores are confirmed on this cluster.
-    pub(crate) confirmed: Arc<OnceCell<Arc<Contract>>>,
+    pub(crate) confirmed: Arc<OnceCell<Confirmed>>,
 }
 
 /// Deploys a system on a cluster of its own.
@@ -306,7 +306,7 @@ impl Deployer<'_> {
     ) -> Result<Created, StartupFailure> {
         let manifests = Manifest::rendered(&release.objects);
         // A contract names the workloads of operators that it only assumes.
-        let resources = custom::active(&manifests, start.system.has_own_contract());
+        let resources = custom::active(&manifests, !start.system.invents_prerequisites());
         if resources.is_empty() {
             return Ok(Created::default());
         }

@@ -1,21 +1,20 @@
 //! Runs the plans of one scenario, subject after subject, on one cluster.
 
+use crate::confirmed::Unusable;
 use crate::context::ScenarioContext;
 use crate::scenario::{ConfirmStores, Plan, Scenario};
-use crate::startup;
+use crate::untested::TESTED;
+use crate::{coverage, startup};
 use gauntlet_core::contract::store::Store;
+use gauntlet_core::coverage::is_untested;
 use gauntlet_core::event::Phase;
-use gauntlet_core::{Check, CheckResult, Contract, Error, Finding, Subject, check_kinds, findings};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Subject, findings};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::OnceCell;
-
-check_kinds! {
-    TESTED = "tested", "{subject} is tested";
-}
 
 findings! {
+    StoreUnusable { store: String, why: Finding } = "store-unusable" => format!("clients cannot use {store}: {why}");
     NotSteadyAfterFailure = "not-steady-after-failure"
         => "the system did not return to its steady state after the failure of an earlier subject";
 }
@@ -23,39 +22,85 @@ findings! {
 /// Timeout for the steady state before each subject.
 const STEADY_WITHIN: Duration = Duration::from_secs(120);
 
-/// The context with only the inferred stores that are `confirmed` on its cluster.
+/// The context with only the inferred stores that are confirmed on its cluster.
 /// The first scenario that may use them finds out.
 ///
 /// # Errors
 /// There is no steady state, or a client could not be started.
-pub(crate) async fn with_stores(
-    mut ctx: ScenarioContext,
-    confirm: ConfirmStores,
-    confirmed: Arc<OnceCell<Arc<Contract>>>,
-) -> Result<ScenarioContext, Error> {
+async fn with_stores(mut ctx: ScenarioContext, confirm: ConfirmStores) -> Result<ScenarioContext, Error> {
     if !ctx.contract.stores.iter().any(Store::is_inferred) {
         return Ok(ctx);
     }
     if ctx.info.name == startup::SCENARIO {
-        Arc::make_mut(&mut ctx.contract).stores.clear();
+        Arc::make_mut(&mut ctx.contract).stores.retain(|store| !store.is_inferred());
         return Ok(ctx);
     }
     let find = || async {
         ctx.steady_state(STEADY_WITHIN).await?;
         ctx.cluster().flush_dns_cache().await?;
-        confirm(&ctx).await.map(Arc::new)
+        confirm(&ctx).await
     };
-    let contract = confirmed.get_or_try_init(find).await.map_err(|error| error.doing("cannot confirm the stores"))?;
-    ctx.contract = contract.clone();
+    let confirmed =
+        ctx.confirmed.get_or_try_init(find).await.map_err(|error| error.doing("cannot confirm the stores"))?;
+    ctx.contract = confirmed.contract.clone();
     Ok(ctx)
 }
 
-/// Brings the system to its steady state before each subject. A subject that cannot be tested is recorded as not
-/// judged, so that the others do not stand for it.
+/// Runs the scenario's plans, and records the subjects that it could not test.
 ///
 /// # Errors
 /// A subject could not be judged.
-pub(crate) async fn run(scenario: &dyn Scenario, first: ScenarioContext) -> Result<(), Error> {
+pub(crate) async fn run(
+    scenario: &dyn Scenario,
+    planned: ScenarioContext,
+    confirm: ConfirmStores,
+) -> Result<(), Error> {
+    let ctx = with_stores(planned.clone(), confirm).await?;
+    run_plans(scenario, &ctx).await?;
+    record_unusable_stores(scenario, &planned, &ctx);
+    ctx.observe(|seen| {
+        // That is why the scenario had nothing to do, if it had not.
+        if seen.checks.iter().any(|result| is_untested(&result.check) && result.outcome == Outcome::Unknown) {
+            seen.without_fault |= seen.inapplicable.take().is_some();
+        }
+    });
+    Ok(())
+}
+
+/// Records the unusable stores that the scenario would have tested: those for which it had a plan,
+/// and those that its faults have met.
+fn record_unusable_stores(scenario: &dyn Scenario, planned: &ScenarioContext, ctx: &ScenarioContext) {
+    let plans = scenario.plan(planned.deployment()).unwrap_or_default();
+    let has_no_plan_left = scenario.plan(ctx.deployment()).is_err();
+    for (store, unusable) in ctx.unusable_stores() {
+        let subject = Subject::store(&store.name.value);
+        let is_for_it = |plan: &Plan<'_>| match &plan.subject {
+            Some(planned @ Subject::Store(_)) => *planned == subject,
+            _ => has_no_plan_left,
+        };
+        let had_plan = plans.iter().any(|plan| is_for_it(plan) && (plan.obstacle().is_none() || plan.is_untestable));
+        let was_met = ctx.deployment().workload(&store.workload.value).is_some_and(|it| {
+            ctx.observe(|seen| !coverage::faults_on(seen, &it.namespace.value, &it.name.value).is_empty())
+        });
+        let (Unusable::Absent(why) | Unusable::Replica(why) | Unusable::Untestable(why)) = unusable;
+        if had_plan && has_no_plan_left {
+            ctx.inapplicable(StoreUnusable { store: store.name.value.clone(), why: why.clone() });
+        }
+        match unusable {
+            Unusable::Untestable(_) if had_plan || (was_met && !store.is_cache()) => {
+                ctx.cannot_test(subject, why.clone())
+            }
+            Unusable::Untestable(_) | Unusable::Replica(_) if had_plan || was_met => {
+                ctx.record_gap(subject, why.clone())
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Brings the system to its steady state before each subject. The promises of a subject that is left out are recorded
+/// as not judged, so that the others do not stand for it.
+async fn run_plans(scenario: &dyn Scenario, first: &ScenarioContext) -> Result<(), Error> {
     let count = match scenario.plan(first.deployment()) {
         Ok(plans) => plans.len(),
         Err(why) => {
@@ -68,13 +113,14 @@ pub(crate) async fn run(scenario: &dyn Scenario, first: ScenarioContext) -> Resu
         let mut ctx = first.for_subject(number);
         let is_ready = prepare(&mut ctx).await?;
         let plans = scenario.plan(ctx.deployment()).map_err(|why| Error::harness(why.message))?;
-        let Some(Plan { subject, promises, work }) = plans.into_iter().nth(number) else { break };
+        let Some(Plan { subject, promises, work, is_untestable }) = plans.into_iter().nth(number) else { break };
         let obstacle = match work {
             Ok(work) if is_ready => {
                 if let Some(name) = subject.as_ref().and_then(Subject::name).filter(|_| count > 1) {
                     ctx.note(format!("subject {} of {count}: {name}", number + 1));
                 }
                 let ended = work(&ctx).await;
+                ctx.record_intervals();
                 ctx.check_undisturbed().await;
                 ctx.check_memory();
                 ctx.report_bystanders().await;
@@ -85,11 +131,14 @@ pub(crate) async fn run(scenario: &dyn Scenario, first: ScenarioContext) -> Resu
             Ok(_) => Some(NotSteadyAfterFailure.into()),
             Err(obstacle) => Some(obstacle),
         };
+        if is_untestable && let Some((subject, why)) = subject.clone().zip(obstacle.clone()) {
+            ctx.cannot_test(subject, why);
+        }
         skipped.extend(obstacle.map(|why| (subject, promises, why)));
     }
     match skipped.first() {
         Some((.., why)) if skipped.len() == count => first.inapplicable(why.clone()),
-        _ => skipped.into_iter().for_each(|(subject, promises, why)| record_untested(&first, subject, &promises, &why)),
+        _ => skipped.into_iter().for_each(|(subject, promises, why)| record_untested(first, subject, &promises, &why)),
     }
     Ok(())
 }

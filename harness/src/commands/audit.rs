@@ -204,6 +204,8 @@ fn command(arguments: &AuditArgs, found: &Found, one: &Try) -> Result<Command, E
     let program = std::env::current_exe().with_context(|| "cannot find this program")?;
     let mut command = Command::new(program);
     command.args(["run", &arguments.system, "--overlay", &one.overlay, "--exact", "--only", &one.scenarios.join(",")]);
+    // A skipped scenario has a grade of its own.
+    command.arg("--allow-empty");
     // Several scenarios share one cluster.
     command.args(["--parallel", "1", "--events", "-", "--report"]).arg(&arguments.report);
     if let Some(config) = &arguments.kind_config {

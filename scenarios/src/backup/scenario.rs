@@ -61,7 +61,7 @@ impl Scenario for BackupScenario {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let mut plans = Vec::new();
-        for store in deployment.stores().filter(|store| (self.is_meant)(store)) {
+        for store in deployment.listed_stores().filter(|store| (self.is_meant)(store)) {
             let data = driver::for_store(store).test_data();
             let subject = Subject::store(&store.name.value);
             let targets: Vec<Target<'a>> = Target::all(deployment).filter(|it| std::ptr::eq(it.store, store)).collect();
@@ -71,7 +71,7 @@ impl Scenario for BackupScenario {
             }
             for target in targets {
                 let plan =
-                    data.obstacle(store).map_or_else(|| Plan::new(move |ctx| self.run(ctx, target)), Plan::impossible);
+                    data.obstacle(store).map_or_else(|| Plan::new(move |ctx| self.run(ctx, target)), Plan::untestable);
                 plans.push(plan.about(subject.clone()).judges(&target.backup.promise));
             }
         }

@@ -10,13 +10,26 @@ use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::images::has_stand_in;
 use gauntlet_core::contract::store::{Inferred, Store};
 use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::{Contract, Error};
+use gauntlet_core::{Error, Finding, findings};
 use gauntlet_engine::ScenarioContext;
-use gauntlet_proposal::{StoreNotTested, infer_stores};
+use gauntlet_engine::confirmed::{Confirmed, Unusable};
+use gauntlet_proposal::infer_stores;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
+
+findings! {
+    StoreReplaced = "store-replaced" => "a stand-in runs in its place";
+    StoreIsNew = "store-is-new" => "the release that runs does not have it";
+    StoreMoved = "store-moved" => "the release that runs does not have it at the same address";
+    StoreReadOnly = "store-read-only" => "it is read-only";
+    WriteRefused { protocol: &'static str, has_tls: bool, answer: String } = "write-refused" => match has_tls {
+        true => format!("its settings have TLS, which clients use only with `clientTls` in a contract: {answer}"),
+        false => format!("it accepts no write from Gauntlet's client of {protocol}: {answer}"),
+    };
+}
 
 /// A server without a readiness probe is ready before it has created its database.
 const STARTS_WITHIN: Duration = Duration::from_secs(30);
@@ -27,36 +40,58 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(45);
 /// Prints the names of a container's processes, with nothing but a shell.
 const PROCESSES: &str = r#"for it in /proc/[0-9]*/comm; do read -r name < "$it" && echo "$name"; done; true"#;
 
-/// The contract with only the stores that are confirmed, as they run. Each of the others gets a remark.
-pub fn confirm(ctx: &ScenarioContext) -> BoxFuture<'_, Result<Contract, Error>> {
+/// Tries a write on each inferred store.
+pub fn confirm(ctx: &ScenarioContext) -> BoxFuture<'_, Result<Confirmed, Error>> {
     Box::pin(async move {
         let mut contract = ctx.deployment().contract.clone();
         let planned = std::mem::take(&mut contract.stores);
         let asked: Vec<_> = planned.iter().enumerate().map(|(number, store)| confirmed(ctx, store, number)).collect();
         let answers = try_join_all(asked).await?;
-        for (store, answer) in planned.iter().zip(answers) {
-            match answer {
-                Ok(store) => contract.stores.push(store),
-                Err(why) => ctx.remark(StoreNotTested { store: store.name.value.clone(), why }),
-            }
-        }
-        Ok(contract)
+        contract.stores.extend(answers.iter().flatten().cloned());
+        let refused = planned.iter().zip(answers).filter_map(|(store, answer)| Some((store, answer.err()?)));
+        let unusable = refused.map(|(store, why)| (store.clone(), or_replica(why, store, &contract.stores))).collect();
+        Ok(Confirmed { contract: Arc::new(contract), unusable })
     })
 }
 
+/// Replicas often have a workload of their own, beside that of their primary.
+fn or_replica(why: Unusable, store: &Store, usable: &[Store]) -> Unusable {
+    let has_primary = usable.iter().any(|it| driver::for_store(it).protocol() == driver::for_store(store).protocol());
+    match why {
+        Unusable::Untestable(why) if has_primary && why.is::<StoreReadOnly>() => Unusable::Replica(why),
+        other => other,
+    }
+}
+
+/// Why a write has failed, from the agent's error.
+fn refusal(protocol: &'static str, signs: &Inferred, error: &str) -> Finding {
+    let causes = error.rsplit("agent: ").next().unwrap_or_default().trim().split(": ");
+    // Some clients repeat an error as its own cause.
+    let mut seen = BTreeSet::new();
+    let answer = causes.filter(|cause| seen.insert(*cause)).collect::<Vec<_>>().join(": ");
+    match ["read only replica", "read-only"].iter().any(|words| answer.contains(words)) {
+        true => StoreReadOnly.into(),
+        false => WriteRefused { protocol, has_tls: signs.has_tls, answer }.into(),
+    }
+}
+
 /// The store as it runs, or why clients cannot use it.
-async fn confirmed(ctx: &ScenarioContext, planned: &Store, number: usize) -> Result<Result<Store, String>, Error> {
+async fn confirmed(ctx: &ScenarioContext, planned: &Store, number: usize) -> Result<Result<Store, Unusable>, Error> {
     let Some(signs) = &planned.inferred else { return Ok(Ok(planned.clone())) };
     if is_replaced(ctx, planned).await? {
-        return Ok(Err("a stand-in runs in its place".to_owned()));
+        return Ok(Err(Unusable::Absent(StoreReplaced.into())));
     }
     let pods = inferred::pods(ctx, planned);
-    let (Some(pod), Some(mut store)) = (pods.first(), with_live_settings(ctx, planned).await?) else {
-        return Ok(Err("the release that runs does not have it at the same address".to_owned()));
-    };
+    let Some(pod) = pods.first() else { return Ok(Err(Unusable::Absent(StoreIsNew.into()))) };
     let what = format!("{} to accept a write", planned.name.value);
     if let Err(late) = ctx.poll_until(&what, STARTS_WITHIN, || runs_server(ctx, pod, signs)).await {
-        return Ok(Err(late.last_seen));
+        return Ok(Err(Unusable::Absent(Finding::quote(late.last_seen))));
+    }
+    let Some(mut store) = with_live_settings(ctx, planned).await? else {
+        return Ok(Err(Unusable::Untestable(StoreMoved.into())));
+    };
+    if let Some(obstacle) = store.inferred.as_ref().and_then(|it| it.obstacle.as_ref()) {
+        return Ok(Err(Unusable::Untestable(Finding::quote(obstacle))));
     }
     let asked = store.clone();
     let driver = driver::for_store(&asked);
@@ -67,11 +102,10 @@ async fn confirmed(ctx: &ScenarioContext, planned: &Store, number: usize) -> Res
         words.extend(addresses.iter().map(String::as_str));
     }
     Ok(match ctx.poll_until(&what, STARTS_WITHIN, || tool.exec(&words, ANSWERS_WITHIN)).await {
-        Ok(probed) => driver.correct(&mut store, &probed).map(|()| store),
-        Err(late) => {
-            let answer = late.last_seen.rsplit("agent: ").next().unwrap_or_default();
-            Err(format!("it accepts no write from Gauntlet's client of {}: {answer}", driver.protocol()))
+        Ok(probed) => {
+            driver.correct(&mut store, &probed).map(|()| store).map_err(|why| Unusable::Untestable(Finding::quote(why)))
         }
+        Err(late) => Err(Unusable::Untestable(refusal(driver.protocol(), signs, &late.last_seen))),
     })
 }
 
@@ -95,9 +129,9 @@ async fn with_live_settings(ctx: &ScenarioContext, planned: &Store) -> Result<Op
     // During an upgrade, the planned store is that of the next release.
     let is_same = |store: &Store| {
         let stays = |endpoint: &str| planned.endpoints.iter().any(|it| it.value == endpoint);
-        store.name.value == planned.name.value && store.endpoints.iter().all(|it| stays(it))
+        store.workload.value == planned.workload.value && store.endpoints.iter().all(|it| stays(it))
     };
-    Ok(contract.stores.into_iter().find(is_same))
+    Ok(contract.stores.into_iter().find(is_same).map(|store| Store { name: planned.name.clone(), ..store }))
 }
 
 /// A proxy speaks the protocol too, and may lead to a store that the run has not deployed. In an image without a shell,

@@ -3,10 +3,11 @@
 use super::SECTION;
 use crate::driver;
 use gauntlet_core::Contract;
+use gauntlet_core::checks::judge::Persistence;
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::Manifest;
-use gauntlet_proposal::{Source, default_contract, propose};
+use gauntlet_proposal::{Model, Source, propose};
 
 const SOURCE: Source<'static> = Source {
     name: "shop",
@@ -157,9 +158,9 @@ fn clients_of_a_replicated_database_connect_to_its_primary() {
     ] {
         let text = replicated(image, selector, pooled_host);
         let (proposal, contract) = proposed(&text);
-        let run = default_contract(SOURCE, &manifests(&text), true, &[SECTION]).unwrap().contract;
+        let run = inferred(&text);
         for contract in [&contract, &run] {
-            let found = contract.stores.first().map(|store| store.endpoints[0].as_str());
+            let found = contract.stores.first().and_then(|store| store.endpoints.first()).map(|it| it.as_str());
             assert_eq!(found, endpoint, "{image}, {selector}, {pooled_host}\n{proposal}");
         }
         assert_eq!(contract.objectives.failover.len(), usize::from(endpoint.is_some()), "{proposal}");
@@ -167,7 +168,8 @@ fn clients_of_a_replicated_database_connect_to_its_primary() {
 }
 
 fn inferred(text: &str) -> Contract {
-    default_contract(SOURCE, &manifests(text), true, &[SECTION]).unwrap().contract
+    let empty = Contract::empty("shop", "live", "deploy").unwrap();
+    Model::new(empty.deployment(None).unwrap(), &manifests(text), true, &[SECTION]).unwrap().contract
 }
 
 #[test]
@@ -195,7 +197,8 @@ fn only_a_store_with_a_claim_must_keep_its_data() {
             let contract = inferred(&single(image, "[--appendonly, 'yes']", "", has_claim));
             let deployment = contract.deployment(None).unwrap();
             let store = &contract.stores[0];
-            assert_eq!(driver::for_store(store).allowance(deployment, store).is_some(), has_claim, "{image}");
+            let persistence = driver::for_store(store).tolerance(deployment, store).persistence;
+            assert_eq!(persistence != Persistence::Never, has_claim, "{image}");
         }
     }
 }
@@ -203,7 +206,9 @@ fn only_a_store_with_a_claim_must_keep_its_data() {
 #[test]
 fn a_service_that_leads_outside_is_no_endpoint() {
     let text = single("postgres", "[]", "", true).replace("spec: {selector", "spec: {type: ExternalName, selector");
-    assert!(inferred(&text).stores.is_empty());
+    let store = inferred(&text).stores.remove(0);
+    assert!(store.endpoints.is_empty());
+    assert_eq!(store.inferred.unwrap().obstacle.as_deref(), Some("no Service leads to it"));
 }
 
 #[test]

@@ -67,6 +67,10 @@ pub struct Inferred {
     pub is_named: bool,
     /// Whether it has no volume claim for its data.
     pub is_cache: bool,
+    /// Whether its settings mention TLS.
+    pub has_tls: bool,
+    /// Why clients cannot use it, if the manifests show that.
+    pub obstacle: Option<String>,
 }
 
 impl Store {

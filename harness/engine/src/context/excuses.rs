@@ -50,7 +50,7 @@ impl ScenarioContext {
         if result.is_broken() { self.processors.unless_pods_starved(result) } else { result }
     }
 
-    /// The result for a Job that has not succeeded `within` its time: broken, with its cause and log. It is not judged
+    /// The result for a Job that has not succeeded `within` its time: broken, with its cause and log. It is unknown
     /// if the Job might succeed elsewhere: with its real image and Secrets, or with hosts outside of the cluster.
     pub async fn judge_failed_job(&self, check: &Check, job: &WorkloadRef, within: Duration) -> CheckResult {
         let start = Start {
@@ -64,10 +64,10 @@ impl ScenarioContext {
             redactor: &self.redactor,
         };
         match start.explain(self.deployment(), within, &self.processors).await {
-            StartupFailure::Error(error) => check.not_judged(error),
+            StartupFailure::Error(error) => check.unknown(error),
             StartupFailure::Broken(results) => match results.into_iter().next() {
                 Some(result) if result.is_broken() => check.broken(result.finding),
-                Some(result) => check.not_judged(result.finding),
+                Some(result) => check.unknown(result.finding),
                 None => check.unknown(Finding::quote(format!("the job {} succeeded late", job.name))),
             },
         }

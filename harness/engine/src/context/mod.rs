@@ -3,16 +3,19 @@
 //! - `releases`: the deployed release, and the one to upgrade to
 //! - `noticed`: background checks that run in every scenario
 //! - `user_tests`: the contract's `tests`, which run around faults
+//! - `intervals`: when faults were in place, and what they hit
 //! - `controls`: the controls that scenarios share
 //! - `excuses`: causes of a failure that are not the system's
 
 pub(crate) mod controls;
 mod excuses;
+pub(crate) mod intervals;
 pub(crate) mod noticed;
 mod releases;
 mod user_tests;
 
 use crate::bus::Emitter;
+use crate::confirmed::{Confirmed, Unusable};
 use crate::connections::Connections;
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::overload::{LateRules, Processors};
@@ -29,21 +32,24 @@ use gauntlet_core::accepted::Accepted;
 use gauntlet_core::connections::Graph;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Percent;
+use gauntlet_core::contract::store::Store;
 use gauntlet_core::event::{Event, Phase};
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::scenario::Info;
 use gauntlet_core::timeline::{self, Action};
 use gauntlet_core::{Contract, Error, Finding, Observations, Redactor, Seed};
 use gauntlet_histories::history::History;
+use gauntlet_histories::history::OperationGroup;
 use k8s_openapi::jiff::Timestamp;
 use noticed::{PodAddresses, ReadyPods, ServingPods, Warnings};
 use serde_json::Value;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
+use tokio::sync::OnceCell;
 
 /// The context of one scenario.
 #[derive(Clone)]
@@ -91,6 +97,7 @@ pub struct ScenarioContext {
     pub(crate) is_disturbed: Arc<AtomicBool>,
     /// The faults that were injected.
     pub(crate) disturbances: Arc<Mutex<Vec<Arc<dyn Disturbance>>>>,
+    pub(crate) intervals: Arc<Mutex<intervals::Intervals>>,
     /// Phases whose beginning is not reported.
     pub(crate) omitted_phases: &'static [Phase],
     pub(crate) emitter: Emitter,
@@ -98,6 +105,10 @@ pub struct ScenarioContext {
     pub redactor: Redactor,
     pub(crate) diagnostics: Arc<DiagnosticsSession>,
     pub(crate) observations: Arc<Mutex<Observations>>,
+    /// The clients that have run, with the groups of their operations.
+    pub(crate) clients: Arc<Mutex<BTreeMap<String, BTreeSet<OperationGroup>>>>,
+    /// Set by the first scenario on the cluster that may use inferred stores.
+    pub(crate) confirmed: Arc<OnceCell<Confirmed>>,
     /// `None` if its cluster differs from those of other scenarios.
     pub(crate) controls: Option<Arc<controls::Controls>>,
     /// Set if the run pauses at a failure.
@@ -154,6 +165,11 @@ impl ScenarioContext {
         // The run was planned with this very overlay of this very contract.
         let (overlay_name, overlay) = overlay.expect("the overlay of the run is in its contract");
         Deployment { contract: &self.contract, overlay_name, overlay }
+    }
+
+    /// The inferred stores that [`Self::deployment`] lacks, because clients cannot use them on this cluster.
+    pub fn unusable_stores(&self) -> &[(Store, Unusable)] {
+        self.confirmed.get().map_or(&[], |confirmed| &confirmed.unusable)
     }
 
     /// The scenario's name in a form that is valid in object names. Unique within the run, also for each subject.
@@ -257,6 +273,13 @@ impl ScenarioContext {
 
     /// Reports a client's per-second statistics from its history.
     pub fn client_series(&self, client: &str, part: &str, history: &History) {
+        let groups = history.attempts.iter().filter_map(|attempt| attempt.group.clone());
+        self.clients
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .entry(client.to_owned())
+            .or_default()
+            .extend(groups);
         for series in timeline::series(history, client, part) {
             self.emitter.emit(Event::ClientSeries { scenario: self.name.clone(), series });
         }

@@ -124,7 +124,7 @@ fn gaps(output: &str) -> Vec<&str> {
 fn the_listed_permissions_suffice_and_a_missing_one_skips_only_its_scenarios() {
     let cluster = Elsewhere::start();
     let restricted_user = cluster.restricted_user("restricted");
-    let chosen = ["nexus", "--yes", "--allow-node-faults", "--only", "network.matrix,drain.quorum"];
+    let chosen = ["nexus", "--yes", "--allow-node-faults", "--allow-empty", "--only", "network.matrix,drain.quorum"];
 
     let refused = support::ended(restricted_user.gauntlet("run", &chosen).output().expect("the program starts"));
     assert_eq!(refused.code, 2, "{}", refused.stderr);

@@ -174,7 +174,7 @@ fn a_broken_unconfirmed_promise_fails_only_once_confirmed() {
         "no person has confirmed any of the promises that were checked",
         "unconfirmed, looks broken: ",
         "1 of 1 promises are unconfirmed and affect no verdict: network",
-        "stand-ins ran for these images: shop/front",
+        "stand-ins ran in place of the programs of",
     ] {
         assert!(unconfirmed.stdout.contains(expected), "{expected} is not in\n{}", unconfirmed.stdout);
     }

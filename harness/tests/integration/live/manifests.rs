@@ -48,7 +48,7 @@ fn assert_says(ended: &Ended, code: i32, says: &[&str]) {
 fn a_healthy_deployment_passes_and_generated_secrets_are_reported() {
     live_test::require_root();
     let ended = ended(&Place::new(), &shop("settings"), "deployment.ready,release.restart");
-    let says = ["2 passed (manifests only)", "random values or certificates: shop/web", "example.com/shop/web"];
+    let says = ["2 passed (manifests only)", "random values or certificates: shop/web", "stand-ins ran in place of"];
     assert_says(&ended, 0, &says);
 }
 

@@ -1,6 +1,7 @@
 //! End-to-end runs, most of them on embedded clusters.
 
 mod claims;
+mod coverage;
 mod diagnostics_secrets;
 mod existing_cluster;
 mod images;
@@ -22,6 +23,7 @@ pub fn tests() -> Vec<live_test::Test> {
         procedures::tests(),
         images::tests(),
         claims::tests(),
+        coverage::tests(),
         manifests::tests(),
         outside::tests(),
         diagnostics_secrets::tests(),

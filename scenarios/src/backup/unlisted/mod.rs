@@ -31,6 +31,7 @@ use gauntlet_core::{
     Capability, Check, CheckKind, CheckResult, Control, Error, Finding, Info, Situation, Subject, expectation,
     findings, words,
 };
+use gauntlet_engine::confirmed::Unusable;
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 use k8s_openapi::api::batch::v1::CronJob;
 use kube::ResourceExt;
@@ -114,7 +115,7 @@ impl Scenario for BackupJobs {
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        let is_listed = |name: &str| deployment.entries::<Backup>().any(|backup| backup.workload.value == name);
+        let is_listed = |name: &str| deployment.entries::<Backup>().any(|backup| backup.runs(name));
         let cron_jobs =
             deployment.workloads().filter(|it| it.kind == WorkloadKind::CronJob && !is_listed(&it.name.value));
         let cron_jobs = cron_jobs.filter(|it| deployment.stores().next().is_some() || is_named_backup(it));
@@ -180,8 +181,10 @@ impl<'a> Trial<'a> {
             return Err(DumpByStandIn { cron_job: name() }.into());
         }
         let script = Script::from_job(&manifests, job);
-        let stores: Vec<_> =
-            deployment.stores().filter(|it| script.runs_any(driver::for_store(it).dump_commands())).collect();
+        // No client is needed to take a server away from its backup.
+        let running = ctx.unusable_stores().iter().filter(|(_, why)| matches!(why, Unusable::Untestable(_)));
+        let stores = deployment.stores().chain(running.map(|(store, _)| store));
+        let stores: Vec<_> = stores.filter(|it| script.runs_any(driver::for_store(it).dump_commands())).collect();
         let image = |of: &WorkloadEntry| {
             let main = deployed(of)?.containers().find(|it| it["name"] == of.main_container());
             Some(without_tag(main.or(deployed(of)?.containers().next())?["image"].as_str()?))
@@ -232,10 +235,14 @@ impl<'a> Trial<'a> {
         let Ok(Some(ended)) = ended else {
             let result = ctx.judge_failed_job(&check, &workload, within).await;
             let is_substitute = |it: &Value| images::is_substitute(it, &ctx.deployment().contract.images);
-            ctx.record(match ctx.deployed_objects().iter().flat_map(images::containers).any(is_substitute) {
-                true => check.not_judged(FailedBesideStandIn { seen: result.finding }),
-                false => result,
-            });
+            if ctx.deployed_objects().iter().flat_map(images::containers).any(is_substitute) {
+                ctx.record(check.not_judged(FailedBesideStandIn { seen: result.finding }));
+            } else if result.is_broken() {
+                ctx.record(result);
+            } else {
+                ctx.cannot_test(Subject::workload(self.cron_job.name_any()), result.finding.clone());
+                ctx.inapplicable(result.finding);
+            }
             return jobs::delete(ctx.access(), self.namespace, &name).await.map(|()| None);
         };
         ctx.record(check.held(DumpSucceeded { cron_job: self.cron_job.name_any() }));

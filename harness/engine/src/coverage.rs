@@ -1,0 +1,255 @@
+//! What a scenario has tested of each workload, from the clients that ran, the faults and the results.
+
+use crate::confirmed::Unusable;
+use crate::context::ScenarioContext;
+use gauntlet_cluster::images;
+use gauntlet_core::checks::kinds::CLAIM_USED;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::coverage::{Coverage, Data, Gap, Program, Requests};
+use gauntlet_core::manifests::container::Container;
+use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests, stores};
+use gauntlet_core::supply::Supply;
+use gauntlet_core::{CheckResult, Observations, Outcome, Subject};
+use gauntlet_histories::history::OperationGroup;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::PoisonError;
+
+/// The names of the checks that compare what a store or an API holds with what it has acknowledged.
+const READ_BACK: [&str; 9] = [
+    "acknowledged-writes",
+    "data-kept",
+    "data-migrated",
+    "data-restored",
+    "messages-intact",
+    "no-job-lost",
+    "records-kept",
+    "replicated-writes",
+    "revisions-kept",
+];
+
+/// An entry for each workload of the scenario's cluster.
+pub(crate) fn of_scenario(ctx: &ScenarioContext, seen: &Observations) -> Vec<Coverage> {
+    let rendered = Manifest::rendered(ctx.deployed_objects());
+    let manifests = Manifests::new(&rendered);
+    let is_absent = |name: &str| {
+        ctx.unusable_stores().iter().any(|(it, why)| it.name.value == name && matches!(why, Unusable::Absent(_)))
+    };
+    let scene = Scene {
+        deployment: ctx.deployment(),
+        manifests: &manifests,
+        endpoints: &ctx.endpoints,
+        clients: &ctx.clients.lock().unwrap_or_else(PoisonError::into_inner),
+        is_absent: &is_absent,
+        seen,
+    };
+    let has_run = |it: &&Workload<'_>| it.kind != "CronJob" && it.initial_replicas() > 0;
+    let programs = |workload: &Workload<'_>| workload.all_containers().map(|it| program(ctx, it)).collect();
+    manifests.workloads.iter().filter(has_run).map(|it| scene.coverage(it, programs(it))).collect()
+}
+
+fn program(ctx: &ScenarioContext, container: &Value) -> Program {
+    match ctx.release.system.supplies.get(container["image"].as_str().unwrap_or_default()) {
+        _ if images::is_substitute(container, &ctx.release.system.contract.images) => Program::StandIn,
+        Some(Supply::Packaged { .. }) => Program::Packaged,
+        _ => Program::Real,
+    }
+}
+
+/// The kinds of the faults that took effect on a workload.
+pub(crate) fn faults_on(seen: &Observations, namespace: &str, workload: &str) -> BTreeSet<String> {
+    let proven = seen.faults.iter().filter(|fault| fault.effect.is_shown()).filter_map(|fault| fault.interval.as_ref());
+    let met =
+        proven.filter(|fault| fault.targets.iter().any(|it| it.namespace == namespace && it.workload == workload));
+    met.map(|fault| fault.kind.clone()).collect()
+}
+
+/// What has happened in a scenario.
+struct Scene<'a> {
+    deployment: Deployment<'a>,
+    manifests: &'a Manifests<'a>,
+    endpoints: &'a [Endpoint],
+    /// The clients that ran, with the groups of their operations.
+    clients: &'a BTreeMap<String, BTreeSet<OperationGroup>>,
+    /// Whether the inferred store of this name has turned out to be none.
+    is_absent: &'a dyn Fn(&str) -> bool,
+    seen: &'a Observations,
+}
+
+impl<'a> Scene<'a> {
+    fn coverage(&self, workload: &'a Workload<'a>, programs: BTreeSet<Program>) -> Coverage {
+        let writers = self.writers(workload);
+        let faults = faults_on(self.seen, workload.namespace, workload.name);
+        let mut requests: BTreeSet<Requests> =
+            writers.iter().filter(|(name, _)| self.clients.contains_key(**name)).map(|(_, kind)| *kind).collect();
+        let was_at_risk = !requests.is_empty() && !faults.is_empty();
+        requests
+            .extend(self.endpoints.iter().filter(|it| self.was_asked(it) && is_behind(workload, it)).map(requests_to));
+        let held = self.held_data(workload, &writers);
+        let data = self.checked_data(workload, &writers).or(was_at_risk.then_some(Data::LossNotJudged)).or(held);
+        let is_unwritten = writers.is_empty() && workload.is_serving() && programs != [Program::StandIn].into();
+        let gaps = [
+            (Gap::StandIn, programs.contains(&Program::StandIn)),
+            (Gap::NoDriver, is_unwritten && held.is_some()),
+            (Gap::NoRecords, is_unwritten && held.is_none() && self.lacks_records(workload)),
+        ];
+        Coverage {
+            namespace: workload.namespace.to_owned(),
+            workload: workload.name.to_owned(),
+            programs,
+            requests,
+            data: data.into_iter().collect(),
+            faults,
+            gaps: gaps.into_iter().filter_map(|(gap, applies)| applies.then_some(gap)).collect(),
+        }
+    }
+
+    /// The clients that can write to the workload, by name.
+    fn writers(&self, workload: &Workload<'a>) -> BTreeMap<&'a str, Requests> {
+        let deployment = self.deployment;
+        let is_it = |name: &str| {
+            name == workload.name
+                && deployment.workload(name).is_some_and(|it| it.namespace.value == workload.namespace)
+        };
+        let stores = deployment.stores().filter(|it| is_it(&it.workload.value) && !(self.is_absent)(&it.name.value));
+        let pipelines = deployment.pipelines().filter(|it| is_it(&it.workload.value));
+        let records =
+            deployment.records().filter(|it| it.requests().any(|request| self.serves(workload, request.host())));
+        stores
+            .map(|it| (it.name.as_str(), Requests::Writes))
+            .chain(pipelines.map(|it| (it.name.as_str(), Requests::Jobs)))
+            .chain(records.map(|it| (it.name.as_str(), Requests::Records)))
+            .collect()
+    }
+
+    fn serves(&self, workload: &Workload<'a>, host: &str) -> bool {
+        let is_named = |service: &Manifest| {
+            host == service.name()
+                || format!(".{host}.").contains(&format!(".{}.{}.", service.name(), service.namespace()))
+        };
+        self.manifests.services(workload).any(is_named)
+            || self.endpoints.iter().any(|it| it.host() == host && is_behind(workload, it))
+    }
+
+    /// The groups of a client that writes may be named like an endpoint too.
+    fn was_asked(&self, endpoint: &Endpoint) -> bool {
+        let group = OperationGroup::Service(endpoint.name.clone());
+        self.clients.iter().any(|(client, groups)| {
+            groups.contains(&group) && *client != endpoint.name && self.deployment.store(client).is_none()
+        })
+    }
+
+    fn lacks_records(&self, workload: &Workload<'a>) -> bool {
+        let writes = self.deployment.records().next().is_some() || self.deployment.pipelines().next().is_some();
+        !writes && self.manifests.services(workload).next().is_some()
+    }
+
+    /// What is known of its data without any check; `None` if nothing suggests that it has any.
+    fn held_data(&self, workload: &'a Workload<'a>, writers: &BTreeMap<&str, Requests>) -> Option<Data> {
+        let has_claim = workload.is_serving() && Container::all(self.manifests, workload).any(|it| it.has_claim());
+        let is_known =
+            workload.is_serving() && stores::main_container(self.manifests, workload).is_some_and(stores::is_store);
+        let is_store = is_known || writers.values().any(|kind| *kind == Requests::Writes);
+        match is_store && !has_claim {
+            true => Some(Data::NoVolume),
+            false => (has_claim || !writers.is_empty()).then_some(Data::NotVerified),
+        }
+    }
+
+    fn checked_data(&self, workload: &Workload<'_>, writers: &BTreeMap<&str, Requests>) -> Option<Data> {
+        let shown = |result: &CheckResult| {
+            let subject = result.check.subject.as_ref().and_then(Subject::name)?;
+            if result.check.is(CLAIM_USED) {
+                return (subject == workload.name).then_some(Data::FilesOnly);
+            }
+            let is_read_back = writers.contains_key(subject) && READ_BACK.contains(&result.check.id.name());
+            is_read_back.then(|| match result.seen_outcome() {
+                Outcome::Held => Data::Verified,
+                Outcome::Broken | Outcome::Warning | Outcome::Accepted => Data::Lost,
+                Outcome::Unknown | Outcome::Unconfirmed | Outcome::NotJudged => Data::LossNotJudged,
+            })
+        };
+        self.seen.checks.iter().filter_map(shown).max()
+    }
+}
+
+fn is_behind(workload: &Workload<'_>, endpoint: &Endpoint) -> bool {
+    let labels = workload.labels();
+    let is_selected = endpoint.labels.iter().all(|(key, value)| labels.get(key.as_str()) == Some(&value.as_str()));
+    workload.is_serving() && endpoint.namespace == workload.namespace && !endpoint.labels.is_empty() && is_selected
+}
+
+fn requests_to(endpoint: &Endpoint) -> Requests {
+    match endpoint.url.split("://").next() {
+        Some("tcp") => Requests::Connections,
+        Some("redis" | "nats") => Requests::Probes,
+        _ if endpoint.is_from_contract => Requests::Urls,
+        _ => Requests::Probes,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::finding::AsExpected;
+    use gauntlet_core::manifests::endpoint::endpoints;
+    use gauntlet_core::{Check, Contract};
+    use serde_json::json;
+
+    const RECORDS: &str =
+        "records: [{name: notes, write: {post: 'http://web/{value}'}, read: {get: 'http://web/{value}'}}]";
+
+    /// The coverage of the workload `web`, after the clients of Services and of `notes` have run.
+    fn web(image: &str, contract: &str, checks: Vec<CheckResult>) -> Coverage {
+        let pod =
+            json!({"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "a", "image": image}]}});
+        let objects = [
+            json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"},
+                "spec": {"selector": {"matchLabels": {"app": "web"}}, "template": pod}}),
+            json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"},
+                "spec": {"selector": {"app": "web"}, "ports": [{"port": 80}]}}),
+        ];
+        let rendered = Manifest::rendered(&objects);
+        let manifests = Manifests::new(&rendered);
+        let text = format!("name: shop\noverlays: {{base: {{path: ., default: true}}}}\n{contract}");
+        let contract = Contract::parse_with("system.yaml", &text, &[]).unwrap();
+        let asked = [OperationGroup::Service("web".into())].into();
+        let scene = Scene {
+            deployment: contract.deployment(None).unwrap(),
+            manifests: &manifests,
+            endpoints: &endpoints(&objects),
+            clients: &[("services".into(), asked), ("notes".into(), BTreeSet::new())].into(),
+            is_absent: &|_| false,
+            seen: &Observations { checks, ..Observations::default() },
+        };
+        scene.coverage(&manifests.workloads[0], [Program::Real].into())
+    }
+
+    #[test]
+    fn a_workload_to_which_nothing_writes_has_a_gap() {
+        for (image, data, gap) in [("shop/web", None, Gap::NoRecords), ("mongo:8", Some(Data::NoVolume), Gap::NoDriver)]
+        {
+            let found = web(image, "", vec![]);
+            assert_eq!(found.requests, [Requests::Connections].into());
+            assert_eq!((found.data.last().copied(), found.gaps), (data, [gap].into()), "{image}");
+        }
+    }
+
+    #[test]
+    fn data_is_verified_only_by_reading_back_what_its_own_client_wrote() {
+        for (name, client, outcome, expected) in [
+            ("records-kept", "notes", Outcome::Held, Data::Verified),
+            ("records-kept", "notes", Outcome::Accepted, Data::Lost),
+            ("records-kept", "notes", Outcome::Unknown, Data::LossNotJudged),
+            ("records-kept", "others", Outcome::Held, Data::NotVerified),
+            ("client-recovers", "notes", Outcome::Held, Data::NotVerified),
+        ] {
+            let result = Check::new("a", name, "p").about(Subject::client(client)).with_outcome(outcome, AsExpected);
+            let found = web("shop/web", RECORDS, vec![result]);
+            assert_eq!(found.requests, [Requests::Records, Requests::Connections].into());
+            assert_eq!((found.data, found.gaps), ([expected].into(), [].into()), "{name} {client} {outcome:?}");
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! What a run could not test is part of its verdict.
+
+use crate::support::Place;
+use serde_json::json;
+
+const REDIS: &str = "redis-server --protected-mode no --appendonly yes --dir /claim";
+
+/// A StatefulSet that runs a script, with a claim at `/claim` and a Service.
+fn server(name: &str, image: &str, port: u16, script: &str) -> String {
+    let labels = json!({"app": name});
+    let container = json!({"name": name, "image": image, "command": ["sh", "-c", script],
+        "ports": [{"containerPort": port}], "readinessProbe": {"tcpSocket": {"port": port}, "periodSeconds": 1},
+        "volumeMounts": [{"name": "data", "mountPath": "/claim"}]});
+    let claim = json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}});
+    let set = json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": name},
+        "spec": {"serviceName": name, "selector": {"matchLabels": labels},
+            "template": {"metadata": {"labels": labels}, "spec": {"containers": [container]}},
+            "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim}]}});
+    let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name},
+        "spec": {"selector": labels, "ports": [{"port": port}]}});
+    format!("---\n{set}\n---\n{service}\n")
+}
+
+/// A Redis to which Gauntlet's client cannot write.
+fn locked() -> String {
+    server("locked", "redis:7", 6379, &format!("exec {REDIS} --user default on nopass +@all -@write"))
+}
+
+fn assert_ends(manifests: &str, options: &str, code: i32, says: &[&str]) {
+    let place = Place::new();
+    std::fs::write(place.path("shop.yaml"), manifests).unwrap();
+    let arguments = format!("run shop.yaml --nodes 1 --ideal --parallel 1 {options}");
+    let ended = place.gauntlet(&arguments.split(' ').collect::<Vec<_>>());
+    let words = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert_eq!(ended.code, code, "{}{}", ended.stdout, ended.stderr);
+    says.iter().for_each(|expected| assert!(words.contains(expected), "{expected:?} is not in\n{}", ended.stdout));
+}
+
+fn a_scenario_that_is_named_in_full_has_to_run() {
+    for (only, code, says) in [
+        ("nats.peer-loss", 3, "INCONCLUSIVE: 1 passed, 1 inconclusive"),
+        ("nats.peer-loss --allow-empty", 0, "PASSED: 1 passed, 1 skipped"),
+        ("nats.peer", 0, "PASSED: 1 passed, 1 skipped"),
+    ] {
+        assert_ends(&locked(), &format!("--only deployment.manifests,{only}"), code, &[says]);
+    }
+}
+
+fn a_store_that_cannot_be_tested_makes_its_scenarios_inconclusive() {
+    live_test::require_root();
+    let says = ["locked is not tested: it accepts no write", "--accept 'coverage.complete=", "1 inconclusive"];
+    assert_ends(&locked(), "--only pod.kill", 3, &says);
+    let without_slots = server("locked", "redis:7", 6379, &format!("exec {REDIS} --cluster-enabled yes"));
+    assert_ends(&without_slots, "--only redis.failover --allow-empty", 3, &says);
+}
+
+fn the_table_tells_verified_data_from_files_and_gaps() {
+    live_test::require_root();
+    let manifests = [
+        locked(),
+        server("primary", "redis:7", 6379, &format!("exec {REDIS}")),
+        server("replica", "redis:7", 6379, &format!("exec {REDIS} --replicaof primary 6379")),
+        server("ledger", "busybox:1.36", 7000, "mkdir /books; date > /books/journal; exec httpd -f -p 7000"),
+    ];
+    let says = [
+        "writes, probes verified kill-pods",
+        "connections files only kill-pods",
+        "warning: ledger writes to /books, which is on no volume claim, while its claim at /claim stays empty",
+        "gap: replica is not tested: it is read-only",
+        "gap: locked is not tested (accepted: later)",
+        "PASSED: 1 passed, 1 warning, 3 gaps",
+    ];
+    assert_ends(&manifests.concat(), "--only pod.kill --accept coverage.complete=later", 0, &says);
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        a_scenario_that_is_named_in_full_has_to_run,
+        #[slow]
+        a_store_that_cannot_be_tested_makes_its_scenarios_inconclusive,
+        #[slow]
+        the_table_tells_verified_data_from_files_and_gaps,
+    ]
+}
