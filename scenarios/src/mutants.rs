@@ -57,8 +57,15 @@ fn every_promise_has_a_mutant() {
 
 /// Checks that never break: three controls, which hold or are unknown, those that only warn,
 /// and the one that names an untested subject.
-const NEVER_BROKEN: [&str; 6] =
-    ["stops-in-time", "nothing-changes", "backup-with-room", "data-unreadable", "intact-backup-restores", "tested"];
+const NEVER_BROKEN: [&str; 7] = [
+    "claim-used",
+    "stops-in-time",
+    "nothing-changes",
+    "backup-with-room",
+    "data-unreadable",
+    "intact-backup-restores",
+    "tested",
+];
 
 /// The names that `check_kinds!` declares in the sources below a path.
 fn declared_checks(path: &Path) -> Vec<String> {
@@ -121,4 +128,20 @@ fn every_accepted_failure_links_to_its_finding() {
         }
     }
     assert!(wrong.is_empty(), "`link` must name an anchor in FINDINGS.md:\n{}", wrong.join("\n"));
+}
+
+#[test]
+fn recorded_runs_break_the_checks_that_they_list_and_no_others() {
+    let recordings = std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recordings")).unwrap();
+    for folder in recordings.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()) {
+        let (inputs, histories) = gauntlet_engine::histories::saved_inputs(&folder).unwrap().unwrap();
+        let judged = inputs.iter().map(|saved| saved.input.check(|client| histories.get(saved.histories.get(client)?)));
+        let results: Vec<_> = judged.flat_map(|checked| checked.results).collect();
+        let others = results.iter().filter(|result| result.outcome != gauntlet_core::Outcome::Held);
+        let found: BTreeSet<String> =
+            others.map(|it| format!("{:?} {} {}", it.outcome, it.check.id, it.check.subject_name())).collect();
+        let listed = std::fs::read_to_string(folder.join("not-held.txt")).unwrap();
+        assert!(!results.is_empty(), "{}", folder.display());
+        assert_eq!(found, listed.lines().map(str::to_owned).collect(), "{}", folder.display());
+    }
 }

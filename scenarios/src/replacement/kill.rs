@@ -1,6 +1,7 @@
 //! `pod.kill`: one pod of each workload is force-deleted, all at once.
 
 use super::Replacement;
+use super::claims::Claims;
 use crate::experiment;
 use crate::lasting_pods::has_lasting_pods;
 use gauntlet_chaos::replace::{KillPods, PodId};
@@ -27,7 +28,10 @@ impl Scenario for PodKill {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         has_lasting_pods(deployment)?;
-        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(deployment.promises_of(&[expectation::REPLACES]))])
+        Ok(vec![
+            Plan::new(|ctx| self.run(ctx))
+                .judges(deployment.promises_of(&[expectation::REPLACES, expectation::USES_CLAIMS])),
+        ])
     }
 }
 
@@ -48,7 +52,12 @@ impl PodKill {
         }
         let situation = Situation::PodsKilled;
         let completes = expectation::REPLACES;
+        let mut claims = Claims::default();
+        claims.look(ctx).await;
         experiment::run(ctx, Replacement { faults: experiment::faults([KillPods::new(pods)]), situation, completes })
-            .await
+            .await?;
+        claims.look(ctx).await;
+        claims.record(ctx);
+        Ok(())
     }
 }

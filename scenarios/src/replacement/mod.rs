@@ -8,6 +8,7 @@
 
 mod canary;
 mod changes;
+mod claims;
 mod configuration;
 mod database_migration;
 mod helm;
@@ -38,7 +39,7 @@ pub use upgrade::ReleaseUpgrade;
 
 use crate::drain::quorum::check_quorum;
 use crate::drain::watch::Watcher;
-use crate::experiment::{Experiment, Faults, Observed, Record, SERVED, SERVED_WITHIN, Stage};
+use crate::experiment::{Experiment, Faults, Observed, SERVED, SERVED_WITHIN, Stage};
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::expectation::Expectation;
 use gauntlet_core::{Error, Situation, check_kinds};
@@ -93,14 +94,11 @@ impl Experiment for Replacement {
         Ok(is_steady)
     }
 
-    async fn recover(&mut self, on: &mut Stage<'_>, _: usize, observed: &Observed<bool>) -> Result<bool, Error> {
-        if let Some(writers) = on.writers.as_mut().filter(|_| self.situation.is_planned()) {
-            writers.stopped_in_order();
-        }
+    async fn recover(&mut self, _: &mut Stage<'_>, _: usize, observed: &Observed<bool>) -> Result<bool, Error> {
         Ok(observed.seen)
     }
 
-    fn judge(&self, ctx: &ScenarioContext, record: &Record<bool>) {
-        record.check_services(ctx, &self.situation, record.during);
+    fn situation(&self, _: usize) -> Situation {
+        self.situation.clone()
     }
 }
