@@ -13,6 +13,7 @@
 //! - [`diff`]: two runs side by side
 //! - [`merge`]: the shards of a run as one; [`history`]: many runs side by side
 //! - [`scope`]: what a run has tested, and what limits its verdict most
+//! - [`coverage`]: what was tested of each workload; [`conclusion`]: the verdict of a run in one line
 //! - [`junit`]: JUnit XML for CI systems; [`markdown`]: CI job summaries
 //! - [`lint`]: mistakes in manifests
 //! - [`audit`]: which checks killed a system's mutants
@@ -24,6 +25,8 @@
 pub mod audit;
 pub mod baseline;
 pub mod broken;
+pub mod conclusion;
+pub mod coverage;
 pub mod diff;
 pub mod history;
 pub mod junit;

@@ -224,7 +224,7 @@ impl RunModel {
         let Some(header) = &self.header else { return vec![] };
         let unconfirmed = header.unconfirmed();
         let all = header.contract_promises().count();
-        let mut caveats = Vec::from_iter(self.warnings());
+        let mut caveats = Vec::new();
         if !self.outcomes.is_empty() && self.count("skipped") == self.outcomes.len() {
             caveats.push("nothing was judged: every scenario was skipped".to_owned());
         }
@@ -243,8 +243,8 @@ impl RunModel {
             caveats.push(format!("accepted as broken, but held in this run: {}", ids.join(", ")));
         }
         caveats.extend(header.remarks.iter().chain(&self.remarks).map(ToString::to_string));
-        caveats.extend(self.not_judged().into_iter().map(|why| format!("not judged: {why}")));
-        if self.has_cluster() {
+        // Once a scenario has run, the table of workloads says what ran in them.
+        if self.has_cluster() && self.outcomes.iter().all(|it| it.observations.coverage.is_empty()) {
             caveats.extend(self.substitutes(header));
         }
         caveats
@@ -252,7 +252,7 @@ impl RunModel {
 
     /// Each image without a stand-in, with its digest and source or what became of it.
     pub fn images(&self) -> impl Iterator<Item = (&str, String)> {
-        // The caveats name the packaged programs that a contract has asked for.
+        // Packaged programs that a contract has asked for need no explanation.
         let listed =
             self.supplies.iter().filter(|(_, supply)| !matches!(supply, Supply::Packaged { because: None, .. }));
         listed.map(|(name, supply)| (name.as_str(), text::supply::supply(supply)))
@@ -296,16 +296,6 @@ impl RunModel {
             None => looks(result),
         };
         checks.filter(|result| result.outcome == Outcome::Warning).map(line).collect()
-    }
-
-    /// The distinct reasons why checks were not judged, each with its promise.
-    fn not_judged(&self) -> BTreeSet<String> {
-        let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
-        let reason = |result: &CheckResult| match result.check.promise.as_str() {
-            "" => result.finding.to_string(),
-            promise => format!("{} ({promise})", result.finding),
-        };
-        checks.filter(|result| result.outcome == Outcome::NotJudged).map(reason).collect()
     }
 
     /// Why a failure is accepted. `None` for every other result.

@@ -154,7 +154,7 @@ fn a_reason_for_not_judging_is_reported_once() {
     let run =
         RunModel::from_records(&[header(&["a"]), finished("a", seen.judge(), seen)].map(|event| Record::new(0, event)));
     assert_eq!(
-        (run.count("passed"), run.caveats()),
+        (run.count("passed"), crate::coverage::gaps(&run)),
         (1, vec!["not judged: Service web sends to port 8081 (p)".to_owned()])
     );
 }

@@ -1,5 +1,6 @@
 //! What a run has tested, and the one thing that limits its verdict most. Reports begin with both.
 
+use crate::coverage;
 use crate::model::RunModel;
 use crate::promises;
 use chrono::DateTime;
@@ -100,6 +101,7 @@ fn not_judged(run: &RunModel) -> Option<String> {
         .or_else(|| {
             (!accepted.is_empty()).then(|| format!("failures are accepted for {}", Vec::from_iter(accepted).join(", ")))
         })
+        .or_else(|| coverage::gaps(run).into_iter().next())
         .or_else(|| some(open, "promise", "of the contract remained unjudged"))
         .or_else(|| run.header.iter().flat_map(|header| &header.remarks).next().map(ToString::to_string))
 }

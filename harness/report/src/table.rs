@@ -5,7 +5,7 @@ use crate::promises::by_section;
 use crate::repeats::{self, Repeated};
 use crate::text;
 use crate::text::metric::{is_negligible, with_limit};
-use crate::{baseline, promises};
+use crate::{baseline, conclusion, coverage, promises};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::terminal::printable;
 use gauntlet_core::verdict::SkipReason;
@@ -31,7 +31,7 @@ const OF_ONE_REASON: usize = 3;
 /// Maximum lines per caveat: enough to name what ran in place of each image of a large system.
 const OF_ONE_CAVEAT: usize = 10;
 
-/// Renders the final table, the findings and the report's path. `colour` highlights the verdicts.
+/// Renders the scenarios, the workloads and the report's path, and last the verdict. `colour` highlights the verdicts.
 pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     let mut rows = String::new();
     let width = run.outcomes.iter().map(|outcome| outcome.scenario.len()).max().unwrap_or(0);
@@ -52,30 +52,10 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
             }
         }
     }
-    let counts: Vec<String> = ["passed", "failed", "inconclusive", "skipped"]
-        .into_iter()
-        .filter_map(|word| match run.count(word) {
-            0 => None,
-            n if word == "passed" => Some(format!("{n} {word}{}", run.passed_suffix())),
-            n => Some(format!("{n} {word}")),
-        })
-        .collect();
-    if !counts.is_empty() {
-        let _ = writeln!(text, "\n{}", counts.join(", "));
-    }
+    text.push('\n');
+    text.push_str(&workloads(run));
+    text.push_str(&warnings_and_gaps(run));
     text.push_str(&promises_by_result(run));
-    if run.interrupted {
-        text.push_str("interrupted\n");
-    }
-    for line in run.caveats().iter().flat_map(|caveat| wrapped_to(caveat, 0, OF_ONE_CAVEAT)) {
-        let _ = writeln!(text, "{line}");
-    }
-    for line in run.images().flat_map(|(image, supply)| wrapped_to(&format!("{image}: {supply}"), 0, OF_ONE_CAVEAT)) {
-        let _ = writeln!(text, "{line}");
-    }
-    for differs in run.unexpected() {
-        let _ = writeln!(text, "{}", fitting(&format!("note: {differs}"), 0));
-    }
     if let Some(comparison) = &run.compared {
         text.push_str(&baseline::render(comparison, false));
     }
@@ -89,7 +69,39 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     let seed = run.header.as_ref().map_or(String::new(), |header| format!("seed {}, ", header.seed));
     let _ = writeln!(text, "{seed}report: {}", folder.display());
     let _ = writeln!(text, "JUnit: {}", folder.join("junit.xml").display());
-    rows + &printable(&text)
+    let _ = writeln!(text, "\n{}", conclusion::line(run));
+    notes(run) + &rows + &printable(&text)
+}
+
+/// How the deployment was run, where that differs from its manifests.
+fn notes(run: &RunModel) -> String {
+    let images = run.images().map(|(image, supply)| format!("{image}: {supply}"));
+    let unexpected = run.unexpected().map(|differs| format!("note: {differs}"));
+    let notes = run.caveats().into_iter().chain(images).chain(unexpected);
+    let lines: Vec<String> = notes.flat_map(|note| wrapped_to(&note, 0, OF_ONE_CAVEAT)).collect();
+    if lines.is_empty() { String::new() } else { lines.join("\n") + "\n\n" }
+}
+
+/// What was tested of each workload, in aligned columns.
+fn workloads(run: &RunModel) -> String {
+    let mut rows = coverage::rows(run);
+    if rows.is_empty() {
+        return String::new();
+    }
+    rows.insert(0, coverage::COLUMNS.map(str::to_owned));
+    let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
+    let line = |row: &[String; 5]| {
+        let cells: String =
+            row.iter().enumerate().map(|(column, cell)| format!("  {cell:0$}", width(column))).collect();
+        fitting(cells.trim_end(), 0) + "\n"
+    };
+    rows.iter().map(line).collect::<String>() + "\n"
+}
+
+fn warnings_and_gaps(run: &RunModel) -> String {
+    let gaps = coverage::gaps(run).into_iter().map(|gap| format!("gap: {gap}"));
+    let all = run.warnings().into_iter().chain(gaps);
+    all.flat_map(|text| wrapped_to(&text, 0, OF_ONE_CAVEAT)).map(|line| line + "\n").collect()
 }
 
 /// How many promises were judged, and the result of each.
@@ -253,7 +265,11 @@ fn repetitions(repeated: &Repeated) -> String {
 
 /// The most relevant metrics that fit in `room` characters, ordered by how close each is to its limit.
 fn metrics(outcome: &ScenarioOutcome, room: usize) -> String {
-    let share = |metric: &Metric| metric.limit.map_or(-1.0, |limit| metric.value / limit.max(f64::MIN_POSITIVE));
+    let share = |metric: &Metric| match metric.id.as_str() {
+        // What is excused comes right after what is broken.
+        names::EXCUSED_OUTAGE | names::UNSYNCED_WRITES_LOST => 1.0,
+        _ => metric.limit.map_or(-1.0, |limit| metric.value / limit.max(f64::MIN_POSITIVE)),
+    };
     // Tiny values are shown only if they have a limit.
     let says_something = |metric: &&Metric| metric.limit.is_some() || !is_negligible(metric);
     let mut metrics: Vec<&Metric> = outcome.metrics.iter().filter(says_something).collect();

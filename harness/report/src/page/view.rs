@@ -9,6 +9,7 @@ use super::inline_code::inline_code;
 use super::promises::{Section, sections};
 use super::scenario::{self, FileView, Scenario, SearchCoverage, duration};
 use super::skipped::{SkippedGroup, skipped};
+use crate::coverage;
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::repeats::{self, Repeated, Repetition};
 use crate::scope;
@@ -41,6 +42,9 @@ pub struct Page {
     /// Caveats for all verdicts: unconfirmed promises, stand-ins.
     caveats: Vec<String>,
     failures: Vec<Failure>,
+    /// What was tested of each workload.
+    workloads: Vec<[String; 5]>,
+    gaps: Vec<String>,
     /// The baseline comparison: a headline and one row per metric.
     compared: Option<(String, Vec<ComparedRow>)>,
     /// The result of each promise, by document section.
@@ -120,6 +124,8 @@ impl Page {
             filters: filters(run),
             caveats: caveats(run),
             failures: failures(run),
+            workloads: coverage::rows(run),
+            gaps: coverage::gaps(run),
             compared: run.compared.as_ref().map(compared),
             not_looked_at,
             sections,
@@ -193,8 +199,7 @@ fn times(run: &RunModel, outcome: &ScenarioOutcome) -> TimesRow {
 
 fn caveats(run: &RunModel) -> Vec<String> {
     let known = run.caveats();
-    let warnings = run.warnings();
-    let notes = known.iter().filter(|text| !warnings.contains(*text)).map(String::as_str);
+    let notes = known.iter().map(String::as_str);
     // The first unexpected input is shown as the main limit.
     run.unexpected().skip(1).chain(notes).map(sentence).collect()
 }
@@ -263,11 +268,13 @@ fn headline(run: &RunModel) -> (&'static str, String) {
     let what = if is_only_configured(run, &held) { format!("is {}", text::promise::CONFIGURED) } else { "held".into() };
     let checks = plural(held.len(), "check");
     let manifests = run.passed_suffix();
-    let warnings = match run.warnings().len() {
-        0 => String::new(),
-        count => format!(", {}", plural(count, "warning")),
-    };
-    ("passed", format!("Every promise that was tried {what}{but}{manifests}: {passed}, {checks}{warnings}.{skipped}"))
+    let counts = [(run.warnings().len(), "warning"), (coverage::gaps(run).len(), "gap")];
+    let others: String = counts
+        .iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, noun)| format!(", {}", plural(*count, noun)))
+        .collect();
+    ("passed", format!("Every promise that was tried {what}{but}{manifests}: {passed}, {checks}{others}.{skipped}"))
 }
 
 /// Whether the responsible program was absent for every check that held. If that applies only to some promises, the
@@ -313,8 +320,8 @@ fn facts(run: &RunModel) -> Vec<(String, String)> {
         for (image, runs) in header.stand_ins.iter().filter(|_| run.has_cluster()) {
             fact(&format!("in place of {image}"), format!("{runs}; the real program was not run"));
         }
-        for (image, supply) in run.images() {
-            fact(image, supply);
+        for (image, supply) in &run.supplies {
+            fact(image, text::supply::supply(supply));
         }
         if !header.unconfirmed().is_empty() {
             fact("unconfirmed", format!("{}: these affect no verdict", header.unconfirmed().join(", ")));

@@ -1,0 +1,64 @@
+//! The verdict of a whole run in one line, with all that it rests on and all that it leaves out.
+
+use crate::coverage;
+use crate::model::RunModel;
+use gauntlet_core::words::plural;
+use gauntlet_core::{ExitCode, Outcome};
+
+/// `PASSED: 5 passed, 1 accepted failure, 2 gaps`
+pub fn line(run: &RunModel) -> String {
+    let of_scenarios = ["passed", "failed", "inconclusive", "skipped"].map(|word| {
+        let suffix = if word == "passed" { run.passed_suffix() } else { "" };
+        (run.count(word), format!("{} {word}{suffix}", run.count(word)))
+    });
+    let checks = run.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
+    let unjudged = run.unjudged().len();
+    let counted = |count: usize, noun: &str| (count, plural(count, noun));
+    let others = [
+        (unjudged, format!("{unjudged} without a verdict")),
+        counted(run.compared.iter().flat_map(|it| it.regressed()).count(), "regression"),
+        counted(checks.filter(|it| it.outcome == Outcome::Accepted).count(), "accepted failure"),
+        counted(run.warnings().len(), "warning"),
+        counted(coverage::gaps(run).len(), "gap"),
+    ];
+    let counts: Vec<String> =
+        of_scenarios.into_iter().chain(others).filter(|(count, _)| *count > 0).map(|(_, text)| text).collect();
+    format!("{}: {}", word(run), if counts.is_empty() { "nothing was judged".to_owned() } else { counts.join(", ") })
+}
+
+fn word(run: &RunModel) -> &'static str {
+    // A baseline may have been compared after the run.
+    let has_failed = run.count("failed") > 0 || run.compared.as_ref().is_some_and(|it| it.has_failed());
+    match run.finished.map(|it| it.exit) {
+        _ if run.interrupted => "INTERRUPTED",
+        _ if has_failed => "FAILED",
+        Some(ExitCode::Passed) if run.count("passed") == 0 => "SKIPPED",
+        Some(ExitCode::Passed) => "PASSED",
+        _ => "INCONCLUSIVE",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::tests::{finished, header, observations};
+    use gauntlet_core::{Event, Record};
+
+    #[test]
+    fn the_line_agrees_with_the_exit_code_and_counts_what_does_not_affect_it() {
+        for (outcome, exit, expected) in [
+            (Outcome::Held, Some(ExitCode::Passed), "PASSED: 1 passed"),
+            (Outcome::Accepted, Some(ExitCode::Passed), "PASSED: 1 passed, 1 accepted failure"),
+            (Outcome::Warning, Some(ExitCode::Passed), "PASSED: 1 passed, 1 warning"),
+            (Outcome::Broken, Some(ExitCode::Failed), "FAILED: 1 failed"),
+            (Outcome::Held, Some(ExitCode::Inconclusive), "INCONCLUSIVE: 1 passed"),
+            (Outcome::Held, None, "INCONCLUSIVE: 1 passed"),
+        ] {
+            let seen = observations(outcome);
+            let end = exit.map(|exit| Event::RunFinished { exit, took_ms: 1 });
+            let events = [header(&["a"]), finished("a", seen.judge(), seen)].into_iter().chain(end);
+            let records: Vec<Record> = events.map(|event| Record::new(0, event)).collect();
+            assert_eq!(line(&RunModel::from_records(&records)), expected);
+        }
+    }
+}
