@@ -109,20 +109,7 @@ mod tests {
         for (system, filter, needs) in [
             ("cordum", "backup", &[HoldContainer, RestoreData][..]),
             ("cordum", "drain", &[DrainNodes]),
-            (
-                "nexus",
-                "",
-                &[
-                    StopNode,
-                    StopApi,
-                    ShapeNetwork,
-                    Capability::DelayTraffic,
-                    DrainNodes,
-                    EnterPods,
-                    LoadPods,
-                    ReviewAccess,
-                ],
-            ),
+            ("nexus", "", &[StopNode, StopApi, ShapeNetwork, DrainNodes, EnterPods, LoadPods, ReviewAccess]),
         ] {
             let contract = systems::load(system).unwrap().contract;
             let selection = Selection { filters: vec![filter.to_owned()], ..Selection::default() };

@@ -3,37 +3,71 @@
 use crate::render::{self, Rendered, chart, check_inside, is_kustomization, shared_folder};
 use gauntlet_core::Error;
 use gauntlet_core::contract::model::{LoadRestrictor, Overlay};
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::namespace::with_default_namespace;
 use std::path::{Path, PathBuf};
 
 /// Renders an overlay of the contract in `folder`. Its pre-rendered copy is used if no renderer is installed. `given`
-/// is the restrictor of the command line.
+/// and `settings` are the restrictor and the values of the command line.
 ///
 /// # Errors
 /// As [`render::render`] and [`chart::render`]; the overlay has a key that has no effect on it;
 /// or a file of values is not below the folder that has both the contract and the chart.
-pub async fn render(folder: &Path, overlay: &Overlay, given: LoadRestrictor) -> Result<Rendered, Error> {
+pub async fn render(
+    folder: &Path,
+    overlay: &Overlay,
+    given: LoadRestrictor,
+    settings: &chart::Settings,
+) -> Result<Rendered, Error> {
     let path = folder.join(&overlay.path.value);
     let copy = overlay.rendered.as_ref().map(|copy| folder.join(&copy.value));
-    if overlay.load_restrictor == LoadRestrictor::Off && path.exists() && !is_kustomization(&path) {
-        let message = format!("`loadRestrictor` is for kustomizations, and {} is not one", path.display());
-        return Err(Error::input(message).hint("take it out of the overlay in the contract"));
-    }
+    check_keys(&path, overlay)?;
     if !chart::is_chart(&path) {
-        if path.exists() && (overlay.namespace.is_some() || !overlay.values.is_empty()) {
-            let message =
-                format!("`values` and `namespace` are for Helm charts, and {} is not a chart", path.display());
-            return Err(Error::input(message).hint("take them out of the overlay in the contract"));
-        }
-        return Ok(render::render(&path, copy.as_deref(), given.max(overlay.load_restrictor)).await?);
+        let rendered = render::render(&path, copy.as_deref(), given.max(overlay.load_restrictor)).await?;
+        return Ok(in_namespace(rendered, overlay));
     }
     if let Some(copy) = copy.filter(|copy| copy.is_file())
+        && settings.values.is_empty()
+        && settings.set.is_empty()
         && render::find_helm().await.is_err()
     {
         return render::read(&copy);
     }
     let namespace = overlay.namespace.as_ref().map(|namespace| namespace.as_str());
-    let settings = chart::Settings { values: values(folder, overlay)?, ..chart::Settings::default() };
-    Ok(chart::render(&path, &settings, namespace).await?.into())
+    Ok(chart::render(&path, &chart_settings(folder, overlay, settings)?, namespace).await?.into())
+}
+
+/// Checks the keys of the overlay at `path`.
+///
+/// # Errors
+/// One has no effect on such manifests.
+pub fn check_keys(path: &Path, overlay: &Overlay) -> Result<(), Error> {
+    let refused = |rule: &str| {
+        Error::input(format!("{rule}, and {} is not one", path.display()))
+            .hint("take it out of the overlay in the contract")
+    };
+    if overlay.load_restrictor == LoadRestrictor::Off && path.exists() && !is_kustomization(path) {
+        return Err(refused("`loadRestrictor` is for kustomizations"));
+    }
+    if !overlay.values.is_empty() && path.exists() && !chart::is_chart(path) {
+        return Err(refused("`values` is for Helm charts"));
+    }
+    Ok(())
+}
+
+/// Gives the overlay's namespace to objects that set none.
+pub fn in_namespace(rendered: Rendered, overlay: &Overlay) -> Rendered {
+    let Some(namespace) = &overlay.namespace else { return rendered };
+    let placed = with_default_namespace(Manifest::rendered(&rendered.objects), Some(namespace));
+    Rendered { objects: placed.into_iter().map(|manifest| manifest.object).collect(), ..rendered }
+}
+
+/// The values of an overlay, followed by those that are `given` on the command line.
+///
+/// # Errors
+/// As [`values`].
+pub fn chart_settings(folder: &Path, overlay: &Overlay, given: &chart::Settings) -> Result<chart::Settings, Error> {
+    Ok(chart::Settings { values: [values(folder, overlay)?, given.values.clone()].concat(), ..given.clone() })
 }
 
 /// The files of values of an overlay of the contract in `folder`.
@@ -65,7 +99,8 @@ mod tests {
         let parsed = |text: &str| yaml::parse::<Overlay>("system.yaml", text).unwrap();
         for path in ["web.yaml", "../chart"] {
             let given = parsed(&format!("{{path: {path}, loadRestrictor: LoadRestrictionsNone}}"));
-            let error = render(&folder, &given, LoadRestrictor::RootOnly).await.unwrap_err();
+            let error =
+                render(&folder, &given, LoadRestrictor::RootOnly, &chart::Settings::default()).await.unwrap_err();
             assert!(error.message.starts_with("`loadRestrictor` is for kustomizations"), "{error}");
         }
         assert!(values(&folder, &parsed("{path: ../chart, values: [../live.yaml]}")).is_ok());

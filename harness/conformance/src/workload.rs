@@ -29,7 +29,7 @@ fn check_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
     let mut results = Vec::new();
     for found in &context.manifests.workloads {
         let is_it = |it: &&WorkloadEntry| (it.namespace.as_str(), it.name.as_str()) == (found.namespace, found.name);
-        if deployment.workloads().any(|workload| is_it(&workload)) {
+        if deployment.listed_workloads().any(|workload| is_it(&workload)) {
             continue;
         }
         let is_promised = |it: &&WorkloadEntry| {
@@ -52,7 +52,7 @@ fn check_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
     let all = context.manifests.all.iter().copied();
     let all = all.filter_map(|manifest| Workload::from_manifest(manifest).or_else(|| Workload::from_pod(manifest)));
     let is_listed = |found: &Workload<'_>| {
-        let mut listed = context.deployment.workloads().filter(|it| !it.is_unlisted);
+        let mut listed = context.deployment.listed_workloads();
         listed.any(|it| (it.namespace.as_str(), it.name.as_str()) == (found.namespace, found.name))
     };
     let unlisted: Vec<Workload<'_>> = all.filter(|found| !is_listed(found)).collect();
@@ -71,7 +71,7 @@ fn check_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
 }
 
 pub fn mismatches(context: &Context<'_>) -> Vec<(String, PropertyDifference)> {
-    let named = context.deployment.workloads().flat_map(|promised| {
+    let named = context.deployment.listed_workloads().flat_map(|promised| {
         let comparison = fewer_replicas(context, promised).unwrap_or_else(|| absent(context, promised));
         comparison.differences.into_iter().map(|difference| (promised.name.value.clone(), difference))
     });

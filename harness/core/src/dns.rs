@@ -36,6 +36,16 @@ pub fn label_of(text: &str) -> Option<String> {
     (!label.is_empty()).then(|| label.to_owned())
 }
 
+/// The name and the namespace, if it has one, of the Service that a host stands for, alone or with a pod in front.
+pub fn service_of(host: &str) -> Option<(&str, Option<&str>)> {
+    let inside = host.strip_suffix(".svc.cluster.local").or_else(|| host.strip_suffix(".svc")).unwrap_or(host);
+    match inside.split('.').collect::<Vec<_>>()[..] {
+        [name] => Some((name, None)),
+        [name, namespace] | [_, name, namespace] => Some((name, Some(namespace))),
+        _ => None,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

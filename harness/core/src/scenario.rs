@@ -48,9 +48,10 @@ pub struct Info {
     pub needs_contract: bool,
     /// It is quick, and most broken deployments fail it.
     pub is_smoke_test: bool,
-    /// Runs without a contract, which should finish within minutes, omit it unless it is selected.
+    /// Runs without promises, which should finish within minutes, omit it unless it is selected.
     pub takes_long: bool,
-    /// Runs with a contract omit it unless it is selected, or judges one of their promises.
+    /// Only a cluster shows whether it has a subject. If it also takes long, runs omit it unless it is selected,
+    /// or judges one of their promises.
     pub is_optional: bool,
     /// It starts jobs of the deployment that may change something outside of it.
     /// Runs on an existing cluster omit it unless it is selected.

@@ -94,7 +94,7 @@ fn stand_ins(contract: &Contract, objects: &[Value]) -> BTreeMap<String, String>
 }
 
 /// Whether the run tests more than the manifests: the deployment's own program, a purpose-built stand-in, or stores
-/// with promises in the contract. Official images alone, such as a Redis next to stand-ins, do not count.
+/// that the contract lists. Official images alone, such as a Redis next to stand-ins, do not count.
 fn ran_own_programs(contract: &Contract, objects: &[Value]) -> bool {
     let listed = stand_ins(contract, objects);
     let does_work = |image: &Image| match image.runs {
@@ -103,7 +103,7 @@ fn ran_own_programs(contract: &Contract, objects: &[Value]) -> bool {
     };
     let is_replaced = |name: &str| contract.images.iter().any(|image| pattern::matches(&image.name.value, name));
     let mut names = objects.iter().flat_map(images::containers).filter_map(|container| container["image"].as_str());
-    let has_promised_stores = !contract.promises.is_empty() && !contract.stores.is_empty();
+    let has_promised_stores = contract.stores.iter().any(|store| !store.is_inferred());
     has_promised_stores
         || contract.images.iter().any(does_work)
         || names.any(|name| !is_official(name) && !is_replaced(without_tag(name)))
@@ -216,12 +216,12 @@ mod tests {
     }
 
     #[test]
-    fn stores_count_where_a_contract_promises_something_of_them() {
+    fn stores_count_where_a_contract_lists_them() {
         let text = include_str!("../../../scenarios/systems/gorax/system.yaml");
         let mut contract = Contract::parse("c", text).unwrap();
         contract.images.clear();
         assert!(ran_own_programs(&contract, &[]));
-        contract.promises.clear();
+        contract.stores.iter_mut().for_each(|store| store.inferred = Some(Default::default()));
         assert!(!ran_own_programs(&contract, &[]));
     }
 

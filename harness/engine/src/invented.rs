@@ -1,4 +1,4 @@
-//! Values that Gauntlet invented for a deployment without a contract. A failure that they may have caused is not the
+//! Values that Gauntlet invented where no contract lists them. A failure that they may have caused is not the
 //! deployment's.
 
 use crate::system::System;
@@ -19,7 +19,7 @@ const NOT_RUN: [i32; 3] = [126, 127, 128];
 impl System {
     /// The invented values that may be the cause of a problem. The values of a contract are its author's.
     pub(crate) fn invented_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
-        let may_be_cause = !self.has_own_contract()
+        let may_be_cause = self.invents_prerequisites()
             && may_depend_on_values(&problem.cause)
             && problem.workload.endless_command(snapshot).is_none();
         let pod = problem.pod_in(snapshot).filter(|_| may_be_cause);

@@ -116,7 +116,7 @@ pub fn plan(all: &[&'static dyn Scenario], selection: &Selection, repeat: u32) -
 /// # Errors
 /// The reason why it does not, with which the scenario is skipped.
 pub fn applies(scenario: &dyn Scenario, deployment: Deployment<'_>) -> Result<(), Finding> {
-    if deployment.contract.promises.is_empty() && scenario.info().needs_contract {
+    if !deployment.contract.is_written() && scenario.info().needs_contract {
         return Err(NoContract.into());
     }
     scenario.plan(deployment).map(drop)

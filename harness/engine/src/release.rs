@@ -66,8 +66,7 @@ impl Release {
 
     /// The release for a smoke test, which waits only for the Jobs that a contract's steady state names.
     pub(crate) fn without_end_of_jobs(self) -> Self {
-        // Without promises, the contract is Gauntlet's own proposal, which names every Job.
-        let named = self.system.contract.steady_state.completed_jobs.iter().filter(|_| self.system.has_promises());
+        let named = self.system.contract.steady_state.completed_jobs.iter();
         let awaited: Vec<&str> = named.map(|job| job.value.as_str()).collect();
         Self { workloads: awaiting_only(&awaited, &self.workloads), ..self }
     }

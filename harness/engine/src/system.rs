@@ -11,11 +11,13 @@ use gauntlet_core::contents::Commit;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::contract::objective::Percent;
+use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::manifests::lines::Source;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::supply::Supplies;
 use gauntlet_core::{CheckResult, Contract, Error, Finding, Observations, findings};
+use gauntlet_proposal::Model;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -31,7 +33,10 @@ findings! {
 /// The system under test and the location of its manifests.
 #[derive(Clone)]
 pub struct System {
+    /// Once the system is [modelled](Self::modelled), it also has the entries that follow from the manifests.
     pub contract: Arc<Contract>,
+    /// The contract as its file has it.
+    written: Arc<Contract>,
     /// The folder of the contract; paths in it are relative to this.
     pub folder: PathBuf,
     pub overlay: String,
@@ -39,6 +44,8 @@ pub struct System {
     pub mutant: Option<PathBuf>,
     /// The load restrictor of the command line. An overlay may turn it off for itself.
     pub restrictor: LoadRestrictor,
+    /// The values of the command line for an overlay that is a chart.
+    pub chart_settings: chart::Settings,
     /// Remarks for the report about how the system is deployed.
     pub remarks: Vec<Finding>,
     /// Accepted failures, which do not affect verdicts.
@@ -82,6 +89,8 @@ impl System {
         let contract = Arc::new(contract);
         let rendered = Arc::default();
         Self {
+            written: Arc::clone(&contract),
+            chart_settings: chart::Settings::default(),
             contract,
             folder,
             overlay,
@@ -105,6 +114,24 @@ impl System {
             rendered,
             rendered_steps: Arc::default(),
         }
+    }
+
+    /// Renders the overlay, and lays the contract over what its manifests show. `is_simulated` is whether the run's
+    /// clusters are embedded ones.
+    ///
+    /// # Errors
+    /// The overlay does not render, or its manifests cannot be used.
+    pub async fn modelled(mut self, is_simulated: bool, sections: &[Section]) -> Result<Self, Error> {
+        let rendered = self.render().await?;
+        let by = rendered.by.clone();
+        let given = rendered.objects.clone();
+        let model = Model::new(self.known_deployment()?, &Manifest::rendered(&given), is_simulated, sections)
+            .map_err(|problems| Error::input(format!("these manifests cannot be used:\n{problems}")))?;
+        self.contract = Arc::new(model.contract);
+        self.given = Some(given);
+        self.left_out = model.left_out;
+        self.remarks.extend(model.remarks);
+        Ok(self.with_objects(model.objects, by))
     }
 
     /// Fills in the main container of each workload for which the contract names none.
@@ -131,12 +158,20 @@ impl System {
         Self { contract: Arc::new(contract), ..self }
     }
 
-    /// Another overlay of the same contract.
+    /// An overlay of the same contract, which is neither rendered nor modelled yet.
     #[must_use]
     pub fn at_overlay(&self, overlay: &str) -> Self {
-        let rendered = Arc::default();
-        let rendered_steps = Arc::default();
-        Self { overlay: overlay.to_owned(), mutant: None, previous: None, rendered, rendered_steps, ..self.clone() }
+        Self {
+            contract: Arc::clone(&self.written),
+            overlay: overlay.to_owned(),
+            mutant: None,
+            previous: None,
+            given: None,
+            left_out: vec![],
+            rendered: Arc::default(),
+            rendered_steps: Arc::default(),
+            ..self.clone()
+        }
     }
 
     /// Accepts the contract's accepted failures that are valid on `today`, plus the `given` ones.
@@ -184,12 +219,6 @@ impl System {
         Self { contract, previous, ..self.clone() }
     }
 
-    /// A deployment that is rendered already.
-    pub fn from_rendered(contract: Contract, overlay: String, rendered: Rendered, remarks: Vec<Finding>) -> Self {
-        let rendered = Arc::new(OnceCell::new_with(Some(rendered)));
-        Self { remarks, rendered, ..Self::new(contract, PathBuf::new(), overlay, None) }
-    }
-
     /// A copy of the system with different objects.
     #[must_use]
     pub fn with_objects(&self, objects: Vec<Value>, by: Renderer) -> Self {
@@ -230,9 +259,14 @@ impl System {
         !self.contract.promises.is_empty()
     }
 
-    /// Whether its contract was read from a folder, and not derived from its manifests.
-    pub fn has_own_contract(&self) -> bool {
-        !self.folder.as_os_str().is_empty()
+    /// Whether Gauntlet invents what the manifests need and lack, since no contract lists it.
+    pub(crate) fn invents_prerequisites(&self) -> bool {
+        !self.contract.origin.lists_prerequisites
+    }
+
+    /// The name that `--overlay` takes. Manifests without a contract have none.
+    pub fn overlay_of_contract(&self) -> Option<&str> {
+        self.contract.is_written().then_some(&self.overlay)
     }
 
     pub(crate) fn known_deployment(&self) -> Result<Deployment<'_>, Error> {
@@ -288,10 +322,12 @@ impl System {
         let rendered = match &self.mutant {
             Some(mutant) if chart::is_chart(mutant) => {
                 let namespace = overlay.namespace.as_ref().map(|namespace| namespace.as_str());
-                chart::render(mutant, &chart::Settings::default(), namespace).await.map(Rendered::from)
+                chart::render(mutant, &self.chart_settings, namespace).await.map(Rendered::from)
             }
-            Some(mutant) => render::mutant(mutant, self.restrictor_of_overlay()).await,
-            None => overlay::render(&self.folder, overlay, self.restrictor).await,
+            Some(mutant) => {
+                render::mutant(mutant, self.restrictor_of_overlay()).await.map(|it| overlay::in_namespace(it, overlay))
+            }
+            None => overlay::render(&self.folder, overlay, self.restrictor, &self.chart_settings).await,
         };
         with_objects(&self.overlay, rendered?)
     }

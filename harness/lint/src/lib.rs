@@ -238,6 +238,11 @@ fn located(manifest: &Manifest, problems: Vec<(Expectation, Problem)>) -> impl I
     problems.into_iter().map(move |(breaks, problem)| Mistake { breaks, manifest, problem })
 }
 
+/// Whether something in the manifests may create an object that they lack.
+pub fn may_be_created(manifests: &Manifests<'_>, kind: &str, namespace: &str, name: &str) -> bool {
+    Lint::new(manifests).creator(Wanted::named(kind, namespace, name)).is_some()
+}
+
 /// The ports of Services to which the manifests' NetworkPolicies admit no client.
 pub fn closed_ports<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, u64)> {
     let lint = Lint::new(manifests);

@@ -1,9 +1,9 @@
 //! Tests that no value in a manifest makes the functions panic that read manifests before the API has validated them.
 
-use crate::{Source, default_contract, propose};
+use crate::{Model, Source, propose};
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::manifests::{Manifest, apart, endpoint};
-use gauntlet_core::{Redactor, yaml};
+use gauntlet_core::{Contract, Redactor, yaml};
 use serde_json::{Value, json};
 
 const SHOP: &str = "
@@ -54,6 +54,7 @@ fn no_value_at_any_place_of_a_manifest_panics() {
         definitions: "",
         restrictor: LoadRestrictor::Off,
     };
+    let empty = Contract::empty("shop", "live", "deploy").unwrap();
     for place in places(&shop, "") {
         for hostile in [json!(u64::MAX), json!(0), json!("9999999999999999999%"), json!("é\u{1b}"), json!([-1])] {
             let mut changed = shop.clone();
@@ -62,7 +63,7 @@ fn no_value_at_any_place_of_a_manifest_panics() {
             let manifests = Manifest::rendered(objects);
             gauntlet_lint::check(&manifests, &[]);
             propose(source, &manifests, &[]);
-            let _ = default_contract(source, &manifests, true, &[]);
+            let _ = Model::new(empty.deployment(None).unwrap(), &manifests, true, &[]);
             apart::nodes_needed(objects);
             endpoint::endpoints(objects);
             Redactor::default().learn(objects);

@@ -33,11 +33,9 @@ pub fn add_stand_ins(contract: &mut Contract, objects: &[Value], names: &BTreeSe
             images.entry(name_of(container)).or_default().extend(served_ports(&manifests, workload, container));
         }
     }
-    if contract.promises.is_empty() {
-        stores::remove_replaced(contract, &manifests, |container| images.contains_key(&name_of(container)));
-    }
     let listener =
         |(name, ports): (String, BTreeSet<u16>)| Image::new(name, ImageSource::Listener(ports.into_iter().collect()));
     contract.images.extend(images.into_iter().map(listener));
+    stores::remove_replaced(contract, &manifests);
     undecided(&manifests, &contract.images)
 }

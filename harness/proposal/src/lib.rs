@@ -10,29 +10,28 @@
 //! - [`needs`]: objects that the manifests use but do not define; [`invented`]: values for such Secrets
 //! - [`definitions`]: definitions for third-party kinds
 //! - [`row`]: how an entry is written
-//! - [`mod@default_contract`]: the contract of a deployment that has none, which promises nothing
+//! - [`model`]: what a run tests: the same entries, unwritten, with the contract laid over them
 
 mod budgets;
-mod default_contract;
 mod definitions;
 #[cfg(test)]
 mod hostile_tests;
 mod images;
 mod invented;
 mod inventory;
+mod model;
 mod needs;
 mod network;
 mod row;
 mod startup_timeout;
 mod stores;
-mod unasked;
 mod undecided;
 
-pub use default_contract::{DefaultContract, default_contract};
 pub use images::add_stand_ins;
+pub use model::{Model, check_names};
 pub use row::LeftOut;
 pub use row::flow;
-pub use stores::{StoreNotTested, infer_stores, services_of_stores};
+pub use stores::{infer_stores, services_of_stores};
 
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::contract::section::Section;

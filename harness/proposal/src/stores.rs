@@ -1,23 +1,20 @@
-//! Stores in manifests: entries and quorums for a proposed contract, and the inferred stores of a run without one.
+//! Stores in manifests: entries and quorums for a proposed contract, and the inferred stores of a run.
 
 use super::DRAIN;
 use super::row::Row;
 use gauntlet_core::contract::candidate::{Candidate, Redundancy};
 use gauntlet_core::contract::section::Section;
+use gauntlet_core::contract::store::Inferred;
 use gauntlet_core::manifests::container::{ConfigValue, Container, Source};
+use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::manifests::settings::Settings;
 use gauntlet_core::manifests::stores::{self, Found, Known, main_container, program, quorum, recognise};
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, budget, list, target_port};
 use gauntlet_core::problem::{Problem, Problems};
-use gauntlet_core::{Contract, Finding, expectation, findings, yaml};
+use gauntlet_core::{Contract, expectation, pattern, yaml};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-
-findings! {
-    pub StoreNotTested { store: String, why: String } = "store-not-tested"
-        => format!("{store} looks like a store, but its data is not tested: {why}");
-}
 
 /// The proposed entries for stores.
 #[derive(Default)]
@@ -56,30 +53,21 @@ pub fn candidate(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &
     candidates.min_by_key(|it| (!it.inferred.is_named, it.inferred.is_cache))
 }
 
-/// Makes the candidates the stores of a contract without promises, with the usual objectives for the expectation
-/// that they keep serving. Returns a remark for each that clients cannot use. They are not validated:
-/// a run confirms them on its cluster.
+/// Replaces the stores of a contract by the candidates, with the usual objectives for the expectation
+/// that they keep serving. They are not validated: a run confirms them on its cluster.
 ///
 /// # Errors
 /// A kind of store does not accept its own candidate.
-pub fn infer_stores(
-    contract: &mut Contract,
-    manifests: &Manifests<'_>,
-    sections: &[Section],
-) -> Result<Vec<Finding>, Problems> {
+pub fn infer_stores(contract: &mut Contract, manifests: &Manifests<'_>, sections: &[Section]) -> Result<(), Problems> {
     const FILE: &str = "the inferred stores";
     let mut rows = Proposed::default();
     let mut signs = Vec::new();
-    let mut remarks = Vec::new();
+
     for workload in &manifests.workloads {
         let Some(candidate) = candidate(manifests, workload, sections) else { continue };
-        if let Some(why) = candidate.obstacle {
-            remarks.push(StoreNotTested { store: workload.name.to_owned(), why }.into());
-            continue;
-        }
         rows.stores.push(entry(workload, &candidate));
         rows.objective(workload, &candidate, expectation::SERVES.id, false);
-        signs.push(candidate.inferred);
+        signs.push(Inferred { obstacle: candidate.obstacle, ..candidate.inferred });
     }
     let [stores, failover, consensus] = [rows.stores, rows.failover, rows.consensus]
         .map(|rows| rows.into_iter().map(Row::into_value).collect::<Value>());
@@ -93,7 +81,7 @@ pub fn infer_stores(
     for section in sections.iter().filter(|section| section.key == "stores") {
         (section.read)(&document, contract).map_err(only)?;
     }
-    Ok(remarks)
+    Ok(())
 }
 
 /// Contract endpoints for the Services of stores whose protocol clients support.
@@ -131,13 +119,17 @@ pub fn is_store(manifests: &Manifests<'_>, workload: &Workload<'_>) -> bool {
     main_container(manifests, workload).is_some_and(stores::is_store)
 }
 
-/// Removes the endpoints of a default contract whose servers are replaced: a listener speaks no protocol.
-pub fn remove_replaced(contract: &mut Contract, manifests: &Manifests<'_>, is_replaced: impl Fn(&Value) -> bool) {
+/// Removes the inferred endpoints whose servers have stand-ins: a listener speaks no protocol.
+pub fn remove_replaced(contract: &mut Contract, manifests: &Manifests<'_>) {
+    let is_replaced = |container: &Value| {
+        let name = without_tag(container["image"].as_str().unwrap_or_default());
+        contract.images.iter().any(|image| image.stand_in().is_some() && pattern::matches(&image.name, name))
+    };
     for workload in &manifests.workloads {
         let store = recognise(manifests, workload).map(|found| found.container);
         if workload.containers().filter(|it| stores::protocol(it).is_some()).chain(store).any(&is_replaced) {
             let is_its = |name: &str| manifests.services(workload).any(|service| service.name() == name);
-            contract.endpoints.retain(|endpoint| !endpoint.service().is_some_and(is_its));
+            contract.endpoints.retain(|endpoint| !(endpoint.is_inferred && endpoint.service().is_some_and(is_its)));
         }
     }
 }

@@ -3,9 +3,9 @@
 mod network;
 mod stores;
 
-use super::{Manifest, Source, add_stand_ins, default_contract, propose};
-use crate::default_contract::{ClassKind, ClassesCreated, IncompleteManifests, NoReplicas};
-use crate::unasked::NeedsContract;
+use super::{Manifest, Model, Source, add_stand_ins, propose};
+use crate::model::NoReplicas;
+use crate::model::supplied::{ClassKind, ClassesCreated, IncompleteManifests};
 use crate::undecided::{HiddenByStandIns, JobSidecar};
 use gauntlet_core::Contract;
 use gauntlet_core::contract::model::LoadRestrictor;
@@ -316,30 +316,33 @@ fn namespaces_are_created_unless_externally_owned() {
 #[test]
 fn a_deployment_without_a_contract_promises_nothing_and_can_be_run() {
     let manifests = manifests(SHOP);
-    let run = default_contract(SOURCE, &manifests, true, &[]).unwrap();
+    let run = model(&manifests, true);
     assert!(run.contract.promises.is_empty());
     assert_eq!(run.contract.workloads.len(), 3);
     assert!(run.contract.images.is_empty());
     assert_eq!(run.objects.len(), manifests.len() - 1);
     assert_eq!(
         run.remarks,
-        [
-            Finding::from(IncompleteManifests {
-                secrets: vec!["shop/web-token".into()],
-                undefined: [("ServiceMonitor".to_owned(), 1)].into()
-            }),
-            Finding::from(NeedsContract { headless: vec!["bus".into()], without_volume: vec![] }),
-        ]
+        [Finding::from(IncompleteManifests {
+            secrets: vec!["shop/web-token".into()],
+            undefined: [("ServiceMonitor".to_owned(), 1)].into()
+        }),]
     );
 }
 
-/// The default contract with stand-ins for all images, and what they hide.
+/// The model of manifests without a contract.
+fn model(manifests: &[Manifest], is_simulated: bool) -> Model {
+    let empty = Contract::empty("shop", "live", "deploy").unwrap();
+    Model::new(empty.deployment(None).unwrap(), manifests, is_simulated, &[]).unwrap()
+}
+
+/// The model with stand-ins for all images, and what they hide.
 fn with_stand_ins(text: &str) -> (Contract, Option<Finding>) {
     let manifests = manifests(text);
     let known = gauntlet_core::manifests::Manifests::new(&manifests);
     let names =
         known.workloads.iter().flat_map(|it| it.all_containers()).filter_map(|it| it["image"].as_str()).collect();
-    let mut run = default_contract(SOURCE, &manifests, true, &[]).unwrap();
+    let mut run = model(&manifests, true);
     let remark = add_stand_ins(&mut run.contract, &run.objects, &names);
     (run.contract, remark)
 }
@@ -360,7 +363,7 @@ fn missing_ingress_auth_secret_is_generated() {
     let secret = "{apiVersion: v1, kind: Secret, metadata: {name: users, namespace: shop}, stringData: {auth: 'a:b'}}";
     let shop = format!("{SHOP}\n---\n{ingress}\n");
     for (text, is_made) in [(shop.clone(), true), (format!("{shop}---\n{secret}\n"), false)] {
-        let contract = default_contract(SOURCE, &manifests(&text), true, &[]).unwrap().contract;
+        let contract = model(&manifests(&text), true).contract;
         let made = contract.prerequisites.secrets.iter().find(|secret| secret.name.value == "users");
         assert_eq!(made.is_some_and(|secret| secret.values.contains_key("auth")), is_made, "{text}");
     }
@@ -369,7 +372,7 @@ fn missing_ingress_auth_secret_is_generated() {
 #[test]
 fn externally_owned_namespace_is_created_without_a_contract() {
     let text = "{apiVersion: v1, kind: ConfigMap, metadata: {name: dashboards, namespace: monitoring}}";
-    let run = default_contract(SOURCE, &manifests(text), true, &[]).unwrap();
+    let run = model(&manifests(text), true);
     let namespaces = &run.contract.prerequisites.namespaces;
     assert_eq!(namespaces.iter().map(|name| name.value.as_str()).collect::<Vec<_>>(), ["monitoring"]);
 }
@@ -396,7 +399,7 @@ spec:
 ---
 {apiVersion: v1, kind: Service, metadata: {name: web, namespace: shop}, spec: {selector: {app: web}, ports: [{port: 443}]}}
 "#;
-    let contract = default_contract(SOURCE, &manifests(text), true, &[]).unwrap().contract;
+    let contract = model(&manifests(text), true).contract;
     let [certificate] = &contract.prerequisites.certificates[..] else { panic!("one certificate") };
     assert_eq!(certificate.secret.value, "web-tls");
     for name in ["web", "web.shop.svc", "*.web.shop.svc.cluster.local", "localhost"] {
@@ -408,10 +411,10 @@ spec:
 #[test]
 fn missing_storage_class_is_created_on_a_simulated_cluster() {
     let text = "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {storageClassName: gp3}}";
-    let run = default_contract(SOURCE, &manifests(text), true, &[]).unwrap();
+    let run = model(&manifests(text), true);
     assert_eq!(run.objects[1]["metadata"]["name"], "gp3");
     assert_eq!(run.remarks, [Finding::from(ClassesCreated { of: ClassKind::Storage, names: vec!["gp3".into()] })]);
-    assert_eq!(default_contract(SOURCE, &manifests(text), false, &[]).unwrap().objects.len(), 1);
+    assert_eq!(model(&manifests(text), false).objects.len(), 1);
     let pods = |class: &str| {
         format!(
             "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, \
@@ -419,7 +422,7 @@ fn missing_storage_class_is_created_on_a_simulated_cluster() {
              spec: {{priorityClassName: {class}, containers: [{{name: c, image: i}}]}}}}}}}}"
         )
     };
-    let made = |class| default_contract(SOURCE, &manifests(&pods(class)), true, &[]).unwrap().objects.len() - 1;
+    let made = |class| model(&manifests(&pods(class)), true).objects.len() - 1;
     assert_eq!([made("important"), made("system-node-critical")], [1, 0]);
 }
 
@@ -431,7 +434,7 @@ fn missing_storage_class_of_an_ephemeral_volume_is_created() {
          spec: {{selector: {{matchLabels: {{a: b}}}}, template: {{metadata: {{labels: {{a: b}}}}, \
          spec: {{volumes: [{volume}], containers: [{{name: c, image: i}}]}}}}}}}}"
     );
-    let run = default_contract(SOURCE, &manifests(&text), true, &[]).unwrap();
+    let run = model(&manifests(&text), true);
     assert_eq!(run.objects[1]["metadata"]["name"], "gp3");
     assert_eq!(run.objects[1]["allowVolumeExpansion"], true);
 }
@@ -446,7 +449,7 @@ fn missing_runtime_class_is_created_unless_the_manifests_define_others() {
         )
     };
     let made = |text: &str, is_simulated| {
-        let run = default_contract(SOURCE, &manifests(text), is_simulated, &[]).unwrap();
+        let run = model(&manifests(text), is_simulated);
         run.remarks.contains(&Finding::from(ClassesCreated { of: ClassKind::Runtime, names: vec!["gvisor".into()] }))
     };
     assert_eq!([made(pod, true), made(pod, false)], [true, false]);
@@ -473,7 +476,7 @@ fn zero_replica_workloads_are_reported_and_not_expected_to_run() {
     let text = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, \
                 spec: {replicas: 0, selector: {matchLabels: {a: w}}, template: {metadata: {labels: {a: w}}, \
                 spec: {containers: [{name: x, image: redis}]}}}}\n";
-    let proposed = default_contract(SOURCE, &manifests(text), true, &[]).unwrap();
+    let proposed = model(&manifests(text), true);
     assert!(proposed.contract.workloads.is_empty());
     assert_eq!(proposed.remarks, [Finding::from(NoReplicas { workloads: vec!["web".into()] })]);
 }
@@ -556,7 +559,7 @@ fn a_missing_secret_that_postgres_reads_whole_gets_its_password() {
         "{apiVersion: apps/v1, kind: Deployment, metadata: {name: db}, spec: {selector: {matchLabels: {app: db}},
         template: {metadata: {labels: {app: db}},
         spec: {containers: [{name: db, image: 'postgres:16', envFrom: [{secretRef: {name: login}}]}]}}}}";
-    let contract = default_contract(SOURCE, &manifests(text), true, &[]).unwrap().contract;
+    let contract = model(&manifests(text), true).contract;
     let keys: Vec<&String> = contract.prerequisites.secrets.iter().flat_map(|secret| secret.values.keys()).collect();
     assert_eq!(keys, ["POSTGRES_PASSWORD"]);
 }

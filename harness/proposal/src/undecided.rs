@@ -97,7 +97,7 @@ pub struct JobSidecar {
 }
 
 /// `exec probes (web, api)` for each behaviour that has workloads.
-pub(super) fn with_workloads(behaviours: &[(&str, &[String])]) -> Vec<String> {
+fn with_workloads(behaviours: &[(&str, &[String])]) -> Vec<String> {
     let behaviours = behaviours.iter().filter(|(_, workloads)| !workloads.is_empty());
     behaviours.map(|(what, workloads)| format!("{what} ({})", workloads.join(", "))).collect()
 }

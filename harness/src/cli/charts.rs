@@ -28,7 +28,7 @@ impl ChartArgs {
     }
 
     /// One of the options that are given.
-    pub fn given(&self) -> Option<&'static str> {
+    fn given(&self) -> Option<&'static str> {
         let all = [
             ("--values", self.values.is_empty()),
             ("--set", self.set.is_empty()),

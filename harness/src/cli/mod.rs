@@ -214,6 +214,10 @@ pub struct LintArgs {
     #[arg(value_name = "PATH")]
     pub manifests: String,
 
+    /// Overlay to read, if PATH is the folder of a contract (default: its default one)
+    #[arg(long, value_name = "NAME", hide_short_help = true)]
+    pub overlay: Option<String>,
+
     #[command(flatten)]
     pub chart: ChartArgs,
 

@@ -5,7 +5,7 @@ mod patches;
 use crate::cli::LintArgs;
 use crate::console::print_line;
 use crate::deployment::manifests::{self, Read, STANDARD_INPUT, relative};
-use crate::deployment::{check_expectation, ensure_renderer, namespace, overlay};
+use crate::deployment::{check_expectation, check_names, ensure_renderer, namespace, overlay};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::chart;
 use gauntlet_cluster::notice::notice;
@@ -18,6 +18,7 @@ use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::lines::line_of;
 use gauntlet_core::words::plural;
 use gauntlet_core::{Error, ExitCode, findings, yaml};
+use gauntlet_engine::system::System;
 use gauntlet_lint::{Findings, Mistake, Problem, Refusals};
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::{Located, junit, sarif};
@@ -33,7 +34,8 @@ findings! {
 /// # Errors
 /// The manifests cannot be read, or a file cannot be written.
 pub async fn lint(arguments: LintArgs) -> Result<ExitCode, Error> {
-    let arguments = &with_overlay(arguments)?;
+    let system = contract_in(&arguments)?;
+    let arguments = &with_overlay(arguments, system.as_ref())?;
     arguments.disable.iter().try_for_each(|id| check_expectation(id))?;
     let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
     let given = arguments.namespace.as_deref();
@@ -48,7 +50,7 @@ pub async fn lint(arguments: LintArgs) -> Result<ExitCode, Error> {
         }
     };
     let is_enabled = |expectation: Expectation| !arguments.disable.iter().any(|id| id == expectation.id);
-    let (Read { manifests, overlay, .. }, text) = match read {
+    let (Read { manifests, overlay, by, .. }, text) = match read {
         Err(NotRendered::OutsideFile { root, file }) if is_enabled(ACCEPTED) => {
             report(arguments, &[outside_file(&root, &file, &here)], Some(render::TO_READ_OUTSIDE))?;
             print_line("1 mistake; no object was checked");
@@ -60,6 +62,12 @@ pub async fn lint(arguments: LintArgs) -> Result<ExitCode, Error> {
     arguments.render.check([&arguments.manifests])?;
     if manifests.is_empty() {
         return Err(Error::input(format!("{} has no Kubernetes objects", arguments.manifests)));
+    }
+    if let Some(system) = system {
+        // Objects without a name are among the mistakes below.
+        let named = manifests.iter().filter(|manifest| !manifest.name().is_empty());
+        let system = system.with_objects(named.map(|manifest| manifest.object.clone()).collect(), by);
+        check_names(&system.modelled(false, &scenarios::registry::sections()).await?).await?;
     }
     let server = ControlPlane { version: arguments.kubernetes, no_install: arguments.no_install };
     let server = Some(server).filter(|_| !arguments.rules_only && is_enabled(ACCEPTED));
@@ -95,23 +103,34 @@ pub async fn lint(arguments: LintArgs) -> Result<ExitCode, Error> {
     })
 }
 
-/// The folder of a contract stands for its default overlay, unless it is a kustomization or a chart itself.
-fn with_overlay(mut arguments: LintArgs) -> Result<LintArgs, Error> {
-    let folder = PathBuf::from(&arguments.manifests);
-    let is_rendered = render::is_kustomization(&folder) || chart::is_chart(&folder);
-    if is_rendered || !manifests::is_contract(&folder.join(gauntlet_systems::CONTRACT)) {
-        return Ok(arguments);
+/// The system whose contract is in the folder that the arguments name, if there is one.
+fn contract_in(arguments: &LintArgs) -> Result<Option<System>, Error> {
+    let folder = Path::new(&arguments.manifests);
+    if !manifests::is_contract(&folder.join(gauntlet_systems::CONTRACT)) {
+        let message = format!("--overlay is for systems with a contract, and {} has none", folder.display());
+        return if arguments.overlay.is_some() { Err(Error::input(message)) } else { Ok(None) };
     }
     // With a slash it is never the name of a bundled system.
     let found = gauntlet_systems::load(&folder.join("").to_string_lossy(), &scenarios::registry::sections())?;
-    let overlay = overlay(&found.contract, None)?.overlay;
+    let name = overlay(&found.contract, arguments.overlay.as_deref())?.overlay_name.to_owned();
+    Ok(Some(System::new(found.contract, found.folder, name, None)))
+}
+
+/// The folder of a contract stands for its overlay, with what the contract says about it.
+fn with_overlay(mut arguments: LintArgs, system: Option<&System>) -> Result<LintArgs, Error> {
+    let Some(system) = system else { return Ok(arguments) };
+    let folder = &system.folder;
+    let overlay = overlay(&system.contract, Some(&system.overlay))?.overlay;
     let path = folder.join(&overlay.path.value);
+    arguments.disable.extend(system.disabled.iter().cloned());
     arguments.chart.values.splice(..0, overlay.values.iter().map(|file| folder.join(file)));
     arguments.namespace = arguments.namespace.or_else(|| Some(overlay.namespace.as_ref()?.as_str().to_owned()));
     if overlay.load_restrictor == LoadRestrictor::Off && render::is_kustomization(&path) {
         arguments.render.load_restrictor = Some(LoadRestrictor::Off.as_str().to_owned());
     }
-    notice(format!("reading {}, the default overlay of the contract", path.display()));
+    if arguments.overlay.is_none() {
+        notice(format!("reading {}, the default overlay of the contract", path.display()));
+    }
     Ok(LintArgs { manifests: path.display().to_string(), ..arguments })
 }
 

@@ -7,18 +7,19 @@ use crate::deployment;
 use gauntlet_core::expectation::{self, Expectation};
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::plan;
+use gauntlet_engine::system::System;
 use gauntlet_systems as systems;
 use scenarios::registry;
 
 /// # Errors
 /// The system or the overlay does not exist.
-pub fn list(arguments: &ListArgs) -> Result<ExitCode, Error> {
+pub async fn list(arguments: &ListArgs) -> Result<ExitCode, Error> {
     if arguments.expectations {
         expectation::ALL.into_iter().map(explained).for_each(print_line);
         return Ok(ExitCode::Passed);
     }
     match &arguments.system {
-        Some(system) => list_system(system, arguments.overlay.as_deref())?,
+        Some(system) => list_system(system, arguments.overlay.as_deref()).await?,
         None => list_all()?,
     }
     print_line("\nsystems:");
@@ -38,9 +39,12 @@ fn explained(expected: Expectation) -> String {
     format!("{}: {}\n  why: {}\n  {}", expected.id, expected.says, expected.reason, expected.url())
 }
 
-fn list_system(system: &str, overlay: Option<&str>) -> Result<(), Error> {
+async fn list_system(system: &str, overlay: Option<&str>) -> Result<(), Error> {
     let found = systems::load(system, &scenarios::registry::sections())?;
-    let deployment = deployment::overlay(&found.contract, overlay)?;
+    let overlay = deployment::overlay(&found.contract, overlay)?.overlay_name;
+    let system = System::new(found.contract.clone(), found.folder, overlay.to_owned(), None);
+    let system = deployment::overlays::renderable(system, true).await?.modelled(true, &registry::sections()).await?;
+    let deployment = deployment::overlay(&system.contract, Some(overlay))?;
     print_line(format!("scenarios for {} {}:", found.contract.name.value, deployment.overlay_name));
     for scenario in registry::all() {
         let info = scenario.info();

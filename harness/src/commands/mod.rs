@@ -15,6 +15,9 @@ mod lint;
 mod list;
 mod manual;
 mod merge;
+mod plan;
+#[cfg(test)]
+mod plan_tests;
 mod providers;
 mod report;
 mod rerun;
@@ -35,7 +38,7 @@ pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
         Command::Run(arguments) => run::run(*arguments, cli.verbose).await,
         Command::Init(arguments) => init::init(&arguments).await,
         Command::Lint(arguments) => lint::lint(arguments).await,
-        Command::List(arguments) => list::list(&arguments),
+        Command::List(arguments) => list::list(&arguments).await,
         Command::Cluster(command) => cluster::cluster(command).await,
         Command::AgentImage(arguments) => agent_image::build(&arguments).await,
         Command::Clean(arguments) => clean::clean(&arguments).await,

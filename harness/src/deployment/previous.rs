@@ -1,47 +1,73 @@
-//! Manifests that `--from` names for a system with a contract. They are deployed with its stand-ins and prerequisites,
-//! so that the two releases differ only where their manifests do.
+//! The release that `--from` names. It has the stand-ins and prerequisites of the new one's contract, so that the two
+//! differ only where their manifests do.
 
 use super::revision::Checkout;
-use super::{ensure_renderer, manifests, overlay};
-use gauntlet_cluster::chart::{Settings, is_chart};
-use gauntlet_cluster::overlay;
+use super::{ensure_renderer, inputs, is_found, overlay, overlays};
+use crate::cli::RunArgs;
+use gauntlet_cluster::chart::{Settings, is_chart, is_remote};
 use gauntlet_cluster::startup::{WorkloadRef, workloads};
-use gauntlet_core::error::WithContext;
-use gauntlet_core::{Contract, Error};
+use gauntlet_core::{Contract, Error, suggest};
 use gauntlet_engine::system::System;
 use serde_json::Value;
 use std::path::Path;
 use std::sync::Arc;
 
+/// Another overlay of the same contract, other manifests, another version of a chart, or a git revision.
+pub async fn load(from: &str, system: &System, arguments: &RunArgs) -> Result<System, Error> {
+    let has_contract = system.contract.is_written();
+    let settings =
+        |version: Option<&str>| Settings { version: version.map(str::to_owned), ..arguments.chart.settings() };
+    if has_contract && system.contract.overlays.contains_key(from) {
+        overlays::renderable(system.at_overlay(from), arguments.no_install).await
+    } else if has_contract && is_found(from) {
+        by_contract(Path::new(from), None, system, arguments.no_install).await
+    } else if is_found(from) {
+        inputs::load(&[from.to_owned()], &settings(None), arguments).await
+    } else if arguments.deployments.iter().filter(|it| is_remote(Path::new(it))).count() == 1 {
+        inputs::load(&arguments.deployments, &settings(Some(from)), arguments).await
+    } else {
+        at_revision(from, system, arguments).await
+    }
+}
+
+/// The same inputs and files of values, as a git revision has them.
+async fn at_revision(from: &str, system: &System, arguments: &RunArgs) -> Result<System, Error> {
+    let path = system.folder.join(&overlay(&system.contract, Some(&system.overlay))?.overlay.path.value);
+    let checkout = Checkout::create(from, &path)?.map_err(|why| {
+        let overlays = system.contract.overlays.keys().map(String::as_str).filter(|_| system.contract.is_written());
+        let error = Error::input(format!("--from: `{from}` is not a folder, a file, an overlay or a git revision"));
+        suggest::sentence(from, overlays).into_iter().fold(error, Error::hint).hint(why)
+    })?;
+    let old = checkout.version_of(&path)?;
+    let previous = if system.contract.is_written() {
+        by_contract(&old, Some(&checkout), system, arguments.no_install).await
+    } else {
+        let inputs = arguments.deployments.iter().map(|input| checkout.version_or_current(Path::new(input)));
+        let inputs: Vec<String> = inputs.map(|input| input.display().to_string()).collect();
+        let values = arguments.chart.values.iter().map(|file| checkout.version_or_current(file)).collect();
+        inputs::load(&inputs, &Settings { values, ..arguments.chart.settings() }, arguments).await
+    };
+    previous.map_err(|error| error.doing(format!("--from: cannot read the revision {from}")))
+}
+
 /// The system with the manifests at `path` in place of its overlay. A chart gets the values of that overlay, as the
 /// `checkout` has them.
-///
-/// # Errors
-/// The manifests cannot be read, or are empty.
-pub async fn by_contract(
+async fn by_contract(
     path: &Path,
     checkout: Option<&Checkout>,
     system: &System,
     no_install: bool,
 ) -> Result<System, Error> {
-    let from = path.display();
-    let overlay = overlay(&system.contract, Some(&system.overlay))?.overlay;
     ensure_renderer(path, no_install).await?;
-    let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
-    let values = if is_chart(path) { overlay::values(&system.folder, overlay)? } else { vec![] };
-    let values =
-        values.iter().map(|file| checkout.map_or_else(|| file.clone(), |it| it.version_or_current(file))).collect();
-    let namespace = overlay.namespace.as_ref().map(|it| it.as_str());
-    let restrictor = system.restrictor_of_overlay();
-    let read = manifests::read(path, &here, &Settings { values, ..Settings::default() }, namespace, restrictor).await?;
-    if read.manifests.is_empty() {
-        return Err(Error::input(format!("{from} has no Kubernetes objects")));
+    let mut settings = if is_chart(path) { overlays::settings(system)? } else { Settings::default() };
+    if let Some(checkout) = checkout {
+        settings.values = settings.values.iter().map(|file| checkout.version_or_current(file)).collect();
     }
+    let read = overlays::read(system, path, &settings).await?;
     let old: Vec<Value> = read.manifests.into_iter().map(|manifest| manifest.object).collect();
-    let contract = contract_before(&system.contract, &old, &system.render().await?.objects);
-    let mut previous = system.at_overlay(&system.overlay).with_objects(old, read.by);
-    previous.contract = Arc::new(contract);
-    Ok(previous)
+    let mut previous = system.at_overlay(&system.overlay);
+    previous.contract = Arc::new(contract_before(&previous.contract, &old, &system.render().await?.objects));
+    Ok(previous.with_objects(old, read.by))
 }
 
 /// The contract without the workloads that only the `new` manifests have.

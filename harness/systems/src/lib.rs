@@ -82,6 +82,12 @@ pub fn load(system: &str, sections: &[Section]) -> Result<Found, Error> {
         .map_err(|error| Error::input(format!("cannot read {}: {error}", file.display())))?;
     let mut contract = Contract::parse_with(&file.display().to_string(), &text, sections)
         .map_err(|problems| Error::input(format!("the contract cannot be used:\n{problems}")))?;
+    if !contract.name.is_written()
+        && let Ok(absolute) = folder.canonicalize()
+        && let Some(name) = absolute.file_name()
+    {
+        contract.name.value = name.to_string_lossy().into_owned();
+    }
     for overlay in contract.overlays.values_mut() {
         let path = &overlay.path.value;
         overlay.has_chart = folder.join(path).join("Chart.yaml").is_file() || path.ends_with(".tgz");

@@ -102,8 +102,30 @@ fn lint_does_not_take_a_contract_for_a_manifest() {
     ends(&place, "lint b --rules-only", 0, "1 object");
 }
 
+fn a_contract_needs_only_an_overlay_and_takes_the_options_of_its_manifests() {
+    let contract = "overlays: {live: {path: chart, default: true}, old: {path: old}}
+experiments: [{name: crash, steps: [{faults: [{kill: web}]}]}]";
+    let place = place(&[
+        ("shop/system.yaml", contract),
+        ("shop/old/web.yaml", WEB),
+        ("shop/chart/Chart.yaml", "{apiVersion: v2, name: shop, version: 1.0.0}"),
+        ("shop/chart/values.yaml", "name: webb"),
+        ("shop/chart/templates/web.yaml", &WEB.replace("{name: web}", "{name: '{{ .Values.name }}'}")),
+    ]);
+    for command in ["run shop", "lint shop --rules-only"] {
+        ends(&place, command, 2, "no workload is called `web` in the overlay live");
+    }
+    ends(&place, "lint shop --rules-only --set name=web", 0, "no mistakes");
+    ends(&place, "lint shop --rules-only --overlay old", 0, "no mistakes");
+    ends(&place, "run shop --set name=web --from old --list", 0, "release.upgrade");
+    ends(&place, "run shop --overlay old --set name=web", 2, "--set is for Helm charts");
+    let listed = ends(&place, "run shop --overlay old --list", 0, "experiment.custom");
+    assert!(!listed.contains("release.upgrade") && !listed.contains("api.outage"), "{listed}");
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
+        a_contract_needs_only_an_overlay_and_takes_the_options_of_its_manifests,
         lint_does_not_take_a_contract_for_a_manifest,
         a_kustomization_reads_outside_of_its_folder_only_where_that_is_allowed,
         a_mutant_has_the_load_restrictor_of_its_overlay_or_its_own,

@@ -46,6 +46,12 @@ pub struct Backup {
 const MOMENT: &str = "{until}";
 
 impl Backup {
+    /// Whether this CronJob takes the backup or restores it.
+    pub fn runs(&self, cron_job: &str) -> bool {
+        let restores = |step: &RestoreStep| matches!(step, RestoreStep::RunJob { from, .. } if from == cron_job);
+        self.workload.value == cron_job || self.restore.iter().any(restores)
+    }
+
     /// Whether the restore is a point-in-time recovery, which requires the store to archive its write-ahead log.
     pub fn is_to_moment(&self) -> bool {
         self.restore.iter().any(|step| match step {

@@ -1,9 +1,11 @@
 //! Experiments that a contract describes: faults, what happens while they last, and what must hold.
 
 use gauntlet_core::contract::check::Validation;
+use gauntlet_core::contract::model::ManifestName;
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
+use gauntlet_core::contract::user_test::passes_own_tests;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::yaml::Located;
 use serde::Deserialize;
@@ -24,7 +26,8 @@ pub struct Described {
     pub name: Located<String>,
     /// The steps, in order.
     pub steps: Vec<Step>,
-    /// The id of the promise that this entry is checked for.
+    /// The id of the promise that this entry is checked for. Without it, it counts for a built-in expectation.
+    #[serde(default = "passes_own_tests")]
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
@@ -41,7 +44,7 @@ pub struct Step {
     /// Waits and tests while the faults are in effect, in order.
     #[serde(default)]
     pub meanwhile: Vec<Action>,
-    /// Limits for Services from the first fault until all are healed.
+    /// Limits for Services from the first fault until pods and clients have recovered.
     #[serde(default)]
     pub services: Vec<Limits>,
     /// The time for the steady state to return after healing. Defaults to `steadyState.within`.
@@ -143,11 +146,22 @@ impl Entry for Described {
     const DESCRIPTION: &'static str = "The system's own experiments, which combine faults, waits and checks.";
 
     fn promise(&self) -> Option<&Ref> {
-        Some(&self.promise)
+        Some(&self.promise).filter(|id| id.is_written())
     }
 
     fn overlays(&self) -> &OverlayFilter {
         &self.overlays
+    }
+
+    fn manifest_names(&self) -> Vec<ManifestName> {
+        let mut names = Vec::new();
+        for step in &self.steps {
+            let awaited = step.meanwhile.iter().filter_map(Action::workload);
+            let workloads = step.faults.iter().flat_map(Fault::workloads).chain(awaited);
+            names.extend(workloads.cloned().map(ManifestName::Workload));
+            names.extend(step.services.iter().map(|limits| ManifestName::Endpoint(limits.name.clone())));
+        }
+        names
     }
 
     fn validate(&self, validation: &mut Validation<'_>) {
@@ -195,34 +209,39 @@ impl Step {
 }
 
 impl Fault {
-    fn validate(&self, validation: &mut Validation<'_>) {
+    fn workloads(&self) -> Vec<&Ref> {
         match self {
-            Self::Kill(name) | Self::Hold(name) | Self::Restart(name) => validation.workload(name),
-            Self::StopNodeOf(name) | Self::FreezeNodeOf(name) | Self::IsolateNodeOf(name) => validation.workload(name),
-            Self::Calls(Calls { from, to, are }) => {
-                [from, to].into_iter().for_each(|name| validation.workload(name));
-                match are {
-                    CallsAre::Delayed(by) if by.0.is_zero() || by.0 > LONGEST_DELAY => {
-                        validation.add(from, "a delay is from 1ms to 10m")
-                    }
-                    CallsAre::Lossy(share) if share.0 < 1.0 => validation.add(from, "a loss is from 1% to 100%"),
-                    _ => {}
-                }
+            Self::Kill(name) | Self::Hold(name) | Self::Restart(name) => vec![name],
+            Self::StopNodeOf(name) | Self::FreezeNodeOf(name) | Self::IsolateNodeOf(name) => vec![name],
+            Self::Calls(Calls { from, to, .. }) => vec![from, to],
+            Self::DnsOutage | Self::ApiOutage => vec![],
+        }
+    }
+
+    fn validate(&self, validation: &mut Validation<'_>) {
+        let Self::Calls(Calls { from, are, .. }) = self else { return };
+        match are {
+            CallsAre::Delayed(by) if by.0.is_zero() || by.0 > LONGEST_DELAY => {
+                validation.add(from, "a delay is from 1ms to 10m")
             }
-            Self::DnsOutage | Self::ApiOutage => {}
+            CallsAre::Lossy(share) if share.0 < 1.0 => validation.add(from, "a loss is from 1% to 100%"),
+            _ => {}
         }
     }
 }
 
 impl Action {
-    fn validate(&self, validation: &mut Validation<'_>) {
+    fn workload(&self) -> Option<&Ref> {
         match self {
-            Self::Wait(_) => {}
-            Self::AwaitReady { workload, .. } => validation.workload(workload),
-            Self::Test(name) => {
-                let known: Vec<&str> = validation.contract.tests.iter().map(|test| test.name.as_str()).collect();
-                validation.require_known("test", name, &known);
-            }
+            Self::AwaitReady { workload, .. } => Some(workload),
+            Self::Wait(_) | Self::Test(_) => None,
+        }
+    }
+
+    fn validate(&self, validation: &mut Validation<'_>) {
+        if let Self::Test(name) = self {
+            let known: Vec<&str> = validation.contract.tests.iter().map(|test| test.name.as_str()).collect();
+            validation.require_known("test", name, &known);
         }
     }
 }
@@ -235,7 +254,6 @@ mod tests {
             ("faults: [{kill: web}, dns-outage], meanwhile: [{wait: 5s}]", ""),
             ("faults: [{calls: {from: web, to: web, are: {delayed: 1s}}}]", ""),
             ("faults: []", "each with a fault"),
-            ("faults: [{kill: wep}]", "no workload is called `wep`"),
             ("faults: [{calls: {from: web, to: web, are: {lossy: 0%}}}]", "from 1% to 100%"),
             ("faults: [{kill: web}], meanwhile: [{test: smoke}]", "no test is called"),
             ("faults: [api-outage, {kill: web}]", "no other fault"),

@@ -32,7 +32,8 @@ impl Scenario for Conformance {
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         // Without any object, each entry that can be compared is missing.
         let compared = gauntlet_conformance::check(self.info().name, deployment, &[], &Ok(vec![]));
-        let settings = deployment.stores().flat_map(|store| driver::for_store(store).settings(deployment, store));
+        let settings =
+            deployment.listed_stores().flat_map(|store| driver::for_store(store).settings(deployment, store));
         if compared.is_empty() && settings.filter_map(|setting| setting.promise).next().is_none() {
             return Err(NothingToCompare.into());
         }

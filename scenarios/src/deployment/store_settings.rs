@@ -15,7 +15,7 @@ use serde_json::Value;
 pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value]) -> Vec<CheckResult> {
     let all = Manifest::rendered(objects);
     let manifests = Manifests::new(&all);
-    let results = deployment.stores().filter_map(|store| {
+    let results = deployment.listed_stores().filter_map(|store| {
         let promised = deployment.workload(&store.workload.value)?;
         let place = (promised.namespace.as_str(), promised.name.as_str());
         let found = manifests.workloads.iter().find(|it| (it.namespace, it.name) == place)?;

@@ -104,7 +104,7 @@ impl Members {
         peers: Vec<StandInPod>,
     ) -> Result<Vec<(StandInPod, String)>, Error> {
         let mut wanted = peers;
-        for workload in ctx.deployment().workloads().filter(|workload| !workload.kind.is_serving()) {
+        for workload in ctx.deployment().listed_workloads().filter(|workload| !workload.kind.is_serving()) {
             let name = &workload.name.value;
             let namespace = &workload.namespace.value;
             let who = ProbeIdentity::Jobs(name.clone());

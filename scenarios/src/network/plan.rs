@@ -142,27 +142,27 @@ impl Plan {
 
 fn undocumented(deployment: Deployment<'_>) -> u16 {
     let documented: BTreeSet<u16> =
-        deployment.workloads().flat_map(|workload| workload.ports.iter().map(|port| port.port.value)).collect();
+        deployment.listed_workloads().flat_map(|workload| workload.ports.iter().map(|port| port.port.value)).collect();
     UNDOCUMENTED.into_iter().find(|port| !documented.contains(port)).unwrap_or(UNDOCUMENTED[0])
 }
 
 /// The namespaces of the deployment's workloads.
 fn namespaces<'a>(deployment: Deployment<'a>) -> BTreeSet<&'a str> {
-    deployment.workloads().map(|workload| workload.namespace.value.as_str()).collect()
+    deployment.listed_workloads().map(|workload| workload.namespace.value.as_str()).collect()
 }
 
 /// Workloads whose labels grant access to a restricted destination, and which a foreign pod therefore imitates.
 fn worth_imitating_as_source<'a>(deployment: Deployment<'a>, network: &Network) -> Vec<&'a WorkloadEntry> {
     let rules = network.ingress.iter().filter(|rule| rule.to.iter().any(|to| network.restricts_ingress(&to.value)));
     let names: BTreeSet<&str> = rules.flat_map(|rule| &rule.from).map(|name| name.value.as_str()).collect();
-    deployment.workloads().filter(|workload| names.contains(workload.name.value.as_str())).collect()
+    deployment.listed_workloads().filter(|workload| names.contains(workload.name.value.as_str())).collect()
 }
 
 /// Workloads whose labels a restricted source may reach.
 fn worth_imitating_as_destination<'a>(deployment: Deployment<'a>, network: &Network) -> Vec<&'a WorkloadEntry> {
     let rules = network.egress.iter().filter(|rule| rule.from.iter().any(|from| network.restricts_egress(&from.value)));
     let names: BTreeSet<&str> = rules.flat_map(|rule| &rule.to).map(|name| name.value.as_str()).collect();
-    deployment.workloads().filter(|workload| names.contains(workload.name.value.as_str())).collect()
+    deployment.listed_workloads().filter(|workload| names.contains(workload.name.value.as_str())).collect()
 }
 
 fn look_alike_name(workload: &WorkloadEntry) -> String {
@@ -182,7 +182,7 @@ fn namespace_wide_peer(network: &Network, namespace: &str) -> Option<String> {
 const FOREIGN_NAME: &str = "a foreign pod";
 
 fn sources(deployment: Deployment<'_>, network: &Network) -> Vec<Source> {
-    let own = deployment.workloads().map(|workload| {
+    let own = deployment.listed_workloads().map(|workload| {
         let name = workload.name.value.clone();
         let who = if workload.kind.is_serving() {
             ProbeIdentity::Pods(name.clone())
@@ -218,7 +218,7 @@ fn destinations(
         workload.ports.iter().map(|port| tcp(port.port.value)).collect::<Vec<(u16, Protocol)>>()
     };
     let mut all = Vec::new();
-    for workload in deployment.workloads().filter(|workload| workload.kind.is_serving()) {
+    for workload in deployment.listed_workloads().filter(|workload| workload.kind.is_serving()) {
         let name = workload.name.value.clone();
         let known_as = Some(name.clone());
         let ports = documented(workload).into_iter().chain([tcp(undocumented)]).collect();

@@ -48,8 +48,8 @@ impl Case {
         self.found.contract.deployment(self.overlay.as_deref()).expect("the contract has the overlay")
     }
 
-    /// The system, once the machine has the programs that render it.
-    pub async fn renderable_system(&self) -> System {
+    /// The system with its model, once the machine has the programs that render it.
+    pub async fn modelled_system(&self, is_simulated: bool) -> Result<System, Error> {
         let deployment = self.deployment();
         machine::require_kustomize().await;
         if deployment.overlay.has_chart {
@@ -58,14 +58,15 @@ impl Case {
         let overlay = deployment.overlay_name.to_owned();
         let mutant = self.mutant.as_ref().map(|mutant| mutant.folder.clone());
         let system = System::new(self.found.contract.clone(), self.found.folder.clone(), overlay, mutant);
-        system.accepting(DAY, vec![])
+        system.accepting(DAY, vec![]).modelled(is_simulated, &registry::sections()).await
     }
 
     /// The system as the engine takes it, once the machine has what these scenarios need for it.
     pub async fn prepare(&self, scenarios: &[&'static dyn Scenario]) -> Result<System, Error> {
-        let mut system = self.renderable_system().await;
+        let mut system = self.modelled_system(true).await?;
         if scenarios.iter().any(|scenario| scenario.info().cluster == ClusterNeed::PreviousRelease) {
-            system.previous = Some(Arc::new(release_before(&system, scenarios).await?));
+            let previous = release_before(&system, scenarios).await?;
+            system.previous = Some(Arc::new(previous.modelled(true, &registry::sections()).await?));
         }
         if scenarios.iter().copied().any(needs_cluster) {
             machine::require_cluster(&system, scenarios).await?;

@@ -122,10 +122,10 @@ fn finished(scenario: &str, verdict: Verdict, observations: Observations) -> Eve
 fn log(failures: &[String]) -> Vec<String> {
     let contract = gauntlet_systems::load("cordum", &scenarios::registry::sections()).unwrap().contract;
     let deployment = contract.deployment(Some("production")).unwrap();
-    // Optional scenarios are in a run only if they judge a promise.
+    // Long optional scenarios are in a run only if they judge a promise.
     let judges = |scenario: &dyn Scenario| scenario.plan(deployment).iter().flatten().any(|it| !it.promises.is_empty());
     let mut all = registry::all();
-    all.retain(|scenario| !scenario.info().is_optional || judges(*scenario));
+    all.retain(|scenario| !(scenario.info().is_optional && scenario.info().takes_long) || judges(*scenario));
     let names: Vec<&str> = all.iter().map(|scenario| scenario.info().name).collect();
     let promises: Vec<Promised> = contract
         .promises

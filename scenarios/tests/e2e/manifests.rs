@@ -11,10 +11,11 @@ use live_test::Failed;
 pub fn judge(case: &Case, scenario: &dyn Scenario) -> Result<Option<Judged>, Failed> {
     let _reservation = live_test::clusters::reserve(1);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let system = runtime.block_on(case.renderable_system());
+    let system = runtime.block_on(case.modelled_system(true))?;
+    let deployment = system.deployment().ok_or("there is no such overlay")?;
     let objects = &runtime.block_on(system.render())?.objects;
     let answers = Err(Error::harness("no API server was started"));
-    let results = scenario.check_manifests(case.deployment(), objects, &answers).ok_or("it needs a cluster")?;
+    let results = scenario.check_manifests(deployment, objects, &answers).ok_or("it needs a cluster")?;
     let is_complete = results.iter().all(|result| result.outcome != Outcome::Unknown);
     let checks = results.into_iter().map(|result| accepted::counted(&system.accepted, result)).collect();
     let observations = Observations { checks, without_fault: true, ..Observations::default() };

@@ -1,6 +1,7 @@
 //! The rendered copies of overlays are what the overlays render to. `GAUNTLET_BLESS=1` writes them anew.
 
 use crate::machine;
+use gauntlet_cluster::chart::Settings;
 use gauntlet_cluster::overlay;
 use gauntlet_cluster::render::Renderer;
 use gauntlet_core::contract::model::LoadRestrictor;
@@ -22,7 +23,7 @@ async fn rendered_copies_are_current() {
                 assert!(is_file, "{name} of {system} has no `rendered` copy, and runs only where kustomize is");
                 continue;
             };
-            let rendered = overlay::render(&found.folder, overlay, LoadRestrictor::RootOnly)
+            let rendered = overlay::render(&found.folder, overlay, LoadRestrictor::RootOnly, &Settings::default())
                 .await
                 .unwrap_or_else(|failure| panic!("{failure}"));
             assert!(!matches!(rendered.by, Renderer::File(_)), "{name} needs no copy: it is a file");

@@ -49,7 +49,7 @@ pub fn run_all(
     let runtime = tokio::runtime::Runtime::new()?;
     // Only embedded clusters run this machine's programs.
     let system = match provider.pulls_images() {
-        true => runtime.block_on(case.renderable_system()),
+        true => runtime.block_on(case.modelled_system(false))?,
         false => runtime.block_on(Box::pin(case.prepare(scenarios)))?,
     };
     let options = options(system, scenarios, provider, case.rerun_command())?;
@@ -117,6 +117,7 @@ fn options(
         until_fail: false,
         is_smoke_test,
         allow_empty: false,
+        required: vec![],
         folder,
         redactor,
         state_dir: gauntlet_provider_embedded::default_state_dir(),

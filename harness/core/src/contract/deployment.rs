@@ -131,6 +131,16 @@ impl<'a> Deployment<'a> {
         self.contract.nodes.as_ref().filter(|nodes| exists(&nodes.overlays, self.overlay_name))
     }
 
+    /// The workloads that the file has, without those that only the manifests show.
+    pub fn listed_workloads(self) -> impl Iterator<Item = &'a WorkloadEntry> {
+        self.workloads().filter(|workload| !workload.is_unlisted)
+    }
+
+    /// The stores that the file has, without the inferred ones.
+    pub fn listed_stores(self) -> impl Iterator<Item = &'a Store> {
+        self.stores().filter(|store| !store.is_inferred())
+    }
+
     pub fn workload(self, name: &str) -> Option<&'a WorkloadEntry> {
         self.workloads().find(|workload| workload.name.value == name)
     }
@@ -141,7 +151,8 @@ impl<'a> Deployment<'a> {
 
     /// Replicas of a workload in this overlay.
     pub fn replicas(self, workload: &WorkloadEntry) -> u32 {
-        workload.replicas_in.get(self.overlay_name).copied().or(workload.replicas).unwrap_or(1)
+        let stated = workload.replicas_in.get(self.overlay_name).copied().or(workload.replicas);
+        stated.or(workload.inferred_replicas).unwrap_or(1)
     }
 
     /// Whether the pods of a workload are promised to prefer different nodes in this overlay.

@@ -54,6 +54,7 @@ pub use model::Contract;
 use crate::problem::{Problem, Problems};
 use crate::suggest;
 use crate::yaml::{self, Document};
+use model::Origin;
 use section::Section;
 
 impl Contract {
@@ -81,8 +82,8 @@ impl Contract {
     /// # Errors
     /// The first syntax or schema error, or else every dangling reference and contradiction.
     pub fn parse(file: &str, text: &str) -> Result<Self, Problems> {
-        let contract: Self = yaml::parse(file, text).map_err(only)?;
-        contract.validated(file, &[])
+        let document = Document::parse(file, text).map_err(only)?;
+        Self::kernel(file, &document)?.validated(file, &[])
     }
 
     /// Parses and checks a whole contract, which may have the keys of these sections.
@@ -99,11 +100,34 @@ impl Contract {
             let problem = key.problem(file, format!("unknown key `{}`", key.value));
             return Err(Problems(vec![Problem { suggestion: Some(suggest::allowed(key.value, &allowed)), ..problem }]));
         }
-        let mut contract: Self = document.read().map_err(only)?;
+        let mut contract = Self::kernel(file, &document)?;
         for section in sections.iter().filter(|section| document.keys().any(|key| key.value == section.key)) {
             (section.read)(&document, &mut contract).map_err(only)?;
         }
         contract.validated(file, sections)
+    }
+
+    /// The contract of manifests that have none: it has one overlay, and says nothing about it.
+    ///
+    /// # Errors
+    /// A name is empty.
+    pub fn empty(name: &str, overlay: &str, path: &str) -> Result<Self, Problems> {
+        let text = serde_json::json!({"name": name, "document": path, "overlays": {overlay: {"path": path}}});
+        Ok(Self { origin: Origin::default(), ..Self::parse(path, &text.to_string())? })
+    }
+
+    /// Whether it is from a file, and not [empty](Self::empty).
+    pub fn is_written(&self) -> bool {
+        self.origin.file.is_some()
+    }
+
+    fn kernel(file: &str, document: &Document<'_>) -> Result<Self, Problems> {
+        let origin = Origin {
+            file: Some(file.to_owned()),
+            lists_prerequisites: document.has(&["prerequisites"]),
+            limits_startup: document.has(&["steadyState", "within"]),
+        };
+        Ok(Self { origin, ..document.read().map_err(only)? })
     }
 
     fn validated(mut self, file: &str, sections: &[Section]) -> Result<Self, Problems> {

@@ -19,12 +19,14 @@ use std::any::Any;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// A contract, the file `system.yaml`: what a system promises. Only `name`, `overlays` and `promises` are required.
+/// A contract, the file `system.yaml`: what a system promises. Only `overlays` is required.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(deny_unknown_fields)]
 pub struct Contract {
     /// The system's name in reports. For a bundled system it is also the name that `gauntlet run` takes.
+    /// Defaults to the name of the contract's folder.
+    #[serde(default = "unnamed")]
     pub name: Located<String>,
     /// A longer name, for readers of the file. Defaults to `name`.
     #[serde(default)]
@@ -38,8 +40,10 @@ pub struct Contract {
     /// The ways of deploying the system, by the names that `--overlay` takes.
     pub overlays: BTreeMap<String, Overlay>,
     /// The guarantees that the system is tested against. Other entries refer to them by id.
+    #[serde(default)]
     pub promises: Vec<Promise>,
-    /// What a run creates before it applies the overlay.
+    /// What a run creates before it applies the overlay. Without this key, it invents the Secrets and classes that the
+    /// manifests lack, and leaves out custom resources without a definition.
     #[serde(default)]
     pub prerequisites: Prerequisites,
     /// What runs in place of images that are not available.
@@ -59,7 +63,7 @@ pub struct Contract {
     /// The workloads that something is promised of, or that other entries refer to.
     #[serde(default)]
     pub workloads: Vec<WorkloadEntry>,
-    /// Data stores that clients write to during faults.
+    /// Data stores that clients write to during faults, besides those that are recognised in the manifests.
     #[serde(default)]
     pub stores: Vec<Store>,
     /// How many pods of a workload must stay ready.
@@ -118,18 +122,43 @@ pub struct Contract {
     pub accepted: Vec<AcceptedFailure>,
     #[serde(skip)]
     pub(super) sections: Sections,
+    #[serde(skip)]
+    pub origin: Origin,
+}
+
+fn unnamed() -> Located<String> {
+    Located::nowhere("system".to_owned())
+}
+
+/// Where a contract is written, and which of the things that follow from manifests it decides itself.
+#[derive(Debug, Clone, Default)]
+pub struct Origin {
+    /// The file's name in messages. `None` for manifests without a contract.
+    pub file: Option<String>,
+    /// It has the key `prerequisites`, and so lists all that the manifests need: nothing is invented.
+    pub lists_prerequisites: bool,
+    /// It sets `steadyState.within`.
+    pub limits_startup: bool,
+}
+
+/// A name in a section that stands for something in the manifests.
+#[derive(Debug, Clone)]
+pub enum ManifestName {
+    Workload(Ref),
+    /// A Service, or another endpoint that clients request.
+    Endpoint(Ref),
 }
 
 /// One way of deploying the system.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Overlay {
-    /// A kustomization folder, a Helm chart or a file of manifests, relative to the contract.
+    /// A kustomization, a Helm chart, or a folder or file of manifests, relative to the contract.
     pub path: Located<String>,
     /// For a chart: values files, relative to the contract. Later ones take precedence.
     #[serde(default)]
     pub values: Vec<String>,
-    /// For a chart: the namespace of the release and of objects without one. Defaults to `default`.
+    /// The namespace of objects without one, and of a chart's release. Defaults to `default`.
     #[serde(default)]
     pub namespace: Option<Ref>,
     /// For a kustomization: whether it may read files outside of its folder.
@@ -218,4 +247,5 @@ pub struct Promise {
 pub struct Sections {
     pub(super) lists: Vec<Arc<dyn Any + Send + Sync>>,
     pub(super) namespaces: Vec<Ref>,
+    pub(super) names: Vec<(ManifestName, OverlayFilter)>,
 }

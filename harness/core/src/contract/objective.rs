@@ -163,6 +163,9 @@ pub struct Serving {
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: OverlayFilter,
+    /// Whether it is the request to a store that was recognised in the manifests, and is not in the file.
+    #[serde(skip)]
+    pub is_inferred: bool,
 }
 
 /// Limits on error rate and latency for one kind of disruption. Each replaces the endpoint's general limit.
@@ -302,6 +305,9 @@ pub struct Failover {
     /// The limits were generated and not yet confirmed by a person: their promise does not affect the verdict.
     #[serde(default)]
     pub unconfirmed: bool,
+    /// Whether these are the default limits of the store's kind, which nobody has promised.
+    #[serde(skip)]
+    pub is_inferred: bool,
 }
 
 /// The time for a failover. For a Redis Cluster it is `nodeTimeoutFactor` times the live node timeout, plus `plus`, and

@@ -88,6 +88,15 @@ impl Request {
         rest.split(['/', ':', '?', '{']).next().unwrap_or_default()
     }
 
+    /// The port of its URL, or that of the scheme. `None` if it is no number, such as a placeholder.
+    pub fn port(&self) -> Option<u16> {
+        let (scheme, rest) = self.target().1.split_once("://")?;
+        match rest.strip_prefix(self.host())?.strip_prefix(':') {
+            Some(rest) => rest.split(['/', '?', '{']).next()?.parse().ok(),
+            None => Some(if scheme == "https" { 443 } else { 80 }),
+        }
+    }
+
     pub fn is_success(&self, status: u16) -> bool {
         if self.expect.is_empty() { (200..300).contains(&status) } else { self.expect.contains(&status) }
     }

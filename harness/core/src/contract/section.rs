@@ -6,6 +6,7 @@ use super::candidate::Candidate;
 use super::check::Validation;
 use super::deployment::Deployment;
 use super::model::Contract;
+use super::model::ManifestName;
 use super::reference::{OverlayFilter, Ref, exists};
 use crate::manifests::container::Container;
 use crate::problem::Problem;
@@ -30,6 +31,11 @@ pub trait Entry: DeserializeOwned + JsonSchema + Send + Sync + 'static {
     /// The namespace of the system that the entry names, which a run then creates.
     fn namespace(&self) -> Option<&Ref> {
         None
+    }
+
+    /// The names that are looked up in the manifests of the overlay, before a cluster starts.
+    fn manifest_names(&self) -> Vec<ManifestName> {
+        vec![]
     }
 
     /// Reports the entry's other dangling references and its contradictions.
@@ -64,6 +70,12 @@ impl Contract {
 }
 
 impl<'a> Deployment<'a> {
+    /// The [`Entry::manifest_names`] of all entries that apply to this overlay.
+    pub fn manifest_names(self) -> impl Iterator<Item = &'a ManifestName> {
+        let all = self.contract.sections.names.iter();
+        all.filter(move |(_, overlays)| exists(overlays, self.overlay_name)).map(|(name, _)| name)
+    }
+
     /// The entries of a section that apply to this overlay.
     pub fn entries<T: Entry>(self) -> impl Iterator<Item = &'a T> + Send {
         self.contract.entries::<T>().iter().filter(move |entry| exists(entry.overlays(), self.overlay_name))
@@ -73,6 +85,9 @@ impl<'a> Deployment<'a> {
 fn read<T: Entry>(document: &Document<'_>, contract: &mut Contract) -> Result<(), Box<Problem>> {
     let entries: Vec<T> = document.read_list(T::KEY)?;
     contract.sections.namespaces.extend(entries.iter().filter_map(T::namespace).cloned());
+    for entry in &entries {
+        contract.sections.names.extend(entry.manifest_names().into_iter().map(|name| (name, entry.overlays().clone())));
+    }
     contract.sections.lists.push(Arc::new(entries));
     Ok(())
 }

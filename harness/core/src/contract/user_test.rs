@@ -3,6 +3,7 @@
 use super::reference::{OverlayFilter, Ref};
 use super::store::five_minutes;
 use crate::duration::HumanDuration;
+use crate::expectation::PASSES_OWN_TESTS;
 use crate::yaml::Located;
 use serde::Deserialize;
 use serde_json::Value;
@@ -36,7 +37,8 @@ pub struct UserTest {
     /// The time limit of one run.
     #[serde(default = "five_minutes")]
     pub within: HumanDuration,
-    /// The id of the promise that this entry is checked for.
+    /// The id of the promise that this entry is checked for. Without it, it counts for a built-in expectation.
+    #[serde(default = "passes_own_tests")]
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
@@ -63,6 +65,11 @@ impl When {
             Self::After => "after",
         }
     }
+}
+
+/// What a test or an experiment counts for if it names no promise.
+pub fn passes_own_tests() -> Ref {
+    Located::nowhere(PASSES_OWN_TESTS.id.to_owned())
 }
 
 fn before_and_after() -> Vec<When> {

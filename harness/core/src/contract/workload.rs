@@ -55,6 +55,9 @@ pub struct WorkloadEntry {
     /// Whether the entry was taken from the manifests, and is not in the file.
     #[serde(skip)]
     pub is_unlisted: bool,
+    /// The replicas that the manifests have. They count where the file states none.
+    #[serde(skip)]
+    pub inferred_replicas: Option<u32>,
 }
 
 impl WorkloadEntry {

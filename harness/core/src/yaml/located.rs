@@ -39,6 +39,11 @@ impl<T> Located<T> {
         Self { value, line: 0, column: 0 }
     }
 
+    /// Whether it is from a file, and no default.
+    pub const fn is_written(&self) -> bool {
+        self.line > 0
+    }
+
     /// A mistake at this value.
     pub fn problem(&self, file: &str, message: impl Into<String>) -> Problem {
         Problem {

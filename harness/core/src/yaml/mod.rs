@@ -75,6 +75,14 @@ impl<'a> Document<'a> {
         self.entries().filter_map(|(key, _)| Some(Located { value: key.text()?, line: key.line, column: key.column }))
     }
 
+    /// Whether these keys lead to a value.
+    pub fn has(&self, path: &[&str]) -> bool {
+        let found = path.iter().try_fold(&self.root, |node, key| {
+            node.entries()?.iter().find(|(name, _)| name.text() == Some(key)).map(|(_, value)| value)
+        });
+        found.is_some()
+    }
+
     fn entries(&self) -> impl Iterator<Item = &(Node, Node)> {
         self.root.entries().into_iter().flatten()
     }

@@ -179,7 +179,7 @@ impl HelmRun<'_> {
     fn lacks_secret_of_user(&self, cause: &StartupCause) -> bool {
         let StartupCause::MissingObject { object } = cause else { return false };
         let mut secrets = self.chart.objects.iter().chain(&self.chart.later_hooks).filter(|it| it["kind"] == "Secret");
-        !self.start.system.has_own_contract()
+        self.start.system.invents_prerequisites()
             && object.strip_prefix("Secret ").is_some_and(|name| secrets.all(|it| it["metadata"]["name"] != name))
     }
 }

@@ -37,7 +37,7 @@ fn an_overlay_that_does_not_render_is_invalid_input() {
     append(&system.join("deploy/production/kustomization.yaml"), "  - name: ]\n");
     let ended = run(&place, &system);
     assert_failed(&place, &ended, 2, &["does not render"]);
-    assert_reported(&place, "<error", &["does not render"]);
+    assert!(!place.path("reports").exists(), "a report was begun");
 }
 
 fn a_deployment_with_a_manifest_that_the_api_refuses_has_failed() {

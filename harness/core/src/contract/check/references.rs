@@ -120,7 +120,7 @@ fn promises(validation: &mut Validation<'_>) {
     let required = (c.quorums.iter().map(|x| &x.promise))
         .chain(c.objects.iter().map(|x| &x.promise))
         .chain(c.budgets.iter().map(|x| &x.promise))
-        .chain(c.tests.iter().map(|x| &x.promise))
+        .chain(c.tests.iter().map(|x| &x.promise).filter(|id| id.is_written()))
         .chain(c.migrations.iter().map(|x| &x.promise))
         .chain(c.tokens.iter().map(|x| &x.promise))
         .chain(c.tokens.iter().filter_map(|x| x.identity.as_ref()).map(|x| &x.promise))

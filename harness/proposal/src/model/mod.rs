@@ -1,0 +1,68 @@
+//! The model of a deployment: what the manifests of one overlay show, with the contract laid over it.
+//! Manifests without a contract take the same path, with an [empty](Contract::empty) one.
+//!
+//! - `observed`: workloads, autoscalers, Ingresses and requests to stores
+//! - `stores`: the stores that their kinds recognise, with default objectives
+//! - `supplied`: what the manifests need and lack, unless the contract lists it
+//! - `names`: whether what the contract names is in the manifests
+
+mod names;
+mod observed;
+mod stores;
+pub(crate) mod supplied;
+#[cfg(test)]
+mod tests;
+
+pub use names::check_names;
+#[cfg(test)]
+pub(crate) use observed::NoReplicas;
+
+use gauntlet_core::contract::section::Section;
+use gauntlet_core::contract::{Contract, Deployment};
+use gauntlet_core::finding::Finding;
+use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::problem::Problems;
+use serde_json::Value;
+
+/// What a run deploys and tests.
+#[derive(Debug, Clone)]
+pub struct Model {
+    /// The entries of the file, followed by those that the manifests add. It holds for one overlay only.
+    pub contract: Contract,
+    /// The objects to apply.
+    pub objects: Vec<Value>,
+    /// Custom resources that are not applied, since their kinds are not defined.
+    pub left_out: Vec<Value>,
+    /// Notes on what was generated or omitted.
+    pub remarks: Vec<Finding>,
+}
+
+impl Model {
+    /// The model of an overlay with these manifests. A cluster that `is_simulated` may get the classes that they name.
+    ///
+    /// # Errors
+    /// The manifests contain a name that is invalid in a contract.
+    pub fn new(
+        written: Deployment<'_>,
+        manifests: &[Manifest],
+        is_simulated: bool,
+        sections: &[Section],
+    ) -> Result<Self, Problems> {
+        let known = Manifests::new(manifests);
+        let objects = manifests.iter().map(|manifest| manifest.object.clone()).collect();
+        let mut model = Self { contract: written.contract.clone(), objects, left_out: vec![], remarks: vec![] };
+        if !written.contract.origin.lists_prerequisites {
+            supplied::add(&mut model, written, &known, is_simulated)?;
+        }
+        observed::add(&mut model, written, &known, sections)?;
+        stores::add(&mut model, written, &known, sections)?;
+        Ok(model)
+    }
+}
+
+/// Reads and validates entries that follow from the manifests of an overlay, like those of a file.
+fn parse(written: Deployment<'_>, mut entries: Value) -> Result<Contract, Problems> {
+    let path = written.overlay.path.as_str();
+    entries["overlays"][written.overlay_name]["path"] = path.into();
+    Contract::parse(path, &entries.to_string())
+}

@@ -1,0 +1,199 @@
+//! Finds the Services, ports, Secrets and workloads that a contract names and its overlay lacks.
+//!
+//! What an operator or a Job may create is left to the run. An entry that promises an object is no mistake of the
+//! contract if the object is missing: scenarios judge it.
+
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::model::ManifestName;
+use gauntlet_core::contract::objective::{Serving, with_request_settings};
+use gauntlet_core::contract::records::Records;
+use gauntlet_core::contract::reference::Ref;
+use gauntlet_core::contract::request::Request;
+use gauntlet_core::contract::user_test::UserTest;
+use gauntlet_core::manifests::endpoint::{self, Endpoint};
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests, entrance, list};
+use gauntlet_core::problem::{Problem, Problems};
+use gauntlet_core::yaml::Located;
+use gauntlet_core::{dns, suggest};
+use serde_json::{Value, json};
+
+/// Checks the names in the contract of a [model](super::Model) against its objects.
+///
+/// # Errors
+/// Each name that stands for nothing, with its place in the file.
+pub fn check_names(deployment: Deployment<'_>, objects: &[Value]) -> Result<(), Problems> {
+    let Some(file) = &deployment.contract.origin.file else { return Ok(()) };
+    let all = Manifest::rendered(objects);
+    let mut endpoints = with_request_settings(endpoint::endpoints(objects), deployment.endpoints());
+    endpoints.extend(entrance::endpoints(objects, &endpoints, |_| true));
+    let names = Names { file, deployment, manifests: Manifests::new(&all), endpoints };
+    let mut problems: Vec<Problem> = deployment.records().flat_map(|records| names.check_records(records)).collect();
+    problems.extend(deployment.tests().flat_map(|test| names.check_test(test)));
+    problems.extend(deployment.endpoints().filter_map(|entry| names.check_endpoint(entry)));
+    problems.extend(deployment.manifest_names().filter_map(|name| names.check_name(name)));
+    problems.sort_by_key(|problem| (problem.line, problem.column));
+    if problems.is_empty() { Ok(()) } else { Err(Problems(problems)) }
+}
+
+struct Names<'a> {
+    file: &'a str,
+    deployment: Deployment<'a>,
+    manifests: Manifests<'a>,
+    /// What clients will request.
+    endpoints: Vec<Endpoint>,
+}
+
+impl<'a> Names<'a> {
+    fn check_records(&self, records: &Records) -> Vec<Problem> {
+        let namespace = self.services(records.write.host()).first().map(|service| service.namespace());
+        let secrets = records.secrets.values();
+        let secrets = secrets.filter_map(|it| self.check_secret(&it.secret, namespace, &it.secret, Some(&it.key)));
+        records.requests().filter_map(|request| self.check_request(request)).chain(secrets).collect()
+    }
+
+    fn check_request(&self, request: &Located<Request>) -> Option<Problem> {
+        let host = request.host();
+        if self.endpoints.iter().any(|endpoint| endpoint.is_outside() && endpoint.host() == host) {
+            return None;
+        }
+        match self.services(host)[..] {
+            [service] => self.check_port(request, service),
+            [] if self.is_ingress_host(host) => {
+                let hint =
+                    format!("name the Service behind it, or add an entry with a URL of {host} under `endpoints`");
+                Some(self.problem(request, format!("`{host}` is the host of an Ingress"), Some(hint)))
+            }
+            [] => self.missing_service(request, host),
+            _ => {
+                let hint = format!("write it as {host}.NAMESPACE.svc");
+                Some(self.problem(request, format!("several namespaces have a Service `{host}`"), Some(hint)))
+            }
+        }
+    }
+
+    fn check_port(&self, request: &Located<Request>, service: &Manifest) -> Option<Problem> {
+        let spec = &service.object["spec"];
+        let port = request.port()?.to_string();
+        let ports: Vec<String> = list(spec, "ports").map(|it| it["port"].to_string()).collect();
+        // A headless Service leads to every port of its pods.
+        if spec["clusterIP"] == "None" || ports.is_empty() || ports.contains(&port) {
+            return None;
+        }
+        let message = format!("the Service `{}` has no port {port}", service.name());
+        Some(self.problem(request, message, Some(format!("it has {}", ports.join(", ")))))
+    }
+
+    fn check_test(&self, test: &UserTest) -> Vec<Problem> {
+        let object = json!({"kind": "Pod", "metadata": {"name": "test"}, "spec": {"containers": [test.container]}});
+        let pod = Manifest { object, file: String::new() };
+        let needs = Workload::from_pod(&pod).into_iter().flat_map(|pod| pod.needs());
+        let secrets = needs.filter(|needed| needed.kind == "Secret");
+        secrets.filter_map(|it| self.check_secret(&test.name, test.namespace.as_deref(), it.name, it.key)).collect()
+    }
+
+    fn check_endpoint(&self, entry: &Serving) -> Option<Problem> {
+        let is_promised = entry.promise.is_some() || entry.rollouts.is_some();
+        let name = entry.service().filter(|name| !is_promised && self.services(name).is_empty())?;
+        self.missing_service(entry.place()?, name)
+    }
+
+    fn check_name(&self, name: &ManifestName) -> Option<Problem> {
+        match name {
+            ManifestName::Workload(name) => {
+                let known = self.deployment.workloads().map(|workload| workload.name.as_str());
+                self.deployment.workload(name).is_none().then(|| self.missing(name, "workload", name, known))
+            }
+            ManifestName::Endpoint(name) => {
+                let known = || self.endpoints.iter().map(|endpoint| endpoint.name.as_str());
+                let exists = known().any(|it| it == name.value) || self.may_be_created("Service", None, name);
+                (!exists).then(|| self.missing(name, "Service with an address and pods", name, known()))
+            }
+        }
+    }
+
+    /// Without a `namespace`, a Secret of any will do.
+    fn check_secret(&self, at: &Ref, namespace: Option<&str>, name: &str, key: Option<&str>) -> Option<Problem> {
+        let mut secrets = self.secrets();
+        secrets.retain(|secret| namespace.is_none_or(|wanted| wanted == secret.namespace));
+        let named: Vec<&Secret<'_>> = secrets.iter().filter(|secret| secret.name == name).collect();
+        // Add-ons create Secrets for kinds such as SealedSecret, ExternalSecret and Certificate.
+        let asks_for_it = |it: &Manifest| {
+            let spec = &it.object["spec"];
+            it.name() == name || spec["secretName"] == name || spec["target"]["name"] == name
+        };
+        if self.manifests.undefined().any(asks_for_it) || self.may_be_created("Secret", namespace, name) {
+            return None;
+        }
+        if named.is_empty() {
+            return Some(self.missing(at, "Secret", name, secrets.iter().map(|secret| secret.name)));
+        }
+        // A Secret without keys, such as that of a token, is filled on the cluster.
+        let keys: Vec<&str> = named.iter().flat_map(|secret| secret.keys.iter().copied()).collect();
+        let key = key.filter(|key| !keys.is_empty() && !keys.contains(key))?;
+        Some(self.problem(at, format!("the Secret `{name}` has no key `{key}`"), suggest::sentence(key, keys)))
+    }
+
+    /// The Secrets of the manifests and those that a run creates.
+    fn secrets(&self) -> Vec<Secret<'a>> {
+        let given = self.manifests.by_kind("Secret").map(|secret| {
+            let values = ["data", "stringData"].into_iter().filter_map(|field| secret.object[field].as_object());
+            let keys = values.flat_map(|values| values.keys()).map(String::as_str).collect();
+            Secret { namespace: secret.namespace(), name: secret.name(), keys }
+        });
+        let created = self.deployment.secrets().map(|secret| Secret {
+            namespace: &secret.namespace,
+            name: &secret.name,
+            keys: secret.values.keys().map(String::as_str).collect(),
+        });
+        let certificates = self.deployment.certificates().map(|certificate| Secret {
+            namespace: &certificate.namespace,
+            name: &certificate.secret,
+            keys: certificate.keys.iter().map(|key| key.name()).collect(),
+        });
+        given.chain(created).chain(certificates).collect()
+    }
+
+    fn services(&self, host: &str) -> Vec<&'a Manifest> {
+        let Some((name, namespace)) = dns::service_of(host) else { return vec![] };
+        let is_it = |it: &&Manifest| it.name() == name && namespace.is_none_or(|wanted| wanted == it.namespace());
+        self.manifests.by_kind("Service").filter(is_it).collect()
+    }
+
+    fn is_ingress_host(&self, host: &str) -> bool {
+        let mut rules = self.manifests.by_kind("Ingress").flat_map(|ingress| list(&ingress.object["spec"], "rules"));
+        rules.any(|rule| rule["host"] == host)
+    }
+
+    fn may_be_created(&self, kind: &str, namespace: Option<&str>, name: &str) -> bool {
+        let namespaces = namespace.map_or_else(|| self.manifests.namespaces(), |namespace| [namespace].into());
+        namespaces.into_iter().any(|namespace| gauntlet_lint::may_be_created(&self.manifests, kind, namespace, name))
+    }
+
+    fn missing_service<T>(&self, at: &Located<T>, host: &str) -> Option<Problem> {
+        if dns::service_of(host).is_some_and(|(name, namespace)| self.may_be_created("Service", namespace, name)) {
+            return None;
+        }
+        let host_of = |service: &Manifest| match host.contains('.') {
+            true => format!("{}.{}.svc", service.name(), service.namespace()),
+            false => service.name().to_owned(),
+        };
+        let known: Vec<String> = self.manifests.by_kind("Service").map(host_of).collect();
+        Some(self.missing(at, "Service", host, known.iter().map(String::as_str)))
+    }
+
+    fn missing<'k, T>(&self, at: &Located<T>, what: &str, name: &str, known: impl Iterator<Item = &'k str>) -> Problem {
+        let message = format!("no {what} is called `{name}` in the overlay {}", self.deployment.overlay_name);
+        self.problem(at, message, suggest::sentence(name, known.collect::<Vec<&str>>()))
+    }
+
+    fn problem<T>(&self, at: &Located<T>, message: String, suggestion: Option<String>) -> Problem {
+        Problem { suggestion, ..at.problem(self.file, message) }
+    }
+}
+
+struct Secret<'a> {
+    namespace: &'a str,
+    name: &'a str,
+    keys: Vec<&'a str>,
+}

@@ -1,0 +1,98 @@
+//! Adds the stores of the manifests that the contract does not list, and default objectives where it has none.
+
+use super::Model;
+use crate::stores::infer_stores;
+use gauntlet_core::contract::objective::{Consensus, Failover, Objectives};
+use gauntlet_core::contract::reference::Ref;
+use gauntlet_core::contract::section::Section;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::contract::{Contract, Deployment};
+use gauntlet_core::manifests::Manifests;
+use gauntlet_core::problem::Problems;
+
+pub(super) fn add(
+    model: &mut Model,
+    written: Deployment<'_>,
+    known: &Manifests<'_>,
+    sections: &[Section],
+) -> Result<(), Problems> {
+    let mut observed = written.contract.clone();
+    infer_stores(&mut observed, known, sections)?;
+    let listed = |workload: &str| written.stores().find(|store| store.workload.value == workload);
+    let contract = &mut model.contract;
+    for mut store in observed.stores {
+        match listed(&store.workload) {
+            Some(listed) if is_same_kind(listed, &store) && !has_obstacle(&store) => {
+                add_objectives(contract, written, listed, &observed.objectives);
+                if observed.objectives.failover.iter().any(|it| it.store.value == store.name.value) {
+                    add_cli(contract, listed, &store);
+                }
+            }
+            // The contract knows better which kind of store it is.
+            Some(_) => {}
+            None => {
+                while is_taken(contract, &store.name) {
+                    store.name.value.push_str("-store");
+                }
+                add_objectives(contract, written, &store, &observed.objectives);
+                add_container(contract, &store);
+                contract.stores.push(store);
+            }
+        }
+    }
+    Ok(())
+}
+
+fn has_obstacle(store: &Store) -> bool {
+    store.inferred.as_ref().is_some_and(|signs| signs.obstacle.is_some())
+}
+
+fn is_same_kind(one: &Store, other: &Store) -> bool {
+    one.kind.image == other.kind.image && one.kind.is_indirect == other.kind.is_indirect
+}
+
+/// Stores, records and pipelines give their names to clients, which must differ.
+fn is_taken(contract: &Contract, name: &str) -> bool {
+    contract.stores.iter().any(|store| store.name.value == name)
+        || contract.records.iter().any(|records| records.name.value == name)
+        || contract.pipelines.iter().any(|pipeline| pipeline.name.value == name)
+}
+
+/// The `defaults` name each store after its workload. They count for the store's promise, if it has one.
+fn add_objectives(contract: &mut Contract, written: Deployment<'_>, store: &Store, defaults: &Objectives) {
+    let promise =
+        |default: &Ref| store.promise.as_ref().filter(|id| written.is_promised(id)).unwrap_or(default).clone();
+    let failover = defaults.failover.iter().find(|it| it.store.value == store.workload.value);
+    if let Some(default) = failover.filter(|_| written.failover(&store.name).is_none()) {
+        contract.objectives.failover.push(Failover {
+            store: store.name.clone(),
+            promise: promise(&default.promise),
+            is_inferred: true,
+            ..default.clone()
+        });
+    }
+    let consensus = defaults.consensus.iter().find(|it| it.store.value == store.workload.value);
+    if let Some(default) = consensus.filter(|_| written.consensus(&store.name).is_none()) {
+        contract.objectives.consensus.push(Consensus {
+            store: store.name.clone(),
+            promise: promise(&default.promise),
+            ..default.clone()
+        });
+    }
+}
+
+/// Without a `cli`, the members of a listed store could not be asked for their roles.
+fn add_cli(contract: &mut Contract, listed: &Store, inferred: &Store) {
+    if let Some(entry) = contract.stores.iter_mut().find(|it| it.name == listed.name && it.cli.is_empty()) {
+        entry.cli.clone_from(&inferred.cli);
+        add_container(contract, inferred);
+    }
+}
+
+/// Commands for a store run in the main container of its workload.
+fn add_container(contract: &mut Contract, store: &Store) {
+    let members = contract.workloads.iter_mut().filter(|it| it.name.value == store.workload.value);
+    for workload in members.filter(|workload| workload.container.is_none()) {
+        workload.container = store.inferred.as_ref().map(|signs| signs.container.clone());
+    }
+}

@@ -1,0 +1,180 @@
+//! Supplies what the manifests need and lack: namespaces, Secrets and classes. Leaves out what no cluster would accept
+//! without a definition.
+
+use super::{Model, parse};
+use crate::row::Row;
+use crate::{invented, needs};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests, list as list_of};
+use gauntlet_core::problem::Problems;
+use gauntlet_core::words::by_kind;
+use gauntlet_core::{Finding, findings};
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+findings! {
+    pub IncompleteManifests { secrets: Vec<String>, undefined: BTreeMap<String, usize> } = "incomplete-manifests"
+        => what_is_missing(secrets, undefined);
+    pub ClassesCreated { of: ClassKind, names: Vec<String> } = "classes-created"
+        => format!("{} classes that are not in the manifests were created: {}", class(*of), names.join(", "));
+}
+
+/// Signs the certificates of a run.
+const AUTHORITY: &str = "gauntlet";
+
+pub(super) fn add(
+    model: &mut Model,
+    written: Deployment<'_>,
+    known: &Manifests<'_>,
+    is_simulated: bool,
+) -> Result<(), Problems> {
+    let secrets: Vec<Value> = needs::secrets(known).into_iter().map(Row::into_value).collect();
+    let left_out: Vec<&Manifest> = known.undefined().collect();
+    model.remarks.extend(incomplete(secret_names(&secrets), &left_out));
+    let entries = json!({"prerequisites": prerequisites(written, known, secrets)});
+    model.contract.prerequisites = parse(written, entries)?.prerequisites;
+    model.left_out = left_out.into_iter().map(|manifest| manifest.object.clone()).collect();
+    model.objects.retain(|object| !model.left_out.contains(object));
+    if is_simulated {
+        add_classes(model, ClassKind::Storage, &missing_classes(known), storage_class);
+        add_classes(model, ClassKind::Priority, &missing_priorities(known), priority_class);
+        add_classes(model, ClassKind::Runtime, &missing_runtimes(known), runtime_class);
+    }
+    Ok(())
+}
+
+fn prerequisites(written: Deployment<'_>, known: &Manifests<'_>, secrets: Vec<Value>) -> Value {
+    let (certificates, secrets): (Vec<Value>, Vec<Value>) = secrets.into_iter().partition(may_hold_certificate);
+    let mut namespaces = known.namespaces();
+    namespaces.extend(known.foreign_namespaces().into_keys());
+    namespaces.extend(written.contract.prerequisites.namespaces.iter().map(|name| name.as_str()));
+    json!({
+        "namespaces": namespaces,
+        "authorities": [{"name": AUTHORITY, "commonName": "Gauntlet"}],
+        "certificates": certificates.iter().map(|secret| certificate(secret, known)).collect::<Value>(),
+        "secrets": secrets,
+    })
+}
+
+fn add_classes(model: &mut Model, of: ClassKind, names: &BTreeSet<&str>, class: fn(&str) -> Value) {
+    if !names.is_empty() {
+        model.objects.extend(names.iter().copied().map(class));
+        model.remarks.push(ClassesCreated { of, names: list(names) }.into());
+    }
+}
+
+/// Whether a Secret may be a TLS Secret: judging by its keys, or because pods mount it whole.
+fn may_hold_certificate(secret: &Value) -> bool {
+    let keys = secret["values"].as_object();
+    keys.is_none_or(|keys| keys.keys().all(|key| ["tls.crt", "tls.key", "ca.crt"].contains(&key.as_str())))
+}
+
+/// A certificate for every Service and pod of its namespace, and for clients.
+fn certificate(secret: &Value, manifests: &Manifests<'_>) -> Value {
+    let namespace = secret["namespace"].as_str().unwrap_or_default();
+    json!({
+        "secret": secret["name"],
+        "namespace": namespace,
+        "authority": AUTHORITY,
+        "commonName": secret["name"],
+        "dnsNames": invented::dns_names(manifests, namespace),
+        "usage": ["server", "client"],
+    })
+}
+
+/// StorageClasses that claims name and that the cluster is expected to provide.
+fn missing_classes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
+    let claims = manifests.by_kind("PersistentVolumeClaim").map(|claim| &claim.object);
+    let templates =
+        manifests.by_kind("StatefulSet").flat_map(|set| list_of(&set.object["spec"], "volumeClaimTemplates"));
+    let volumes = manifests.workloads.iter().flat_map(|workload| list_of(workload.spec(), "volumes"));
+    let ephemeral = volumes.map(|volume| &volume["ephemeral"]["volumeClaimTemplate"]);
+    let named = claims.chain(templates).chain(ephemeral).filter_map(|claim| claim["spec"]["storageClassName"].as_str());
+    named
+        .filter(|name| !name.is_empty() && !manifests.by_kind("StorageClass").any(|class| class.name() == *name))
+        .collect()
+}
+
+/// PriorityClasses that pods name and that the cluster is expected to provide. Two are built into Kubernetes.
+fn missing_priorities<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
+    let named = manifests.workloads.iter().filter_map(|workload| workload.spec()["priorityClassName"].as_str());
+    let is_there = |name: &str| {
+        name.is_empty()
+            || name.starts_with("system-")
+            || manifests.by_kind("PriorityClass").any(|class| class.name() == name)
+    };
+    named.filter(|name| !is_there(name)).collect()
+}
+
+/// RuntimeClasses that pods name and that the cluster is expected to provide. Manifests that define any must define
+/// all.
+fn missing_runtimes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
+    if manifests.by_kind("RuntimeClass").next().is_some() {
+        return BTreeSet::new();
+    }
+    let workloads =
+        manifests.all.iter().filter_map(|it| Workload::from_manifest(it).or_else(|| Workload::from_pod(it)));
+    let named = workloads.filter_map(|workload| workload.spec()["runtimeClassName"].as_str());
+    named.filter(|name| !name.is_empty()).collect()
+}
+
+fn priority_class(name: &str) -> Value {
+    json!({"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": name}, "value": 1000})
+}
+
+fn runtime_class(name: &str) -> Value {
+    json!({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": name}, "handler": "runc"})
+}
+
+/// A generated StorageClass. Existing volumes are not provisioned again, so the class is safe when the manifests define
+/// volumes. Claims may grow, since nothing is known about the class that it stands for.
+fn storage_class(name: &str) -> Value {
+    json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": name},
+        "provisioner": "gauntlet", "volumeBindingMode": "WaitForFirstConsumer", "allowVolumeExpansion": true})
+}
+
+fn list(names: &BTreeSet<&str>) -> Vec<String> {
+    names.iter().copied().map(str::to_owned).collect()
+}
+
+fn secret_names(secrets: &[Value]) -> Vec<String> {
+    let name = |secret: &Value| Some(format!("{}/{}", secret["namespace"].as_str()?, secret["name"].as_str()?));
+    secrets.iter().filter_map(name).collect()
+}
+
+/// A remark on generated Secrets and omitted custom resources, if there are any.
+fn incomplete(secrets: Vec<String>, left_out: &[&Manifest]) -> Option<Finding> {
+    let mut undefined: BTreeMap<String, usize> = BTreeMap::new();
+    for manifest in left_out {
+        *undefined.entry(manifest.kind().to_owned()).or_default() += 1;
+    }
+    (!secrets.is_empty() || !undefined.is_empty()).then_some(Finding::from(IncompleteManifests { secrets, undefined }))
+}
+
+/// StorageClass, PriorityClass or RuntimeClass.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ClassKind {
+    Storage,
+    Priority,
+    Runtime,
+}
+
+fn what_is_missing(secrets: &[String], undefined: &BTreeMap<String, usize>) -> String {
+    let parts = [
+        ("Secrets that are not in the manifests have random values or certificates", secrets.join(", ")),
+        ("custom resources without a definition were left out", by_kind(undefined)),
+    ];
+    let parts = parts.into_iter().filter(|(_, names)| !names.is_empty());
+    parts.map(|(what, names)| format!("{what}: {names}")).collect::<Vec<String>>().join("; ")
+}
+
+fn class(kind: ClassKind) -> &'static str {
+    match kind {
+        ClassKind::Storage => "storage",
+        ClassKind::Priority => "priority",
+        ClassKind::Runtime => "runtime",
+    }
+}

@@ -1,0 +1,119 @@
+//! What a command line runs: the system with its model, and the scenarios. `--list` prints this plan, and a run
+//! executes it.
+
+use super::schedule;
+use crate::cli::RunArgs;
+use crate::deployment;
+use gauntlet_core::{Error, Finding, Info, Selection, findings};
+use gauntlet_engine::plan::{self, Planned};
+use gauntlet_engine::system::System;
+use scenarios::registry;
+use std::collections::BTreeSet;
+
+findings! {
+    LongScenarios { scenarios: Vec<String> } = "long-scenarios"
+        => format!("not run by default, since it takes longer: --only {}", scenarios.join(","));
+    MayReachOutside { scenarios: Vec<String> } = "may-reach-outside"
+        => format!(
+            "not run by default on an existing cluster, since the jobs that it starts may reach outside of \
+             the run: --only {}",
+            scenarios.join(",")
+        );
+}
+
+/// Default limit of repetitions with `--until-fail`.
+const MAX_REPETITIONS: u32 = 1000;
+
+pub struct RunPlan {
+    pub system: System,
+    /// The scenarios of this shard, with those that will be skipped.
+    pub scenarios: Vec<Planned>,
+    /// The names of the scenarios of the whole run.
+    pub of_all_shards: Vec<String>,
+}
+
+impl RunPlan {
+    /// Loads the deployment, and keeps what runs of the [`selected`] scenarios.
+    ///
+    /// # Errors
+    /// The input is invalid.
+    pub async fn new(arguments: &RunArgs, selected: Vec<Planned>, pulls_images: bool) -> Result<Self, Error> {
+        let system = deployment::chosen(arguments, pulls_images).await?;
+        let (mut system, planned) = without_unasked(system, selected, arguments);
+        // On a shared cluster, only the requested overlay is deployed.
+        if planned.iter().any(|it| it.scenario.info().migrates)
+            && !arguments.smoke
+            && arguments.cluster.cluster != "kubeconfig"
+        {
+            system = deployment::with_migration(system, arguments, pulls_images).await?;
+        }
+        let system = deployment::images::replaced(system, &arguments.image).await?;
+        let of_all_shards = planned.iter().map(Planned::name).collect();
+        let scenarios = schedule::select_shard(arguments.shard, planned, &system);
+        Ok(Self { system, scenarios, of_all_shards })
+    }
+
+    /// The scenarios that have something to judge.
+    pub fn applying(&self) -> impl Iterator<Item = &Planned> {
+        self.scenarios.iter().filter(|planned| planned.applies(&self.system).is_ok())
+    }
+}
+
+/// The names of the scenarios that a run would start. Its cluster may still lack what one of them needs.
+///
+/// # Errors
+/// The input is invalid.
+pub async fn list(arguments: &RunArgs) -> Result<Vec<String>, Error> {
+    let plan = RunPlan::new(arguments, selected(arguments)?, false).await?;
+    Ok(plan.applying().map(Planned::name).collect())
+}
+
+/// The scenarios that the options select, whatever the deployment is.
+///
+/// # Errors
+/// A filter selects nothing, or an option has no effect on what is selected.
+pub fn selected(arguments: &RunArgs) -> Result<Vec<Planned>, Error> {
+    let selection = Selection { filters: arguments.only.clone(), exact: arguments.exact, skip: arguments.skip.clone() };
+    let repetitions = arguments.repeat.unwrap_or(if arguments.until_fail { MAX_REPETITIONS } else { 1 });
+    let all = registry::all().into_iter().filter(|scenario| !arguments.smoke || scenario.info().is_smoke_test);
+    let planned = plan::plan(&all.collect::<Vec<_>>(), &selection, repetitions)?;
+    check_selection(arguments, &planned)?;
+    Ok(plan::on_each(planned, &arguments.kind.versions()?))
+}
+
+/// Refuses options that would have no effect on the selected scenarios.
+fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error> {
+    if arguments.exact && arguments.only.is_empty() && arguments.skip.is_empty() {
+        return Err(Error::input("--exact requires --only or --skip"));
+    }
+    if arguments.from.is_some() && !planned.iter().any(Planned::starts_from_previous_release) {
+        return Err(Error::input("--from has no effect: no selected scenario starts from a previous release")
+            .hint("leave it out, or select release.upgrade"));
+    }
+    Ok(())
+}
+
+/// Without `--only`, leaves out the scenarios that must be asked for, and notes that in the reports:
+/// long ones that the contract does not ask for, and on an existing cluster those that may reach outside of the run.
+fn without_unasked(mut system: System, mut planned: Vec<Planned>, arguments: &RunArgs) -> (System, Vec<Planned>) {
+    let plans = |it: &Planned| system.deployment().and_then(|deployment| it.scenario.plan(deployment).ok());
+    let mut leave_out = |is_meant: &dyn Fn(&Planned, Info) -> bool| {
+        let left_out = planned.extract_if(.., |it| arguments.only.is_empty() && is_meant(it, it.scenario.info()));
+        let names: BTreeSet<&str> =
+            left_out.filter(|it| plans(it).is_some()).map(|it| it.scenario.info().name).collect();
+        (!names.is_empty()).then(|| names.into_iter().map(str::to_owned).collect::<Vec<String>>())
+    };
+    let long = leave_out(&|it, info| {
+        let is_promised = match info.is_optional {
+            true => plans(it).iter().flatten().any(|plan| !plan.promises.is_empty()),
+            false => !system.contract.promises.is_empty(),
+        };
+        let tests = system.deployment().into_iter().flat_map(|deployment| deployment.tests());
+        let has_test = tests.flat_map(|test| &test.scenarios).any(|part| info.name.contains(part.as_str()));
+        info.takes_long && !is_promised && !has_test
+    });
+    let reaching = leave_out(&|_, info| info.may_reach_outside && arguments.cluster.cluster == "kubeconfig");
+    system.remarks.extend(long.map(|scenarios| Finding::from(LongScenarios { scenarios })));
+    system.remarks.extend(reaching.map(|scenarios| Finding::from(MayReachOutside { scenarios })));
+    (system, planned)
+}

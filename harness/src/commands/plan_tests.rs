@@ -1,0 +1,246 @@
+//! Properties of plans, over the deployments in this repository: a contract only adds, a rerun command plans the same
+//! scenario on the same input, and `--list` is the plan.
+
+use super::plan::{RunPlan, selected};
+use super::rerun::rerun_command;
+use crate::cli::{Cli, Command, RunArgs};
+use clap::Parser;
+use gauntlet_core::contract::model::LoadRestrictor;
+use gauntlet_core::manifests::endpoint::endpoints;
+use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::{Error, Seed, Subject, yaml};
+use gauntlet_engine::plan::Planned;
+use gauntlet_proposal::{Source, propose};
+use scenarios::registry;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use tempfile::TempDir;
+
+/// Each folder in these has deployments or a contract.
+const COLLECTIONS: [&str; 4] =
+    ["docs/applications", "harness/tests/defects", "harness/tests/track-record", "scenarios/tests/deployments"];
+
+fn children(folder: &Path) -> BTreeSet<PathBuf> {
+    std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect()
+}
+
+fn folders(collection: &str) -> impl Iterator<Item = PathBuf> {
+    children(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(collection)).into_iter().filter(|it| it.is_dir())
+}
+
+/// The files of manifests, the charts and the kustomizations.
+fn deployments() -> impl Iterator<Item = PathBuf> {
+    let is_deployment = |path: &PathBuf| {
+        ["before", "after", "deploy"].iter().any(|name| path.file_stem().is_some_and(|stem| stem == *name))
+    };
+    COLLECTIONS.into_iter().flat_map(folders).flat_map(|folder| children(&folder)).filter(is_deployment)
+}
+
+fn command(path: &Path, options: &str) -> String {
+    format!("gauntlet run {} {options}", shlex::try_quote(path.to_str().unwrap()).unwrap())
+}
+
+fn arguments(command: &str) -> RunArgs {
+    match Cli::try_parse_from(shlex::split(command).unwrap()).unwrap().command {
+        Command::Run(arguments) => *arguments,
+        other => panic!("{other:?}"),
+    }
+}
+
+async fn try_plan(command: &str) -> Result<RunPlan, Error> {
+    let arguments = arguments(command);
+    Box::pin(RunPlan::new(&arguments, selected(&arguments)?, arguments.cluster.cluster != "embedded")).await
+}
+
+async fn plan(command: &str) -> RunPlan {
+    try_plan(command).await.unwrap_or_else(|error| panic!("{command}: {error}"))
+}
+
+/// The scenarios that run, the subjects of all that could be selected, and what their checks are about.
+fn planned_checks(plan: &RunPlan) -> BTreeSet<String> {
+    let deployment = plan.system.deployment().unwrap();
+    let mut all: BTreeSet<String> = plan.applying().map(Planned::name).collect();
+    for scenario in registry::all() {
+        for plan in scenario.plan(deployment).into_iter().flatten().filter(|plan| plan.obstacle().is_none()) {
+            let subject = plan.subject.as_ref().and_then(Subject::name).unwrap_or("everything");
+            // A contract chooses the names of its stores.
+            let subject = deployment.store(subject).map_or(subject, |store| &store.workload);
+            all.insert(format!("{} of {subject}", scenario.info().name));
+        }
+    }
+    all.extend(deployment.stores().map(|store| format!("data of {}", store.workload.value)));
+    all.extend(deployment.workloads().map(|workload| format!("pods of {}", workload.name.value)));
+    all.extend(deployment.autoscalers().map(|scaler| format!("scaling of {}", scaler.workload.value)));
+    all.extend(deployment.ingresses().map(|ingress| format!("routes of {}", ingress.name.value)));
+    all.extend(deployment.endpoints().filter_map(|it| Some(format!("requests to {}", it.service()?))));
+    all
+}
+
+/// A deployment as one file, in a folder that takes contracts.
+struct Sample {
+    origin: PathBuf,
+    folder: TempDir,
+    objects: Vec<Value>,
+}
+
+impl Sample {
+    fn new(origin: &Path, plan: &RunPlan) -> Self {
+        let objects = plan.system.given.clone().unwrap();
+        let folder = tempfile::tempdir().unwrap();
+        let documents: Vec<String> = objects.iter().map(Value::to_string).collect();
+        std::fs::write(folder.path().join("live.yaml"), documents.join("\n---\n")).unwrap();
+        std::fs::write(folder.path().join("other.yaml"), "{apiVersion: v1, kind: Secret, metadata: {name: a}}")
+            .unwrap();
+        Self { origin: origin.to_owned(), folder, objects }
+    }
+
+    async fn all_files() -> Vec<Self> {
+        let mut samples = Vec::new();
+        for file in deployments().filter(|path| path.is_file()) {
+            samples.push(Self::new(&file, &plan(&command(&file, "")).await));
+        }
+        assert!(samples.len() > 20, "only {} deployments were found", samples.len());
+        samples
+    }
+
+    fn without_contract(&self) -> String {
+        command(&self.folder.path().join("live.yaml"), "")
+    }
+
+    /// Writes a contract, in which the deployment is not the default overlay, and returns the command that runs it.
+    fn with_contract(&self, mut contract: Value) -> String {
+        contract["overlays"] = json!({"live": {"path": "live.yaml"}, "other": {"path": "other.yaml", "default": true}});
+        std::fs::write(self.folder.path().join(gauntlet_systems::CONTRACT), contract.to_string()).unwrap();
+        command(self.folder.path(), "--overlay live")
+    }
+
+    /// Contracts that a user may begin with.
+    fn contracts(&self) -> Vec<Value> {
+        let manifests = Manifest::rendered(&self.objects);
+        let restrictor = LoadRestrictor::RootOnly;
+        let source = Source { name: "a", overlay: "live", path: "a", values: &[], definitions: "a", restrictor };
+        let proposed: Value = yaml::parse("a", &propose(source, &manifests, &registry::sections()).text).unwrap();
+        let mut without_objectives = proposed.clone();
+        without_objectives["objectives"] = json!({});
+        let mut all = vec![
+            proposed,
+            without_objectives,
+            json!({"promises": [{"id": "up", "says": "It is up"}]}),
+            json!({"tests": [{"name": "smoke", "container": {"image": "busybox"}}]}),
+        ];
+        if let Some(it) = Manifests::new(&manifests).workloads.iter().find(|it| it.initial_replicas() > 0) {
+            let entry = json!({"name": it.name, "kind": it.kind, "namespace": it.namespace, "labels": it.labels()});
+            all.push(json!({"workloads": [entry]}));
+            all.push(json!({"experiments": [{"name": "kill", "steps": [{"faults": [{"kill": it.name}]}]}]}));
+        }
+        if let Some(endpoint) = endpoints(&self.objects).iter().find(|it| !it.is_outside()) {
+            let url = format!("http://{}/{{value}}", endpoint.url.split('/').nth(2).unwrap());
+            all.push(json!({"records": [{"name": endpoint.service, "write": {"put": url}, "read": {"get": url}}]}));
+        }
+        all
+    }
+
+    async fn assert_contracts_only_add(&self) {
+        let without = planned_checks(&plan(&self.without_contract()).await);
+        for contract in self.contracts() {
+            let with = planned_checks(&plan(&self.with_contract(contract.clone())).await);
+            let lost: Vec<&String> = without.difference(&with).collect();
+            assert!(lost.is_empty(), "{} loses {lost:?} with {contract}", self.origin.display());
+        }
+    }
+
+    async fn assert_reruns_are_the_same(&self) {
+        for command in [self.without_contract(), self.with_contract(json!({})) + " --from other"] {
+            let first = plan(&command).await;
+            let rerun = rerun_command(&arguments(&command), first.system.overlay_of_contract());
+            // The commands of the other scenarios differ from the first only in their names.
+            let upgrades = first.applying().filter(|planned| planned.starts_from_previous_release());
+            for planned in first.applying().take(1).chain(upgrades) {
+                let command = rerun.scenario(planned, Seed(7), None);
+                let again = plan(&command).await;
+                let case = format!("{}: {command}", self.origin.display());
+                assert_eq!(again.applying().map(Planned::name).collect::<Vec<_>>(), [planned.name()], "{case}");
+                assert_eq!(again.system.given, first.system.given, "{case}");
+                assert_eq!(format!("{:?}", again.system.contract), format!("{:?}", first.system.contract), "{case}");
+            }
+        }
+    }
+
+    /// Compares with what the shards of a run on another kind of cluster expect to spend time on.
+    async fn assert_list_is_the_plan(&self) {
+        for command in [self.without_contract(), self.with_contract(json!({})) + " --from other"] {
+            let mut runs = BTreeSet::new();
+            for shard in ["1/2", "2/2"] {
+                let RunPlan { system, scenarios, .. } =
+                    plan(&format!("{command} --cluster kind --shard {shard}")).await;
+                runs.extend(scenarios.iter().filter(|it| it.expected(&system).is_some()).map(Planned::name));
+            }
+            let listed = Box::pin(super::plan::list(&arguments(&command))).await.unwrap();
+            assert_eq!(BTreeSet::from_iter(listed), runs, "{}: {command}", self.origin.display());
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_checks_with_a_contract_include_those_without_it() {
+    for sample in Sample::all_files().await {
+        sample.assert_contracts_only_add().await;
+    }
+}
+
+#[tokio::test]
+async fn a_rerun_command_plans_the_same_scenario_on_the_same_input() {
+    for sample in Sample::all_files().await {
+        sample.assert_reruns_are_the_same().await;
+    }
+}
+
+#[tokio::test]
+async fn the_list_is_the_plan() {
+    for sample in Sample::all_files().await {
+        sample.assert_list_is_the_plan().await;
+    }
+}
+
+#[tokio::test]
+#[ignore = "slow, and needs Helm and kustomize"]
+async fn the_same_holds_for_charts_and_kustomizations() {
+    let has_contract = |path: &Path| path.with_file_name(gauntlet_systems::CONTRACT).exists();
+    for folder in deployments().filter(|path| path.is_dir() && !has_contract(path)) {
+        let sample = match try_plan(&command(&folder, "")).await {
+            Ok(plan) => Sample::new(&folder, &plan),
+            // That it does not render may be its defect.
+            Err(_) if folder.ends_with("before") => continue,
+            Err(error) => panic!("{}: {error}", folder.display()),
+        };
+        sample.assert_contracts_only_add().await;
+        sample.assert_reruns_are_the_same().await;
+        sample.assert_list_is_the_plan().await;
+    }
+}
+
+#[tokio::test]
+#[ignore = "slow, and needs Helm and kustomize"]
+async fn the_contracts_in_this_repository_only_add() {
+    let all = COLLECTIONS.into_iter().chain(["scenarios/systems"]).flat_map(folders);
+    for folder in all.filter(|folder| folder.join(gauntlet_systems::CONTRACT).exists()) {
+        let written = gauntlet_systems::load(folder.to_str().unwrap(), &registry::sections()).unwrap().contract;
+        let text = std::fs::read_to_string(folder.join(gauntlet_systems::CONTRACT)).unwrap();
+        for overlay in written.overlays.keys() {
+            let with = plan(&command(&folder, &format!("--overlay {overlay}"))).await;
+            let sample = Sample::new(&folder.join(overlay), &with);
+            let mut lost = &planned_checks(&plan(&sample.without_contract()).await) - &planned_checks(&with);
+            // An entry under `backups` says that other scenarios take its Job, and restore from it too.
+            if text.contains("\nbackups:") {
+                lost.retain(|check| !check.starts_with("backup.jobs"));
+            }
+            // Without a contract, only the running servers show that nothing could take over.
+            if text.contains("replicasPerPrimary: 0") {
+                lost.retain(|check| !check.starts_with("redis.failover") && !check.starts_with("store.partition"));
+            }
+            assert!(lost.is_empty(), "{} loses {lost:?}", sample.origin.display());
+            sample.assert_contracts_only_add().await;
+        }
+    }
+}
