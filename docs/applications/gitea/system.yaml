@@ -3,7 +3,6 @@ name: gitea
 title: Gitea on PostgreSQL
 document: FINDINGS.md
 overlays: {default: {path: deploy.yaml, default: true}}
-promises: []
 
 records:
   - name: issues

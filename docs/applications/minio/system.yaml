@@ -3,7 +3,6 @@ name: minio
 title: MinIO
 document: FINDINGS.md
 overlays: {default: {path: deploy.yaml, default: true}}
-promises: []
 
 records:
   - name: objects

@@ -3,7 +3,6 @@ name: wordpress
 title: WordPress on MariaDB
 document: FINDINGS.md
 overlays: {default: {path: deploy.yaml, default: true}}
-promises: []
 
 records:
   - name: posts
