@@ -396,9 +396,16 @@ pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redacto
         .collect()
 }
 
-/// Whether a problem is certain, and the runtime has refused the container for what its pod says.
+/// Whether a problem is certain, and the kubelet or the runtime has refused the container for what its pod says.
+/// A missing object is no such mistake: another workload may have been meant to create it.
 fn is_mistake(problem: &Problem, outcome: Outcome, snapshot: &Snapshot) -> bool {
-    outcome == Outcome::Broken && problem.pod_in(snapshot).is_some_and(runtime_error::has_mistake)
+    let Some(pod) = problem.pod_in(snapshot).filter(|_| outcome == Outcome::Broken) else { return false };
+    let statuses =
+        pod.status.iter().flat_map(|it| it.init_container_statuses.iter().chain(&it.container_statuses)).flatten();
+    let mut reasons = statuses.filter_map(|status| status.state.as_ref()?.waiting.as_ref()?.reason.as_deref());
+    let is_misconfigured = matches!(problem.cause, StartupCause::ContainerNotCreated { .. })
+        && reasons.any(|reason| reason == "CreateContainerConfigError");
+    is_misconfigured || runtime_error::has_mistake(pod)
 }
 
 /// The error for a workload with an excuse. It names the others of those that have problems.
