@@ -146,7 +146,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "EXPECTATION", hide_short_help = true)]
     pub disable: Vec<String>,
 
-    /// Exit with 0 instead of 3 if all scenarios are skipped
+    /// Exit with 0 instead of 3 if all scenarios are skipped, or one that --only names in full
     #[arg(long, hide_short_help = true)]
     pub allow_empty: bool,
 

@@ -50,7 +50,7 @@ fn inputs() -> [CheckInput; 2] {
     let control = LoadControl { clients, pause_us: 1_000_000, stream: "S".into(), consumer: "c".into() };
     let allowance = Allowance { plain_percent: 1.0, replicated: 0 };
     let check = Check::new(SCENARIO, "writes", "redis.failover").about(Subject::client("redis"));
-    let writes = Writes { check, client, has_replicas: true, allowance, excused: vec![] };
+    let writes = Writes { check, client, has_replicas: true, allowance, tolerated: vec![], excused: vec![] };
     [CheckInput::Control(control), CheckInput::Writes(writes)]
 }
 

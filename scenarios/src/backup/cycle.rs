@@ -142,7 +142,7 @@ impl BackupCycle<'_> {
         }
         let is_restored = self.restore(backup.as_ref(), time.as_deref(), succeeded, &before).await?;
         if is_restored {
-            records.check(ctx).await?;
+            records.check().await?;
         }
         Ok(is_restored)
     }
@@ -276,7 +276,8 @@ impl BackupCycle<'_> {
     async fn check_served(&self) -> Result<bool, Error> {
         let ctx = self.ctx;
         let check = self.check(SERVED_AFTER_FAULT);
-        let fleet = Fleet::start(ctx, &format!("after-{}", self.number), Load::every_ms(50)).await?;
+        let mut fleet = Fleet::start(ctx, &format!("after-{}", self.number), Load::every_ms(50)).await?;
+        fleet.enter(self.loss.situation());
         let served = fleet.await_progress(|_| true, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await?;
         ctx.record(match &served {
             Ok(()) => check.held(AsExpected),

@@ -1,6 +1,6 @@
 //! Records around a backup: those that the application acknowledged before it must be there after the restore.
 
-use crate::clients::{Client, Fleet, Load, checks};
+use crate::clients::{Client, Fleet, Load};
 use gauntlet_core::{Error, Situation};
 use gauntlet_engine::ScenarioContext;
 use std::time::Duration;
@@ -24,7 +24,8 @@ impl<'a> RecordsBefore<'a> {
         if clients.is_empty() {
             return Ok(Self(None));
         }
-        let fleet = Fleet::start_clients(ctx, part, Load::LIGHT, clients).await?;
+        let mut fleet = Fleet::start_clients(ctx, part, Load::LIGHT, clients).await?;
+        fleet.enter(RESTORED);
         fleet
             .await_progress(|_| true, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN)
             .await?
@@ -36,9 +37,9 @@ impl<'a> RecordsBefore<'a> {
     ///
     /// # Errors
     /// A history could not be fetched.
-    pub async fn check(self, ctx: &ScenarioContext) -> Result<(), Error> {
+    pub async fn check(self) -> Result<(), Error> {
         if let Some(fleet) = self.0 {
-            checks::records(ctx, &fleet.finish().await?, Some(&RESTORED), &[]);
+            fleet.finish().await?;
         }
         Ok(())
     }

@@ -68,7 +68,7 @@ impl DatabaseTrial<'_> {
         if ctx.with_fault(fault, &control, async { Ok(()) }).await?.is_some()
             && self.restore(bytes, &Snapshot::Tables(before)).await?
         {
-            records.check(ctx).await?;
+            records.check().await?;
         }
         Ok(())
     }

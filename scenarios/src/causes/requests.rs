@@ -2,10 +2,10 @@
 
 use super::fields::{container_field, spec_field};
 use super::suspects::{Broken, pods_of};
-use crate::clients::checks::{FEW_REQUESTS_FAIL, UNAVAILABILITY};
 use crate::replacement::FailedWhileTerminating;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::checks::findings::FailedRequests;
+use gauntlet_core::checks::judge::{FEW_REQUESTS_FAIL, UNAVAILABILITY};
 use gauntlet_core::checks::kinds::ALWAYS_A_POD;
 use gauntlet_core::manifests::field::Field;
 use gauntlet_core::manifests::workload::Workload;

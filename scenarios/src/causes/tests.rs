@@ -1,10 +1,11 @@
 //! Each rule names a cause if it was observed, and nothing otherwise.
 
 use super::explain;
-use crate::clients::checks::{FEW_REQUESTS_FAIL, SERVICE_ANSWERS};
+use crate::clients::checks::SERVICE_ANSWERS;
 use crate::registry;
 use gauntlet_core::check::Moment;
 use gauntlet_core::checks::findings::FailedRequests;
+use gauntlet_core::checks::judge::FEW_REQUESTS_FAIL;
 use gauntlet_core::checks::kinds::{ALWAYS_A_POD, WORKLOAD_STARTS};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::timeline::{DiagnosticsFile, KubernetesEvent, Loss};

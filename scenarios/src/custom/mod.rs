@@ -6,24 +6,18 @@
 mod faults;
 mod section;
 
-use crate::clients::Histories;
-use crate::clients::checks::{self, FEW_REQUESTS_FAIL, Served, UNAVAILABILITY};
-use crate::clients::client::SERVICES;
+use crate::clients::StatedLimits;
 use crate::dependency::dns;
-use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
+use crate::experiment::{self, Experiment, Faults, Observed, Stage};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checks::CheckInput;
-use gauntlet_core::checks::input::Failures;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::user_test::When;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::verdict::MissingCapability;
-use gauntlet_core::{Check, Error, Finding, Info, Situation, Subject, check_kinds, findings, names, suggest};
+use gauntlet_core::{Check, Error, Finding, Info, Situation, Subject, check_kinds, findings, suggest};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
-use gauntlet_histories::checkers::TimeWindow;
-use gauntlet_histories::history::OperationGroup;
 use section::{Action, Described, Fault, Limits};
 
 check_kinds! {
@@ -151,8 +145,8 @@ impl Experiment for Steps<'_> {
         Ok(all)
     }
 
-    fn situation(&self, step: usize) -> Option<Situation> {
-        Some(self.in_step(step))
+    fn situation(&self, step: usize) -> Situation {
+        self.in_step(step)
     }
 
     async fn observe(&mut self, on: &Stage<'_>, step: usize) -> Result<(), Error> {
@@ -167,33 +161,13 @@ impl Experiment for Steps<'_> {
         on.check_recovery(self.0.promise.as_str(), &self.in_step(step), within.0).await
     }
 
-    fn judge(&self, ctx: &ScenarioContext, record: &Record<()>) {
-        for (number, (step, observed)) in self.0.steps.iter().zip(&record.steps).enumerate() {
-            let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
-            step.services
-                .iter()
-                .for_each(|limits| check_limits(ctx, &record.histories, &self.check(ctx, number), limits, window));
-        }
-    }
-}
-
-fn check_limits(ctx: &ScenarioContext, histories: &Histories, check: &Check, limits: &Limits, window: TimeWindow) {
-    let check = check.clone().about(Subject::client(limits.name.as_str()));
-    let group = OperationGroup::Service(limits.name.value.clone());
-    if let Some(share) = limits.errors_at_most {
-        let check = check.named(FEW_REQUESTS_FAIL);
-        let client = SERVICES.to_owned();
-        let group = group.clone();
-        histories.check(ctx, CheckInput::Failures(Failures { check, client, group, window, limit_percent: share.0 }));
-    }
-    if let Some(HumanDuration(limit)) = limits.unavailable_at_most {
-        let served = Served {
-            client: SERVICES,
-            groups: Some(vec![group]),
-            window,
-            limit,
-            metric: Some(names::LONGEST_UNAVAILABILITY),
+    fn limits(&self, _: &ScenarioContext, step: usize) -> Vec<StatedLimits> {
+        let stated = |limits: &Limits| StatedLimits {
+            subject: limits.name.value.clone(),
+            promise: self.0.promise.as_str().to_owned(),
+            unavailable_at_most: limits.unavailable_at_most.map(|limit| limit.0),
+            errors_at_most: limits.errors_at_most,
         };
-        checks::served(ctx, histories, check.named(UNAVAILABILITY), served);
+        self.0.steps[step].services.iter().map(stated).collect()
     }
 }

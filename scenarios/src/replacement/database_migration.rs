@@ -1,7 +1,7 @@
 //! `release.migration`: a release's database migrations are killed in the middle of a step, under load. The old pods
 //! must keep serving, nothing may be lost, and a rerun must complete the migrations.
 
-use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
+use crate::experiment::{self, Experiment, Faults, Observed, Stage};
 use gauntlet_chaos::database_migration::{DatabaseMigration, End, InterruptedMigration};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
@@ -99,9 +99,8 @@ impl Experiment for Interruption {
         Ok(on.check_steady_state(expectation::MIGRATES.id, MIGRATION_INTERRUPTED).await)
     }
 
-    /// As for a restart: where init containers migrate, pods are replaced one after the other.
-    fn judge(&self, ctx: &ScenarioContext, record: &Record<()>) {
-        record.check_services(ctx, &MIGRATION_INTERRUPTED, record.during);
+    fn situation(&self, _: usize) -> Situation {
+        MIGRATION_INTERRUPTED
     }
 }
 

@@ -4,7 +4,7 @@
 use super::moved_data::MovedData;
 use super::upgrade::{OldPods, SERVED_BY_RELEASE, answered_by};
 use super::{SERVED, SERVED_WITHIN};
-use crate::clients::{Client, Fleet, Histories, Load, checks, start_probes};
+use crate::clients::{Client, Fleet, Load, start_probes};
 use crate::steps::{Procedure, StepFailed};
 use async_trait::async_trait;
 use gauntlet_chaos::fault::FaultContext;
@@ -22,7 +22,6 @@ use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, Error, Finding, Info, Proof, Situation, check_kinds, findings};
 use gauntlet_engine::release::Release;
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
-use gauntlet_histories::checkers::TimeWindow;
 use kube::ResourceExt;
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
@@ -39,9 +38,6 @@ findings! {
         => format!("the contract has no `migrations` from `{overlay}` to this overlay");
     NoMigrationsPromised = "no-migrations-promised" => "the contract has no `migrations` to this overlay";
 }
-
-/// As for a restart. A procedure that stops Services with several replicas needs objectives for them in the contract.
-const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 /// Successful operations of pipeline clients that show that jobs are being processed.
 const MIN_SUCCESSES: u64 = 20;
@@ -81,9 +77,9 @@ impl ReleaseMigrate {
         };
         ctx.prepare_release(&release).await?;
         let others = OnceLock::new();
-        let Some((ctx, control, services)) = start_probes(ctx, &others).await? else { return Ok(()) };
+        let Some((ctx, control, mut services)) = start_probes(ctx, &others).await? else { return Ok(()) };
         let pipelines = Client::for_application(ctx.deployment());
-        let jobs = Fleet::start_clients(ctx, "jobs", Load::every_ms(100), pipelines).await?;
+        let mut jobs = Fleet::start_clients(ctx, "jobs", Load::every_ms(100), pipelines).await?;
         if !jobs.progress(MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await? {
             return Err(Error::harness("the clients make no progress before the migration"));
         }
@@ -91,6 +87,8 @@ impl ReleaseMigrate {
         let check = |name| ctx.check(name, migration.promise.as_str()).when(Situation::Upgraded);
         let steps = Steps::new(ctx, migration, &release);
         let ended = steps.ended.clone();
+        services.enter(Situation::Upgraded);
+        jobs.enter(Situation::Upgraded);
         let observe = async {
             let is_steady =
                 matches!(ended.get(), Some(Ok(()))) && ctx.check_release(&release, &check(STEADY_STATE)).await?;
@@ -109,11 +107,9 @@ impl ReleaseMigrate {
             });
         }
         let is_steady = observed.as_ref().is_some_and(|it| it.seen);
-        let services = services.finish_after_recovery(is_steady).await?;
-        let jobs = jobs.finish_after_recovery(is_steady).await?;
-        if let Some(observed) = observed {
-            let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
-            judge_clients(ctx, &services, &jobs, window, migration);
+        services.finish_after_recovery(is_steady).await?;
+        jobs.finish_after_recovery(is_steady).await?;
+        if observed.is_some() {
             ctx.record(served_by_release(ctx, before.deployment(), &release, &check(SERVED_BY_RELEASE)));
         }
         Ok(())
@@ -131,19 +127,6 @@ fn migration<'a>(before: Deployment<'_>, after: Deployment<'a>) -> Option<&'a Mi
 pub fn overlay_before<'a>(scenario: &str, deployment: Deployment<'a>) -> &'a str {
     let migration = deployment.migrations().next().filter(|_| scenario == ReleaseMigrate.info().name);
     migration.map_or(deployment.overlay_name, |migration| migration.from.as_str())
-}
-
-fn judge_clients(
-    ctx: &ScenarioContext,
-    services: &Histories,
-    jobs: &Histories,
-    window: TimeWindow,
-    migration: &Migration,
-) {
-    checks::services_served(ctx, services, &Situation::Upgraded, window, LIMIT);
-    for pipeline in ctx.deployment().pipelines() {
-        checks::jobs(ctx, jobs, &pipeline.name.value, Some(vec![window]), migration.promise.as_str());
-    }
 }
 
 /// Checks that no pod of a workload that only the old overlay has still backs a Service.

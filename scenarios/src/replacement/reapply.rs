@@ -6,9 +6,10 @@ use super::moved_data::check_dataset;
 use super::new_client::{ACCESS_KEPT, DATA_KEPT, check_access, connect, has_own_dataset};
 use super::restart::rolls;
 use crate::driver;
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
+use crate::experiment::{self, Clients, Experiment, Faults, Observed, Stage};
 use gauntlet_chaos::replace::RollingRestart;
 use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_core::checks::judge::Persistence;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
@@ -74,8 +75,8 @@ async fn fill(ctx: &ScenarioContext) -> Result<Vec<(&Store, Option<Snapshot>)>, 
     let mut stores = Vec::new();
     for store in all {
         let driver = driver::for_store(store);
-        let keeps_data = has_own_dataset(store)
-            && (driver.saves_when_stopped() || driver.allowance(ctx.deployment(), store).is_some());
+        let keeps_data =
+            has_own_dataset(store) && driver.tolerance(ctx.deployment(), store).persistence != Persistence::Never;
         match connect(ctx, store, "before").await? {
             Ok(client) if keeps_data => {
                 client.fill(1).await?;
@@ -165,7 +166,7 @@ impl Experiment for Reapplication<'_> {
 
     async fn observe(&mut self, on: &Stage<'_>, step: usize) -> Result<bool, Error> {
         let ctx = on.ctx;
-        let situation = if step == APPLY { REAPPLIED } else { Situation::Restarted };
+        let situation = self.situation(step);
         let is_up = ctx.check_release(ctx.deployed_release(), &check(ctx, STEADY_STATE).when(situation)).await?;
         if step == APPLY {
             self.check_changes(ctx, &Configuration::read(ctx).await?);
@@ -181,6 +182,7 @@ impl Experiment for Reapplication<'_> {
         Ok(observed.seen)
     }
 
-    /// Requests that fail during a restart are judged by `release.restart`.
-    fn judge(&self, _: &ScenarioContext, _: &Record<bool>) {}
+    fn situation(&self, step: usize) -> Situation {
+        if step == APPLY { REAPPLIED } else { Situation::Restarted }
+    }
 }

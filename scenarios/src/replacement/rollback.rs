@@ -4,7 +4,7 @@
 
 use super::database_migration::release_name;
 use super::{SERVED, SERVED_WITHIN, keeping_quorums};
-use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
+use crate::experiment::{self, Experiment, Faults, Observed, Stage};
 use gauntlet_chaos::database_migration::{DatabaseMigration, FailingMigration};
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
 use gauntlet_chaos::rollout_history;
@@ -115,9 +115,8 @@ impl Experiment for BadReleases {
         Ok(on.check_steady_state(expectation::ROLLS_BACK.id, RELEASE_FAILED).await)
     }
 
-    /// The old pods keep running, so the limit only allows for a busy machine.
-    fn judge(&self, ctx: &ScenarioContext, record: &Record<()>) {
-        record.check_services(ctx, &RELEASE_FAILED, record.until_recovered);
+    fn situation(&self, _: usize) -> Situation {
+        RELEASE_FAILED
     }
 }
 

@@ -5,7 +5,7 @@ use super::changes::changed_fields;
 use super::configuration::Configuration;
 use super::new_client::{ACCESS_KEPT, DATA_KEPT, check_access};
 use super::{SERVED, SERVED_WITHIN, immutable, stale};
-use crate::clients::{Client, Writers, checks, inferred, pods, start_probes};
+use crate::clients::{Client, Fleet, Load, inferred, pods, start_probes, start_writers};
 use gauntlet_cluster::apply::{self, Refusal, name_of};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::{WorkloadRef, workloads};
@@ -17,16 +17,14 @@ use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::selector::service_selects;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::words::list;
-use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, check_kinds, expectation, findings};
+use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
 use gauntlet_engine::release::Release;
 use gauntlet_engine::startup::NotAccepted;
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
-use gauntlet_histories::checkers::TimeWindow;
 use kube::ResourceExt;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
-use std::time::Duration;
 
 check_kinds! {
     pub SERVED_BY_RELEASE = "served-by-release", "no pod of the previous release still answers";
@@ -42,9 +40,6 @@ findings! {
         format!("Services are served by workloads that are not in the release: {}", answered.join("; "))
     };
 }
-
-/// As for a restart: pods are replaced one after the other.
-const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 pub struct ReleaseUpgrade;
 
@@ -75,14 +70,13 @@ impl ReleaseUpgrade {
             return Ok(());
         }
         let others = OnceLock::new();
-        let Some((ctx, control, fleet)) = start_probes(ctx, &others).await? else { return Ok(()) };
-        let (control, writers) = match new_store(ctx.deployment(), &ctx.workloads) {
-            Some(name) => {
-                ctx.note(format!("no load on stores: the previous release has no {name}"));
-                (control, None)
-            }
-            None => Writers::start(ctx, &others, control).await?,
-        };
+        let Some((ctx, control, mut fleet)) = start_probes(ctx, &others).await? else { return Ok(()) };
+        let new_store = new_store(ctx.deployment(), &ctx.workloads);
+        if let Some(name) = &new_store {
+            ctx.note(format!("no load on stores: the previous release has no {name}"));
+        }
+        let load = Load { without_stores: new_store.is_some(), ..Load::every_ms(50) };
+        let (control, mut writers) = start_writers(ctx, &others, control, load).await?;
         let policies: Vec<Value> =
             release.objects.iter().filter(|object| object["kind"] == "NetworkPolicy").cloned().collect();
         // Admit the clients together with the release's own policies.
@@ -91,6 +85,7 @@ impl ReleaseUpgrade {
         let upgrade = if changes_anything(before, &release.objects) { upgrade.even_if_unchanged() } else { upgrade };
         let configuration = Configuration::read(ctx).await?;
         let snapshot = ctx.view().snapshot();
+        std::iter::once(&mut fleet).chain(&mut writers).for_each(|fleet| fleet.enter(Situation::Upgraded));
         let observe = async {
             let is_up = ctx.check_release(&release, &check(ctx, STEADY_STATE)).await?;
             if is_up {
@@ -99,14 +94,17 @@ impl ReleaseUpgrade {
             Ok(is_up)
         };
         let observed = ctx.with_fault(upgrade, &control, observe).await?;
-        let histories = fleet.finish_after_recovery(observed.as_ref().is_some_and(|it| it.seen)).await?;
-        let Some(observed) = observed else { return Writers::conclude(writers, None).await };
-        let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
-        checks::services_served(ctx, &histories, &Situation::Upgraded, window, LIMIT);
+        let is_up = observed.as_ref().is_some_and(|it| it.seen);
+        fleet.finish_after_recovery(is_up).await?;
+        if let Some(writers) = writers.take_if(|_| !is_up) {
+            writers.finish().await?;
+        }
+        if observed.is_none() {
+            return Ok(());
+        }
         check_old_pods(ctx, &release);
-        if !observed.seen {
-            check_immutable_fields(ctx, &release).await?;
-            return Writers::conclude(writers, Some(false)).await;
+        if !is_up {
+            return check_immutable_fields(ctx, &release).await;
         }
         ctx.record(check(ctx, MANIFESTS_ACCEPTED).held(AsExpected));
         let now = Configuration::read(ctx).await?;
@@ -143,19 +141,19 @@ fn check_old_pods(ctx: &ScenarioContext, release: &Release) {
 }
 
 /// Judges the writers. They keep their passwords, so new clients try the Secrets that have `changed`.
-async fn check_stores(ctx: &ScenarioContext, writers: Writers<'_>, changed: Vec<String>) -> Result<(), Error> {
+async fn check_stores(ctx: &ScenarioContext, mut writers: Fleet<'_>, changed: Vec<String>) -> Result<(), Error> {
     let stores: Vec<_> = ctx.deployment().stores().filter(|_| !changed.is_empty()).collect();
-    let mut is_locked_out = false;
     for store in stores {
+        let name = store.name.as_str();
         let has_access = check_access(ctx, &check(ctx, ACCESS_KEPT), store, &changed).await?.is_some();
-        is_locked_out |=
-            has_access && !writers.fleet().progress_of(|it| it == store.name.value, 1, SERVED_WITHIN).await?;
+        if has_access && !writers.progress_of(|client| client == name, 1, SERVED_WITHIN).await? {
+            let check = ctx.check(DATA_KEPT, expectation::KEEPS_DATA.id).when(Situation::Upgraded);
+            let why = check.about(Subject::store(name)).not_judged(OldClientsRefused { changed: changed.clone() });
+            ctx.cannot_test(Subject::store(name), why.finding.clone());
+            writers.dismiss(name, why).await?;
+        }
     }
-    if is_locked_out {
-        let check = ctx.check(DATA_KEPT, expectation::KEEPS_DATA.id).when(Situation::Upgraded);
-        ctx.record(check.not_judged(OldClientsRefused { changed }));
-    }
-    Writers::conclude(Some(writers), (!is_locked_out).then_some(true)).await
+    writers.finish_after_recovery(true).await.map(drop)
 }
 
 /// Names the immutable fields that keep a release from being rolled out. Helm only repeats the API's message.

@@ -72,11 +72,9 @@ struct Member<'a> {
 impl<'a> Member<'a> {
     /// `None` unless several replicas of a real program serve the endpoint, and no request to it may fail.
     fn for_endpoint(ctx: &ScenarioContext, service: &'a Endpoint, snapshot: &Snapshot) -> Option<Self> {
-        let allowed = allowance::errors_at_most(ctx, service, &Situation::Restarted);
-        if service.replicas < 2
-            || allowed != Some(Percent(0.0))
-            || Server::for_endpoint(ctx, service) != Server::Program
-        {
+        let promised = allowance::promised_errors(ctx, service, &Situation::Restarted, true);
+        let allowed = promised.unwrap_or_else(|| allowance::default_errors(ctx, Some(service)));
+        if service.replicas < 2 || allowed != Percent(0.0) || Server::for_endpoint(ctx, service) != Server::Program {
             return None;
         }
         let members = endpoint::members(ctx.deployed_objects(), std::slice::from_ref(service)).pop()?;

@@ -5,7 +5,7 @@
 use super::Postgres;
 use super::roles::{self, State, TopologyProblem};
 use super::servers::{Answers, Servers};
-use crate::clients::checks::{self, Allowance, SERVED_AFTER_FAULT, Served};
+use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
 use crate::clients::{Histories, Load};
 use crate::driver::checks::{
     NoFailover, NoMemberAnswered, ONE_PRIMARY, Primaries, REPLICA_TAKEOVER, REPLICAS_IN_SYNC, TakenOver,
@@ -15,6 +15,7 @@ use crate::experiment::{self, Stage};
 use crate::stores::failover::{Failover, Loss, MIN_SUCCESSES, Roles};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::outage::NodeOutage;
+use gauntlet_core::checks::input::Allowance;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::finding::AsExpected;
@@ -80,8 +81,8 @@ struct Terms<'a> {
     allowance: Option<Allowance>,
 }
 
-/// The failover requirements of each database. A contract with promises must promise failover explicitly.
-/// Without a contract, a replicated database is only a store if something manages its failover.
+/// The failover requirements of each database. They are the contract's, or default ones if the manifests show
+/// something that manages its failover.
 fn terms(deployment: Deployment<'_>) -> Vec<Terms<'_>> {
     let has_replicas = |store: &&Store| {
         let workload = deployment.workload(&store.workload.value);
@@ -89,7 +90,7 @@ fn terms(deployment: Deployment<'_>) -> Vec<Terms<'_>> {
         driver::is::<Postgres>(store) && is_replicated
     };
     let terms = deployment.stores().filter(has_replicas).filter_map(|store| {
-        match deployment.failover(&store.name.value).filter(|_| !store.is_inferred()) {
+        match deployment.failover(&store.name.value).filter(|objective| !objective.is_inferred) {
             Some(objective) => Some(Terms {
                 store,
                 promise: objective.promise.as_str(),
@@ -100,7 +101,7 @@ fn terms(deployment: Deployment<'_>) -> Vec<Terms<'_>> {
                     replicated: objective.replicated_loss,
                 }),
             }),
-            None if deployment.contract.promises.is_empty() => Some(Terms {
+            None if store.is_inferred() || deployment.failover(&store.name.value).is_some() => Some(Terms {
                 store,
                 promise: expectation::SERVES.id,
                 within: TAKEN_OVER_WITHIN,
@@ -245,19 +246,12 @@ impl Roles for Watched<'_> {
         }
     }
 
-    fn judge(&self, ctx: &ScenarioContext, histories: &Histories, check: &Check, window: TimeWindow) {
-        let Terms { store, promise, within, allowance, .. } = *self.terms;
+    fn add_checks(&self, ctx: &ScenarioContext, histories: &Histories, check: &Check, window: TimeWindow) {
+        let Terms { store, within, .. } = *self.terms;
         let client = store.name.as_str();
         self.check_one_primary(ctx, check);
         let served = Served { client, groups: None, window, limit: within, metric: Some(names::FAILOVER_TIME) };
         checks::served(ctx, histories, check.named(SERVED_AFTER_FAULT).about(Subject::client(client)), served);
-        match allowance {
-            Some(allowance) => checks::rows(ctx, histories, store, allowance, promise),
-            None => {
-                ctx.note(format!("{client}: the allowed data loss on failover is not specified"));
-                checks::transactions(ctx, histories, store, ctx.check("transactions", promise), true);
-            }
-        }
     }
 }
 
@@ -294,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn failover_is_required_if_promised_or_without_a_contract() {
+    fn failover_is_required_if_promised_or_recognised() {
         let promise = "{id: ha, says: It goes on, reference: README}";
         let objective = "failover: [{store: db, budget: {atMost: 40s}, plainLossPercent: 0, replicatedLoss: 0, \
                          rejoinWithin: 2m, promise: ha}]";
@@ -305,7 +299,8 @@ mod tests {
             (1, "", "", None),
             (1, promise, objective, None),
         ] {
-            let contract = contract(replicas, promises, objectives);
+            let mut contract = contract(replicas, promises, objectives);
+            contract.stores[0].inferred = promises.is_empty().then(Default::default);
             let terms = terms(contract.deployment(None).unwrap()).pop();
             let found = terms.map(|terms| (terms.promise, terms.within.as_secs(), terms.allowance.is_some()));
             assert_eq!(found, expected, "{replicas} servers, {promises}, {objectives}");
