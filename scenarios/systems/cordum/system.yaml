@@ -887,6 +887,11 @@ accepted:
     reason: a single NATS that loses its power forgets what it has not synced, and a young stream as a whole (finding 45)
     link: FINDINGS.md#finding-45
   - {<<: *power-is-lost, check: store.power-loss/*}
+  - promise: scheduler.locking
+    check: store.power-loss/no-job-lost
+    overlays: [production, helm]
+    reason: a job is accepted before its stores have synced it, so a power cut of all servers loses the last ones (finding 56)
+    link: FINDINGS.md#finding-56
   - promise: scaling
     check: autoscaler.load/maximum-starts
     cause: quota
