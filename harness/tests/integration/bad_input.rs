@@ -111,7 +111,7 @@ fn an_option_that_would_have_no_effect_is_refused() {
     }
 }
 
-/// Clients hang: the kernel completes the connection, but it is never accepted.
+/// Clients hang: their connection is accepted, and never answered.
 fn a_silent_api_server_is_reported_within_ten_seconds() {
     let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = silent.local_addr().expect("an address");
@@ -122,11 +122,12 @@ fn a_silent_api_server_is_reported_within_ten_seconds() {
          contexts: [{{name: c, context: {{cluster: c, user: u}}}}]\n"
     );
     std::fs::write(place.path("kubeconfig"), config).expect("a file");
-    let started = std::time::Instant::now();
+    let first = std::thread::spawn(move || (silent.accept(), std::time::Instant::now(), silent));
     let ended = place.gauntlet(&["run", "--cluster", "kubeconfig", "--context", "c", "--kubeconfig", "kubeconfig"]);
-    // Ten seconds of timeout, plus startup time on a busy machine.
-    assert!(started.elapsed().as_secs() < 15, "it took {:?}", started.elapsed());
     assert_refused(&place, &ended, &[&address.to_string(), "does not answer within 10 s", "hint:"]);
+    // Counted from the connection, since the manifests are rendered first.
+    let waited = first.join().expect("a connection").1.elapsed();
+    assert!(waited.as_secs() < 15, "it took {waited:?}");
 }
 
 fn a_malformed_contract_is_reported_where_it_is_wrong() {

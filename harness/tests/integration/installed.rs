@@ -69,8 +69,10 @@ fn a_folder_of_systems_can_take_the_place_of_the_bundled_ones() {
     assert!(output.contains(&format!("hint: GAUNTLET_SYSTEMS names {}", root.path().display())), "{output}");
 
     std::fs::create_dir(root.path().join("planted")).unwrap();
-    let planted = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/planted/system.yaml");
-    std::fs::copy(planted, root.path().join("planted/system.yaml")).unwrap();
+    let planted = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/planted");
+    for file in ["system.yaml", "deploy.yaml"] {
+        std::fs::copy(planted.join(file), root.path().join("planted").join(file)).unwrap();
+    }
     let listed = list("planted");
     let output = String::from_utf8_lossy(&listed.stdout);
     assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));

@@ -14,9 +14,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 findings! {
-    ClaimUsed { mounted: String } = "claim-used" => format!("there are files in {mounted}; their content is not checked");
-    ClaimUnused { workload: String, folder: String, mounted: String } = "claim-unused"
-        => format!("{workload} writes to {folder}, which is on no volume claim, while its claim at {mounted} stays empty");
+    ClaimUsed { mounted: String } = "claim-used"
+        => format!("there are files in {mounted}; their content is not checked");
+    ClaimUnused { workload: String, folder: String, mounted: String } = "claim-unused" => format!(
+        "{workload} writes to {folder}, which is on no volume claim, while its claim at {mounted} stays empty"
+    );
 }
 
 /// Folders, at any depth, whose files are not meant to last.

@@ -72,7 +72,14 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         ("harness/chaos", &["gauntlet-core", "gauntlet-cluster"]),
         (
             "harness/engine",
-            &["gauntlet-core", "gauntlet-histories", "gauntlet-conformance", "gauntlet-cluster", "gauntlet-chaos"],
+            &[
+                "gauntlet-core",
+                "gauntlet-histories",
+                "gauntlet-conformance",
+                "gauntlet-proposal",
+                "gauntlet-cluster",
+                "gauntlet-chaos",
+            ],
         ),
         ("harness/agent", &["gauntlet-core", "gauntlet-histories", "embedded-traffic"]),
         (

@@ -1,4 +1,4 @@
-//! Hands the histories of a fleet to the judge. A fleet ends only here, so that no scenario can leave one out.
+//! Hands the histories of a fleet to the judge when it finishes, so that no scenario can leave one out.
 //!
 //! - `data`: what each client wrote, and what its store tolerates
 //! - `demands`: the limits of each client's requests

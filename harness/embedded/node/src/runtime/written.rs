@@ -69,7 +69,10 @@ mod tests {
     fn files_are_listed_by_mount_without_links_and_read_only_volumes() {
         let bundle = tempfile::tempdir().unwrap();
         let at = |name: &str| bundle.path().join(name);
-        let bind = |name: &str, access: &str| json!({"type": "bind", "destination": format!("/{name}"), "source": at(name), "options": [access]});
+        let bind = |name: &str, access: &str| {
+            let destination = format!("/{name}");
+            json!({"type": "bind", "destination": destination, "source": at(name), "options": [access]})
+        };
         let spec = json!({"mounts": [bind("claim", "rw"), bind("settings", "ro")]}).to_string();
         for (name, text, second) in [
             ("claim/seed", "x", 1),
