@@ -54,8 +54,8 @@ impl PodKill {
         let completes = expectation::REPLACES;
         let mut claims = Claims::default();
         claims.look(ctx).await;
-        experiment::run(ctx, Replacement { faults: experiment::faults([KillPods::new(pods)]), situation, completes })
-            .await?;
+        let steps = vec![experiment::faults([KillPods::new(pods)])];
+        experiment::run(ctx, Replacement { steps, situation, completes }).await?;
         claims.look(ctx).await;
         claims.record(ctx);
         Ok(())

@@ -1,7 +1,8 @@
-//! `release.restart`: all workloads are restarted at once, as in a release. Quorums that the contract promises during
+//! `release.restart`: all workloads are restarted, as in a release. Quorums that the contract promises during
 //! rollouts must stay ready.
 
 use super::{Replacement, keeping_quorums, termination};
+use crate::clients::Client;
 use crate::experiment;
 use crate::lasting_pods::has_lasting_pods;
 use gauntlet_chaos::replace::RollingRestart;
@@ -52,12 +53,32 @@ impl ReleaseRestart {
             return Err(Error::harness("no workload restarts by itself"));
         }
         let restarted: Vec<String> = workloads.iter().map(|workload| workload.name.clone()).collect();
-        let faults = experiment::faults([RollingRestart::new(workloads)]);
+        let groups = in_order(ctx, workloads, &snapshot).into_iter().filter(|group| !group.is_empty());
+        let steps = groups.map(|group| experiment::faults([RollingRestart::new(group)])).collect();
         let situation = Situation::Restarted;
         let completes = expectation::RESTARTS;
-        let replacement = Replacement { faults, situation, completes };
+        let replacement = Replacement { steps, situation, completes };
         termination::observed(ctx, Box::pin(keeping_quorums(ctx, &restarted, experiment::run(ctx, replacement)))).await
     }
+}
+
+/// Those that are restarted first, and those afterwards. The restart of a store excuses the real requests of its
+/// callers, and would hide what their own rollout costs.
+fn in_order(ctx: &ScenarioContext, workloads: Vec<WorkloadRef>, snapshot: &Snapshot) -> [Vec<WorkloadRef>; 2] {
+    let deployment = ctx.deployment();
+    let has_real_requests = !Client::for_application(deployment).is_empty()
+        || deployment.endpoints().any(|it| it.url.as_ref().is_some_and(|url| url.starts_with("http")));
+    let may_be_down = |workload: &WorkloadRef| {
+        let object = snapshot
+            .deployments
+            .iter()
+            .find(|it| it.namespace().as_ref() == Some(&workload.namespace) && it.name_any() == workload.name);
+        workload.kind == "StatefulSet"
+            || object.and_then(|it| it.spec.as_ref()?.strategy.as_ref()?.type_.as_deref()) == Some("Recreate")
+            || deployment.stores().any(|store| store.workload.value == workload.name)
+    };
+    let (later, first) = workloads.into_iter().partition(|workload| has_real_requests && may_be_down(workload));
+    [first, later]
 }
 
 /// Whether the workload's controller replaces its pods automatically.

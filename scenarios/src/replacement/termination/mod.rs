@@ -38,7 +38,7 @@ use tokio::sync::watch;
 const REQUESTS_PER_SECOND: u32 = 10;
 
 /// How long old pods are awaited after the rollout: somewhat more than the default grace period.
-const GONE_WITHIN: Duration = Duration::from_secs(40);
+pub(super) const GONE_WITHIN: Duration = Duration::from_secs(40);
 
 /// Runs a rolling restart, and checks how the pods terminate that it replaces.
 pub async fn observed(ctx: &ScenarioContext, restart: impl Future<Output = Result<(), Error>>) -> Result<(), Error> {
