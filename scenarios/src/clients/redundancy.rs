@@ -10,7 +10,7 @@ use futures::future::join_all;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::words::plural;
-use gauntlet_core::{Check, CheckResult, Error, Subject, check_kinds, findings};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, check_kinds, findings};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
@@ -86,7 +86,10 @@ impl<'a> Fleet<'a> {
         let check = Check { situation, ..ctx.check(REDUNDANCY_RETURNS, promise) }.about(Subject::store(name));
         let (redundancy, mut before) = match driver::for_store(store).redundancy(store).zip(survey.copies.clone()) {
             Some((redundancy, Ok(before))) => (redundancy, before),
-            Some((_, Err(why))) => return Some(check.unknown(NotCounted { why })),
+            Some((_, Err(why))) => {
+                let hint = "a Redis or PostgreSQL is asked with the `cli` of its entry under `stores`";
+                return Some(check.unknown(Finding::from(NotCounted { why }).hint(hint)));
+            }
             None => return Some(check.not_judged(NotCounted { why: "no command is known that asks them".to_owned() })),
         };
         before.retain(|_, count| *count > 1);

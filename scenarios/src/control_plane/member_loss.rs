@@ -96,7 +96,10 @@ impl ControlPlaneMemberLoss {
         let written = loss.client.finish(ctx).await?;
         ctx.phase(Phase::Judge);
         judge_writes(ctx, objective, &written, &windows);
-        let Some(last) = windows.last().filter(|last| last.is_whole) else { return Ok(()) };
+        let Some(last) = windows.last().filter(|last| last.is_whole) else {
+            // Without the API, the history of the requests cannot be fetched.
+            return Ok(());
+        };
         let check = ctx.check(STEADY_STATE, objective.promise.as_str()).when(last.situation.clone());
         let is_steady = ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;
         fleet.finish_after_recovery(is_steady).await.map(drop)

@@ -43,7 +43,8 @@ fn is_staying(pod: &Pod) -> bool {
 }
 
 /// The target for these `pods` of a workload.
-fn target(workload: &WorkloadRef, snapshot: &Snapshot, pods: Vec<String>, impact: Impact, at_us: u64) -> Target {
+fn target(workload: &WorkloadRef, snapshot: &Snapshot, mut pods: Vec<String>, impact: Impact, at_us: u64) -> Target {
+    pods.sort();
     let others = workload.pods(snapshot).filter(|pod| !pods.contains(&pod.name_any()));
     let replicas = workload.counts(snapshot).map(|(_, wanted)| wanted.unsigned_abs() as usize);
     Target {

@@ -11,6 +11,7 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::interval::FaultInterval;
 use gauntlet_core::{Check, Situation, Subject, expectation};
 use gauntlet_engine::ScenarioContext;
+use std::time::Duration;
 
 /// The kind of the fault under which a node is drained.
 const DRAIN: &str = "cordon";
@@ -61,7 +62,10 @@ fn live_tolerance(fleet: &Fleet<'_>, store: &Store, faults: &[FaultInterval]) ->
     if let Some((replicas, survey)) = tolerance.replicas.as_mut().zip(fleet.surveys.get(store.name.as_str())) {
         replicas.acknowledges_alone_for = replicas.acknowledges_alone_for.or(survey.acknowledges_alone_for);
     }
-    let may_lose = tolerance.share.as_ref().is_some_and(|share| share.allowance != Allowance::NONE);
+    let is_asynchronous = tolerance.replicas.is_some_and(|it| it.acknowledges_alone_for != Some(Duration::ZERO));
+    let may_lose = is_asynchronous
+        && !store.is_cache()
+        && tolerance.share.as_ref().is_none_or(|share| share.allowance != Allowance::NONE);
     if may_lose && faults.iter().any(|fault| fault.kind == DRAIN) {
         tolerance.share = tolerance::drain_share(deployment).or(tolerance.share);
     }

@@ -4,7 +4,7 @@ use super::data::promise_to_recover;
 use super::servers;
 use crate::clients::checks::{SHORTEST_LIMIT, is_request_to, why_late};
 use crate::clients::client::SERVICES;
-use crate::clients::period::Period;
+use crate::clients::period::{Period, StatedLimits};
 use crate::clients::{Client, Histories, allowance};
 use gauntlet_core::checks::findings::WithoutPods;
 use gauntlet_core::checks::judge::{Demand, Excusable, Limit, UNAVAILABILITY};
@@ -107,11 +107,15 @@ impl Part<'_> {
         let promise = endpoint.map_or(expectation::SERVES.id, |it| allowance::promise(ctx, it, &situation));
         let mut demand = self.usual(ctx, client.name(), promise, excusable);
         demand.servers = servers::behind_client(ctx, client);
+        let stated = endpoint.and_then(|it| self.stated(&it.name));
         let promised = endpoint.and_then(|it| allowance::promised_errors(ctx, it, &situation, self.is_planned()));
-        let share = promised.or_else(|| self.is_planned().then(|| allowance::default_errors(ctx, endpoint)));
+        let has_default = self.has_default_share(client.name()) && stated.is_none();
+        let share = stated.and_then(|it| it.errors_at_most).or(promised);
+        let share = share.or_else(|| has_default.then(|| allowance::default_errors(ctx, endpoint)));
         demand.failed_percent = share.map(|share| Limit { at_most: share.0, excusable });
-        if let Some(limit) = endpoint.and_then(|it| ctx.deployment().serving(it)?.unavailable_at_most) {
-            demand.unavailable_us.at_most = micros(limit.0);
+        let promised = endpoint.and_then(|it| Some(ctx.deployment().serving(it)?.unavailable_at_most?.0));
+        if let Some(limit) = stated.and_then(|it| it.unavailable_at_most).or(promised) {
+            demand.unavailable_us.at_most = micros(limit);
         }
         demand
     }
@@ -154,16 +158,26 @@ impl Part<'_> {
         // On the path of a probe every response is a success, also while a dependency is down.
         let is_real = ctx.deployment().serving(endpoint).is_some_and(|objective| objective.url.is_some());
         let excusable = if is_real { Excusable::Downtime } else { Excusable::Impairment };
-        let is_limited = self.is_planned() && endpoint.replicas > 1;
+        let is_limited = self.has_default_share(&endpoint.name) && endpoint.replicas > 1;
         is_limited.then(|| Limit { at_most: allowance::default_errors(ctx, Some(endpoint)).0, excusable })
     }
 
+    fn stated(&self, subject: &str) -> Option<&StatedLimits> {
+        self.period?.limits.iter().find(|limits| limits.subject == subject)
+    }
+
+    /// A period that states how long the subject may be down allows requests to fail.
+    fn has_default_share(&self, subject: &str) -> bool {
+        self.is_planned() && self.stated(subject).is_none()
+    }
+
     fn apply_stated_limits(&self, ctx: &ScenarioContext, demand: &mut Demand) {
-        let mut limits = self.period.iter().flat_map(|period| &period.limits);
-        let Some(stated) = limits.find(|limits| limits.subject == demand.check.subject_name()) else { return };
+        let Some(stated) = self.stated(demand.check.subject_name()) else { return };
         let excusable = Excusable::Nothing;
         demand.check.promise = ctx.deployment().contract.promise_of(&stated.promise).to_owned();
-        demand.failed_percent = stated.errors_at_most.map(|share| Limit { at_most: share.0, excusable });
+        if let Some(share) = stated.errors_at_most {
+            demand.failed_percent = Some(Limit { at_most: share.0, excusable });
+        }
         if let Some(limit) = stated.unavailable_at_most {
             demand.unavailable_us = Limit { at_most: micros(limit), excusable };
         }

@@ -202,8 +202,8 @@ impl Driver for Single {
         if own.persistence == Persistence::Never && self.saves {
             own.persistence = Persistence::AtStop;
         }
-        // The limit of drains does not cover a cache, or a server that has another promise.
-        let covers = |share: &Share| self.append_only && store.durability().is_none_or(|it| it.value == share.promise);
+        // The limit of drains covers every fault if it is for the promise of this server.
+        let covers = |share: &Share| self.append_only && store.durability().is_some_and(|it| it.value == share.promise);
         let share = tolerance::failover_share(deployment, store).or(tolerance::drain_share(deployment).filter(covers));
         Tolerance { share, ..own }
     }
@@ -293,12 +293,11 @@ impl Driver for Sentinel {
     }
 }
 
-/// Primaries with so many replicas each. Without a limit for failovers, that for drains applies.
+/// Primaries with so many replicas each.
 fn replicated(deployment: Deployment<'_>, store: &Store, replicas: u32, detects_after: Duration) -> Tolerance {
-    let of_drains = tolerance::drain_share(deployment).filter(|_| !store.is_cache());
     Tolerance {
         replicas: (replicas > 0).then(|| tolerance::asynchronous(deployment, store, detects_after)),
-        share: tolerance::failover_share(deployment, store).or(of_drains),
+        share: tolerance::failover_share(deployment, store),
         ..tolerance::without_replicas(store)
     }
 }

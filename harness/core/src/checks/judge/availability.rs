@@ -18,6 +18,7 @@ check_kinds! {
 }
 
 findings! {
+    AllExcused = "all-excused" => "a fault excused nearly all requests, so their failures and latency say nothing";
     ExcusedOutage { us: u64, reason: String, otherwise: Finding } = "excused-outage"
         => format!("an outage of {} is excused, since {reason}; otherwise {otherwise}", seconds(*us));
 }
@@ -73,7 +74,7 @@ impl Demand {
                 excused: excused(limit.excusable),
                 limit_percent: limit.at_most,
             };
-            results.extend(unless_excused(failures.check(history), &failures.excused));
+            results.push(unless_excused(failures.check(history), &failures.excused));
         }
         if let Some(limit) = self.p99_us {
             let latency = Latency {
@@ -84,7 +85,7 @@ impl Demand {
                 excused: excused(limit.excusable),
                 limit_us: limit.at_most,
             };
-            results.extend(unless_excused(latency.check(history), &latency.excused));
+            results.push(unless_excused(latency.check(history), &latency.excused));
         }
         results
     }
@@ -118,6 +119,8 @@ impl Demand {
             depends_on: self.depends_on.clone(),
         };
         let mut result = input.check(histories);
+        // Nothing was measured if all the time is excused.
+        result.metrics.retain(|metric| metric.value > 0.0);
         let Some((us, reason)) = outage else { return result };
         if result.outcome == Outcome::Held {
             result.finding = ExcusedOutage { us, reason, otherwise: result.finding }.into();
@@ -149,7 +152,7 @@ fn windows(excuses: &[Excuse<'_>]) -> Vec<TimeWindow> {
     excuses.iter().map(|excuse| excuse.window).collect()
 }
 
-/// `None` if excuses leave too few requests for a result.
-fn unless_excused(result: CheckResult, excused: &[TimeWindow]) -> Option<CheckResult> {
-    (result.outcome != Outcome::Unknown || excused.is_empty()).then_some(result)
+/// Not judged if excuses leave too few requests for a result.
+fn unless_excused(result: CheckResult, excused: &[TimeWindow]) -> CheckResult {
+    if result.outcome == Outcome::Unknown && !excused.is_empty() { result.check.not_judged(AllExcused) } else { result }
 }
