@@ -6,7 +6,11 @@
 use super::config_maps::ConfigMaps;
 use crate::clients::{Histories, now_us};
 use gauntlet_cluster::access::error_message;
-use gauntlet_core::Error;
+use gauntlet_core::checks::CheckInput;
+use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::judge::{Data, Judgement, Persistence, StoreData, Tolerance, Writer};
+use gauntlet_core::interval::workload_key;
+use gauntlet_core::{Error, Subject};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_histories::history::{Dump, Entry, Observation, Operation, OperationGroup, Outcome, Reply, Stamp};
 use std::collections::BTreeSet;
@@ -63,8 +67,8 @@ impl ApiClient {
         ctx.poll_until(&format!("the API to accept {more} writes"), within, look).await.is_ok()
     }
 
-    /// Stops the client, reads its data back, and saves its history in the scenario's folder.
-    pub async fn finish(mut self, ctx: &ScenarioContext) -> Result<Histories, Error> {
+    /// Stops the client, reads its data back, and hands its history to the judge under this `promise`.
+    pub async fn finish(mut self, ctx: &ScenarioContext, promise: &str) -> Result<Histories, Error> {
         self.workers.shutdown().await;
         match ctx.poll_until("the API to list what was written", READ_WITHIN, || self.config_maps.read()).await {
             Ok(found) => {
@@ -79,8 +83,26 @@ impl ApiClient {
             Err(late) => self.log.observe(Observation::DumpFailed { dump: Dump::Values, error: late.to_string() }),
         }
         let entries = self.log.entries().clone();
-        Histories::from_entries(ctx, NAME, entries)
+        let histories = Histories::from_entries(ctx, NAME, entries)?;
+        let writers = vec![writer(ctx, promise)];
+        let judgement = Judgement { faults: ctx.fault_intervals(), writers, ..Judgement::default() };
+        histories.check(ctx, CheckInput::Judgement(judgement));
+        Ok(histories)
     }
+}
+
+/// etcd syncs a write on most members before it acknowledges it, so no fault excuses a loss.
+fn writer(ctx: &ScenarioContext, promise: &str) -> Writer {
+    let data = StoreData {
+        workload: workload_key("kube-system", "etcd"),
+        model: Model::Writes,
+        tolerance: Tolerance { persistence: Persistence::SyncedWithin(Duration::ZERO), replicas: None, share: None },
+        confirms_by_replica: false,
+        stream: String::new(),
+        consumer: None,
+    };
+    let check = ctx.check("data", promise).about(Subject::client(NAME));
+    Writer { check, client: NAME.to_owned(), data: Data::Store(Box::new(data)) }
 }
 
 /// Writes until its task is aborted. The outcome of a write in flight then stays unknown.

@@ -8,9 +8,6 @@ use super::restarts::Restarts;
 use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
 use crate::clients::{ClientsStalled, Histories, now_us, start_probes};
 use gauntlet_chaos::control_plane::ControlPlaneOutage;
-use gauntlet_core::checks::CheckInput;
-use gauntlet_core::checks::input::Allowance;
-use gauntlet_core::checks::input::Writes;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::checks::load::WRITES_NEED_QUORUM;
 use gauntlet_core::contract::Deployment;
@@ -93,9 +90,9 @@ impl ControlPlaneMemberLoss {
             fleet.enter(Situation::QuorumLost);
             windows.extend(loss.lose_quorum(victims).await?);
         }
-        let written = loss.client.finish(ctx).await?;
+        let written = loss.client.finish(ctx, objective.promise.as_str()).await?;
         ctx.phase(Phase::Judge);
-        judge_writes(ctx, objective, &written, &windows);
+        check_budgets(ctx, objective, &written, &windows);
         let Some(last) = windows.last().filter(|last| last.is_whole) else {
             // Without the API, the history of the requests cannot be fetched.
             return Ok(());
@@ -197,8 +194,8 @@ impl Loss<'_> {
     }
 }
 
-/// Checks the history of the API's client.
-fn judge_writes(ctx: &ScenarioContext, objective: &ControlPlane, written: &Histories, windows: &[Window]) {
+/// Checks that the API accepted writes again in time, and none without a quorum.
+fn check_budgets(ctx: &ScenarioContext, objective: &ControlPlane, written: &Histories, windows: &[Window]) {
     let client = api_client::NAME;
     let check = |name| ctx.check(name, objective.promise.as_str()).about(Subject::client(client));
     for Window { situation, served, within, unserved, .. } in windows {
@@ -210,11 +207,6 @@ fn judge_writes(ctx: &ScenarioContext, objective: &ControlPlane, written: &Histo
             checks::needs_quorum(ctx, written, client, check, (unserved, OperationGroup::writes("etcd")));
         }
     }
-    let check = check("writes".into());
-    let allowance = Allowance::NONE;
-    let writes =
-        Writes { check, client: client.to_owned(), has_replicas: false, allowance, tolerated: vec![], excused: vec![] };
-    written.check(ctx, CheckInput::Writes(writes));
 }
 
 #[cfg(test)]
