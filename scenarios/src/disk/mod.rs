@@ -119,6 +119,10 @@ impl Experiment for Full {
         Clients::All(Load::every_ms(20))
     }
 
+    async fn prepare(&mut self, _: &Stage<'_>) -> Result<usize, Error> {
+        Ok(self.steps.len())
+    }
+
     async fn faults(&mut self, _: &Stage<'_>, step: usize) -> Result<Faults, Error> {
         Ok(experiment::faults([self.steps[step].1.clone()]))
     }
