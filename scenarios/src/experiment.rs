@@ -173,8 +173,8 @@ pub async fn run(ctx: &ScenarioContext, mut experiment: impl Experiment) -> Resu
     let ctx = on.ctx;
     let mut steps = Vec::new();
     let taken = take_steps(&mut experiment, &mut on, &mut steps).await;
-    // An error does not take back what clients have seen in earlier steps.
-    let is_steady = if steps.is_empty() { taken.clone()? } else { matches!(taken, Ok(true)) };
+    // An error does not take back what clients have seen under a fault.
+    let is_steady = if ctx.fault_intervals().is_empty() { taken.clone()? } else { matches!(taken, Ok(true)) };
     let finished = on.finish(is_steady).await;
     taken?;
     let (histories, of_writers) = finished?;

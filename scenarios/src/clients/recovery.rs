@@ -70,7 +70,8 @@ impl<'a> Fleet<'a> {
     /// # Errors
     /// A history could not be fetched.
     pub async fn has_recovered(&mut self) -> Result<bool, Error> {
-        let (is_redundant, recovered) = tokio::join!(Box::pin(self.check_redundancy()), self.check_recovery());
+        let situation = self.periods.last().map(|period| &period.situation);
+        let (is_redundant, recovered) = tokio::join!(Box::pin(self.check_redundancy(situation)), self.check_recovery());
         Ok(self.recovered.insert(recovered?).len() == self.clients.len() && is_redundant)
     }
 

@@ -10,7 +10,7 @@ use futures::future::join_all;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::words::plural;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, check_kinds, findings};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject, check_kinds, findings};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
@@ -68,8 +68,9 @@ impl<'a> Fleet<'a> {
     }
 
     /// Records a result for each store of the survey, and returns whether none is broken.
-    pub(super) async fn check_redundancy(&self) -> bool {
-        let waits: Vec<_> = self.surveys.iter().map(|(name, survey)| self.await_redundancy(name, survey)).collect();
+    pub async fn check_redundancy(&self, situation: Option<&Situation>) -> bool {
+        let waits: Vec<_> =
+            self.surveys.iter().map(|(name, survey)| self.await_redundancy(name, survey, situation)).collect();
         let results: Vec<CheckResult> = join_all(waits).await.into_iter().flatten().collect();
         let is_whole = !results.iter().any(CheckResult::is_broken);
         results.into_iter().for_each(|result| self.ctx.record(result));
@@ -77,13 +78,18 @@ impl<'a> Fleet<'a> {
     }
 
     /// `None` if nothing had a copy before the fault.
-    async fn await_redundancy(&self, name: &str, survey: &Survey) -> Option<CheckResult> {
+    async fn await_redundancy(
+        &self,
+        name: &str,
+        survey: &Survey,
+        situation: Option<&Situation>,
+    ) -> Option<CheckResult> {
         let ctx = self.ctx;
         let store = ctx.deployment().store(name)?;
         let members = Members::new(ctx, store).ok()?;
         let (promise, within) = terms(ctx.deployment(), store);
-        let situation = self.periods.last().map(|period| period.situation.clone());
-        let check = Check { situation, ..ctx.check(REDUNDANCY_RETURNS, promise) }.about(Subject::store(name));
+        let check = Check { situation: situation.cloned(), ..ctx.check(REDUNDANCY_RETURNS, promise) }
+            .about(Subject::store(name));
         let (redundancy, mut before) = match driver::for_store(store).redundancy(store).zip(survey.copies.clone()) {
             Some((redundancy, Ok(before))) => (redundancy, before),
             Some((_, Err(why))) => {

@@ -72,8 +72,11 @@ impl Experiment for Drains<'_> {
 
     async fn recover(&mut self, on: &mut Stage<'_>, step: usize, observed: &Observed<bool>) -> Result<bool, Error> {
         let node = &self.0[step];
-        let goes_on =
-            on.check_steady_state(expectation::DRAINS.id, Situation::NodeDrained(node.clone())).await && observed.seen;
+        let situation = Situation::NodeDrained(node.clone());
+        let mut goes_on = on.check_steady_state(expectation::DRAINS.id, situation.clone()).await && observed.seen;
+        if let Some(writers) = on.writers.as_ref().filter(|_| goes_on) {
+            goes_on = writers.check_redundancy(Some(&situation)).await;
+        }
         if !goes_on {
             on.ctx.note(format!("the results up to {node} decide the verdict: no further node is drained"));
         }

@@ -7,7 +7,7 @@ use super::watch::Watcher;
 use super::{DRAIN_COMPLETES, attempt, empty_node};
 use crate::clients::StatedLimits;
 use crate::clients::fleet::Histories;
-use crate::clients::{Load, now_us, start_load};
+use crate::clients::{Fleet, Load, now_us, start_load};
 use futures::future::join_all;
 use gauntlet_chaos::cordon::Cordon;
 use gauntlet_cluster::nodes;
@@ -75,7 +75,7 @@ impl DrainQuorum {
         let watcher = Watcher::new();
         let is_steady = tokio::select! {
             () = watcher.run(ctx.deployment(), ctx.view()) => false,
-            is_steady = disturb(ctx, drain, &control, &watcher) => is_steady?,
+            is_steady = disturb(ctx, drain, &fleet, &control, &watcher) => is_steady?,
         };
         let window = TimeWindow { from_us, to_us: now_us() };
         ctx.phase(Phase::Recovery);
@@ -90,11 +90,18 @@ impl DrainQuorum {
 }
 
 /// All disruptions: deliberate evictions, then the drains. Returns whether the system regained its steady state.
-async fn disturb(ctx: &ScenarioContext, drain: &Drain, control: &Control, watcher: &Watcher) -> Result<bool, Error> {
+async fn disturb(
+    ctx: &ScenarioContext,
+    drain: &Drain,
+    fleet: &Fleet<'_>,
+    control: &Control,
+    watcher: &Watcher,
+) -> Result<bool, Error> {
     ctx.phase(Phase::Inject);
     exhaust_budgets(ctx, watcher).await?;
     for node in ctx.cluster().workers() {
-        if !drain_node(ctx, drain, node, control, watcher).await? {
+        let is_steady = drain_node(ctx, drain, node, control, watcher).await?;
+        if !is_steady || !fleet.check_redundancy(Some(&Situation::NodeDrained(node.clone()))).await {
             ctx.note(format!("the results up to {node} decide the verdict: no further node is drained"));
             return Ok(false);
         }
