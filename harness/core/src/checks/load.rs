@@ -25,7 +25,9 @@ use gauntlet_histories::checkers::{
 };
 use gauntlet_histories::checkers::{dns, sentences};
 use gauntlet_histories::history::Reply;
-use gauntlet_histories::history::{Attempt, History, Operation, OperationGroup, Outcome as OperationOutcome};
+use gauntlet_histories::history::{
+    Attempt, History, Observation, Operation, OperationGroup, Outcome as OperationOutcome,
+};
 use std::ops::RangeInclusive;
 
 check_kinds! {
@@ -240,6 +242,14 @@ impl Jobs {
     }
 }
 
+/// The error that kept a client from reading its data back.
+fn failed_dump(history: &History) -> Option<String> {
+    history.observations.iter().find_map(|seen| match seen {
+        Observation::DumpFailed { error, .. } => Some(error.clone()),
+        _ => None,
+    })
+}
+
 impl Records {
     pub(super) fn check(&self, history: Option<&History>) -> Vec<CheckResult> {
         let Some(history) = history else {
@@ -265,6 +275,9 @@ impl Records {
             found.first_us.map_or(result.clone(), |at_us| self.placed(result, at_us))
         });
         let mut results: Vec<CheckResult> = judged.collect();
+        if results[0].outcome == crate::Outcome::Unknown {
+            results[0].finding = results[0].finding.clone().example(failed_dump(history));
+        }
         results[0].metrics.push(Metric::new(names::RECORDS_ACKNOWLEDGED, report.acknowledged as f64, Unit::Writes));
         results
     }

@@ -6,14 +6,14 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use futures::{StreamExt, TryStreamExt, stream};
 use gauntlet_core::contract::request::{Request, Values};
-use gauntlet_histories::history::{Attempt, Dump, Observation, Operation, Outcome, Reply};
+use gauntlet_histories::history::{Attempt, Dump, Observation, Operation, OperationGroup, Outcome, Reply};
 use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 
-use super::RecordsClient;
 use super::record::{Record, values_in};
+use super::{READER, RecordsClient};
 use crate::client::api::{ConnectionMode, Failure, retry_during_startup};
-use crate::client::recorder::Recorder;
+use crate::client::recorder::{Completion, Recorder};
 
 /// How long a missing record is looked for, beyond `visibleWithin` and after the last one appeared:
 /// one that is only late is stale, not lost.
@@ -39,6 +39,8 @@ struct Pending {
     is_acknowledged: bool,
     /// The last answer.
     found: Option<Option<String>>,
+    /// The first answer, if it had not the acknowledged value.
+    missed: Option<Option<String>>,
 }
 
 impl Pending {
@@ -54,6 +56,7 @@ impl Pending {
             record: Record { id: id.clone(), value: value.clone() },
             is_acknowledged: attempt.is_ok(),
             found: None,
+            missed: None,
         })
     }
 
@@ -74,7 +77,13 @@ impl RecordsClient {
         let last_error = self.read_all(&mut all).await;
         let count = all.len();
         let unread = all.iter().filter(|it| it.found.is_none()).count();
-        for Pending { record, found, .. } in all {
+        for Pending { record, found, missed, .. } in all {
+            // Another pod may have answered the next attempt, which does not take the first answer back.
+            if let Some(missed) = missed.filter(|missed| Some(missed) != found.as_ref()) {
+                let operation = Operation::ReadRecord { value: record.value.clone() };
+                let number = recorder.invoke(READER, &OperationGroup::reads(&self.config.name), operation)?;
+                recorder.complete(number, Completion::ok(Reply::ReadRecord { found: missed }))?;
+            }
             let seen = found.map(|value| Observation::Value { key: record.value, value, revision: None });
             seen.into_iter().try_for_each(|seen| recorder.observe(seen))?;
         }
@@ -104,6 +113,9 @@ impl RecordsClient {
                     Ok(found) => {
                         answered = Instant::now();
                         let before = pending.found.replace(found);
+                        if before.is_none() && !pending.is_settled() {
+                            pending.missed.clone_from(&pending.found);
+                        }
                         changed = if before.is_none() || pending.is_settled() { answered } else { changed };
                     }
                     Err(failure) => last_error = failure.message(),
