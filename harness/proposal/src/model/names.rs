@@ -5,7 +5,7 @@
 
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::ManifestName;
-use gauntlet_core::contract::objective::{Serving, with_request_settings};
+use gauntlet_core::contract::objective::{Pipeline, Serving, with_request_settings};
 use gauntlet_core::contract::records::Records;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::request::Request;
@@ -29,6 +29,7 @@ pub fn check_names(deployment: Deployment<'_>, objects: &[Value]) -> Result<(), 
     endpoints.extend(entrance::endpoints(objects, &endpoints, |_| true));
     let names = Names { file, deployment, manifests: Manifests::new(&all), endpoints };
     let mut problems: Vec<Problem> = deployment.records().flat_map(|records| names.check_records(records)).collect();
+    problems.extend(deployment.pipelines().flat_map(|pipeline| names.check_pipeline(pipeline)));
     problems.extend(deployment.tests().flat_map(|test| names.check_test(test)));
     problems.extend(deployment.endpoints().filter_map(|entry| names.check_endpoint(entry)));
     problems.extend(deployment.manifest_names().filter_map(|name| names.check_name(name)));
@@ -50,6 +51,15 @@ impl<'a> Names<'a> {
         let secrets = records.secrets.values();
         let secrets = secrets.filter_map(|it| self.check_secret(&it.secret, namespace, &it.secret, Some(&it.key)));
         records.requests().filter_map(|request| self.check_request(request)).chain(secrets).collect()
+    }
+
+    fn check_pipeline(&self, pipeline: &Pipeline) -> Vec<Problem> {
+        // A worker may exist in other overlays only.
+        let is_listed = |name: &Ref| self.deployment.contract.workloads.iter().any(|it| it.name.value == name.value);
+        let workloads = std::iter::once(&pipeline.workload).chain(&pipeline.workers).filter(|name| !is_listed(name));
+        let unknown = workloads.filter_map(|name| self.check_name(&ManifestName::Workload(name.clone())));
+        let requests = [&pipeline.submit, &pipeline.status].into_iter().filter(|_| pipeline.promise.is_none());
+        unknown.chain(requests.filter_map(|request| self.check_request(request))).collect()
     }
 
     fn check_request(&self, request: &Located<Request>) -> Option<Problem> {

@@ -203,7 +203,6 @@ fn workloads(validation: &mut Validation<'_>) {
         .chain(c.ingresses.iter().flat_map(|x| x.routes.iter().map(|r| &r.workload)))
         .chain(c.monitoring.iter().flat_map(|x| x.targets.iter().map(|t| &t.workload)))
         .chain(c.monitoring.iter().flat_map(|x| x.metrics.iter().map(|m| &m.workload)))
-        .chain(c.pipelines.iter().flat_map(|x| std::iter::once(&x.workload).chain(&x.workers)))
         .chain(c.steady_state.completed_jobs.iter());
     for reference in references {
         validation.require_known("workload", reference, &known);
