@@ -65,6 +65,8 @@ pub enum Data {
     LossNotJudged,
     /// What it had acknowledged was read back.
     Verified,
+    /// Nothing was lost, but a value was stale, wrong or stored twice.
+    Wrong,
     Lost,
 }
 

@@ -30,6 +30,10 @@ const READ_BACK: [&str; 9] = [
     "revisions-kept",
 ];
 
+/// The checks of the values that were read.
+const INTEGRITY: [&str; 5] =
+    ["no-job-duplicated", "no-unknown-values", "records-current", "records-intact", "records-once"];
+
 /// An entry for each workload of the scenario's cluster.
 pub(crate) fn of_scenario(ctx: &ScenarioContext, seen: &Observations) -> Vec<Coverage> {
     let rendered = Manifest::rendered(ctx.deployed_objects());
@@ -164,6 +168,9 @@ impl<'a> Scene<'a> {
             if result.check.is(CLAIM_USED) {
                 return (subject == workload.name).then_some(Data::FilesOnly);
             }
+            if writers.contains_key(subject) && INTEGRITY.contains(&result.check.id.name()) {
+                return matches!(result.seen_outcome(), Outcome::Broken | Outcome::Accepted).then_some(Data::Wrong);
+            }
             let is_read_back = writers.contains_key(subject) && READ_BACK.contains(&result.check.id.name());
             is_read_back.then(|| match result.seen_outcome() {
                 Outcome::Held => Data::Verified,
@@ -242,6 +249,7 @@ mod tests {
         for (name, client, outcome, expected) in [
             ("records-kept", "notes", Outcome::Held, Data::Verified),
             ("records-kept", "notes", Outcome::Accepted, Data::Lost),
+            ("records-intact", "notes", Outcome::Broken, Data::Wrong),
             ("records-kept", "notes", Outcome::Unknown, Data::LossNotJudged),
             ("records-kept", "others", Outcome::Held, Data::NotVerified),
             ("client-recovers", "notes", Outcome::Held, Data::NotVerified),

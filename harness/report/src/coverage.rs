@@ -75,6 +75,7 @@ fn data(seen: &BTreeSet<Data>) -> &'static str {
         Some(Data::LossNotJudged) => "loss not judged",
         Some(Data::Verified) if seen.contains(&Data::LossNotJudged) => "partly verified",
         Some(Data::Verified) => "verified",
+        Some(Data::Wrong) => "wrong",
         Some(Data::Lost) => "lost",
     }
 }

@@ -273,6 +273,10 @@ fn metrics(outcome: &ScenarioOutcome, room: usize) -> String {
     // Tiny values are shown only if they have a limit.
     let says_something = |metric: &&Metric| metric.limit.is_some() || !is_negligible(metric);
     let mut metrics: Vec<&Metric> = outcome.metrics.iter().filter(says_something).collect();
+    // A share of failures leaves out excused requests, and would seem to deny their outage.
+    if metrics.iter().any(|metric| metric.id.as_str() == names::EXCUSED_OUTAGE) {
+        metrics.retain(|metric| metric.id.as_str() != names::FAILED_REQUESTS || metric.value > 0.0);
+    }
     // Among metrics without a limit, the longest unavailability comes first.
     let gap = |metric: &Metric| if metric.id.as_str() == names::LONGEST_UNAVAILABILITY { metric.value } else { -1.0 };
     metrics.sort_by(|one, other| share(other).total_cmp(&share(one)).then(gap(other).total_cmp(&gap(one))));
