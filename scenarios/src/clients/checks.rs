@@ -9,6 +9,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::checks::input::{self, LoadClient, LoadControl, NeedsQuorum, Refusals};
+use gauntlet_core::checks::judge::JOBS_DONE;
 use gauntlet_core::duration::micros;
 use gauntlet_core::finding::{AsExpected, RequestFailed};
 use gauntlet_core::manifests::endpoint::Endpoint;
@@ -26,7 +27,6 @@ use gauntlet_lint::NoIngressAllowed;
 use std::time::Duration;
 
 check_kinds! {
-    JOBS_DONE = "jobs-done", "jobs are accepted and completed in time", "{subject} does not complete jobs: {finding}";
     pub SERVED_AFTER_FAULT = "served-again", "{clients} served again in time{after}";
     pub SERVICE_ANSWERS = "service-answers", "the Service {subject} answers{during}",
         "the Service {subject} does not answer: {finding}";

@@ -61,6 +61,8 @@ pub struct Fleet<'a> {
     pub(super) stopped_us: OnceLock<u64>,
     /// What the stores with replicas said before the first fault, by their names.
     pub(super) surveys: BTreeMap<&'a str, Survey>,
+    /// The clients and groups of which an operation has failed before the first fault.
+    pub(super) unreliable: BTreeSet<(&'a str, OperationGroup)>,
     pub(super) periods: Vec<Period>,
     /// The clients that have recovered from the last of them, once that is checked.
     pub(super) recovered: Option<Vec<Client<'a>>>,
@@ -160,6 +162,7 @@ impl<'a> Fleet<'a> {
             started_us: now_us(),
             stopped_us: OnceLock::new(),
             surveys: BTreeMap::new(),
+            unreliable: BTreeSet::new(),
             periods: vec![],
             recovered: None,
         };
@@ -619,7 +622,7 @@ fn described(client: &str, group: Option<&OperationGroup>) -> String {
 }
 
 /// How many operations of a group have completed, according to a client's status.
-pub(super) fn ended(status: &Value, group: &OperationGroup) -> u64 {
+fn ended(status: &Value, group: &OperationGroup) -> u64 {
     let tally = &status["groups"][group.to_string()];
     ["ok", "refused", "failed", "unknown"].into_iter().filter_map(|outcome| tally[outcome].as_u64()).sum()
 }

@@ -8,7 +8,7 @@
 //! - [`fleet`]: starts, monitors and stops a fleet
 //! - `judgement`: hands every history to the judge; `period`: the situations that a scenario names
 //! - [`checks`]: the control, and checks that scenarios add; [`allowance`]: how many requests may fail
-//! - [`recovery`]: checks that clients are served again after a fault
+//! - [`recovery`]: checks that clients are served again after a fault; `sampler`: when they are
 //! - `redundancy`: checks that stores have all their members in sync again
 //! - [`component_pod`]: a harness pod in place of a cluster component
 //! - [`tool`]: a harness pod that runs one-off commands
@@ -26,6 +26,7 @@ pub mod pods;
 mod record_hosts;
 pub mod recovery;
 mod redundancy;
+mod sampler;
 pub mod tool;
 
 pub use client::{Client, Load};
@@ -111,6 +112,7 @@ async fn start_parts<'a>(
         }
         _ => {
             fleet.survey().await?;
+            fleet.note_unreliable().await?;
             Ok((control, fleet))
         }
     }
@@ -207,8 +209,9 @@ async fn probe_without_fault<'a>(
     part: &str,
     load: Load,
 ) -> Result<(Fleet<'a>, Histories), Error> {
-    let fleet = Fleet::start(ctx, part, load).await?;
+    let mut fleet = Fleet::start(ctx, part, load).await?;
     fleet.progress(MIN_RESPONSES, MIN_RESPONSES_WITHIN).await?;
+    fleet.note_unreliable().await?;
     let histories = fleet.so_far("control").await?;
     Ok((fleet, histories))
 }

@@ -2,8 +2,8 @@
 //! have come back read-only, and an application may never reconnect to it.
 
 use super::checks::{FAILED_WITHOUT_FAULT_PERCENT, promise_to_answer};
-use super::fleet::ended;
 use super::judgement::promise_to_recover;
+use super::sampler::{SAMPLE, Sampler, tallies};
 use super::{Client, Fleet, Histories, Load};
 use futures::future::join_all;
 use gauntlet_core::checks::input::Model;
@@ -30,10 +30,7 @@ check_kinds! {
     SERVICE_RECOVERS = "service-recovers", "{clients} served again once all pods are ready{after}";
 }
 
-/// Successes in each group of a client's operations that show its recovery.
-const SAMPLE: u64 = 20;
-
-/// The share of a sample that may fail for the client of a store or pipeline. Some operations fail by design:
+/// The share of a sample that may fail for the client of a store. Some operations fail by design:
 /// transactions conflict, and a consumer finds no message.
 const FAILED_OPERATIONS_PERCENT: u64 = 50;
 
@@ -63,6 +60,16 @@ impl<'a> Fleet<'a> {
             check_new_jobs(ctx, pipeline, &histories, &part, began + time_to_recover(ctx.deployment(), client)).await?;
         }
         Ok(histories)
+    }
+
+    /// Notes which requests fail even without a fault. They need not do better after one.
+    pub(super) async fn note_unreliable(&mut self) -> Result<(), Error> {
+        for client in self.clients.clone() {
+            let status = self.status(client.name()).await.map_err(Error::harness)?;
+            let failing = tallies(&status).into_iter().filter(|(_, tally)| tally.failed > 0);
+            self.unreliable.extend(failing.map(|(group, _)| (client.name(), group)));
+        }
+        Ok(())
     }
 
     /// Checks that stores have their redundancy again and every client is served, and returns whether both hold.
@@ -98,14 +105,18 @@ impl<'a> Fleet<'a> {
 
     /// Returns the time waited and the last state if the client does not recover.
     async fn await_recovery(&self, client: Client<'a>) -> Option<(Duration, Stalled)> {
-        // Half of the requests to a Service use an old connection, which may work when no new one does.
-        let is_requests = matches!(client, Client::Services(_) | Client::Records(_));
-        let may_fail_percent = if is_requests { FAILED_WITHOUT_FAULT_PERCENT } else { FAILED_OPERATIONS_PERCENT };
         let name = client.name();
-        let samples = Mutex::new(Samples::new(may_fail_percent));
+        let may_fail_percent = |group: &OperationGroup| match client.store() {
+            Some(_) => FAILED_OPERATIONS_PERCENT,
+            None if self.unreliable.contains(&(name, group.clone())) => FAILED_WITHOUT_FAULT_PERCENT,
+            None => 0,
+        };
+        let began = Instant::now();
+        let samplers = Mutex::new(BTreeMap::new());
         let look = async || {
             let status = self.status(name).await.map_err(Stalled::NoStatus)?;
-            samples.lock().unwrap_or_else(PoisonError::into_inner).update(&status)
+            let mut samplers = samplers.lock().unwrap_or_else(PoisonError::into_inner);
+            update(&mut samplers, &status, began.elapsed(), may_fail_percent)
         };
         let within = time_to_recover(self.ctx.deployment(), client);
         let waited = self.ctx.poll_until(&format!("the client of {name} to recover"), within, look).await;
@@ -143,37 +154,22 @@ impl fmt::Display for Stalled {
     }
 }
 
-/// Cuts each group's operations into samples of at least [`SAMPLE`] successes, until one has few enough failures.
-struct Samples {
-    may_fail_percent: u64,
-    /// The successful and the completed operations before the current sample; `None` once the group has recovered.
-    starts: BTreeMap<OperationGroup, Option<(u64, u64)>>,
-}
-
-impl Samples {
-    fn new(may_fail_percent: u64) -> Self {
-        Self { may_fail_percent, starts: BTreeMap::new() }
+/// Gives the client's next `status` to the sampler of each group. Succeeds once all groups have recovered.
+fn update(
+    samplers: &mut BTreeMap<OperationGroup, Sampler>,
+    status: &Value,
+    waited: Duration,
+    may_fail_percent: impl Fn(&OperationGroup) -> u64,
+) -> Result<(), Stalled> {
+    let mut behind = Vec::new();
+    for (group, tally) in tallies(status) {
+        let sampler = samplers.entry(group.clone()).or_insert_with(|| Sampler::new(tally, may_fail_percent(&group)));
+        behind.extend((!sampler.has_recovered(tally, waited)).then_some(group));
     }
-
-    /// Takes the client's next `status`. Succeeds once all groups have recovered.
-    fn update(&mut self, status: &Value) -> Result<(), Stalled> {
-        for (name, tally) in status["groups"].as_object().into_iter().flatten() {
-            let group = OperationGroup::try_from(name.clone()).map_err(Stalled::NoStatus)?;
-            let now = (tally["ok"].as_u64().unwrap_or(0), ended(status, &group));
-            let start = self.starts.entry(group).or_insert(Some(now));
-            let Some(before) = *start else { continue };
-            let ok = now.0.saturating_sub(before.0);
-            let all = now.1.saturating_sub(before.1);
-            if ok >= SAMPLE {
-                *start = (all.saturating_sub(ok) * 100 > all * self.may_fail_percent).then_some(now);
-            }
-        }
-        if self.starts.is_empty() {
-            return Err(Stalled::NoStatus("the client reports no operations".to_owned()));
-        }
-        let behind: Vec<_> = self.starts.iter().filter_map(|(group, start)| start.map(|_| group.clone())).collect();
-        if behind.is_empty() { Ok(()) } else { Err(Stalled::Behind(behind)) }
+    if samplers.is_empty() {
+        return Err(Stalled::NoStatus("the client reports no operations".to_owned()));
     }
+    if behind.is_empty() { Ok(()) } else { Err(Stalled::Behind(behind)) }
 }
 
 /// The checks of a client, each with the group of operations that it covers; `None` stands for all.
@@ -255,28 +251,11 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_group_recovers_with_a_sample_of_new_successes_and_few_failures() {
-        for (why, may_fail_percent, totals, expected) in [
-            ("earlier successes do not count", 100, &[(500, 0), (519, 0)][..], false),
-            ("earlier failures do not count", 15, &[(0, 500), (10, 500), (20, 501)], true),
-            ("only the old connection works", 15, &[(0, 0), (20, 20), (40, 40)], false),
-            ("a good sample follows a bad one", 15, &[(0, 0), (20, 200), (40, 200)], true),
-            ("some operations of a store may fail", FAILED_OPERATIONS_PERCENT, &[(0, 0), (20, 20)], true),
-            ("a store refuses most operations", FAILED_OPERATIONS_PERCENT, &[(0, 0), (20, 200)], false),
-        ] {
-            let mut samples = Samples::new(may_fail_percent);
-            let mut is_recovered = false;
-            for (ok, failed) in totals {
-                let status = json!({"groups": {"service:web": {"ok": ok, "failed": failed}}});
-                is_recovered = samples.update(&status).is_ok();
-            }
-            assert_eq!(is_recovered, expected, "{why}");
-        }
-    }
-
-    #[test]
     fn a_client_without_operations_has_not_recovered() {
-        assert!(matches!(Samples::new(100).update(&json!({"ok": 50})), Err(Stalled::NoStatus(_))));
+        assert!(matches!(
+            update(&mut BTreeMap::new(), &json!({"ok": 50}), Duration::ZERO, |_| 0),
+            Err(Stalled::NoStatus(_))
+        ));
     }
 
     #[test]

@@ -152,6 +152,13 @@ pub fn last_not_done(history: &History, done: &str, last: u64, may_fail_percent:
     Some(Finding::from(Shortfall::NotLookedUp { job: (*job).to_owned() }))
 }
 
+/// When each job that has ended was accepted, on the wall clock, and its final state.
+pub fn final_states(history: &History) -> Vec<(u64, &str)> {
+    let accepted = Report::default().accept(history);
+    let ended = ends(history).into_iter().filter(|(_, end)| end.terminal);
+    ended.filter_map(|(job, end)| Some((*accepted.get(job)?, end.state?))).collect()
+}
+
 fn ends(history: &History) -> BTreeMap<&str, End<'_>> {
     let mut by_job: BTreeMap<&str, End<'_>> = BTreeMap::new();
     for seen in &history.observations {

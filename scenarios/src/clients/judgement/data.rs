@@ -5,7 +5,7 @@ use crate::clients::checks::LossNotJudged;
 use crate::clients::{Client, Fleet, Histories};
 use crate::driver::{self, tolerance};
 use gauntlet_core::checks::input::Allowance;
-use gauntlet_core::checks::judge::{Data, Persistence, StoreData, Tolerance, Writer};
+use gauntlet_core::checks::judge::{Completion, Data, JOBS_DONE, Persistence, StoreData, Tolerance, Writer};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::interval::FaultInterval;
@@ -53,6 +53,21 @@ pub(super) fn writers(
         Some(Writer { check: Check { situation: situation.cloned(), ..check }, client: client.name().to_owned(), data })
     };
     fleet.clients.iter().filter_map(writer).collect()
+}
+
+/// How the jobs of these clients have to end.
+pub(super) fn completions(ctx: &ScenarioContext, clients: &[Client<'_>]) -> Vec<Completion> {
+    let completion = |client: &Client<'_>| {
+        let Client::Jobs(pipeline) = client else { return None };
+        let promise = pipeline.promise.as_ref().map_or(expectation::SERVES.id, |promise| promise.as_str());
+        Some(Completion {
+            check: ctx.check(JOBS_DONE, promise).about(Subject::client(client.name())),
+            client: client.name().to_owned(),
+            done_state: pipeline.done_state.clone(),
+            done_within: pipeline.done_within.0,
+        })
+    };
+    clients.iter().filter_map(completion).collect()
 }
 
 /// The driver's tolerance, with what the servers have said. Drains may have a share of their own.

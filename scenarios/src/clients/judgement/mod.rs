@@ -55,6 +55,7 @@ impl Fleet<'_> {
         };
         if !judgement.faults.is_empty() {
             judgement.workloads = servers::roles(ctx).await;
+            judgement.completions = data::completions(ctx, &self.clients);
             let parts = self.disturbed_parts(&judgement.faults);
             judgement.demands = parts.iter().flat_map(|part| part.demands(ctx, &self.clients, histories)).collect();
             judgement.demands.iter().for_each(|demand| measurements::report(ctx, histories, demand));

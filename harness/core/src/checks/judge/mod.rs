@@ -3,8 +3,10 @@
 //!
 //! - `data`: integrity and durability; `tolerance`: which writes a store may lose
 //! - `availability`: the limits of requests; `excuses`: when a workload may be down
+//! - `completion`: whether jobs succeed
 
 mod availability;
+mod completion;
 mod data;
 mod excuses;
 #[cfg(test)]
@@ -13,11 +15,13 @@ mod tolerance;
 
 use crate::interval::{FaultInterval, Target};
 use crate::{CheckResult, Situation};
+use gauntlet_histories::checkers::jobs::final_states;
 use gauntlet_histories::history::History;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use availability::{ANSWERS_IN_TIME, Demand, FEW_REQUESTS_FAIL, Limit, UNAVAILABILITY};
+pub use completion::{Completion, JOBS_DONE};
 pub use data::{Data, DurableConsumer, MESSAGES_INTACT, StoreData, Writer};
 pub use excuses::{Excusable, Role};
 pub use tolerance::{Failover, Persistence, Replicas, Share, Tolerance, WRITTEN_BACK, unsynced_time};
@@ -37,6 +41,9 @@ pub struct Judgement {
     pub workloads: BTreeMap<String, Role>,
     pub writers: Vec<Writer>,
     pub demands: Vec<Demand>,
+    /// One for each writer of jobs.
+    #[serde(default)]
+    pub completions: Vec<Completion>,
 }
 
 impl Judgement {
@@ -52,8 +59,9 @@ impl Judgement {
     pub fn check<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> Vec<CheckResult> {
         let data = self.writers.iter().flat_map(|writer| writer.check(self, histories(&writer.client)));
         let availability = self.demands.iter().flat_map(|demand| demand.check(self, &histories));
+        let jobs = self.completions.iter().filter_map(|it| it.check(self, &final_states(histories(&it.client)?)));
         let is_undisturbed = self.faults.is_empty() && self.situations.is_empty();
-        data.chain(availability).filter(|result| result.is_broken() || !is_undisturbed).collect()
+        data.chain(availability).chain(jobs).filter(|result| result.is_broken() || !is_undisturbed).collect()
     }
 }
 

@@ -219,3 +219,25 @@ fn an_excuse_is_shown_with_its_length() {
     assert!(result.finding.message.contains("is excused, since db-0 was killed"), "{}", result.finding);
     assert!(result.metrics.iter().any(|metric| metric.id.as_str() == names::EXCUSED_OUTAGE && metric.value == 16.0));
 }
+
+#[test]
+fn jobs_must_succeed_while_pods_are_stopped_in_order_and_others_remain() {
+    let completion = Completion {
+        check: Check::new("s", "c", "p"),
+        client: "c".to_owned(),
+        done_state: "done".to_owned(),
+        done_within: Duration::from_secs(5),
+    };
+    for (impact, replicas, failed, expected) in [
+        (Stopped, 2, 0..0, None),
+        (Stopped, 2, 110..130, BROKEN),
+        (Stopped, 2, 110..111, Some(Outcome::NotJudged)),
+        (Stopped, 1, 110..130, Some(Outcome::NotJudged)),
+        (Killed, 2, 110..130, Some(Outcome::NotJudged)),
+    ] {
+        let job = |at| (at * SECOND, if failed.contains(&at) { "failed" } else { "DONE" });
+        let judgement = Judgement { faults: vec![fault("worker", impact, 1, replicas)], ..Judgement::default() };
+        let result = completion.check(&judgement, &Vec::from_iter((0..LENGTH).map(job)));
+        assert_eq!(result.map(|result| result.outcome), expected, "{impact:?} {replicas} {failed:?}");
+    }
+}

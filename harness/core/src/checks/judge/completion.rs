@@ -1,0 +1,68 @@
+//! Whether accepted jobs succeed while pods are only stopped in order. A job that ends as failed is not lost, and its
+//! submission is no failed request, so no other check sees it.
+
+use super::excuses::Excusable;
+use super::{Judgement, SETTLES_WITHIN_US};
+use crate::duration::micros;
+use crate::interval::{Impact, Target};
+use crate::words::plural;
+use crate::{Check, CheckResult, check_kinds, findings};
+use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::checkers::jobs::JobsNotDone;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+check_kinds! {
+    pub JOBS_DONE = "jobs-done", "jobs are accepted and completed in time",
+        "{subject} does not complete jobs: {finding}";
+}
+
+findings! {
+    FailedJobsExcused { failed: usize } = "failed-jobs-excused"
+        => format!("{} ended as failed, which the fault excuses", plural(*failed, "job"));
+}
+
+/// The share of jobs that may fail: a pod that stops may have been working on some.
+const INTERRUPTED_PERCENT: usize = 5;
+
+/// How the jobs of a pipeline have to end.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Completion {
+    /// The promise and the subject of its result.
+    pub check: Check,
+    pub client: String,
+    pub done_state: String,
+    pub done_within: Duration,
+}
+
+impl Completion {
+    /// Judges the time of acceptance and the final state of each job. `None` if all have succeeded.
+    pub(super) fn check(&self, judgement: &Judgement, jobs: &[(u64, &str)]) -> Option<CheckResult> {
+        let has_failed = |job: &&(u64, &str)| !job.1.eq_ignore_ascii_case(&self.done_state);
+        let windows = self.unexcused(judgement);
+        let judged = || jobs.iter().filter(|(at_us, _)| windows.iter().any(|window| window.contains(*at_us)));
+        let check = self.check.named(JOBS_DONE);
+        if judged().filter(has_failed).count() * 100 <= judged().count() * INTERRUPTED_PERCENT {
+            let failed = jobs.iter().filter(has_failed).count();
+            return (failed > 0).then(|| check.not_judged(FailedJobsExcused { failed }));
+        }
+        let mut states = BTreeMap::<String, u64>::new();
+        judged().filter(has_failed).for_each(|(_, state)| *states.entry((*state).to_owned()).or_default() += 1);
+        let first_us = judged().filter(has_failed).map(|(at_us, _)| *at_us).min()?;
+        Some(
+            check.broken(JobsNotDone { of: judged().count() as u64, states, late: 0, limit_us: 0 }).at(first_us / 1000),
+        )
+    }
+
+    /// When jobs were accepted that met only orderly stops. Any workload may have a part in a job.
+    fn unexcused(&self, judgement: &Judgement) -> Vec<TimeWindow> {
+        let targets = || judgement.faults.iter().flat_map(|fault| &fault.targets);
+        let settled = |target: &Target| target.window.widened(0, SETTLES_WITHIN_US);
+        let downtimes = judgement.excuses(&targets().map(Target::key).collect(), Excusable::Failover);
+        let abrupt = targets().filter(|target| target.impact != Impact::Stopped).map(settled);
+        let excused = downtimes.iter().map(|excuse| excuse.window).chain(abrupt);
+        let excused: Vec<TimeWindow> = excused.map(|window| window.widened(micros(self.done_within), 0)).collect();
+        targets().flat_map(|target| settled(target).without(&excused)).collect()
+    }
+}
