@@ -892,6 +892,11 @@ accepted:
     overlays: [production, helm]
     reason: a job is accepted before its stores have synced it, so a power cut of all servers loses the last ones (finding 56)
     link: FINDINGS.md#finding-56
+  - promise: redis.failover
+    check: store.partition/acknowledged-writes
+    overlays: [production]
+    reason: a master that is cut off acknowledges writes for five seconds, which its successor lacks (finding 57)
+    link: FINDINGS.md#finding-57
   - promise: scaling
     check: autoscaler.load/maximum-starts
     cause: quota
