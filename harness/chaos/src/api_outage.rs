@@ -1,4 +1,4 @@
-//! Stops the API server until healed. Just before, the scheduler is stopped and pods are force-deleted, so their
+//! Stops the API server until healed. Just before, the scheduler is stopped and pods are killed, so their
 //! replacements cannot start until the API server is back and the cluster has work to catch up on.
 //!
 //! The proof opens new connections, which must be refused. Behind a proxy they must fail,
@@ -131,7 +131,7 @@ impl Fault for ApiOutage {
     }
 }
 
-/// The API server is stopped. `pods` were force-deleted just before, which needs no healing.
+/// The API server is stopped. `pods` were killed just before, which needs no healing.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct ApiServerStopped {
     pub pods: Vec<String>,
@@ -151,7 +151,7 @@ impl Disturbance for ApiServerStopped {
         if self.pods.is_empty() {
             return "stop the API server".to_owned();
         }
-        format!("force-delete {} and stop the API server", self.pods.join(", "))
+        format!("kill {} and stop the API server", self.pods.join(", "))
     }
 
     async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {

@@ -6,6 +6,7 @@ use futures::future::join_all;
 use gauntlet_cluster::poll::{Pace, poll_with};
 use gauntlet_cluster::progress::Logged;
 use gauntlet_cluster::traffic::DialOutcome;
+use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::{Error, Finding, findings};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -84,14 +85,30 @@ pub async fn refused(fault_context: &FaultContext, paths: &[Path]) -> Result<(),
 /// # Errors
 /// A path got no response in time; the error names it and the reason.
 pub async fn reconnected(fault_context: &FaultContext, paths: Vec<Path>, within: Duration) -> Result<(), Finding> {
-    let unanswered = tokio::sync::Mutex::new(paths);
+    all_answered(fault_context, &|_| Ok(paths.clone()), within).await.map(drop)
+}
+
+/// Finds the paths between the current pods, or says why there are none.
+type FindPaths<'a> = dyn Fn(&Snapshot) -> Result<Vec<Path>, String> + Sync + 'a;
+
+/// Like [`reconnected`], for paths whose pods may be replaced meanwhile. Returns the last ones.
+///
+/// # Errors
+/// As [`reconnected`].
+pub async fn all_answered(
+    fault_context: &FaultContext,
+    current: &FindPaths<'_>,
+    within: Duration,
+) -> Result<Vec<Path>, Finding> {
+    let answered = tokio::sync::Mutex::new(Vec::<Path>::new());
     let dial_again = async || {
-        let mut unanswered = unanswered.lock().await;
-        let seen = dial_all(fault_context, &unanswered, ANSWERS_WITHIN).await;
-        let (left, why): (Vec<Path>, Vec<Result<DialOutcome, Error>>) =
-            unanswered.drain(..).zip(seen).filter(|(_, seen)| !is_answer(seen)).unzip();
-        *unanswered = left;
-        let Some((path, why)) = unanswered.first().zip(why.first()) else { return Ok(()) };
+        let mut answered = answered.lock().await;
+        let paths = current(&fault_context.view.snapshot())?;
+        let left: Vec<Path> = paths.iter().filter(|path| !answered.contains(*path)).cloned().collect();
+        let seen = dial_all(fault_context, &left, ANSWERS_WITHIN).await;
+        let (done, silent): (Vec<_>, Vec<_>) = left.into_iter().zip(seen).partition(|(_, seen)| is_answer(seen));
+        answered.extend(done.into_iter().map(|(path, _)| path));
+        let Some((path, why)) = silent.first() else { return Ok(paths) };
         let why = why.as_ref().map_or_else(|error| error.message.clone(), |_| "no response".to_owned());
         Err(format!("{path} is not answered again: {why}"))
     };

@@ -7,6 +7,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use gauntlet_cluster::view::View;
 use gauntlet_cluster::{Cluster, Progress};
+use gauntlet_core::proof::NotRecorded;
 use gauntlet_core::{Error, Proof};
 use std::sync::Arc;
 
@@ -51,13 +52,23 @@ pub trait Fault: Send + Sync {
 ///
 /// # Errors
 /// The fault could not be journalled or injected.
-pub async fn inject<F: Fault>(fault_context: &FaultContext, mut fault: F) -> Result<Injected<F>, Error> {
-    let (id, effect) = begin(fault_context, &mut fault).await?;
-    Ok(Injected { fault_context: fault_context.clone(), fault, id, effect })
+pub async fn inject<F: Fault>(fault_context: &FaultContext, fault: F) -> Result<Injected<F>, Error> {
+    let mut injected = inject_unproven(fault_context, fault).await?;
+    injected.prove_effect().await;
+    Ok(injected)
 }
 
-/// Not generic, so that it is compiled once instead of once per fault type. The same applies to [`end`].
-fn begin<'a>(fault_context: &'a FaultContext, fault: &'a mut dyn Fault) -> BoxFuture<'a, Result<(u64, Proof), Error>> {
+/// As [`inject`], for a caller that goes on beside [`Injected::prove_effect`].
+///
+/// # Errors
+/// As [`inject`].
+pub async fn inject_unproven<F: Fault>(fault_context: &FaultContext, mut fault: F) -> Result<Injected<F>, Error> {
+    let id = begin(fault_context, &mut fault).await?;
+    Ok(Injected { fault_context: fault_context.clone(), fault, id, effect: Proof::Missing(NotRecorded.into()) })
+}
+
+/// Not generic, so that it is compiled once instead of once per fault type.
+fn begin<'a>(fault_context: &'a FaultContext, fault: &'a mut dyn Fault) -> BoxFuture<'a, Result<u64, Error>> {
     let work = async move {
         let disturbance = fault.disturbance();
         fault.check(fault_context).await.map_err(|error| error.doing(format!("cannot inject `{disturbance}`")))?;
@@ -68,16 +79,7 @@ fn begin<'a>(fault_context: &'a FaultContext, fault: &'a mut dyn Fault) -> BoxFu
             }
             return Err(error.doing(format!("cannot inject `{disturbance}`")));
         }
-        Ok((id, fault.took_effect(fault_context).await))
-    };
-    work.boxed()
-}
-
-fn end<'a>(fault_context: &'a FaultContext, fault: &'a dyn Fault, id: u64) -> BoxFuture<'a, Result<Proof, Error>> {
-    let work = async move {
-        fault.disturbance().heal(fault_context.cluster.as_ref()).await?;
-        fault_context.journal.healed(id)?;
-        Ok(fault.is_healed(fault_context).await)
+        Ok(id)
     };
     work.boxed()
 }
@@ -107,7 +109,27 @@ impl<F: Fault> Injected<F> {
     /// # Errors
     /// The fault could not be healed.
     pub async fn heal(self) -> Result<Proof, Error> {
-        end(&self.fault_context, &self.fault, self.id).await
+        self.heal_unproven().await?;
+        Ok(self.prove_healing().await)
+    }
+
+    /// Waits for the proof of its effect.
+    pub async fn prove_effect(&mut self) {
+        self.effect = self.fault.took_effect(&self.fault_context).await;
+    }
+
+    /// Heals the fault, while another one may still hide that.
+    ///
+    /// # Errors
+    /// The fault could not be healed.
+    pub async fn heal_unproven(&self) -> Result<(), Error> {
+        self.fault.disturbance().heal(self.fault_context.cluster.as_ref()).await?;
+        self.fault_context.journal.healed(self.id)
+    }
+
+    /// Waits for the proof that it is healed.
+    pub async fn prove_healing(&self) -> Proof {
+        self.fault.is_healed(&self.fault_context).await
     }
 }
 

@@ -2,8 +2,10 @@
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
+use crate::replace::PodId;
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
+use gauntlet_cluster::ready::{is_running, statuses};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::interval::Impact;
 use gauntlet_core::proof::NotRecorded;
@@ -21,6 +23,7 @@ findings! {
     };
     ContainerRuns { container: String, restarts: i32 } = "container-runs"
         => format!("{container} runs again (restart {restarts})");
+    pub PodDeleted { pod: String } = "pod-deleted" => format!("{pod} has been deleted since the fault hit it");
     SuccessorState { container: String, is_paused: bool } = "successor-state" => match is_paused {
         true => format!("{container} was started again, but is paused"),
         false => format!("a replacement of {container} is running"),
@@ -35,8 +38,8 @@ pub struct HoldContainer {
     namespace: String,
     pod: String,
     container: String,
-    /// The container's status before it was killed.
-    victim: Option<ContainerStatus>,
+    /// The pod, and the container's status before it was killed.
+    victim: Option<(PodId, ContainerStatus)>,
 }
 
 impl HoldContainer {
@@ -47,10 +50,7 @@ impl HoldContainer {
     }
 
     fn status(&self, snapshot: &Snapshot) -> Option<ContainerStatus> {
-        let named = |pod: &&Arc<Pod>| pod.name_any() == self.pod && pod.namespace().as_deref() == Some(&self.namespace);
-        let pod = snapshot.pods.iter().find(named)?;
-        let statuses = pod.status.as_ref()?.container_statuses.as_ref()?;
-        statuses.iter().find(|status| status.name == self.container).cloned()
+        status_of(snapshot.pod(&self.namespace, &self.pod)?, &self.container).cloned()
     }
 
     async fn is_paused(&self, fault_context: &FaultContext) -> Result<bool, Error> {
@@ -59,7 +59,7 @@ impl HoldContainer {
 
     /// Whether the victim's running replacement is paused. `None` if there is no replacement.
     async fn is_successor_paused(&self, fault_context: &FaultContext) -> Result<Option<bool>, Finding> {
-        let victim = self.victim()?;
+        let (_, victim) = self.victim()?;
         let now = self.status(&fault_context.view.snapshot());
         if !now.is_some_and(|now| is_running(&now) && now.container_id != victim.container_id) {
             return Ok(None);
@@ -67,28 +67,34 @@ impl HoldContainer {
         self.is_paused(fault_context).await.map(Some).map_err(Finding::from)
     }
 
-    fn victim(&self) -> Result<&ContainerStatus, Finding> {
+    fn victim(&self) -> Result<&(PodId, ContainerStatus), Finding> {
         self.victim.as_ref().ok_or(Finding::from(NotRecorded))
     }
 
     /// Waits until `condition` holds for the victim's status and the container's current status.
+    /// `None` if the pod is deleted first.
     async fn shows<T: Send>(
         &self,
         fault_context: &FaultContext,
         what: &str,
         within: Duration,
         condition: fn(&ContainerStatus, &ContainerStatus) -> Result<T, String>,
-    ) -> Result<T, Finding> {
-        let victim = self.victim()?;
+    ) -> Result<Option<T>, Finding> {
+        let (pod, victim) = self.victim()?;
         let what = format!("{}/{} {} to {what}", self.namespace, self.pod, self.container);
         let seen = fault_context.view.wait_for(&what, within, fault_context.progress.as_ref(), |snapshot| {
-            condition(victim, &self.status(snapshot).ok_or("the pod has no such container")?)
+            if !pod.stays(snapshot) {
+                return Ok(None);
+            }
+            condition(victim, &self.status(snapshot).ok_or("the pod has no such container")?).map(Some)
         });
         seen.await.map_err(Finding::from)
     }
 
     async fn is_dead(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
-        self.shows(fault_context, "be dead", SHOWS_WITHIN, death_of).await?;
+        if self.shows(fault_context, "be dead", SHOWS_WITHIN, death_of).await?.is_none() {
+            return Ok(PodDeleted { pod: self.pod.clone() }.into());
+        }
         let paused = self.is_successor_paused(fault_context).await?;
         if paused == Some(false) {
             return Err(SuccessorState { container: self.container.clone(), is_paused: false }.into());
@@ -97,8 +103,10 @@ impl HoldContainer {
     }
 
     async fn runs_again(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
-        let within = SHOWS_WITHIN + back_off(self.victim()?.restart_count);
-        let restarts = self.shows(fault_context, "run again", within, return_of).await?;
+        let within = starts_within(self.status(&fault_context.view.snapshot()).as_ref());
+        let Some(restarts) = self.shows(fault_context, "run again", within, return_of).await? else {
+            return Ok(PodDeleted { pod: self.pod.clone() }.into());
+        };
         if self.is_successor_paused(fault_context).await? == Some(true) {
             return Err(SuccessorState { container: self.container.clone(), is_paused: true }.into());
         }
@@ -117,8 +125,7 @@ impl Fault for HoldContainer {
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
-        fault_context.view.complete().await;
-        self.victim = self.status(&fault_context.view.snapshot());
+        self.victim = started(fault_context, &self.namespace, &self.pod, &self.container).await;
         fault_context.cluster.containers()?.hold(&self.namespace, &self.pod, &self.container).await
     }
 
@@ -129,6 +136,34 @@ impl Fault for HoldContainer {
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         self.runs_again(fault_context).await.map_or_else(Proof::Missing, Proof::Shown)
     }
+}
+
+pub(crate) fn status_of<'a>(pod: &'a Pod, container: &str) -> Option<&'a ContainerStatus> {
+    statuses(pod).find(|status| status.name == container)
+}
+
+/// How long a container may take to run, with the back-off that earlier faults may have caused.
+pub(crate) fn starts_within(status: Option<&ContainerStatus>) -> Duration {
+    SHOWS_WITHIN + back_off(status.map_or(0, |status| status.restart_count))
+}
+
+/// Waits until the container runs, which it may not yet after another fault. Returns its pod and its status;
+/// `None` if it does not start.
+pub(crate) async fn started(
+    fault_context: &FaultContext,
+    namespace: &str,
+    pod: &str,
+    container: &str,
+) -> Option<(PodId, ContainerStatus)> {
+    let FaultContext { view, progress, .. } = fault_context;
+    view.complete().await;
+    let within = starts_within(view.snapshot().pod(namespace, pod).and_then(|pod| status_of(pod, container)));
+    let runs = |snapshot: &Snapshot| {
+        let pod = snapshot.pod(namespace, pod).ok_or("there is no such pod")?;
+        let status = status_of(pod, container).filter(|status| is_running(status)).ok_or("it does not run")?;
+        Ok((PodId::from_pod(pod), status.clone()))
+    };
+    view.wait_for(&format!("{namespace}/{pod} {container} to run"), within, progress.as_ref(), runs).await.ok()
 }
 
 /// Checks that the victim itself was killed by SIGKILL. The caller checks that any running replacement is paused.
@@ -156,10 +191,6 @@ fn back_off(restarts: i32) -> Duration {
         1..=5 => 5 << restarts,
         _ => 300,
     })
-}
-
-fn is_running(status: &ContainerStatus) -> bool {
-    status.state.as_ref().is_some_and(|state| state.running.is_some())
 }
 
 /// The restart count, once a container other than the victim is running.

@@ -5,10 +5,10 @@
 //! - [`fault`]: injecting, proving and healing
 //! - [`hold`], [`cordon`], [`outage`], [`api_outage`], [`shape`], [`traffic`], [`volumes`], [`deny`], [`cut`],
 //!   [`replace`], [`release`], [`mistake`], [`upgrade`], [`canary`], [`load`], [`database_migration`],
-//!   [`control_plane`], [`full_volume`], [`renewal`]: the faults
+//!   [`control_plane`], [`full_volume`], [`renewal`], [`pause`], [`member_volume`], [`cron_job`]: the faults
 //! - [`commands`], [`small_volume`], [`wipe`]: the disturbances of faults that scenarios implement
 //! - [`rollout_history`]: the revisions that Deployments can roll back to
-//! - `paths`, `dialling`: the connections used to prove network faults
+//! - `paths`, `dialling`, `successors`: the connections used to prove network faults
 
 pub mod api_outage;
 pub mod canary;
@@ -16,6 +16,7 @@ mod catalog;
 pub mod commands;
 pub mod control_plane;
 pub mod cordon;
+pub mod cron_job;
 pub mod cut;
 pub mod database_migration;
 pub mod deny;
@@ -26,16 +27,19 @@ pub mod full_volume;
 pub mod hold;
 pub mod journal;
 pub mod load;
+pub mod member_volume;
 pub mod mistake;
 pub mod open_faults;
 pub mod outage;
 pub mod paths;
+pub mod pause;
 pub mod release;
 pub mod renewal;
 pub mod replace;
 pub mod rollout_history;
 pub mod shape;
 pub mod small_volume;
+mod successors;
 pub mod traffic;
 pub mod upgrade;
 pub mod volumes;

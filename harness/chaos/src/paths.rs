@@ -1,7 +1,7 @@
 //! The connections between a fault's parties that are used to prove the fault.
 
 use gauntlet_cluster::agent_pod::{AGENT_LABEL, CLIENT};
-use gauntlet_cluster::traffic::{Party, TrafficFault};
+use gauntlet_cluster::traffic::{Party, TrafficFault, identity};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::duration::micros;
 use gauntlet_core::words::{count, milliseconds};
@@ -144,10 +144,7 @@ fn pods(snapshot: &Snapshot, party: &Party, at_most: usize) -> Vec<Arc<Pod>> {
     };
     let all = snapshot.pods.iter().filter(on_network);
     match party {
-        Party::Pod { namespace, name } => all
-            .filter(|pod| pod.namespace().as_deref() == Some(namespace) && pod.name_any() == *name)
-            .cloned()
-            .collect(),
+        Party::Pod { .. } | Party::Workload { .. } => all.filter(|pod| party.names(&identity(pod))).cloned().collect(),
         Party::Node { name: node } => {
             let here = |pod: &&Arc<Pod>| pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) == Some(node);
             let mut pods: Vec<Arc<Pod>> = all.filter(here).cloned().collect();

@@ -1,10 +1,10 @@
-//! Replaces pods, by a rolling restart of workloads or by force-deleting single pods. There is nothing to heal:
-//! controllers create new pods, which is what scenarios check.
+//! Replaces pods, by a rolling restart of workloads or by killing or stopping single pods. There is nothing to
+//! heal: controllers create new pods, which is what scenarios check.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
-use futures::future::try_join_all;
+use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::poll::TimedOut;
@@ -24,6 +24,15 @@ use std::time::Duration;
 findings! {
     pub PodsGone { gone: usize, of: usize } = "pods-gone"
         => format!("{gone} of {} {} gone", plural(*of, "pod"), is(*gone as u64));
+    pub KilledAndGone { pods: usize, containers: usize } = "pods-killed" => {
+        let killed = plural(*containers, "container");
+        format!("SIGKILL ended {killed}, and {} {} gone", plural(*pods, "pod"), is(*pods as u64))
+    };
+    ForceDeleted { pods: Vec<String> } = "pods-force-deleted"
+        => format!("without access to the node, {} got a forced deletion in place of SIGKILL", pods.join(", "));
+    PodsStopping { pods: usize } = "pods-stopping"
+        => format!("{} {} terminating or gone", plural(*pods, "pod"), is(*pods as u64));
+    GoneBefore = "pods-gone-before" => "the pods were gone before the fault";
     pub RolloutBegun { workloads: usize } = "rollout-begun"
         => format!("the rollout of {} has begun", plural(*workloads, "workload"));
     pub NothingToHeal = "nothing-to-heal" => "the new pods stay, so there is nothing to heal";
@@ -31,6 +40,15 @@ findings! {
 
 /// How long the cluster may take to act on a request.
 pub(crate) const SHOWS_WITHIN: Duration = Duration::from_secs(30);
+
+/// How long a deletion usually takes at most to reach the view.
+const SEEN_WITHIN: Duration = Duration::from_secs(2);
+
+/// How long a node may take to kill a pod's containers.
+const KILLS_WITHIN: Duration = Duration::from_secs(20);
+
+/// How long killed containers stay down if the deletion of their pod does not follow, as when this program dies.
+const DOWN_FOR: Duration = Duration::from_secs(60);
 
 /// Restarts workloads as `kubectl rollout restart` does, all at once.
 pub struct RollingRestart {
@@ -123,13 +141,8 @@ impl Fault for RollingRestart {
     }
 }
 
-/// Deletes pods with a grace period of zero, all at once: their processes are killed.
-pub struct KillPods {
-    pods: Vec<PodId>,
-}
-
 /// Identifies a pod, including its uid, so that a replacement with the same name does not match.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct PodId {
     pub namespace: String,
     pub name: String,
@@ -141,52 +154,142 @@ impl PodId {
         let namespace = pod.namespace().unwrap_or_default();
         Self { namespace, name: pod.name_any(), uid: pod.uid().unwrap_or_default() }
     }
+
+    /// The pod, unless it is gone.
+    pub(crate) fn find<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a Arc<Pod>> {
+        snapshot.pod(&self.namespace, &self.name).filter(|pod| pod.metadata.uid.as_ref() == Some(&self.uid))
+    }
+
+    /// Whether the pod is neither terminating nor gone.
+    pub(crate) fn stays(&self, snapshot: &Snapshot) -> bool {
+        self.find(snapshot).is_some_and(|pod| pod.metadata.deletion_timestamp.is_none())
+    }
+
+    /// Kills the pod's containers and returns their number; `None` without access to its node.
+    async fn kill(&self, cluster: &dyn Cluster) -> Option<usize> {
+        let killing = cluster.containers().ok()?.kill(&self.namespace, &self.name, &self.uid, DOWN_FOR);
+        tokio::time::timeout(KILLS_WITHIN, killing).await.ok()?.ok()
+    }
+
+    /// Deletes the pod with this grace period, or else with its own. Returns whether it still existed.
+    pub(crate) async fn delete(&self, cluster: &dyn Cluster, grace_period_seconds: Option<u32>) -> Result<bool, Error> {
+        let Self { namespace, name, uid } = self;
+        let api: Api<Pod> = Api::namespaced(cluster.access().client.clone(), namespace);
+        let preconditions = Some(Preconditions { uid: Some(uid.clone()), resource_version: None });
+        match api.delete(name, &DeleteParams { preconditions, grace_period_seconds, ..DeleteParams::default() }).await {
+            Ok(_) => Ok(true),
+            Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409) => Ok(false),
+            Err(error) => {
+                Err(Error::harness(format!("cannot delete pod {namespace}/{name}: {}", error_message(&error))))
+            }
+        }
+    }
+}
+
+/// Kills all containers of some pods at once (SIGKILL), and then deletes the pods without a grace period. Without
+/// access to a pod's node only the deletion is left, with which the kubelet may still send the stop signal.
+pub struct KillPods {
+    pods: Vec<PodId>,
+    /// The pods that still existed, each with the number of killed containers if its node was reached.
+    hit: Vec<(String, Option<usize>)>,
 }
 
 impl KillPods {
     pub fn new(pods: Vec<PodId>) -> Self {
-        Self { pods }
+        Self { pods, hit: vec![] }
     }
 
     /// Waits until the deleted pods are gone.
     pub(crate) async fn gone(&self, fault_context: &FaultContext) -> Result<(), TimedOut<String>> {
-        let gone = |snapshot: &Snapshot| {
-            let is_there = |pod: &&PodId| snapshot.pods.iter().any(|other| PodId::from_pod(other) == **pod);
-            match self.pods.iter().find(is_there) {
-                Some(pod) => Err(format!("{} is still there", pod.name)),
-                None => Ok(()),
-            }
+        let gone = |snapshot: &Snapshot| match self.pods.iter().find(|pod| pod.find(snapshot).is_some()) {
+            Some(pod) => Err(format!("{} is still there", pod.name)),
+            None => Ok(()),
         };
         let progress = fault_context.progress.as_ref();
         fault_context.view.wait_for("the deleted pods to be gone", SHOWS_WITHIN, progress, gone).await
+    }
+
+    /// How the pods have ended, given that they are gone.
+    fn proof(&self) -> Proof {
+        if self.hit.is_empty() && !self.pods.is_empty() {
+            return Proof::Missing(GoneBefore.into());
+        }
+        let unreached = self.hit.iter().filter(|(_, killed)| killed.is_none());
+        Proof::Shown(match self.hit.iter().map(|(_, killed)| *killed).sum::<Option<usize>>() {
+            Some(containers) => KilledAndGone { pods: self.hit.len(), containers }.into(),
+            None => ForceDeleted { pods: unreached.map(|(pod, _)| pod.clone()).collect() }.into(),
+        })
     }
 }
 
 #[async_trait]
 impl Fault for KillPods {
     fn disturbance(&self) -> Arc<dyn Disturbance> {
-        Arc::new(PodsForceDeleted { pods: self.pods.iter().map(|pod| pod.name.clone()).collect() })
+        Arc::new(PodsKilled { pods: self.pods.iter().map(|pod| pod.name.clone()).collect() })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
-        let client = &fault_context.cluster.access().client;
-        try_join_all(self.pods.iter().map(async |pod| {
-            let api: Api<Pod> = Api::namespaced(client.clone(), &pod.namespace);
-            let preconditions = Preconditions { uid: Some(pod.uid.clone()), resource_version: None };
-            let parameters =
-                DeleteParams { preconditions: Some(preconditions), ..DeleteParams::default().grace_period(0) };
-            let deleted = api.delete(&pod.name, &parameters).await;
-            deleted.map_err(|error| {
-                Error::harness(format!("cannot delete pod {}/{}: {}", pod.namespace, pod.name, error_message(&error)))
-            })
-        }))
-        .await
-        .map(drop)
+        let cluster = fault_context.cluster.as_ref();
+        let ended = join_all(self.pods.iter().map(async |pod| {
+            let killed = pod.kill(cluster).await;
+            let existed = pod.delete(cluster, Some(0)).await?;
+            Ok::<_, Error>((existed || killed.is_some()).then(|| (pod.name.clone(), killed)))
+        }));
+        for hit in ended.await {
+            self.hit.extend(hit?);
+        }
+        // The next fault must not take these pods for running ones. Whether they go is left to the proof.
+        let _ = tokio::time::timeout(SEEN_WITHIN, self.gone(fault_context)).await;
+        Ok(())
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         match self.gone(fault_context).await {
-            Ok(()) => Proof::Shown(PodsGone { gone: self.pods.len(), of: self.pods.len() }.into()),
+            Ok(()) => self.proof(),
+            Err(late) => Proof::Missing(late.into()),
+        }
+    }
+
+    async fn is_healed(&self, _: &FaultContext) -> Proof {
+        Proof::Shown(NothingToHeal.into())
+    }
+}
+
+/// Deletes pods as `kubectl delete` does, all at once: they get their hooks, their stop signal and their grace period.
+pub struct StopPods {
+    pods: Vec<PodId>,
+    /// How many of them still existed.
+    hit: usize,
+}
+
+impl StopPods {
+    pub fn new(pods: Vec<PodId>) -> Self {
+        Self { pods, hit: 0 }
+    }
+}
+
+#[async_trait]
+impl Fault for StopPods {
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(PodsStopped { pods: self.pods.iter().map(|pod| pod.name.clone()).collect() })
+    }
+
+    async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
+        let existed =
+            try_join_all(self.pods.iter().map(|pod| pod.delete(fault_context.cluster.as_ref(), None))).await?;
+        self.hit = existed.into_iter().map(usize::from).sum();
+        Ok(())
+    }
+
+    async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
+        let stopping = |snapshot: &Snapshot| match self.pods.iter().find(|pod| pod.stays(snapshot)) {
+            Some(pod) => Err(format!("{} is not terminating", pod.name)),
+            None => Ok(()),
+        };
+        let progress = fault_context.progress.as_ref();
+        match fault_context.view.wait_for("the deleted pods to terminate", SHOWS_WITHIN, progress, stopping).await {
+            Ok(()) if self.hit == 0 => Proof::Missing(GoneBefore.into()),
+            Ok(()) => Proof::Shown(PodsStopping { pods: self.hit }.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }
@@ -222,14 +325,14 @@ impl Disturbance for WorkloadsRestarted {
     }
 }
 
-/// These pods were force-deleted. There is nothing to heal.
+/// These pods were killed and deleted. There is nothing to heal.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct PodsForceDeleted {
+pub struct PodsKilled {
     pub pods: Vec<String>,
 }
 
 #[async_trait]
-impl Disturbance for PodsForceDeleted {
+impl Disturbance for PodsKilled {
     fn name() -> &'static str {
         "kill-pods"
     }
@@ -239,7 +342,7 @@ impl Disturbance for PodsForceDeleted {
     }
 
     fn description(&self) -> String {
-        format!("force-delete {}", self.pods.join(", "))
+        format!("kill and delete {}", self.pods.join(", "))
     }
 
     async fn heal(&self, _: &dyn Cluster) -> Result<(), Error> {
@@ -252,5 +355,48 @@ impl Disturbance for PodsForceDeleted {
 
     fn may_end(&self, pod: &Pod) -> bool {
         self.pods.contains(&pod.name_any())
+    }
+}
+
+/// These pods were deleted with their grace period. There is nothing to heal.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct PodsStopped {
+    pub pods: Vec<String>,
+}
+
+/// It declares no impact: orderly stops are observed.
+#[async_trait]
+impl Disturbance for PodsStopped {
+    fn name() -> &'static str {
+        "stop-pods"
+    }
+
+    fn description(&self) -> String {
+        format!("stop {} gracefully", self.pods.join(", "))
+    }
+
+    async fn heal(&self, _: &dyn Cluster) -> Result<(), Error> {
+        Ok(())
+    }
+
+    fn may_end(&self, pod: &Pod) -> bool {
+        self.pods.contains(&pod.name_any())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_proof_of_a_kill_says_how_the_pods_ended() {
+        for (killed, expected) in [
+            (vec![Some(2), Some(1)], Proof::Shown(KilledAndGone { pods: 2, containers: 3 }.into())),
+            (vec![Some(2), None], Proof::Shown(ForceDeleted { pods: vec!["b".into()] }.into())),
+            (vec![], Proof::Missing(GoneBefore.into())),
+        ] {
+            let hit = ["a", "b"].map(String::from).into_iter().zip(killed).collect();
+            assert_eq!(KillPods { pods: vec![PodId::from_pod(&Pod::default()); 2], hit }.proof(), expected);
+        }
     }
 }

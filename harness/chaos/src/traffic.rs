@@ -11,9 +11,12 @@ use crate::paths::{
     AnsweredAfterHealing, Connections, ConnectionsDelayed, NothingDelayed, PacketsDropped, Path, connections, describe,
     paths, unanswered,
 };
+use crate::successors::{current_paths, is_any_deleted, new_pods};
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
-use gauntlet_cluster::traffic::{Counters, DialOutcome, Effect, Party, TrafficFault};
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::traffic::{Counters, DialOutcome, Effect, Party, TrafficFault, identity};
+use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::duration::micros;
 use gauntlet_core::interval::Impact;
 use gauntlet_core::words::count;
@@ -35,6 +38,11 @@ findings! {
 /// How long traffic may take to recover after healing.
 const FLOWS_WITHIN: Duration = Duration::from_secs(30);
 
+/// How long the replacement of a party may take to run.
+const REPLACED_WITHIN: Duration = Duration::from_secs(120);
+
+const BOTH_SIDES: &str = "pods to run on both sides of the traffic fault";
+
 /// How many times a path is dialled to generate traffic for the fault to affect.
 const TRIES: usize = 40;
 
@@ -46,6 +54,10 @@ pub struct DisturbTraffic {
     witnesses: Option<(Vec<Party>, Party)>,
     /// The connections that were answered before.
     paths: Vec<Path>,
+    /// The cluster at that time.
+    before: Snapshot,
+    /// The workloads whose new pods join the sources, and the destinations.
+    followed: (Vec<WorkloadRef>, Vec<WorkloadRef>),
 }
 
 /// A cut between `from` and `to`; see [`TrafficFault`] for what its parts mean.
@@ -69,7 +81,14 @@ impl DisturbTraffic {
     pub const NEEDS: Capability = Capability::ShapeNetwork;
 
     pub fn new(fault: TrafficFault) -> Self {
-        Self { id: format!("traffic-{:016x}", rand::random::<u64>()), fault, witnesses: None, paths: vec![] }
+        Self {
+            id: format!("traffic-{:016x}", rand::random::<u64>()),
+            fault,
+            witnesses: None,
+            paths: vec![],
+            before: Snapshot::default(),
+            followed: (vec![], vec![]),
+        }
     }
 
     /// Restricts the fault to connections on these ports.
@@ -85,6 +104,20 @@ impl DisturbTraffic {
         Self { witnesses: Some((from, to)), ..self }
     }
 
+    /// Puts every pod that these workloads start while the fault lasts on that side, unless the other side names it.
+    #[must_use]
+    pub fn following(self, from: Vec<WorkloadRef>, to: Vec<WorkloadRef>) -> Self {
+        Self { followed: (from, to), ..self }
+    }
+
+    fn with_new_pods(&self, snapshot: &Snapshot) -> TrafficFault {
+        let (from, to) = &self.followed;
+        let mut fault = self.fault.clone();
+        fault.from.extend(from.iter().map(|workload| new_pods(workload, &self.fault.to, snapshot)));
+        fault.to.extend(to.iter().map(|workload| new_pods(workload, &self.fault.from, snapshot)));
+        fault
+    }
+
     /// The fault between the parties that prove it. Rejections are proven from the side of the clients.
     fn witnessed(&self) -> TrafficFault {
         let both_ways = self.fault.both_ways && !matches!(self.fault.effect, Effect::Refuse | Effect::Reset);
@@ -94,43 +127,61 @@ impl DisturbTraffic {
         }
     }
 
-    async fn effect(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
-        let connections = connections(&self.paths)?;
+    async fn effect(&self, fault_context: &FaultContext, paths: &[Path]) -> Result<Finding, Finding> {
+        let connections = connections(paths)?;
         match self.fault.effect {
             Effect::Cut => {
-                dialling::silent(fault_context, &self.paths).await?;
+                dialling::silent(fault_context, paths).await?;
                 Ok(ConnectionsCut { connections, dropped: self.dropping(fault_context).await?.dropped }.into())
             }
             Effect::Refuse | Effect::Reset => {
                 let are_refused = self.fault.effect == Effect::Refuse;
                 if are_refused {
-                    dialling::refused(fault_context, &self.paths).await?;
+                    dialling::refused(fault_context, paths).await?;
                 }
-                let rejected = self.degrades(fault_context).await?.dropped;
+                let rejected = self.degrades(fault_context, paths).await?.dropped;
                 Ok(ConnectionsRejected { connections, are_refused, rejected }.into())
             }
             Effect::Loss { .. } | Effect::Rate { .. } => {
-                let Counters { dropped, seen, .. } = self.degrades(fault_context).await?;
+                let Counters { dropped, seen, .. } = self.degrades(fault_context, paths).await?;
                 Ok(PacketsDropped { dropped, of: seen }.into())
             }
             Effect::Delay { ms, jitter_ms } => {
                 let shortest = Duration::from_millis(ms.saturating_sub(jitter_ms).into());
-                let packets = self.delays(fault_context, shortest).await?;
+                let packets = self.delays(fault_context, paths, shortest).await?;
                 Ok(ConnectionsDelayed { connections, us: micros(shortest), packets }.into())
             }
         }
     }
 
+    /// Proves the effect once more with the current pods, if another fault has taken one away during the proof.
+    async fn effect_on_current_pods(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
+        let first = self.effect(fault_context, &self.paths).await;
+        if first.is_ok() || !is_any_deleted(&self.paths, &self.before, &fault_context.view.snapshot()) {
+            return first;
+        }
+        self.effect(fault_context, &self.current_paths(fault_context).await?).await
+    }
+
+    /// Waits until pods run at both ends of some path.
+    async fn current_paths(&self, fault_context: &FaultContext) -> Result<Vec<Path>, Finding> {
+        let some = |now: &Snapshot| at_least_one(current_paths(&self.paths, &self.before, now));
+        let progress = fault_context.progress.as_ref();
+        Ok(fault_context.view.wait_for(BOTH_SIDES, REPLACED_WITHIN, progress, some).await?)
+    }
+
     async fn flows(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
-        let connections = connections(&self.paths)?;
-        dialling::reconnected(fault_context, self.paths.clone(), FLOWS_WITHIN).await?;
-        Ok(AnsweredAfterHealing { connections, within_us: None }.into())
+        connections(&self.paths)?;
+        self.current_paths(fault_context).await?;
+        let current = |now: &Snapshot| at_least_one(current_paths(&self.paths, &self.before, now));
+        let answered = dialling::all_answered(fault_context, &current, FLOWS_WITHIN).await?;
+        Ok(AnsweredAfterHealing { connections: connections(&answered)?, within_us: None }.into())
     }
 
     /// Generates traffic until packets are dropped.
-    async fn degrades(&self, fault_context: &FaultContext) -> Result<Counters, Finding> {
+    async fn degrades(&self, fault_context: &FaultContext, paths: &[Path]) -> Result<Counters, Finding> {
         for _ in 0..TRIES {
-            dialling::dial_all(fault_context, &self.paths, dialling::ANSWERS_WITHIN).await;
+            dialling::dial_all(fault_context, paths, dialling::ANSWERS_WITHIN).await;
             if let Ok(counters) = self.dropping(fault_context).await {
                 return Ok(counters);
             }
@@ -140,9 +191,9 @@ impl DisturbTraffic {
 
     /// Checks that no connection is answered in much less than the delay, as measured in its pod.
     /// Returns the number of delayed packets.
-    async fn delays(&self, fault_context: &FaultContext, shortest: Duration) -> Result<u64, Finding> {
+    async fn delays(&self, fault_context: &FaultContext, paths: &[Path], shortest: Duration) -> Result<u64, Finding> {
         let within = shortest.min(dialling::SILENT_FOR) * 3 / 4;
-        for (path, seen) in self.paths.iter().zip(dialling::dial_all(fault_context, &self.paths, within).await) {
+        for (path, seen) in paths.iter().zip(dialling::dial_all(fault_context, paths, within).await) {
             if seen? != DialOutcome::Timeout {
                 return Err(path.still_answered(Some(within)));
             }
@@ -150,7 +201,7 @@ impl DisturbTraffic {
         // Packets count as delayed once they are released, which is not awaited for a long delay.
         let is_short = shortest < dialling::ANSWERS_WITHIN;
         if is_short {
-            dialling::dial_all(fault_context, &self.paths, dialling::ANSWERS_WITHIN).await;
+            dialling::dial_all(fault_context, paths, dialling::ANSWERS_WITHIN).await;
         }
         let counters = self.counters(fault_context).await?;
         match if is_short { counters.delayed } else { counters.seen } {
@@ -174,6 +225,10 @@ impl DisturbTraffic {
     }
 }
 
+fn at_least_one(paths: Vec<Path>) -> Result<Vec<Path>, String> {
+    if paths.is_empty() { Err("one side has no running pod with a port".to_owned()) } else { Ok(paths) }
+}
+
 #[async_trait]
 impl Fault for DisturbTraffic {
     fn disturbance(&self) -> Arc<dyn Disturbance> {
@@ -182,13 +237,18 @@ impl Fault for DisturbTraffic {
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
         fault_context.view.complete().await;
-        let paths = paths(&fault_context.view.snapshot(), &self.witnessed());
-        self.paths = dialling::answered(fault_context, paths).await;
-        fault_context.cluster.traffic()?.disturb(&self.id, &self.fault).await
+        let fault = self.with_new_pods(&fault_context.view.snapshot());
+        let witnessed = self.witnessed();
+        // Another fault may have just replaced a party. If none returns, the proof says that nothing was answered.
+        let some = |now: &Snapshot| at_least_one(paths(now, &witnessed));
+        let _ = fault_context.view.wait_for(BOTH_SIDES, FLOWS_WITHIN, fault_context.progress.as_ref(), some).await;
+        self.before = fault_context.view.snapshot();
+        self.paths = dialling::answered(fault_context, paths(&self.before, &witnessed)).await;
+        fault_context.cluster.traffic()?.disturb(&self.id, &fault).await
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
-        self.effect(fault_context).await.map_or_else(Proof::Missing, Proof::Shown)
+        self.effect_on_current_pods(fault_context).await.map_or_else(Proof::Missing, Proof::Shown)
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
@@ -212,9 +272,7 @@ impl Disturbance for TrafficDisturbed {
     /// The sources are its targets.
     fn impact(&self, pod: &Pod) -> Option<Impact> {
         let includes = |party: &Party| match party {
-            Party::Pod { namespace, name } => {
-                pod.metadata.namespace.as_ref() == Some(namespace) && pod.metadata.name.as_ref() == Some(name)
-            }
+            Party::Pod { .. } | Party::Workload { .. } => party.names(&identity(pod)),
             Party::Node { name } => pod.spec.as_ref().is_some_and(|spec| spec.node_name.as_ref() == Some(name)),
             // Sources are given by address only to cover the pods of all nodes.
             Party::Address { .. } => true,

@@ -18,13 +18,13 @@ use std::time::Duration;
 findings! {
     ClaimsGone { claims: usize } = "claims-gone"
         => format!("no pod runs and {} {} gone", plural(*claims, "claim"), is(*claims as u64));
-    NewVolumes { pods: i32 } = "new-volumes"
+    pub NewVolumes { pods: i32 } = "new-volumes"
         => format!("new volumes are bound for {}", plural(pods.unsigned_abs() as usize, "pod"));
     NoClaims { stateful_set: String } = "no-claims" => format!("the pods of {stateful_set} had no claims to lose");
 }
 
 /// Pods may be slow to terminate and to start again.
-const SHOWS_WITHIN: Duration = Duration::from_secs(180);
+pub(crate) const SHOWS_WITHIN: Duration = Duration::from_secs(180);
 
 /// Deletes the claims of a StatefulSet with everything on them.
 pub struct LoseVolumes {
@@ -86,7 +86,7 @@ impl LoseVolumes {
 }
 
 /// The claims that the StatefulSet created for this pod. Other claims are not recreated, and may hold backups.
-fn own_claims(pod: &Pod) -> Vec<String> {
+pub(crate) fn own_claims(pod: &Pod) -> Vec<String> {
     let end = format!("-{}", pod.name_any());
     volumes::claims_of(pod).into_iter().filter(|claim| claim.ends_with(&end)).collect()
 }

@@ -112,6 +112,17 @@ pub fn pods_of(workload: &contract::workload::WorkloadEntry, snapshot: &Snapshot
     pods.cloned().collect()
 }
 
+/// The statuses of the pod's containers, with its init containers and sidecars.
+pub fn statuses(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
+    let lists = pod.status.iter().flat_map(|status| [&status.init_container_statuses, &status.container_statuses]);
+    lists.flatten().flatten()
+}
+
+/// Whether the container has started and not ended.
+pub fn is_running(container: &ContainerStatus) -> bool {
+    container.state.as_ref().is_some_and(|state| state.running.is_some())
+}
+
 /// Whether the pod is Ready and not terminating.
 pub fn is_ready(pod: &Pod) -> bool {
     let conditions = pod.status.as_ref().and_then(|status| status.conditions.as_ref());

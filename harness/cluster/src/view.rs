@@ -54,6 +54,14 @@ pub struct Snapshot {
     pub nodes: Vec<Arc<Node>>,
 }
 
+impl Snapshot {
+    /// The current pod of that name.
+    pub fn pod(&self, namespace: &str, name: &str) -> Option<&Arc<Pod>> {
+        let mut named = self.pods.iter().filter(|pod| pod.metadata.name.as_deref() == Some(name));
+        named.find(|pod| pod.metadata.namespace.as_deref() == Some(namespace))
+    }
+}
+
 impl View {
     /// Starts the watches. Existing objects appear once the initial lists have arrived, which conditions wait for.
     pub fn watch(access: &Access) -> Self {

@@ -7,13 +7,14 @@
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
 use embedded_apimachinery::delays::Delay;
 use embedded_node::agent::load::Load;
 use embedded_node::image::{Catalogue, LateImages};
 use embedded_node::runtime::written::WrittenFile;
+use embedded_processes::{ProcessRequest, ProcessState};
 use embedded_traffic::activity::Activity;
 use embedded_traffic::{Counters, TrafficFault};
 use serde::de::DeserializeOwned;
@@ -36,6 +37,16 @@ pub struct ContainerId {
     pub container: String,
 }
 
+/// A pod whose containers are to be killed, and for how long none of them may start.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Kill {
+    pub namespace: String,
+    pub pod: String,
+    pub uid: String,
+    pub down_for: Duration,
+}
+
 /// A request to a cluster's server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "op", rename_all = "kebab-case")]
@@ -46,6 +57,10 @@ pub enum Request {
     HoldContainer(ContainerId),
     /// Lets a held container be restarted.
     ReleaseContainer(ContainerId),
+    /// Kills all containers of a pod; the reply is how many have died.
+    KillPod(Kill),
+    /// Pauses, resumes or looks at a process; the reply is the [`ProcessState`] that it had.
+    Process(ProcessRequest<ContainerId>),
     /// What is in the places to which a container may write; the reply is a list of [`WrittenFile`]s.
     WrittenFiles(ContainerId),
     /// Powers off a node: its containers die at once, and its kubelet and its pods' traffic stop.
@@ -135,6 +150,14 @@ impl Client {
 
     pub async fn hold_container(&self, container: ContainerId) -> Result<()> {
         self.request(&Request::HoldContainer(container)).await
+    }
+
+    pub async fn kill_pod(&self, kill: Kill) -> Result<usize> {
+        self.request(&Request::KillPod(kill)).await
+    }
+
+    pub async fn process(&self, request: ProcessRequest<ContainerId>) -> Result<ProcessState> {
+        self.request(&Request::Process(request)).await
     }
 
     pub async fn fill_volume(&self, volume: &str, is_full: bool) -> Result<()> {
@@ -269,7 +292,13 @@ pub trait NodeFaults: Send + Sync {
     async fn hold(&self, container: &ContainerId) -> Result<(), String>;
 
     /// Lets a held container be restarted.
-    async fn release(&self, container: &ContainerId) -> Result<(), String>;
+    async fn release(&self, container: &ContainerId);
+
+    /// Kills all containers of a pod (SIGKILL), and returns their number when they are dead.
+    async fn kill(&self, kill: &Kill) -> Result<usize, String>;
+
+    /// Acts on a process, and returns the state that it had before.
+    fn process(&self, request: &ProcessRequest<ContainerId>) -> Result<ProcessState, String>;
 
     /// Powers off a node: on return its containers are dead, and it and its pods are unreachable. Idempotent.
     async fn stop_node(&self, node: &str) -> Result<(), String>;
@@ -364,7 +393,12 @@ impl Server {
         match serde_json::from_str(line).map_err(|error| format!("not a request: {error}"))? {
             Request::Info => value(&self.info),
             Request::HoldContainer(container) => self.nodes.hold(&container).await.and_then(value),
-            Request::ReleaseContainer(container) => self.nodes.release(&container).await.and_then(value),
+            Request::ReleaseContainer(container) => {
+                self.nodes.release(&container).await;
+                Ok(Value::Null)
+            }
+            Request::KillPod(kill) => self.nodes.kill(&kill).await.and_then(value),
+            Request::Process(request) => self.nodes.process(&request).and_then(value),
             Request::WrittenFiles(container) => self.nodes.written(&container).await.and_then(value),
             Request::StopNode { node } => self.nodes.stop_node(&node).await.and_then(value),
             Request::FreezeNode { node } => self.nodes.freeze_node(&node).await.and_then(value),
@@ -502,8 +536,14 @@ mod tests {
             Ok(0)
         }
 
-        async fn release(&self, _: &ContainerId) -> Result<(), String> {
-            Ok(())
+        async fn release(&self, _: &ContainerId) {}
+
+        async fn kill(&self, _: &Kill) -> Result<usize, String> {
+            Ok(0)
+        }
+
+        fn process(&self, _: &ProcessRequest<ContainerId>) -> Result<ProcessState, String> {
+            Ok(ProcessState::Missing)
         }
 
         async fn stop_node(&self, node: &str) -> Result<(), String> {

@@ -14,9 +14,10 @@ use embedded_node::agent::NodeAgent;
 use embedded_node::agent::load::Load;
 use embedded_node::agent::power::Phase;
 use embedded_node::runtime::written::WrittenFile;
+use embedded_processes::{ProcessRequest, ProcessState};
 use embedded_traffic::{Effect, Party, TrafficFault};
 
-use crate::admin::{ContainerId, NodeFaults};
+use crate::admin::{ContainerId, Kill, NodeFaults};
 use crate::separate_volumes;
 
 /// The faults of a cluster's nodes.
@@ -34,8 +35,17 @@ impl NodeFaults for Faults {
         self.agent.hold(&target.namespace, &target.pod, &target.container).await
     }
 
-    async fn release(&self, target: &ContainerId) -> Result<(), String> {
-        self.agent.release(&target.namespace, &target.pod, &target.container).await
+    async fn release(&self, target: &ContainerId) {
+        self.agent.release(&target.namespace, &target.pod, &target.container).await;
+    }
+
+    async fn kill(&self, kill: &Kill) -> Result<usize, String> {
+        self.agent.kill(&kill.namespace, &kill.pod, &kill.uid, kill.down_for).await
+    }
+
+    fn process(&self, request: &ProcessRequest<ContainerId>) -> Result<ProcessState, String> {
+        let ContainerId { namespace, pod, container } = &request.container;
+        self.agent.process(namespace, pod, container, request.process.as_deref(), request.action)
     }
 
     async fn stop_node(&self, node: &str) -> Result<(), String> {

@@ -64,6 +64,10 @@ impl Holds {
         persisted
     }
 
+    pub fn has(&self, container: &Container) -> bool {
+        self.held.contains_key(container)
+    }
+
     /// Sends SIGSTOP to new processes in held containers.
     pub fn stop_new_processes(&mut self, proc: &Path) {
         if self.held.is_empty() {
@@ -133,7 +137,8 @@ pub fn processes(proc: &Path, container: &Container) -> Response {
     Response::Processes { running: running.len(), still: still.len() }
 }
 
-fn container_processes(proc: &Path, container: &Container) -> Vec<Process> {
+/// The living processes of a container.
+pub fn container_processes(proc: &Path, container: &Container) -> Vec<Process> {
     let all = processes::all(proc).into_iter();
     all.filter(|process| process.container == *container && !process.is_dead()).collect()
 }

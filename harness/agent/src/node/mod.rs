@@ -1,7 +1,7 @@
 //! `agent node`: the node agent. Performs operations on one node's pods that the Kubernetes API does not offer, under a
 //! lease.
 //!
-//! - [`processes`]: maps processes to containers; [`hold`]: holds containers down
+//! - [`processes`]: maps processes to containers; [`hold`]: holds containers down; [`pause`]: pauses processes
 //! - [`traffic`]: network faults in pods; [`netns`]: enters their network namespaces
 //!
 //! It runs privileged, since it must see and signal the node's processes. All faults are healed when no request arrives
@@ -9,6 +9,7 @@
 
 mod hold;
 mod netns;
+mod pause;
 mod processes;
 mod traffic;
 
@@ -19,12 +20,15 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
-use gauntlet_core::node_agent::{Request, Response};
+use embedded_processes::ProcessRequest;
+use gauntlet_core::node_agent::{Container, Request, Response};
+use serde::Deserialize;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 
 use crate::lifecycle;
 use hold::Holds;
+use pause::Pauses;
 use traffic::Faults;
 
 /// Interval between scans for new processes in held containers: shorter than a program's startup time.
@@ -126,10 +130,19 @@ async fn serve(args: ServeArgs) -> Result<()> {
     served
 }
 
+/// A line that the agent receives. Requests about single processes are the same as for embedded nodes.
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum Asked {
+    Node(Request),
+    Process(ProcessRequest<Container>),
+}
+
 /// The faults in effect on this node, and the lease.
 struct Node {
     proc: PathBuf,
     holds: Mutex<Holds>,
+    pauses: Mutex<Pauses>,
     faults: Mutex<Faults>,
     lease: Duration,
     /// When the lease was last renewed.
@@ -145,6 +158,7 @@ impl Node {
         Ok(Self {
             proc: args.proc.clone(),
             holds: Mutex::new(Holds::new(args.held.clone())),
+            pauses: Mutex::new(Pauses::new(args.held.with_extension("paused"))),
             faults: Mutex::new(Faults::new(&args.run)?),
             lease: Duration::from_secs(args.lease_seconds),
             renewed_at: Mutex::new(Instant::now()),
@@ -172,8 +186,9 @@ impl Node {
     fn heal_all(&self, why: &str) {
         let released = lock(&self.holds).release_all(&self.proc);
         let removed = lock(&self.faults).remove_all();
-        if released + removed > 0 {
-            tracing::info!(why, released, removed, "all faults are healed");
+        let resumed = lock(&self.pauses).resume_all(&self.proc);
+        if released + removed + resumed > 0 {
+            tracing::info!(why, released, removed, resumed, "all faults are healed");
         }
     }
 
@@ -181,7 +196,7 @@ impl Node {
         let (reader, mut writer) = stream.into_split();
         let mut line = String::new();
         BufReader::new(reader).read_line(&mut line).await.context("the request could not be read")?;
-        let answer = match serde_json::from_str::<Request>(&line) {
+        let answer = match serde_json::from_str::<Asked>(&line) {
             Err(error) => Response::Failed(format!("the request cannot be parsed: {error}")),
             Ok(request) => {
                 *lock(&self.renewed_at) = Instant::now();
@@ -196,7 +211,14 @@ impl Node {
         writer.write_all(format!("{answer}\n").as_bytes()).await.context("the client has disconnected")
     }
 
-    fn handle(&self, request: Request) -> Result<Response> {
+    fn handle(&self, asked: Asked) -> Result<Response> {
+        let request = match asked {
+            Asked::Node(request) => request,
+            Asked::Process(request) => {
+                let is_held = lock(&self.holds).has(&request.container);
+                return lock(&self.pauses).handle(&self.proc, is_held, request);
+            }
+        };
         match request {
             Request::Renew => {}
             Request::Hold(container) => lock(&self.holds).hold(&self.proc, container)?,

@@ -1,4 +1,4 @@
-//! Pods that are deleted by force.
+//! Pods that are killed.
 
 use crate::support::{DEADLINE, Outcome, check, cluster_test, shown, text};
 use gauntlet_chaos::fault::FaultContext;

@@ -7,6 +7,7 @@ mod kill;
 mod kind;
 mod node_agents;
 mod outage;
+mod overlap;
 mod support;
 mod traffic;
 
@@ -23,5 +24,6 @@ fn main() -> std::process::ExitCode {
         node_agents::tests(),
         cut_file::tests(),
         kill::tests(),
+        overlap::tests(),
     ])
 }

@@ -1,7 +1,7 @@
 //! Faults injected by node agents, on a cluster that is accessed through the kubeconfig provider.
 
 use crate::support::{Outcome, check, cluster_test, reaches, run_pods, shown, text};
-use crate::traffic;
+use crate::{overlap, traffic};
 use gauntlet_chaos::fault::{Fault, FaultContext};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::inject;
@@ -33,6 +33,8 @@ async fn all(fault_context: &FaultContext) -> Outcome {
     a_container_is_killed_and_kept_down(&fault_context).await?;
     fault_that_ended_early_is_an_error(&fault_context, &provider).await?;
     traffic::another_process_heals_what_is_left(&fault_context).await?;
+    overlap::a_pause_is_proven_and_healed(&fault_context).await?;
+    overlap::faults_of_a_killed_pod_are_healed(&fault_context).await?;
     fault_context.cluster.shutdown().await.map_err(text)
 }
 

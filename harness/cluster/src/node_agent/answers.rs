@@ -1,5 +1,6 @@
-//! Interprets a node agent's response when a fault is healed.
+//! Interprets a node agent's responses.
 
+use embedded_processes::ProcessState;
 use gauntlet_core::Error;
 use gauntlet_core::node_agent::Response;
 use std::time::Duration;
@@ -26,6 +27,16 @@ pub fn was_kept_down(node: &str, container: &str, answer: &Response) -> Result<(
              it was paused, because the node was busy"
         ))),
         _ => Ok(()),
+    }
+}
+
+/// The state of the one process that a request was about.
+pub fn process_state(node: &str, answer: &Response) -> Result<ProcessState, Error> {
+    match answer {
+        Response::NotInEffect | Response::Processes { running: 0, still: 0 } => Ok(ProcessState::Missing),
+        Response::Processes { running: 0, .. } => Ok(ProcessState::Paused),
+        Response::Processes { .. } => Ok(ProcessState::Running),
+        other => Err(unexpected(node, other)),
     }
 }
 

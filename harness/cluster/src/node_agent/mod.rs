@@ -14,21 +14,22 @@ use crate::access::Access;
 use crate::apply;
 use crate::exec::{self, ContainerRef};
 use crate::progress::Logged;
-use crate::provider::beyond_api::{Containers, Traffic};
+use crate::provider::beyond_api::{Containers, ProcessAction, ProcessRequest, ProcessState, Traffic};
 use crate::ready;
 use crate::traffic::{Counters, DialOutcome, TrafficFault};
 use crate::view::{Snapshot, View};
-use answers::{unexpected, was_in_effect, was_kept_down};
+use answers::{process_state, unexpected, was_in_effect, was_kept_down};
 use async_trait::async_trait;
 use futures::future::join_all;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::node_agent::{Container, Request, Response, Rule};
 use gauntlet_core::{Capability, Error};
-use k8s_openapi::api::core::v1::{Namespace, Pod};
+use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, ResourceExt};
-use std::collections::BTreeMap;
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::task::JoinSet;
@@ -70,6 +71,8 @@ struct Inner {
     view: View,
     /// The node and identity of each held container, recorded when it was held.
     held: Mutex<BTreeMap<Held, (String, Container)>>,
+    /// The processes that this program has paused, by container and name.
+    paused: Mutex<BTreeSet<(Container, Option<String>)>>,
     active: Mutex<BTreeMap<String, ActiveFault>>,
 }
 
@@ -79,7 +82,7 @@ type Held = (String, String, String);
 /// An active traffic fault.
 struct ActiveFault {
     fault: TrafficFault,
-    /// The rules last sent to each node.
+    /// The rules last sent to each node; none for a node that may have some, but has not confirmed them.
     sent: BTreeMap<String, Vec<Rule>>,
 }
 
@@ -136,6 +139,7 @@ impl NodeAgents {
             namespace: manifest::namespace(run),
             view: View::watch(access),
             held: Mutex::default(),
+            paused: Mutex::default(),
             active: Mutex::default(),
         });
         let mut renewal = JoinSet::new();
@@ -168,15 +172,53 @@ impl Containers for NodeAgents {
         self.inner.request(&node, &Request::Hold(target)).await.map(drop)
     }
 
+    async fn kill(&self, namespace: &str, pod: &str, uid: &str, down_for: Duration) -> Result<usize, Error> {
+        let (node, _) = self.inner.place_of(namespace, pod).await?;
+        let found = self.inner.view.snapshot().pods.into_iter().find(|pod| pod.uid().as_deref() == Some(uid));
+        let found = found.ok_or_else(|| Error::harness(format!("pod {pod} has been replaced")))?;
+        let mut holds = Vec::new();
+        for status in ready::statuses(&found).filter(|status| ready::is_running(status)) {
+            let target = Container { pod: uid.to_owned(), container: status.name.clone() };
+            tokio::spawn(release_later(Arc::downgrade(&self.inner), node.clone(), target.clone(), down_for));
+            holds.push(Request::Hold(target));
+        }
+        let answers = join_all(holds.iter().map(|hold| self.inner.request(&node, hold))).await;
+        answers.into_iter().collect::<Result<Vec<Response>, Error>>().map(|answers| answers.len())
+    }
+
+    async fn process(&self, request: ProcessRequest<ContainerRef<'_>>) -> Result<ProcessState, Error> {
+        let ProcessRequest { container: ContainerRef { namespace, pod, container }, process, action } = request;
+        let Some((node, pod)) = place(&self.inner.view.snapshot(), namespace, pod) else {
+            return Ok(ProcessState::Missing);
+        };
+        let request = ProcessRequest { container: Container { pod, container: container.to_owned() }, process, action };
+        let answer = self.inner.request(&node, &request).await?;
+        let state = process_state(&node, &answer)?;
+        let key = (request.container, request.process);
+        let mut paused = self.inner.paused.lock().await;
+        if action == ProcessAction::Pause {
+            paused.insert(key);
+        } else if action == ProcessAction::Resume && paused.remove(&key) {
+            was_in_effect(&node, &answer)?;
+        }
+        Ok(state)
+    }
+
     async fn release(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error> {
         let key = (namespace.to_owned(), pod.to_owned(), container.to_owned());
         let mut held = self.inner.held.lock().await;
+        let now = place(&self.inner.view.snapshot(), namespace, pod);
         let Some((node, target)) = held.get(&key).cloned() else {
             // An earlier process may have held it.
-            let (node, pod) = self.inner.place_of(namespace, pod).await?;
+            let Some((node, pod)) = now else { return Ok(()) };
             let target = Container { pod, container: container.to_owned() };
             return self.inner.request(&node, &Request::Release(target)).await.map(drop);
         };
+        if now.is_none_or(|(_, uid)| uid != target.pod) {
+            held.remove(&key);
+            tokio::spawn(release_later(Arc::downgrade(&self.inner), node, target, SEEN_WITHIN));
+            return Ok(());
+        }
         let answer = self.inner.request(&node, &Request::Release(target)).await?;
         held.remove(&key);
         was_in_effect(&node, &answer)?;
@@ -222,15 +264,19 @@ impl Traffic for NodeAgents {
         let nodes: Vec<String> = known.sent.keys().cloned().collect();
         let asked = join_all(nodes.iter().map(|node| self.inner.request(node, &request))).await;
         let answers = asked.into_iter().collect::<Result<Vec<Response>, Error>>()?;
-        active.remove(id);
-        nodes.iter().zip(&answers).try_for_each(|(node, answer)| was_in_effect(node, answer))
+        let sent = active.remove(id).map(|known| known.sent).unwrap_or_default();
+        let mut confirmed = sent.iter().zip(&answers).filter(|((_, rules), _)| !rules.is_empty());
+        confirmed.try_for_each(|((node, _), answer)| was_in_effect(node, answer))
     }
 
     async fn counters(&self, id: &str) -> Result<Counters, Error> {
         let active = self.inner.active.lock().await;
         let known = active.get(id).ok_or_else(|| Error::harness(format!("there is no fault {id}")))?;
         let mut sum = Counters { seen: 0, dropped: 0, delayed: 0 };
-        for node in known.sent.keys() {
+        for (node, rules) in &known.sent {
+            if rules.is_empty() {
+                continue;
+            }
             match self.inner.request(node, &Request::Count { id: id.to_owned() }).await? {
                 Response::Packets { seen, dropped } => {
                     sum.seen += seen;
@@ -255,13 +301,8 @@ impl Traffic for NodeAgents {
 impl Inner {
     /// Node and UID of a pod.
     async fn place_of(&self, namespace: &str, name: &str) -> Result<(String, String), Error> {
-        let named = |pod: &&Arc<Pod>| pod.name_any() == name && pod.namespace().as_deref() == Some(namespace);
         let what = format!("{namespace}/{name} to be on a node");
-        let on_a_node = |snapshot: &Snapshot| {
-            let pod = snapshot.pods.iter().find(named).ok_or("there is no such pod")?;
-            let node = pod.spec.as_ref().and_then(|spec| spec.node_name.clone());
-            node.zip(pod.uid()).ok_or_else(|| "it is not scheduled".to_owned())
-        };
+        let on_a_node = |now: &Snapshot| place(now, namespace, name).ok_or_else(|| "no node has such a pod".to_owned());
         self.view.until(&what, SEEN_WITHIN, &Logged, on_a_node).await
     }
 
@@ -280,7 +321,7 @@ impl Inner {
         agent_pods.filter_map(|pod| Some((pod.spec.as_ref()?.node_name.clone()?, pod.name_any()))).collect()
     }
 
-    async fn request(&self, node: &str, request: &Request) -> Result<Response, Error> {
+    async fn request(&self, node: &str, request: &(impl Serialize + Sync)) -> Result<Response, Error> {
         let doing = || format!("cannot ask the agent on {node}");
         let text = serde_json::to_string(request).with_context(doing)?;
         let mut last = Error::harness(format!("{}: none runs there", doing()));
@@ -350,6 +391,9 @@ impl Inner {
                 if rules == known.sent {
                     continue;
                 }
+                for node in rules.keys() {
+                    known.sent.entry(node.clone()).or_default();
+                }
                 match self.send_rules(id, &known.sent, &rules).await {
                     Ok(()) => known.sent = rules,
                     // The next change tries again: a pod has an address before it has processes.
@@ -357,6 +401,22 @@ impl Inner {
                 }
             }
         }
+    }
+}
+
+/// Node and UID of the pod, if it exists and is scheduled.
+fn place(snapshot: &Snapshot, namespace: &str, name: &str) -> Option<(String, String)> {
+    let pod = snapshot.pod(namespace, name)?;
+    pod.spec.as_ref()?.node_name.clone().zip(pod.uid())
+}
+
+/// Ends the hold of a container whose pod is deleted. If this program ends first, the agent's lease does that.
+async fn release_later(agents: Weak<Inner>, node: String, container: Container, after: Duration) {
+    tokio::time::sleep(after).await;
+    if let Some(agents) = agents.upgrade()
+        && let Err(error) = agents.request(&node, &Request::Release(container)).await
+    {
+        tracing::debug!(error = error.message, "the container of a deleted pod was not released");
     }
 }
 

@@ -3,7 +3,7 @@
 //! Packets to a pod are matched on ingress, where the sender's address is visible even if they were sent to a Service.
 //! Packets to any other destination are matched on egress. So each packet is matched once.
 
-use crate::traffic::{Effect, Party, TrafficFault};
+use crate::traffic::{Effect, Party, TrafficFault, identity};
 use crate::view::Snapshot;
 use embedded_traffic::rules;
 use gauntlet_core::node_agent::{Direction, Rule};
@@ -87,8 +87,8 @@ fn drops(fault: &TrafficFault, direction: Direction, peers: &[&str]) -> Vec<Stri
 
 fn party_members(party: &Party, snapshot: &Snapshot) -> Vec<Member> {
     match party {
-        Party::Pod { namespace, name } => {
-            let named = |pod: &&Pod| pod.name_any() == *name && pod.namespace().as_ref() == Some(namespace);
+        Party::Pod { .. } | Party::Workload { .. } => {
+            let named = |pod: &&Pod| party.names(&identity(pod));
             snapshot.pods.iter().map(AsRef::as_ref).filter(named).filter_map(member).collect()
         }
         Party::Node { name: node } => {

@@ -2,14 +2,16 @@
 //!
 //! Healing a fault that is not in effect is not an error.
 
+use crate::exec::ContainerRef;
 use crate::traffic::{Counters, DialOutcome, Effect, TrafficFault};
 use async_trait::async_trait;
+pub use embedded_processes::{ProcessAction, ProcessRequest, ProcessState};
 use gauntlet_core::Error;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// Containers can be killed and kept down.
+/// Containers can be killed and kept down, and their processes paused.
 #[async_trait]
 pub trait Containers: Send + Sync {
     /// Kills the container's process and keeps it from starting again.
@@ -18,7 +20,20 @@ pub trait Containers: Send + Sync {
     /// There is no such container, or its node refuses.
     async fn hold(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error>;
 
-    /// Lets a held container start again.
+    /// Kills all containers of the pod with this uid (SIGKILL), and returns how many ran. None of them starts again for
+    /// `down_for`, which ends by itself.
+    ///
+    /// # Errors
+    /// There is no such pod, or its node does not answer.
+    async fn kill(&self, namespace: &str, pod: &str, uid: &str, down_for: Duration) -> Result<usize, Error>;
+
+    /// Pauses, resumes or looks at a process, and returns the state that it had before.
+    ///
+    /// # Errors
+    /// Its node refuses, or the process was resumed prematurely.
+    async fn process(&self, request: ProcessRequest<ContainerRef<'_>>) -> Result<ProcessState, Error>;
+
+    /// Lets a held container start again. A hold ends with its pod, and never affects a new pod of that name.
     ///
     /// # Errors
     /// Its node refuses, or the container was released prematurely.

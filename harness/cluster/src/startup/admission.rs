@@ -1,7 +1,8 @@
 //! Whether a container may have failed because NetworkPolicies admitted its pod only some time after its start.
 
-use super::problems::{Problem, statuses};
+use super::problems::Problem;
 use crate::provider::Cluster;
+use crate::ready::statuses;
 use crate::view::Snapshot;
 use gauntlet_core::manifests::selector::matches;
 use gauntlet_core::startup::StartupCause;

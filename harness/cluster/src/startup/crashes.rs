@@ -1,7 +1,7 @@
 //! Containers that have crashed, whether their node restarts them or their job creates another pod.
 
-use super::problems::{Problem, WorkloadRef, has_succeeded, statuses};
-use crate::ready::is_finished;
+use super::problems::{Problem, WorkloadRef, has_succeeded};
+use crate::ready::{is_finished, statuses};
 use crate::view::Snapshot;
 use gauntlet_core::startup::StartupCause;
 use kube::ResourceExt;

@@ -2,8 +2,9 @@
 
 use super::DNS_CACHED_FOR;
 use super::admission::{first_start, gave_up_early, may_be_too_early};
-use super::problems::{Problem, statuses};
+use super::problems::Problem;
 use crate::provider::Cluster;
+use crate::ready::statuses;
 use crate::view::Snapshot;
 use gauntlet_core::duration::micros;
 use gauntlet_core::startup::{Delay, DelayKind, StartupCause};

@@ -1,11 +1,11 @@
 //! Whether to wait for a job to complete: with a stand-in its completion proves nothing, and some commands never exit.
 
 use super::endless::endless;
-use super::problems::{WorkloadRef, statuses};
+use super::problems::WorkloadRef;
 use super::standstill::runs;
 use super::steady::unmet_conditions;
 use crate::images::{ENDS, PROGRAM};
-use crate::ready::{find, is_ready, job_condition};
+use crate::ready::{find, is_ready, job_condition, statuses};
 use crate::view::Snapshot;
 use k8s_openapi::api::core::v1::{Container, Pod};
 use k8s_openapi::jiff::Timestamp;

@@ -1,7 +1,7 @@
 //! What keeps a workload from starting, as the cluster shows it at one moment.
 
 use super::references::Existing;
-use crate::ready::{counts, find, is_finished, is_ready, is_run_by, job_condition, pod_problem};
+use crate::ready::{counts, find, is_finished, is_ready, is_run_by, job_condition, pod_problem, statuses};
 use crate::view::Snapshot;
 use gauntlet_core::duration::micros;
 use gauntlet_core::manifests::Manifest;
@@ -314,14 +314,6 @@ pub(super) fn without_claimed_volumes(set: &StatefulSetSpec) -> Option<PodSpec> 
 
 pub(super) fn has_succeeded(pod: &Pod) -> bool {
     pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Succeeded")
-}
-
-/// The pod's container statuses, init containers first, in the order in which they run.
-pub(super) fn statuses(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
-    let status = pod.status.as_ref();
-    let initial = status.and_then(|status| status.init_container_statuses.as_ref());
-    let others = status.and_then(|status| status.container_statuses.as_ref());
-    initial.into_iter().chain(others).flatten()
 }
 
 fn unscheduled(pod: &Pod) -> Option<StartupCause> {

@@ -4,8 +4,8 @@
 
 use super::STILL_FOR;
 use super::job_log::JobLog;
-use super::problems::{Problem, WorkloadRef, has_succeeded, statuses};
-use crate::ready::{is_finished, is_ready};
+use super::problems::{Problem, WorkloadRef, has_succeeded};
+use crate::ready::{is_finished, is_ready, statuses};
 use crate::view::Snapshot;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, Probe};
 use kube::ResourceExt;

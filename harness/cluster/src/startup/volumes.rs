@@ -1,8 +1,8 @@
 //! Pods that wait for a volume which a pod of the same workload holds on another node.
 
-use super::problems::{WorkloadRef, statuses};
+use super::problems::WorkloadRef;
 use super::references::Existing;
-use crate::ready::is_ready;
+use crate::ready::{is_ready, statuses};
 use crate::view::Snapshot;
 use gauntlet_core::startup::StartupCause;
 use k8s_openapi::api::core::v1::Pod;

@@ -4,6 +4,7 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::fmt;
 
 /// What happens to the traffic between two groups of parties.
@@ -28,6 +29,8 @@ pub struct TrafficFault {
 pub enum Party {
     /// A pod, whatever its address.
     Pod { namespace: String, name: String },
+    /// The current and future pods of a workload as [`workload_of`] names it, `except` those with these uids or names.
+    Workload { namespace: String, workload: String, except: Vec<String> },
     /// A node and all pods on it.
     Node { name: String },
     /// An IP address or a CIDR block.
@@ -76,6 +79,37 @@ impl Party {
     pub fn address(address: impl Into<String>) -> Self {
         Self::Address { address: address.into() }
     }
+
+    /// Whether the party means this pod, by its name or by its workload.
+    pub fn names(&self, pod: &PodIdentity) -> bool {
+        match self {
+            Self::Pod { namespace, name } => *namespace == pod.namespace && *name == pod.name,
+            Self::Workload { namespace, workload, except } => {
+                let is_excepted = except.contains(&pod.uid) || except.contains(&pod.name);
+                *namespace == pod.namespace && pod.workload.as_ref() == Some(workload) && !is_excepted
+            }
+            Self::Node { .. } | Self::Address { .. } => false,
+        }
+    }
+}
+
+/// What parties know a pod by.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct PodIdentity {
+    pub namespace: String,
+    pub name: String,
+    pub uid: String,
+    /// See [`workload_of`]; `None` for a pod without an owner.
+    pub workload: Option<String>,
+}
+
+/// A pod's workload as `KIND/NAME`, from the kind and name of its owner, and from its labels.
+pub fn workload_of(kind: &str, name: &str, labels: &BTreeMap<String, String>) -> String {
+    let hash = labels.get("pod-template-hash").filter(|_| kind == "ReplicaSet");
+    match hash.and_then(|hash| name.strip_suffix(hash.as_str())?.strip_suffix('-')) {
+        Some(deployment) => format!("Deployment/{deployment}"),
+        None => format!("{kind}/{name}"),
+    }
 }
 
 /// The party's name in reports and errors, as in `shop/db-0`, `node node-1` or `10.0.0.0/8`.
@@ -83,6 +117,7 @@ impl fmt::Display for Party {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Pod { namespace, name } => write!(f, "{namespace}/{name}"),
+            Self::Workload { namespace, workload, .. } => write!(f, "{workload} in {namespace}"),
             Self::Node { name } => write!(f, "node {name}"),
             Self::Address { address } => f.write_str(address),
         }
@@ -93,6 +128,25 @@ impl fmt::Display for Party {
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn a_workload_names_its_own_pods_but_for_the_exceptions() {
+        let except = vec!["old".to_owned(), "other-side".to_owned()];
+        let party = Party::Workload { namespace: "ns".into(), workload: "Deployment/web".into(), except };
+        let labels = BTreeMap::from([("pod-template-hash".to_owned(), "5f".to_owned())]);
+        for (namespace, name, uid, (kind, owner), expected) in [
+            ("ns", "a", "new", ("ReplicaSet", "web-5f"), true),
+            ("ns", "a", "old", ("ReplicaSet", "web-5f"), false),
+            ("ns", "other-side", "new", ("ReplicaSet", "web-5f"), false),
+            ("ns", "a", "new", ("ReplicaSet", "web-admin-5f"), false),
+            ("ns", "a", "new", ("Job", "web"), false),
+            ("bank", "a", "new", ("ReplicaSet", "web-5f"), false),
+        ] {
+            let workload = Some(workload_of(kind, owner, &labels));
+            let pod = PodIdentity { namespace: namespace.into(), name: name.into(), uid: uid.into(), workload };
+            assert_eq!(party.names(&pod), expected, "{pod:?}");
+        }
+    }
 
     #[test]
     fn a_fault_has_a_stable_form_in_json() {

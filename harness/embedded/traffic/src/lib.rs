@@ -10,4 +10,4 @@ pub mod activity;
 pub mod fault;
 pub mod rules;
 
-pub use fault::{Counters, Effect, Party, TrafficFault};
+pub use fault::{Counters, Effect, Party, PodIdentity, TrafficFault, workload_of};

@@ -3,9 +3,12 @@
 use super::{ENDED_WITHIN, RESERVED_NODE, convert_error, silence};
 use crate::shortcomings::Nodes;
 use async_trait::async_trait;
+use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::host::programs;
 use gauntlet_cluster::provider::Diagnostics;
-use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic, Volumes};
+use gauntlet_cluster::provider::beyond_api::{
+    ApiLifecycle, Containers, NodeLifecycle, PodLoad, ProcessRequest, ProcessState, Traffic, Volumes,
+};
 use gauntlet_cluster::traffic::{Activity, Counters, DialOutcome, OutsideHost, TrafficFault};
 use gauntlet_cluster::{Access, Cluster, Progress};
 use gauntlet_core::coverage::ContainerFile;
@@ -13,7 +16,7 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::startup::{Delay, DelayKind};
 use gauntlet_core::supply::{Supplies, Supply};
 use gauntlet_core::{Capability, Error};
-use gauntlet_embedded::admin::{Client, ContainerId};
+use gauntlet_embedded::admin::{Client, ContainerId, Kill};
 use gauntlet_embedded::network_faults::{Dial, DialResult};
 use gauntlet_embedded::{ClusterInfo, Handle, Load};
 use gauntlet_histories::checkers::TimeWindow;
@@ -98,6 +101,18 @@ impl Containers for Running {
     async fn hold(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error> {
         let doing = format!("cannot hold {namespace}/{pod} {container}");
         with_timeout(doing, self.admin().hold_container(container_id(namespace, pod, container))).await
+    }
+
+    async fn kill(&self, namespace: &str, pod: &str, uid: &str, down_for: Duration) -> Result<usize, Error> {
+        let kill = Kill { namespace: namespace.to_owned(), pod: pod.to_owned(), uid: uid.to_owned(), down_for };
+        with_timeout(format!("cannot kill {namespace}/{pod}"), self.admin().kill_pod(kill)).await
+    }
+
+    async fn process(&self, request: ProcessRequest<ContainerRef<'_>>) -> Result<ProcessState, Error> {
+        let ProcessRequest { container: ContainerRef { namespace, pod, container }, process, action } = request;
+        let request = ProcessRequest { container: container_id(namespace, pod, container), process, action };
+        let doing = format!("cannot reach a process of {namespace}/{pod} {container}");
+        with_timeout(doing, self.admin().process(request)).await
     }
 
     async fn release(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error> {

@@ -49,6 +49,7 @@ fn crates_depend_only_on_what_the_architecture_allows() {
     let allowed: BTreeMap<&str, &[&str]> = BTreeMap::from([
         // Network faults are the same data everywhere; that crate is pure and depends on no workspace crate.
         ("harness/embedded/traffic", &[][..]),
+        ("harness/embedded/processes", &[]),
         ("harness/api-formats", &[]),
         ("harness/findings", &[]),
         ("harness/histories", &["gauntlet-findings"]),
@@ -61,7 +62,14 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         ("harness/programs", &["embedded-transfer", "gauntlet-core"]),
         (
             "harness/cluster",
-            &["embedded-transfer", "gauntlet-core", "gauntlet-histories", "gauntlet-programs", "embedded-traffic"],
+            &[
+                "embedded-transfer",
+                "gauntlet-core",
+                "gauntlet-histories",
+                "gauntlet-programs",
+                "embedded-processes",
+                "embedded-traffic",
+            ],
         ),
         ("harness/providers/kind", &["gauntlet-core", "gauntlet-cluster", "gauntlet-embedded"]),
         ("harness/providers/kubeconfig", &["gauntlet-core", "gauntlet-cluster"]),
@@ -81,7 +89,7 @@ fn crates_depend_only_on_what_the_architecture_allows() {
                 "gauntlet-chaos",
             ],
         ),
-        ("harness/agent", &["gauntlet-core", "gauntlet-histories", "embedded-traffic"]),
+        ("harness/agent", &["gauntlet-core", "gauntlet-histories", "embedded-processes", "embedded-traffic"]),
         (
             "scenarios",
             &[
@@ -231,14 +239,15 @@ fn only_the_modules_that_escape_control_characters_print() {
     }
 }
 
-/// The engine needs these functions of `gauntlet-chaos`, so visibility cannot keep them from scenarios.
+/// The engine and the interpreter of schedules need these functions, so visibility cannot keep them from scenarios.
 fn scenarios_leave_injecting_and_healing_to_the_engine() {
     let files = rust_files(&root().join("scenarios/src"));
     assert!(!files.is_empty());
-    for file in files {
+    let interpreter = ["experiment", "schedule"].map(|folder| root().join("scenarios/src").join(folder));
+    for file in files.into_iter().filter(|file| !interpreter.iter().any(|folder| file.starts_with(folder))) {
         let text = std::fs::read_to_string(&file).unwrap();
-        for call in ["inject(", "heal(", "heal_all("] {
-            assert!(!text.contains(call), "{} calls `{call})`: use `ScenarioContext::with_fault`", file.display());
+        for call in ["inject(", "heal(", "heal_all(", "_unproven("] {
+            assert!(!text.contains(call), "{} calls `{call})`: use a schedule or `with_fault`", file.display());
         }
     }
 }

@@ -3,7 +3,10 @@
 
 use super::unenforced;
 use async_trait::async_trait;
-use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic, Volumes};
+use gauntlet_cluster::exec::ContainerRef;
+use gauntlet_cluster::provider::beyond_api::{
+    ApiLifecycle, Containers, NodeLifecycle, PodLoad, ProcessRequest, ProcessState, Traffic, Volumes,
+};
 use gauntlet_cluster::provider::{ClusterSpec, Diagnostics};
 use gauntlet_cluster::traffic::{Counters, DialOutcome, OutsideHost, TrafficFault};
 use gauntlet_cluster::{Access, Cluster, Provider};
@@ -156,6 +159,14 @@ impl Cluster for IneffectiveCluster {
 impl Containers for IneffectiveCluster {
     async fn hold(&self, _: &str, _: &str, _: &str) -> Result<(), Error> {
         Ok(())
+    }
+
+    async fn kill(&self, _: &str, _: &str, _: &str, _: Duration) -> Result<usize, Error> {
+        Ok(0)
+    }
+
+    async fn process(&self, _: ProcessRequest<ContainerRef<'_>>) -> Result<ProcessState, Error> {
+        Ok(ProcessState::Running)
     }
 
     async fn release(&self, _: &str, _: &str, _: &str) -> Result<(), Error> {

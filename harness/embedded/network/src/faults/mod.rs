@@ -19,7 +19,7 @@ use std::io;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use embedded_traffic::{Counters, Effect, Party, TrafficFault, rules};
+use embedded_traffic::{Counters, Effect, Party, PodIdentity, TrafficFault, rules};
 use tokio::sync::Mutex;
 
 use crate::address::{CONTROL_PLANE, NODE_CIDR, NodeIndex};
@@ -30,8 +30,8 @@ use crate::nft as tables;
 use check::{check, check_name};
 use delay::{Detour, Wait};
 
-/// Where each pod is, by namespace and name.
-pub(crate) type PodAddresses = BTreeMap<(String, String), Vec<Ipv4Addr>>;
+/// Where each pod is.
+pub(crate) type PodAddresses = Vec<(PodIdentity, Ipv4Addr)>;
 
 /// The nodes by name.
 type Nodes = BTreeMap<String, NodeIndex>;
@@ -75,7 +75,9 @@ impl Faults {
         let doing = || format!("inject a network fault ({name})");
         check(name, &fault).map_err(io::Error::other).doing(doing)?;
         let mut state = self.state.lock().await;
-        if let Some(party) = fault.from.iter().chain(&fault.to).find(|party| !state.knows(party)) {
+        // Some pods of a side may be between two lives.
+        let unknown = [&fault.from, &fault.to].into_iter().find(|side| !side.iter().any(|party| state.knows(party)));
+        if let Some(party) = unknown.and_then(|side| side.first()) {
             return Err(io::Error::other(format!("{party} is not on the network"))).doing(doing);
         }
         let sides = sides(&fault, &state.pods, &state.nodes);
@@ -147,9 +149,9 @@ impl Faults {
 impl State {
     fn knows(&self, party: &Party) -> bool {
         match party {
-            Party::Pod { namespace, name } => self.pods.contains_key(&(namespace.clone(), name.clone())),
+            Party::Pod { .. } => self.pods.iter().any(|(pod, _)| party.names(pod)),
             Party::Node { name: node } => self.nodes.contains_key(node),
-            Party::Address { .. } => true,
+            Party::Workload { .. } | Party::Address { .. } => true,
         }
     }
 }
@@ -175,9 +177,8 @@ fn sides(fault: &TrafficFault, pods: &PodAddresses, nodes: &Nodes) -> Sides {
 
 fn addresses(party: &Party, pods: &PodAddresses, nodes: &Nodes) -> Addresses {
     match party {
-        Party::Pod { namespace, name } => {
-            let found = pods.get(&(namespace.clone(), name.clone()));
-            found.into_iter().flatten().copied().collect()
+        Party::Pod { .. } | Party::Workload { .. } => {
+            pods.iter().filter(|(pod, _)| party.names(pod)).map(|(_, address)| *address).collect()
         }
         Party::Node { name } => {
             let Some(node) = nodes.get(name) else { return Addresses::default() };
@@ -210,7 +211,8 @@ mod tests {
 
     #[test]
     fn parties_stand_for_their_addresses() {
-        let pods = PodAddresses::from([(("ns".into(), "a".into()), vec![Ipv4Addr::new(10, 244, 1, 2)])]);
+        let a = PodIdentity { namespace: "ns".into(), name: "a".into(), ..PodIdentity::default() };
+        let pods = vec![(a, Ipv4Addr::new(10, 244, 1, 2))];
         let nodes = Nodes::from([("node-2".into(), NodeIndex::new(2).unwrap())]);
         let pod = |name: &str| Party::pod("ns", name);
         for (party, expected) in [

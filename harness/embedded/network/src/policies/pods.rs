@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use embedded_apimachinery::Change;
 use embedded_apimachinery::object::{self, Object, list_at};
+use embedded_traffic::{PodIdentity, workload_of};
 use serde_json::Value;
 
 use super::model::Pod;
@@ -35,13 +36,16 @@ impl AttachedPods {
         })
     }
 
-    /// Where each pod is, by namespace and name.
+    /// Where each pod is.
     pub fn addresses(&self) -> PodAddresses {
-        let mut all = PodAddresses::new();
-        for pod in self.attached.values() {
-            all.entry((pod.namespace.clone(), pod.name.clone())).or_default().push(pod.address);
-        }
-        all
+        let placed = self.attached.iter().map(|(uid, pod)| {
+            let owner = self.objects.get(uid).and_then(|object| list_at(object, "/metadata/ownerReferences").first());
+            let workload =
+                owner.map(|it| workload_of(object::str_at(it, "/kind"), object::str_at(it, "/name"), &pod.labels));
+            let namespace = pod.namespace.clone();
+            (PodIdentity { namespace, name: pod.name.clone(), uid: uid.clone(), workload }, pod.address)
+        });
+        placed.collect()
     }
 
     /// Applies the change of a pod's object. Returns whether an attached pod changed in a way that policies see.

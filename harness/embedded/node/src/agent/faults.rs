@@ -1,8 +1,11 @@
-//! Faults in a pod's worker: containers held down, nodes frozen or powered off.
+//! Faults in a pod's worker: containers killed or held down, nodes frozen or powered off.
+
+use std::time::{Duration, Instant};
 
 use embedded_apimachinery::object;
 use tokio::sync::oneshot;
 
+use super::message::Message;
 use super::power::Phase;
 use super::slot::Slot;
 use super::worker::Worker;
@@ -15,6 +18,7 @@ impl Worker {
             return;
         };
         slot.held = true;
+        slot.disturb();
         let Some(running) = slot.running() else {
             let _ = done.send(Ok(()));
             return;
@@ -25,17 +29,30 @@ impl Worker {
         }
     }
 
-    pub(super) fn release(&mut self, container: &str, done: oneshot::Sender<Result<(), String>>) {
-        let slot = self.slots.iter_mut().find(|slot| slot.name == container);
-        let result = match slot {
-            Some(slot) => {
-                slot.held = false;
-                slot.backoff.reset();
-                Ok(())
-            }
-            None => Err(format!("pod {} has no container {container}", object::name(&self.pod))),
-        };
-        let _ = done.send(result);
+    pub(super) fn release(&mut self, container: &str) {
+        self.slots.iter_mut().filter(|slot| slot.name == container).for_each(|slot| slot.held = false);
+    }
+
+    pub(super) fn note_pause(&mut self, container: &str) {
+        self.slots.iter_mut().filter(|slot| slot.name == container).for_each(Slot::disturb);
+    }
+
+    /// Kills all containers at once, and returns their number when they have exited.
+    pub(super) async fn kill(&mut self, uid: &str, down_for: Duration) -> Result<usize, String> {
+        if object::uid(&self.pod) != uid {
+            return Err(format!("pod {} has been replaced", object::name(&self.pod)));
+        }
+        self.killed_until = Some(Instant::now() + down_for);
+        self.slots.iter_mut().for_each(Slot::disturb);
+        let mut victims: Vec<_> = self.slots.iter().filter_map(Slot::running).cloned().collect();
+        for victim in &victims {
+            let signalled = self.node.machine.runtime.signal(&victim.id, nix::libc::SIGKILL).await;
+            signalled.map_err(|error| error.to_string())?;
+        }
+        for victim in &mut victims {
+            let _ = victim.exit.wait_for(Option::is_some).await;
+        }
+        Ok(victims.len())
     }
 
     /// Freezes a container that was being started while its node was frozen.
@@ -75,6 +92,11 @@ impl Worker {
         if let Some(mut sandbox) = self.sandbox.take() {
             for error in sandbox.volumes.lose_power(&self.pod) {
                 tracing::warn!("volumes of pod {}: {error}", object::name(&self.pod));
+            }
+        }
+        while let Ok(message) = self.inbox.try_recv() {
+            if let Message::Release { container } = message {
+                self.release(&container);
             }
         }
         *self.directory.lock() = self.slots.drain(..).map(|slot| (slot.name.clone(), slot)).collect();

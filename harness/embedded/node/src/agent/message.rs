@@ -2,6 +2,7 @@
 
 use crate::probe::Report;
 use embedded_apimachinery::object::Object;
+use std::time::Duration;
 use tokio::sync::oneshot;
 
 /// An event for a pod worker.
@@ -31,7 +32,16 @@ pub enum Message {
     },
     Release {
         container: String,
-        done: oneshot::Sender<Result<(), String>>,
+    },
+    /// A process of the container was paused.
+    Paused {
+        container: String,
+    },
+    /// Kill all containers if the pod has this uid, and start none for a time. The reply is how many ran.
+    Kill {
+        uid: String,
+        down_for: Duration,
+        done: oneshot::Sender<Result<usize, String>>,
     },
 }
 

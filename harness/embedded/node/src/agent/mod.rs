@@ -8,7 +8,7 @@
 //! - `storage`: limits of a pod's files, and the eviction of those that exceed them
 //! - `hooks`: lifecycle hooks; `backoff`: waits between restarts
 //! - [`power`], `switch`, `faults`: nodes that are stopped, frozen, disconnected and brought back, containers that are
-//!   held down
+//!   held down; `containers`: requests to kill, hold and pause them
 //! - [`metrics`]: resource usage of pods and nodes; [`mod@load`]: simulated CPU load
 //! - `references`: the objects that a pod uses; `access`: logs, commands and port-forwarding for the API server
 //! - [`context`], [`network`]: the kubelet's dependencies
@@ -16,6 +16,7 @@
 
 mod access;
 mod backoff;
+mod containers;
 pub mod context;
 mod env;
 mod faults;
@@ -52,7 +53,7 @@ use embedded_apimachinery::Status;
 use embedded_apimachinery::object::{self, Object, ObjectKey};
 use embedded_apimachinery::resource::{CONFIG_MAPS, NODES, PERSISTENT_VOLUME_CLAIMS, PODS, SECRETS};
 use parking_lot::Mutex;
-use tokio::sync::{Notify, mpsc, oneshot};
+use tokio::sync::{Notify, mpsc};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -126,39 +127,6 @@ impl NodeAgent {
         }
         self.workers.close();
         self.workers.wait().await;
-    }
-
-    /// Kills a container's process and keeps it from being restarted. Done when the process is dead.
-    pub async fn hold(&self, namespace: &str, pod: &str, container: &str) -> Result<(), String> {
-        let message = |done| Message::Hold { container: container.to_owned(), done };
-        self.request(namespace, pod, message).await
-    }
-
-    /// Lets a held container be restarted, at once.
-    pub async fn release(&self, namespace: &str, pod: &str, container: &str) -> Result<(), String> {
-        let message = |done| Message::Release { container: container.to_owned(), done };
-        self.request(namespace, pod, message).await
-    }
-
-    async fn request(
-        &self,
-        namespace: &str,
-        pod: &str,
-        message: impl FnOnce(oneshot::Sender<Result<(), String>>) -> Message,
-    ) -> Result<(), String> {
-        let gone = || format!("no node runs pod {namespace}/{pod}");
-        let frozen = |node: &String| self.nodes.get(node).is_some_and(|node| node.power.phase() == Phase::Frozen);
-        let (done, answer) = oneshot::channel();
-        let sent = {
-            let pods = self.pods.lock();
-            let entry = pods.get(&ObjectKey::new(namespace, pod)).ok_or_else(gone)?;
-            if frozen(&entry.node) {
-                return Err(format!("{}, which runs pod {namespace}/{pod}, is frozen", entry.node));
-            }
-            entry.inbox.send(message(done))
-        };
-        sent.map_err(|_| gone())?;
-        answer.await.map_err(|_| gone())?
     }
 
     /// Delivers the changes of all pods, for as long as this runs.

@@ -47,6 +47,8 @@ pub struct Slot {
     pub pulls_since: Option<Instant>,
     /// Set while a fault holds the container down.
     pub held: bool,
+    /// Set if a fault has hit the current or last run. The next one starts at once, and no back-off follows from it.
+    pub is_disturbed: bool,
     /// Set for a completed init container that must run again because the pod has lost its network.
     pub must_rerun: bool,
 }
@@ -98,6 +100,7 @@ impl Slot {
             image_backoff: Backoff::default(),
             pulls_since: None,
             held: false,
+            is_disturbed: false,
             must_rerun: false,
         }
     }
@@ -121,6 +124,12 @@ impl Slot {
     /// Whether the latest run exited with code 0.
     pub fn succeeded(&self) -> bool {
         self.ended().is_some_and(|ended| ended.exit_code == 0)
+    }
+
+    /// Notes that a fault hits the container.
+    pub fn disturb(&mut self) {
+        self.is_disturbed = true;
+        self.backoff.reset();
     }
 
     pub fn wait_for(&mut self, reason: &str, message: impl Into<String>) {

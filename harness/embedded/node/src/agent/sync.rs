@@ -46,6 +46,9 @@ impl Worker {
         if self.removed || object::is_deleting(&self.pod) || self.verdict.is_some() {
             return self.end().await;
         }
+        if let Some(until) = self.killed_until.filter(|until| *until > Instant::now()) {
+            return Next::At(until);
+        }
         let deadline = self.deadline();
         if deadline.is_some_and(|deadline| deadline <= Instant::now()) {
             let text = "Pod was active on the node longer than the specified deadline";
@@ -309,7 +312,8 @@ impl Worker {
         }
         slot.must_rerun = false;
         slot.image_backoff.reset();
-        if let Some(ended) = previous {
+        let was_disturbed = std::mem::take(&mut slot.is_disturbed);
+        if let Some(ended) = previous.filter(|_| !was_disturbed) {
             slot.backoff.advance(ended.at, Instant::now());
         }
         if let Some(running) = slot.running() {

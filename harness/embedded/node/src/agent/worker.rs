@@ -49,6 +49,8 @@ pub struct Worker {
     pub(super) verdict: Option<(String, String)>,
     /// Pending replies to requests to hold a container down.
     pub(super) holders: Vec<(String, oneshot::Sender<Result<(), String>>)>,
+    /// Until when no container starts, because the pod was killed and is about to be deleted.
+    pub(super) killed_until: Option<Instant>,
     /// When the pod was fully torn down, except for its API object.
     pub(super) settled: Option<Instant>,
     pub(super) removed: bool,
@@ -123,6 +125,7 @@ impl Worker {
             started_at: started.unwrap_or_else(Utc::now),
             verdict: None,
             holders: Vec::new(),
+            killed_until: None,
             settled: None,
             removed: false,
             status_pending: false,
@@ -221,7 +224,9 @@ impl Worker {
             Message::Probed { container, id, report } => self.note_probe(&container, &id, report).await,
             Message::Evict(why) => self.evict(why),
             Message::Hold { container, done } => self.hold(container, done).await,
-            Message::Release { container, done } => self.release(&container, done),
+            Message::Release { container } => self.release(&container),
+            Message::Paused { container } => self.note_pause(&container),
+            Message::Kill { uid, down_for, done } => drop(done.send(self.kill(&uid, down_for).await)),
         }
     }
 

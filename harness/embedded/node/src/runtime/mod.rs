@@ -32,7 +32,7 @@ pub mod runc;
 pub mod session;
 mod socket;
 mod spec;
-mod standstill;
+pub(crate) mod standstill;
 mod syncs;
 pub mod usage;
 mod write_through;

@@ -56,7 +56,8 @@ impl Container {
         Ok(())
     }
 
-    fn members(&self) -> BTreeSet<i32> {
+    /// The PIDs of its processes.
+    pub fn members(&self) -> BTreeSet<i32> {
         let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
         let pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok());
         pids.filter(|pid| Self::from_pid(*pid).is_ok_and(|other| other == *self)).collect()

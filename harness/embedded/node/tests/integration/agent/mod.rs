@@ -172,8 +172,13 @@ async fn held_containers_stay_down_until_they_are_released() {
     // Any change makes the kubelet look at the pod again: it must leave the container alone.
     node.agent.hold("ns", "p", "c").await.unwrap();
     assert_eq!(node.runtime.asked().iter().filter(|asked| asked.starts_with("start")).count(), 1);
-    node.agent.release("ns", "p", "c").await.unwrap();
+    node.agent.release("ns", "p", "c").await;
     node.pod(object::pod_is_ready).await;
+    let down_for = std::time::Duration::from_secs(60);
+    assert!(node.agent.kill("ns", "p", "earlier", down_for).await.unwrap_err().contains("has been replaced"));
+    assert_eq!(node.agent.kill("ns", "p", object::uid(&pod), down_for).await, Ok(1));
+    node.pod(|pod| !object::pod_is_ready(pod)).await;
+    assert_eq!(node.agent.kill("ns", "p", object::uid(&pod), down_for).await, Ok(0), "it has started again");
     assert!(node.agent.hold("ns", "p", "other").await.unwrap_err().contains("has no container other"));
     assert!(node.agent.hold("ns", "q", "c").await.unwrap_err().contains("no node runs pod ns/q"));
 }

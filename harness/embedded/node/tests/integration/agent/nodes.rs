@@ -174,7 +174,7 @@ async fn disconnected_node_keeps_running_and_catches_up() {
     assert!(node.agent.freeze_node(NODE).await.unwrap_err().contains("disconnected"));
     // The kubelet restarts the container without reporting it.
     node.agent.hold("ns", "p", "c").await.unwrap();
-    node.agent.release("ns", "p", "c").await.unwrap();
+    node.agent.release("ns", "p", "c").await;
     while !node.runtime.asked().contains(&"start c-1".to_owned()) {
         tokio::task::yield_now().await;
     }

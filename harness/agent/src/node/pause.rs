@@ -1,0 +1,64 @@
+//! Pauses single processes of containers, and remembers them so that none stays paused after the agent.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Error, Result};
+use embedded_processes::{ProcessAction, ProcessRequest, ProcessState};
+use gauntlet_core::node_agent::{Container, Response};
+
+use super::hold::container_processes;
+
+pub struct Pauses {
+    /// By container and name.
+    paused: BTreeSet<(Container, Option<String>)>,
+    /// The file that persists them.
+    file: PathBuf,
+}
+
+impl Pauses {
+    /// Begins with the pauses that an earlier instance has left in the file.
+    pub fn new(file: PathBuf) -> Self {
+        let left = std::fs::read(&file).ok().and_then(|text| serde_json::from_slice(&text).ok());
+        Self { paused: left.unwrap_or_default(), file }
+    }
+
+    /// Answers with the state that the process had. A held container counts as having no process.
+    ///
+    /// # Errors
+    /// The signal cannot be sent, or the pause cannot be persisted.
+    pub fn handle(&mut self, proc: &Path, is_held: bool, request: ProcessRequest<Container>) -> Result<Response> {
+        let ProcessRequest { container, process, action } = request;
+        let key = (container.clone(), process.clone());
+        if action == ProcessAction::Resume && !self.paused.contains(&key) {
+            return Ok(Response::NotInEffect);
+        }
+        if action == ProcessAction::Pause && self.paused.insert(key.clone()) {
+            self.persist()?;
+        }
+        let found = if is_held { vec![] } else { container_processes(proc, &container) };
+        let state = action.apply(proc, found.iter().map(|one| one.pid), process.as_deref()).map_err(Error::msg)?;
+        if action == ProcessAction::Resume && self.paused.remove(&key) {
+            self.persist()?;
+        }
+        let count = |wanted| usize::from(state == wanted);
+        Ok(Response::Processes { running: count(ProcessState::Running), still: count(ProcessState::Paused) })
+    }
+
+    /// Resumes all processes and returns how many were paused.
+    pub fn resume_all(&mut self, proc: &Path) -> usize {
+        let count = self.paused.len();
+        for (container, process) in self.paused.clone() {
+            let request = ProcessRequest { container, process, action: ProcessAction::Resume };
+            if let Err(error) = self.handle(proc, false, request) {
+                tracing::error!(error = format!("{error:#}"), "a process may still be paused");
+            }
+        }
+        count
+    }
+
+    fn persist(&self) -> Result<()> {
+        let text = serde_json::to_vec(&self.paused).context("cannot serialize the paused processes")?;
+        std::fs::write(&self.file, text).with_context(|| format!("cannot write {}", self.file.display()))
+    }
+}

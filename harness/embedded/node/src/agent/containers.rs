@@ -1,0 +1,91 @@
+//! Requests to kill, hold and pause containers, which are passed on to the workers of their pods.
+
+use std::path::Path;
+use std::time::Duration;
+
+use embedded_apimachinery::object::{self, ObjectKey};
+use embedded_apimachinery::resource::PODS;
+use embedded_processes::{ProcessAction, ProcessState};
+use tokio::sync::oneshot;
+
+use super::NodeAgent;
+use super::message::Message;
+use super::power::Phase;
+use crate::runtime::standstill::Container;
+
+impl NodeAgent {
+    /// Kills a container's process and keeps it from being restarted. Done when the process is dead.
+    pub async fn hold(&self, namespace: &str, pod: &str, container: &str) -> Result<(), String> {
+        let message = |done| Message::Hold { container: container.to_owned(), done };
+        self.request(namespace, pod, message).await
+    }
+
+    /// Lets a held container be restarted: at once, or when its node is back. A hold ends with its pod anyway.
+    pub async fn release(&self, namespace: &str, pod: &str, container: &str) {
+        let Some(found) = self.machine.store.get(&PODS, namespace, pod) else { return };
+        let Some(node) = self.nodes.get(object::str_at(&found, "/spec/nodeName")) else { return };
+        let _switching = node.switching.lock().await;
+        if let Some(directory) = node.remains.lock().get(object::uid(&found))
+            && let Some(slot) = directory.lock().get_mut(container)
+        {
+            slot.held = false;
+        }
+        self.tell(namespace, pod, Message::Release { container: container.to_owned() });
+    }
+
+    /// Kills all containers of the pod with this uid, and starts none for a time. Returns how many have died.
+    pub async fn kill(&self, namespace: &str, pod: &str, uid: &str, down_for: Duration) -> Result<usize, String> {
+        self.request(namespace, pod, |done| Message::Kill { uid: uid.to_owned(), down_for, done }).await
+    }
+
+    /// Acts on a process of a container, and returns the state that it had before.
+    pub fn process(
+        &self,
+        namespace: &str,
+        pod: &str,
+        container: &str,
+        process: Option<&str>,
+        action: ProcessAction,
+    ) -> Result<ProcessState, String> {
+        let Some(running) = self.processes_of(namespace, pod, container) else { return Ok(ProcessState::Missing) };
+        let state = action.apply(Path::new("/proc"), running.members(), process)?;
+        if action == ProcessAction::Pause && state != ProcessState::Missing {
+            self.tell(namespace, pod, Message::Paused { container: container.to_owned() });
+        }
+        Ok(state)
+    }
+
+    fn processes_of(&self, namespace: &str, pod: &str, container: &str) -> Option<Container> {
+        let directory = self.pods.lock().get(&ObjectKey::new(namespace, pod))?.directory.clone();
+        let pid = directory.lock().get(container)?.running().filter(|run| run.exit.borrow().is_none())?.pid;
+        Container::from_pid(pid).ok()
+    }
+
+    /// Sends a message to the pod's worker, if it has one.
+    fn tell(&self, namespace: &str, pod: &str, message: Message) {
+        if let Some(entry) = self.pods.lock().get(&ObjectKey::new(namespace, pod)) {
+            let _ = entry.inbox.send(message);
+        }
+    }
+
+    async fn request<T>(
+        &self,
+        namespace: &str,
+        pod: &str,
+        message: impl FnOnce(oneshot::Sender<Result<T, String>>) -> Message,
+    ) -> Result<T, String> {
+        let gone = || format!("no node runs pod {namespace}/{pod}");
+        let frozen = |node: &String| self.nodes.get(node).is_some_and(|node| node.power.phase() == Phase::Frozen);
+        let (done, answer) = oneshot::channel();
+        let sent = {
+            let pods = self.pods.lock();
+            let entry = pods.get(&ObjectKey::new(namespace, pod)).ok_or_else(gone)?;
+            if frozen(&entry.node) {
+                return Err(format!("{}, which runs pod {namespace}/{pod}, is frozen", entry.node));
+            }
+            entry.inbox.send(message(done))
+        };
+        sent.map_err(|_| gone())?;
+        answer.await.map_err(|_| gone())?
+    }
+}

@@ -1,0 +1,100 @@
+//! Which process of a container a name means.
+
+/// Programs that start others or only wait. A container keeps serving while one of them is paused.
+const WRAPPERS: [&str; 9] = ["ash", "bash", "catatonit", "dash", "docker-init", "dumb-init", "sh", "sleep", "tini"];
+
+/// A process that has not ended.
+pub struct Process {
+    pub pid: i32,
+    pub is_stopped: bool,
+    /// Clock ticks since the boot.
+    started: u64,
+    /// The kernel's name for it, of at most 15 bytes.
+    name: String,
+    arguments: Vec<String>,
+}
+
+/// How a name fits a process; the better way first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Fit {
+    Program,
+    Script,
+}
+
+impl Process {
+    /// From the files of these names in `/proc/PID`, see proc(5).
+    pub fn from_files(stat: &str, cmdline: &str) -> Option<Self> {
+        let (pid, rest) = stat.split_once(" (")?;
+        let (name, rest) = rest.rsplit_once(") ")?;
+        let mut fields = rest.split(' ');
+        let state = fields.next().filter(|state| !["Z", "X"].contains(state))?;
+        Some(Self {
+            pid: pid.parse().ok()?,
+            is_stopped: state == "T",
+            started: fields.nth(18)?.parse().ok()?,
+            name: name.to_owned(),
+            arguments: cmdline.split('\0').map(str::to_owned).collect(),
+        })
+    }
+
+    fn fit(&self, name: &str) -> Option<Fit> {
+        let is_it = |path: &str| path == name || path.rsplit('/').next() == Some(name);
+        let (first, others) = self.arguments.split_first()?;
+        // Servers replace their arguments with a title, such as `nginx: master process`.
+        if self.name == name || first.split([' ', ':']).next().is_some_and(is_it) {
+            return Some(Fit::Program);
+        }
+        let script = others.iter().find(|argument| !argument.starts_with('-'))?;
+        (!script.contains(char::is_whitespace) && is_it(script)).then_some(Fit::Script)
+    }
+}
+
+/// The processes that the name fits, the best and then the oldest first. Without a name, only the oldest,
+/// unless that is a wrapper with a program beside it.
+pub fn candidates(mut processes: Vec<Process>, name: Option<&str>) -> Vec<Process> {
+    processes.sort_by_key(|process| (name.and_then(|name| process.fit(name)), process.started, process.pid));
+    match name {
+        Some(name) => processes.retain(|process| process.fit(name).is_some()),
+        None => {
+            processes.sort_by_key(|process| WRAPPERS.contains(&process.name.as_str()));
+            processes.truncate(1);
+        }
+    }
+    processes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn container() -> Vec<Process> {
+        let all = [
+            ("90 (tini) S", "/sbin/tini\0--\0patroni"),
+            ("91 (patroni) S", "/usr/bin/python3\0/usr/bin/patroni"),
+            ("92 (postgres) T", "/usr/bin/postgres\0-D\0/data"),
+            ("3 (postgres) S", "postgres: checkpointer"),
+            ("4 (sh) S", "sh\0-c\0python3 -u /app/worker.py"),
+            ("5 (python3) R", "python3\0-u\0/app/worker.py"),
+            ("6 (cron) Z", ""),
+        ];
+        let stat = |start: &str, time: usize| format!("{start} {}{time} 0", "0 ".repeat(18));
+        let all = all.into_iter().enumerate().rev();
+        all.filter_map(|(time, (start, cmdline))| Process::from_files(&stat(start, time), cmdline)).collect()
+    }
+
+    #[test]
+    fn a_name_means_the_oldest_such_program_or_else_the_interpreter_of_such_a_script() {
+        for (name, expected) in [
+            (None, Some((91, false))),
+            (Some("patroni"), Some((91, false))),
+            (Some("postgres"), Some((92, true))),
+            (Some("worker.py"), Some((5, false))),
+            (Some("/app/worker.py"), Some((5, false))),
+            (Some("cron"), None),
+            (Some("post"), None),
+        ] {
+            let chosen = candidates(container(), name).first().map(|process| (process.pid, process.is_stopped));
+            assert_eq!(chosen, expected, "{name:?}");
+        }
+    }
+}
