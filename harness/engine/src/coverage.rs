@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::PoisonError;
 
 /// The names of the checks that compare what a store or an API holds with what it has acknowledged.
-const READ_BACK: [&str; 9] = [
+const READ_BACK: [&str; 10] = [
     "acknowledged-writes",
     "data-kept",
     "data-migrated",
@@ -28,11 +28,20 @@ const READ_BACK: [&str; 9] = [
     "records-kept",
     "replicated-writes",
     "revisions-kept",
+    "updates-kept",
 ];
 
 /// The checks of the values that were read.
-const INTEGRITY: [&str; 5] =
-    ["no-job-duplicated", "no-unknown-values", "records-current", "records-intact", "records-once"];
+const INTEGRITY: [&str; 8] = [
+    "no-job-duplicated",
+    "no-unknown-values",
+    "reads-current",
+    "records-current",
+    "records-intact",
+    "records-linearizable",
+    "records-once",
+    "records-stay-deleted",
+];
 
 /// An entry for each workload of the scenario's cluster.
 pub(crate) fn of_scenario(ctx: &ScenarioContext, seen: &Observations) -> Vec<Coverage> {

@@ -139,6 +139,8 @@ fn records_settings(records: &Records, placement: &Placement) -> (Value, Value) 
             "prepare": prepare,
         }),
         json!({"name": name, "write": write, "read": read, "list": list,
+            "update": records.update, "update_appends": records.update_appends,
+            "delete": records.delete, "conflicts": records.conflicts,
             "visible_within_ms": visible_within_ms, "writes_per_second": writes_per_second}),
     )
 }

@@ -168,7 +168,11 @@ impl Api {
         }
     }
 
-    fn part(&self, request: &Request, own: &Values, response: &Response, part: &Part) -> Result<String, Failure> {
+    /// A part of the response to this request.
+    ///
+    /// # Errors
+    /// The response lacks it.
+    pub fn part(&self, request: &Request, own: &Values, response: &Response, part: &Part) -> Result<String, Failure> {
         let lack = || format!(", which has nothing at `{}`", String::from(part.clone()));
         part.extract(response).ok_or_else(|| self.failure(request, own, response, &lack()))
     }

@@ -101,6 +101,12 @@ pub struct RecordsConfig {
     pub name: String,
     pub write: Request,
     pub read: Request,
+    pub update: Option<Request>,
+    #[serde(default)]
+    pub update_appends: bool,
+    pub delete: Option<Request>,
+    #[serde(default)]
+    pub conflicts: Vec<u16>,
     pub list: Option<Request>,
     pub visible_within_ms: u64,
     pub writes_per_second: u32,

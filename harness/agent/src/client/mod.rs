@@ -12,6 +12,7 @@
 //! sends the same requests through exec. SIGTERM stops the client, prints a summary and exits with 0.
 
 mod api;
+pub(crate) mod changed_keys;
 pub(crate) mod config;
 pub(crate) mod connection;
 mod control;

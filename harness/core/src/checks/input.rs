@@ -83,6 +83,9 @@ pub struct Records {
     pub has_list: bool,
     /// A fault may hold records back, so that reads before the end do not count.
     pub only_final_state: bool,
+    /// The contract promises that one order explains all operations on a record.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_linearizable: bool,
     /// The situations with the times at which they began, in order. A broken result gets that of its first anomaly.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub situations: Vec<(u64, Situation)>,

@@ -19,6 +19,7 @@ use gauntlet_histories::checkers::AnomalyKind;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::checkers::availability::Gap;
 use gauntlet_histories::checkers::sentences::Insufficient;
+use gauntlet_histories::checkers::shared::{self, Consistency};
 use gauntlet_histories::checkers::{Anomalies, Anomaly, Conclusion, Counted, Shortfall};
 use gauntlet_histories::checkers::{
     availability, job_runs, jobs, latency, nats, nats_consumer, records, registers, revisions, transfers, writes,
@@ -41,9 +42,12 @@ check_kinds! {
     RECORDS_CURRENT = "records-current", "no read of {subject} is stale";
     RECORDS_INTACT = "records-intact", "no record of {subject} has a wrong value";
     RECORDS_KEPT = "records-kept", "no acknowledged record of {subject} is lost";
+    RECORDS_LINEARIZABLE = "records-linearizable", "the operations on each record of {subject} are linearizable";
     RECORDS_ONCE = "records-once", "no record of {subject} is stored twice";
+    RECORDS_STAY_DELETED = "records-stay-deleted", "no deleted record of {subject} returns";
     REPLICATED_WRITES = "replicated-writes", "writes to {subject} that a replica acknowledged are not lost";
     TRANSACTIONS_WHOLE = "transactions-whole", "transactions of {subject} are atomic";
+    UPDATES_KEPT = "updates-kept", "no acknowledged update of {subject} is lost";
     pub WRITES_NEED_QUORUM = "writes-need-quorum", "{subject} acknowledges no write{during}";
 }
 
@@ -250,35 +254,56 @@ fn failed_dump(history: &History) -> Option<String> {
     })
 }
 
+/// The result for the keys that the client of a store has overwritten and deleted; `None` if it has none.
+pub(super) fn changed_keys(check: &crate::check::Check, client: &str, history: &History) -> Option<CheckResult> {
+    let report = shared::check(history, Consistency::Current);
+    let conclusion = Conclusion::new(&report.anomalies(), &report.insufficient);
+    let keys = (report.created, "changed records of {subject}");
+    (report.created > 0).then(|| concluded(&check.named(READS_CURRENT), (history, client), conclusion, keys))
+}
+
 impl Records {
+    fn consistency(&self) -> Consistency {
+        match (self.only_final_state, self.is_linearizable) {
+            (true, _) => Consistency::Eventual,
+            (false, false) => Consistency::Current,
+            (false, true) => Consistency::Linearizable,
+        }
+    }
+
     pub(super) fn check(&self, history: Option<&History>) -> Vec<CheckResult> {
         let Some(history) = history else {
             return vec![self.check.named(RECORDS_KEPT).unknown(no_history(&self.client))];
         };
         let report = records::check(history, NEEDED, self.only_final_state);
+        let shared = shared::check(history, self.consistency());
         let of_list = [report.insufficient.as_slice(), &report.insufficient_list].concat();
+        let of_reads = [report.insufficient, shared.insufficient].concat();
+        let acknowledged = report.acknowledged + shared.created;
+        let all = (acknowledged, "acknowledged");
+        let is_ordered = self.is_linearizable && shared.created > 0;
         let kinds = [
-            (RECORDS_KEPT, &report.lost, &report.insufficient, true),
-            (RECORDS_CURRENT, &report.stale, &report.insufficient, !self.only_final_state),
-            (RECORDS_INTACT, &report.wrong, &report.insufficient, true),
-            (RECORDS_ONCE, &report.duplicated, &of_list, self.has_list),
-        ];
-        let judged = kinds.into_iter().filter(|(.., is_judged)| *is_judged).map(|(kind, found, insufficient, _)| {
-            let check = self.check.named(kind);
-            let conclusion = Conclusion::new(&found.anomalies, insufficient);
+            (RECORDS_KEPT, report.lost.and(shared.lost), all, true),
+            (RECORDS_CURRENT, report.stale.and(shared.stale), all, !self.only_final_state),
+            (RECORDS_INTACT, report.wrong.and(shared.wrong), all, true),
             // A write that was not acknowledged may be stored twice too.
-            let written = match kind == RECORDS_ONCE {
-                true => (report.written, "written records of {subject}"),
-                false => (report.acknowledged, "acknowledged records of {subject}"),
-            };
-            let result = concluded(&check, (history, &self.client), conclusion, written);
+            (RECORDS_ONCE, report.duplicated, (report.written, "written"), self.has_list),
+            (UPDATES_KEPT, shared.lost_updates, (shared.updated, "updated"), shared.updated > 0),
+            (RECORDS_STAY_DELETED, shared.undeleted, (shared.deleted, "deleted"), shared.deleted > 0),
+            (RECORDS_LINEARIZABLE, shared.not_linearizable, (shared.created, "shared"), is_ordered),
+        ];
+        let kinds = kinds.into_iter().filter(|(_, found, _, is_judged)| *is_judged || !found.anomalies.is_empty());
+        let judged = kinds.map(|(kind, found, (count, which), _)| {
+            let conclusion = Conclusion::new(&found.anomalies, if kind == RECORDS_ONCE { &of_list } else { &of_reads });
+            let records = format!("{which} records of {{subject}}");
+            let result = concluded(&self.check.named(kind), (history, &self.client), conclusion, (count, &records));
             found.first_us.map_or(result.clone(), |at_us| self.placed(result, at_us))
         });
         let mut results: Vec<CheckResult> = judged.collect();
         if results[0].outcome == crate::Outcome::Unknown {
             results[0].finding = results[0].finding.clone().example(failed_dump(history));
         }
-        results[0].metrics.push(Metric::new(names::RECORDS_ACKNOWLEDGED, report.acknowledged as f64, Unit::Writes));
+        results[0].metrics.push(Metric::new(names::RECORDS_ACKNOWLEDGED, acknowledged as f64, Unit::Writes));
         results
     }
 
@@ -648,7 +673,10 @@ impl LoadControl {
                     conclusion => conclusion,
                 }
             }
-            Model::Records => records::check(history, NEEDED, false).conclude(),
+            Model::Records => match records::check(history, NEEDED, false).conclude() {
+                Conclusion::Clean => Conclusion::new(&shared::check(history, Consistency::Current).anomalies(), &[]),
+                conclusion => conclusion,
+            },
             Model::Jobs | Model::Requests => jobs::check(history, NEEDED).conclude(),
             Model::Messages => match nats::check(history, &self.stream, NEEDED).conclude() {
                 Conclusion::Clean if consumes() => {

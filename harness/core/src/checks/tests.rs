@@ -559,6 +559,7 @@ fn one_of_each_kind() -> Vec<CheckInput> {
             check: check("x"),
             client: "notes".into(),
             has_list: true,
+            is_linearizable: false,
             only_final_state: false,
             situations: vec![(1, Situation::described("away", "while it is away".into(), "after that".into()))],
         }),
@@ -692,6 +693,7 @@ fn lost_stale_wrong_and_duplicated_records_each_break_their_own_check() {
         check: check("x"),
         client: "notes".into(),
         has_list: true,
+        is_linearizable: false,
         only_final_state: false,
         situations: vec![],
     });

@@ -253,6 +253,12 @@ impl<'de> Deserialize<'de> for Percent {
     }
 }
 
+impl serde::Serialize for Percent {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(&format_args!("{}%", self.0))
+    }
+}
+
 impl std::str::FromStr for Percent {
     type Err = String;
 

@@ -26,6 +26,23 @@ pub struct Records {
     pub write: Located<Request>,
     /// Reads one record by its `{id}`, or by its `{value}`.
     pub read: Located<Request>,
+    /// Gives the record with this `{id}` a new `{value}`. Several workers send it for one record at once.
+    /// It is a conditional write if it contains `{previous}`, the value that was read, or something that `read` saves.
+    #[serde(default)]
+    pub update: Option<Located<Request>>,
+    /// `update` adds its value to those that the record has, and `read` returns them all.
+    #[serde(default)]
+    pub update_appends: bool,
+    /// Deletes the record with this `{id}`.
+    #[serde(default)]
+    pub delete: Option<Located<Request>>,
+    /// The statuses with which `update` or `delete` is refused because of a concurrent change.
+    #[serde(default = "usual_conflicts")]
+    pub conflicts: Vec<u16>,
+    /// Promises that every operation on a record takes effect at one moment between its request and its response.
+    /// It needs `update` or `delete`.
+    #[serde(default)]
+    pub linearizable: bool,
     /// Lists records, so that duplicates are found: all at once, those with one `{value}`, or each `{page}` from 1.
     #[serde(default)]
     pub list: Option<Located<Request>>,
@@ -42,7 +59,7 @@ pub struct Records {
     /// Placeholders whose values are in Secrets, in the namespace of the Service that `write` goes to.
     #[serde(default)]
     pub secrets: BTreeMap<String, SecretKey>,
-    /// How long after its acknowledgement a record may become visible, up to 30 s.
+    /// How long after its acknowledgement a record or a change may become visible, up to 30 s.
     /// With a delay, a fault may hold a record back for longer, as long as it is there after the recovery.
     #[serde(default)]
     pub visible_within: HumanDuration,
@@ -57,6 +74,10 @@ pub struct Records {
     pub overlays: OverlayFilter,
 }
 
+fn usual_conflicts() -> Vec<u16> {
+    vec![409, 412]
+}
+
 const fn ten() -> u32 {
     10
 }
@@ -69,6 +90,11 @@ impl Records {
 
     /// All its requests, `write` first.
     pub fn requests(&self) -> impl Iterator<Item = &Located<Request>> {
-        [&self.write, &self.read].into_iter().chain(&self.list).chain(&self.prepare)
+        [&self.write, &self.read]
+            .into_iter()
+            .chain(&self.update)
+            .chain(&self.delete)
+            .chain(&self.list)
+            .chain(&self.prepare)
     }
 }

@@ -62,6 +62,7 @@ pub struct Request {
     #[schemars(with = "Option<String>")]
     pub value: Option<Part>,
     /// For a step of `prepare`: parts of the response, written as `id` is, that later requests use as placeholders.
+    /// For `read`: those that `update` and `delete` of the same record use, such as its version.
     #[serde(default)]
     #[schemars(with = "BTreeMap<String, String>")]
     pub save: BTreeMap<String, Part>,

@@ -1,7 +1,7 @@
 //! The anomalies that checkers find in a history, and the reasons why a history is insufficient.
 
 use super::TimeWindow;
-use crate::history::OperationGroup;
+use crate::history::{OperationGroup, Step};
 use crate::item::Item;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -67,6 +67,42 @@ pub enum Anomaly {
     /// Started again at `at_us`: after its completion was confirmed, or during an earlier run that no fault had
     /// interrupted.
     RepeatedRun { what: Item, at_us: u64, after_end: bool },
+    /// These operations on a shared record contradict each other. `at_us` is the end of the last one that has a time.
+    Contradiction { what: Item, kind: AnomalyKind, proof: Vec<Evidence>, at_us: u64 },
+}
+
+/// One operation in the proof of a contradiction.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Evidence {
+    pub step: Step,
+    /// What a read has returned.
+    pub found: Vec<String>,
+    /// Counted from the first operation of the proof. Absent for a read of the final state.
+    pub began_us: Option<u64>,
+    /// Absent also if the outcome is unknown.
+    pub ended_us: Option<u64>,
+}
+
+/// Anomalies of one kind.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Found {
+    pub anomalies: Vec<Anomaly>,
+    /// When the operation with the earliest of them ended, on the wall clock.
+    pub first_us: Option<u64>,
+}
+
+impl Found {
+    pub(super) fn add(&mut self, at_us: u64, anomaly: Anomaly) {
+        self.anomalies.push(anomaly);
+        self.first_us = Some(self.first_us.map_or(at_us, |first| first.min(at_us)));
+    }
+
+    /// The anomalies of both.
+    #[must_use]
+    pub fn and(mut self, other: Self) -> Self {
+        self.anomalies.extend(other.anomalies);
+        Self { first_us: self.first_us.into_iter().chain(other.first_us).min(), ..self }
+    }
 }
 
 /// Kinds of [`Anomaly`], to count them.
@@ -83,6 +119,9 @@ pub enum AnomalyKind {
     Redelivered,
     FloorWentBack,
     StaleRead,
+    LostUpdate,
+    Undeleted,
+    NotLinearizable,
     WrongValue,
     WrongTotal,
     Phantom,
@@ -91,6 +130,7 @@ pub enum AnomalyKind {
 impl Anomaly {
     pub fn kind(&self) -> AnomalyKind {
         match self {
+            Self::Contradiction { kind, .. } => *kind,
             Self::Lost { .. } => AnomalyKind::Lost,
             Self::Phantom { .. } => AnomalyKind::Phantom,
             Self::Duplicate { .. } => AnomalyKind::Duplicate,
@@ -123,6 +163,7 @@ impl Anomaly {
             | Self::FloorWentBack { at_us, .. }
             | Self::StaleRead { at_us, .. }
             | Self::NotVisible { at_us, .. }
+            | Self::Contradiction { at_us, .. }
             | Self::WrongTotal { at_us, .. }
             | Self::RepeatedRun { at_us, .. } => Some(*at_us),
             Self::Phantom { .. }

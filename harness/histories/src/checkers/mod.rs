@@ -6,6 +6,7 @@
 //! - [`jobs`]: accepted jobs against their final states; [`job_runs`]: unnecessary reruns of a job.
 //! - [`writes`]: acknowledged writes against the values read back.
 //! - [`records`]: records that an HTTP API acknowledged against what it returns and lists.
+//! - [`shared`]: updates and deletes of records against later reads; linearizability.
 //! - [`revisions`]: writes to etcd against the revisions in which they were read.
 //! - [`registers`]: PostgreSQL reads against earlier acknowledged writes; [`transfers`]: the sum of all accounts.
 //! - [`availability`]: the longest time without a success, overall and per group.
@@ -29,6 +30,7 @@ pub mod records;
 pub mod registers;
 pub mod revisions;
 pub mod sentences;
+pub mod shared;
 pub mod testing;
 pub mod transfers;
 pub mod writes;
@@ -36,7 +38,7 @@ pub mod writes;
 #[cfg(test)]
 mod model_tests;
 
-pub use anomaly::{Anomalies, Anomaly, AnomalyKind, Conclusion, Counted, Shortfall, Tally};
+pub use anomaly::{Anomalies, Anomaly, AnomalyKind, Conclusion, Counted, Evidence, Found, Shortfall, Tally};
 
 use serde::{Deserialize, Serialize};
 

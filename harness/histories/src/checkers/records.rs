@@ -6,26 +6,10 @@
 
 use std::collections::HashMap;
 
-use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
+use super::anomaly::{Anomaly, Conclusion, Counted, Found, Shortfall};
 use super::order::Clock;
 use crate::history::{Attempt, Dump, History, Observation, Operation, Reply};
 use crate::item::Item;
-
-/// Anomalies of one kind.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Found {
-    pub anomalies: Vec<Anomaly>,
-    /// When the operation with the earliest of them ended, on the wall clock.
-    pub first_us: Option<u64>,
-}
-
-impl Found {
-    fn add(&mut self, attempt: &Attempt, anomaly: Anomaly) {
-        self.anomalies.push(anomaly);
-        let at_us = attempt.ended_us();
-        self.first_us = Some(self.first_us.map_or(at_us, |first| first.min(at_us)));
-    }
-}
 
 /// The result of checking the records. Each record is at most once in each kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -105,11 +89,11 @@ impl Report {
     fn judge(&mut self, write: &Attempt, what: Item, value: &str, seen: &ValueHistory<'_>) {
         self.written += 1;
         if seen.listed > 1 {
-            self.duplicated.add(write, Anomaly::Duplicate { what: what.clone(), times: seen.listed });
+            self.duplicated.add(write.ended_us(), Anomaly::Duplicate { what: what.clone(), times: seen.listed });
         }
         if write.outcome.is_without_effect() && (seen.listed > 0 || seen.last == Some(Some(value))) {
             let found = Item::Value { value: value.to_owned() };
-            self.wrong.add(write, Anomaly::Phantom { what: what.clone(), found, refused: true });
+            self.wrong.add(write.ended_us(), Anomaly::Phantom { what: what.clone(), found, refused: true });
         }
         if !write.is_ok() {
             return;
@@ -120,13 +104,16 @@ impl Report {
         if let Some(found) = texts.find(|found| *found != value) {
             let written = value.to_owned();
             let found = found.to_owned();
-            self.wrong.add(write, Anomaly::WrongValue { what: what.clone(), written, found });
+            self.wrong.add(write.ended_us(), Anomaly::WrongValue { what: what.clone(), written, found });
         }
         match (seen.last, seen.reads.iter().find(|(_, found)| found.is_none())) {
-            (Some(None), _) => self.lost.add(write, Anomaly::Lost { what, acked_us, found: None }),
+            (Some(None), _) => self.lost.add(write.ended_us(), Anomaly::Lost { what, acked_us, found: None }),
             (_, Some((read, _))) => {
                 let at_us = read.invoked.wall_us;
-                self.stale.add(read, Anomaly::NotVisible { what, after_us: at_us.saturating_sub(acked_us), at_us });
+                self.stale.add(
+                    read.ended_us(),
+                    Anomaly::NotVisible { what, after_us: at_us.saturating_sub(acked_us), at_us },
+                );
             }
             _ => {}
         }

@@ -1,6 +1,7 @@
 //! The sentences for anomalies in client histories, and for histories with insufficient data.
 
-use super::{Anomalies, Anomaly, AnomalyKind, Counted, Shortfall};
+use super::{Anomalies, Anomaly, AnomalyKind, Counted, Evidence, Shortfall};
+use crate::history::Step;
 use gauntlet_findings::Finding;
 use gauntlet_findings::findings;
 use gauntlet_findings::words::{count, milliseconds};
@@ -74,6 +75,23 @@ fn anomaly(anomaly: &Anomaly) -> String {
         Anomaly::RepeatedRun { what, after_end: false, .. } => {
             format!("{what} was run again while it was running")
         }
+        Anomaly::Contradiction { what, kind, proof, .. } => {
+            format!("{what} {}: {}", verb(*kind, 1), proof.iter().map(evidence).collect::<Vec<_>>().join(", "))
+        }
+    }
+}
+
+/// `read a and b (from 3 ms to 5 ms)`
+fn evidence(Evidence { step, found, began_us, ended_us }: &Evidence) -> String {
+    let what = match step {
+        Step::Read if found.is_empty() => "read nothing".to_owned(),
+        Step::Read => format!("read {}", found.join(" and ")),
+        change => change.to_string(),
+    };
+    match (began_us.map(milliseconds), ended_us.map(milliseconds)) {
+        (Some(began), Some(ended)) => format!("{what} (from {began} to {ended})"),
+        (Some(began), None) => format!("{what} (from {began}, outcome unknown)"),
+        (None, _) => format!("{what} (in the end)"),
     }
 }
 
@@ -120,6 +138,10 @@ fn verb(kind: AnomalyKind, found: u64) -> &'static str {
         (AnomalyKind::FloorWentBack, _) => "times the consumer's ack floor went back",
         (AnomalyKind::StaleRead, 1) => "was stale",
         (AnomalyKind::StaleRead, _) => "were stale",
+        (AnomalyKind::LostUpdate, _) => "lost an update",
+        (AnomalyKind::Undeleted, 1) => "was read after it was deleted",
+        (AnomalyKind::Undeleted, _) => "were read after they were deleted",
+        (AnomalyKind::NotLinearizable, _) => "had operations that no order explains",
         (AnomalyKind::WrongValue, _) => "had a wrong value",
         (AnomalyKind::WrongTotal, _) => "had a wrong sum",
         (AnomalyKind::Phantom, 1) => "more was found that no client sent",
@@ -136,6 +158,8 @@ pub fn moment(anomalies: &[Anomaly]) -> Option<&'static str> {
         AnomalyKind::FloorWentBack => Some("the consumer's ack floor went back"),
         AnomalyKind::RepeatedRun => Some("run again"),
         AnomalyKind::StaleRead => Some("stale read"),
+        AnomalyKind::LostUpdate => Some("lost update"),
+        AnomalyKind::Undeleted => Some("deleted, but still read"),
         AnomalyKind::WrongTotal => Some("a transfer was partially applied"),
         _ => None,
     }

@@ -31,6 +31,11 @@ impl OperationGroup {
         Self::Service(format!("{store} (reads)"))
     }
 
+    /// All operations on the records that are updated and deleted.
+    pub fn changes(store: &str) -> Self {
+        Self::Service(format!("{store} (changed records)"))
+    }
+
     /// Multi-statement transactions, and reads of the invariant that they must preserve.
     pub fn transactions(store: &str) -> Self {
         Self::Service(format!("{store} (transactions)"))

@@ -1,6 +1,7 @@
 //! Client operations and their outcomes: the input of every verdict about data.
 //!
 //! - [`record`]: one line of a history: an invocation, its completion, or something read back afterwards.
+//! - [`step`]: what workers do to a record that they share.
 //! - [`group`]: operations that fail together.
 //! - [`log`]: a history built from such lines, invocations paired with completions.
 //! - [`slot`]: which of Redis Cluster's hash slots a key belongs to.
@@ -12,8 +13,10 @@ mod group;
 mod log;
 mod record;
 mod slot;
+mod step;
 
 pub use group::OperationGroup;
 pub use log::{Attempt, History, ParseError};
 pub use record::{Dump, Entry, JobRun, Observation, Operation, Outcome, Reply, Stamp};
 pub use slot::{SLOTS, slot_of};
+pub use step::Step;

@@ -1,6 +1,7 @@
 //! One line of a history.
 
 use super::group::OperationGroup;
+use super::step::Step;
 use serde::{Deserialize, Serialize};
 
 /// When something happened, in microseconds: on the client's monotonic clock (comparable within one client only) and
@@ -43,6 +44,8 @@ pub enum Operation {
     WriteRecord { id: String, value: String },
     /// A read of the acknowledged record with this value, once it has to be visible.
     ReadRecord { value: String },
+    /// A step on a record that is changed after its creation. Its first value names the record.
+    Shared { record: String, step: Step },
     /// One HTTP request.
     HttpProbe { target: String },
     /// One gRPC health check.
@@ -109,6 +112,14 @@ pub enum Reply {
     ReadRecord {
         found: Option<String>,
     },
+    /// The values of a shared record; none if it is missing.
+    Values {
+        values: Vec<String>,
+    },
+    /// The change of a shared record was refused because of another one.
+    Conflict,
+    /// The change of a shared record has not found it, and a delete explains that.
+    Gone,
     /// The server closed the connection before responding.
     Cut,
     HttpProbe {
@@ -173,6 +184,8 @@ pub enum Observation {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         revision: Option<u64>,
     },
+    /// The values of a shared record after all operations. The last such observation is its final state.
+    Shared { record: String, values: Vec<String> },
     /// How many records with this value the API lists.
     Listed { value: String, times: u32 },
     /// A message found in a stream.
@@ -206,7 +219,11 @@ impl Observation {
             Self::Message { stream, .. } => Some(Dump::Stream { stream: stream.clone() }),
             Self::JobState { .. } => Some(Dump::Jobs),
             Self::Listed { .. } => Some(Dump::List),
-            Self::Consumer { .. } | Self::Lookup { .. } | Self::DumpComplete { .. } | Self::DumpFailed { .. } => None,
+            Self::Shared { .. }
+            | Self::Consumer { .. }
+            | Self::Lookup { .. }
+            | Self::DumpComplete { .. }
+            | Self::DumpFailed { .. } => None,
         }
     }
 }

@@ -44,9 +44,11 @@ pub(super) fn writers(
                 Data::Store(Box::new(data))
             }
             Client::Jobs(_) => Data::Jobs,
-            Client::Records(records) => {
-                Data::Records { has_list: records.list.is_some(), is_delayed: !records.visible_within.0.is_zero() }
-            }
+            Client::Records(records) => Data::Records {
+                has_list: records.list.is_some(),
+                is_delayed: !records.visible_within.0.is_zero(),
+                is_linearizable: records.linearizable,
+            },
             Client::Services(_) => return None,
         };
         let check = ctx.check("data", promise_to_keep(deployment, *client)).about(Subject::client(client.name()));

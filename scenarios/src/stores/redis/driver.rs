@@ -178,7 +178,7 @@ impl Driver for Single {
     }
 
     fn client(&self, connection: &Connection<'_>) -> ClientSpec {
-        client(connection)
+        ClientSpec { settings: Some(json!({"prefix": connection.pod, "changes_keys": true})), ..client(connection) }
     }
 
     fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {

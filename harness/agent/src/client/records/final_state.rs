@@ -6,11 +6,13 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use futures::{StreamExt, TryStreamExt, stream};
 use gauntlet_core::contract::request::{Request, Values};
-use gauntlet_histories::history::{Attempt, Dump, Observation, Operation, OperationGroup, Outcome, Reply};
+use gauntlet_histories::checkers::shared::{Unsettled, unsettled};
+use gauntlet_histories::history::{Attempt, Dump, History, Observation, Operation, OperationGroup, Outcome, Reply};
 use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 
 use super::record::{Record, values_in};
+use super::shared::Shared;
 use super::{READER, RecordsClient};
 use crate::client::api::{ConnectionMode, Failure, retry_during_startup};
 use crate::client::recorder::{Completion, Recorder};
@@ -69,12 +71,13 @@ impl RecordsClient {
     /// # Errors
     /// Not everything could be read; the history then holds a failed dump.
     pub(super) async fn read_final_state(&self, recorder: &Recorder) -> Result<()> {
-        let attempts = recorder.history().context("the history cannot be read")?.attempts;
+        let mut history = recorder.history().context("the history cannot be read")?;
         // To a client whose session has ended, records may look as if they did not exist.
         self.api.log_in().await;
         let mut all: Vec<Pending> =
-            attempts.iter().filter_map(|it| Pending::from_attempt(it, &self.config.write)).collect();
-        let last_error = self.read_all(&mut all).await;
+            history.attempts.iter().filter_map(|it| Pending::from_attempt(it, &self.config.write)).collect();
+        let (last_error, shared) = tokio::join!(self.read_all(&mut all), self.settle_shared(recorder, &mut history));
+        shared?;
         let count = all.len();
         let unread = all.iter().filter(|it| it.found.is_none()).count();
         for Pending { record, found, missed, .. } in all {
@@ -95,7 +98,7 @@ impl RecordsClient {
             );
         }
         recorder.observe(Observation::DumpComplete { dump: Dump::Values, count: count as u64 })?;
-        self.count_listed(recorder, &attempts).await
+        self.count_listed(recorder, &history.attempts).await
     }
 
     /// Reads until every record is settled, or nothing has changed for long enough. Returns the last error.
@@ -129,6 +132,42 @@ impl RecordsClient {
             }
             sleep(PAUSE).await;
         }
+    }
+
+    /// The same for shared records. The checker says which are open, and later reports those that were not read.
+    async fn settle_shared(&self, recorder: &Recorder, history: &mut History) -> Result<()> {
+        let mut changed = Instant::now();
+        let mut open = unsettled(history);
+        while !open.is_empty() {
+            let reads: Vec<_> = open.iter().map(|it| self.observe_shared(it)).collect();
+            let mut reads = stream::iter(reads).buffer_unordered(CONCURRENCY);
+            let mut answered = Instant::now();
+            while let Ok(Some(read)) = timeout_at(answered + self.verify_timeout, reads.next()).await {
+                let Some(seen) = read else { continue };
+                answered = Instant::now();
+                history.observations.push(seen.clone());
+                recorder.observe(seen)?;
+            }
+            drop(reads);
+            let before = std::mem::replace(&mut open, unsettled(history));
+            let is_all_read = open.iter().all(|it| it.is_read);
+            let patience = if is_all_read { self.visible_within + LAGS_AT_MOST } else { self.verify_timeout };
+            if before != open {
+                changed = Instant::now();
+            } else if changed.elapsed() >= patience {
+                break;
+            } else {
+                sleep(PAUSE).await;
+            }
+        }
+        Ok(())
+    }
+
+    async fn observe_shared(&self, open: &Unsettled) -> Option<Observation> {
+        let record = Record { id: open.id.clone(), value: open.record.clone() };
+        let shared = Shared { may_be_deleted: open.may_be_deleted, ..Shared::new(record) };
+        let (values, _) = self.read_shared(&shared).await.ok()?;
+        Some(Observation::Shared { record: open.record.clone(), values })
     }
 
     async fn count_listed(&self, recorder: &Recorder, attempts: &[Attempt]) -> Result<()> {

@@ -1,17 +1,19 @@
 //! The records client: writes unique values through an HTTP API at a steady rate, reads each back over a new
-//! connection, and reads all of them again at the end.
+//! connection, reads old ones meanwhile, and all of them again at the end.
 //!
 //! - `record`: values, ids, and what a response says of a record (pure)
+//! - `shared`: records that several workers update and delete at once
 //! - `trial`: tries the templates before the first operation
 //! - `final_state`: the last reads, and the list
 
 mod final_state;
 mod record;
+mod shared;
 #[cfg(test)]
 mod tests;
 mod trial;
 
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -25,14 +27,18 @@ use super::api::{Api, ConnectionMode, Failure};
 use super::config::{Config, RecordsConfig};
 use super::recorder::{Completion, Recorder};
 use super::{Client, Workers};
-use record::Record;
+use record::{Record, any_of};
 
-/// The most writes and reads that wait for a response. Beyond that, turns are skipped.
+/// The most turns that wait for a response. Beyond that, turns are skipped.
 const MAX_IN_FLIGHT: usize = 32;
 
-/// The numbers of the two kinds of operations in the history.
+/// The numbers of the three kinds of operations in the history.
 const WRITER: u32 = 0;
 const READER: u32 = 1;
+const CHANGER: u32 = 2;
+
+/// An old record is read once in so many turns.
+const TURNS_PER_OLD_READ: usize = 3;
 
 pub struct RecordsClient {
     api: Api,
@@ -41,8 +47,9 @@ pub struct RecordsClient {
     verify_timeout: Duration,
     /// How often the list mentions the value of one record, as the trial has shown.
     mentions: OnceLock<u32>,
-    /// The last record that has to be visible.
-    last: Mutex<Option<Record>>,
+    /// The records that have to be visible, and that nobody changes.
+    visible: Mutex<Vec<Record>>,
+    pool: Mutex<shared::Pool>,
 }
 
 impl RecordsClient {
@@ -56,7 +63,8 @@ impl RecordsClient {
             config: records,
             verify_timeout: config.verify_timeout(),
             mentions: OnceLock::new(),
-            last: Mutex::default(),
+            visible: Mutex::default(),
+            pool: Mutex::default(),
         })
     }
 
@@ -71,19 +79,25 @@ impl RecordsClient {
         Ok(record.found_in(&self.config.read, &response).map(|found| self.api.quoted(&found)))
     }
 
-    /// Writes begin at a steady rate, whatever becomes of earlier ones.
+    fn visible(&self) -> MutexGuard<'_, Vec<Record>> {
+        self.visible.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Turns begin at a steady rate, whatever becomes of earlier ones.
     async fn work(self: Arc<Self>, recorder: Arc<Recorder>, running: CancellationToken) -> Result<()> {
         let pause = Duration::from_secs(1) / self.config.writes_per_second.max(1);
         let waiting = self.visible_within.div_duration_f32(pause) as usize;
         let mut turns = tokio::time::interval(pause);
         let mut under_way = JoinSet::new();
+        let mut turn = 0;
         turns.set_missed_tick_behavior(MissedTickBehavior::Delay);
         while running.run_until_cancelled(turns.tick()).await.is_some() {
             while let Some(ended) = under_way.try_join_next() {
                 ended??;
             }
             if under_way.len() < MAX_IN_FLIGHT + waiting {
-                under_way.spawn(self.clone().write_and_read(recorder.clone()));
+                under_way.spawn(self.clone().take_turn(recorder.clone(), turn));
+                turn += 1;
             }
         }
         while let Some(ended) = under_way.join_next().await {
@@ -92,28 +106,38 @@ impl RecordsClient {
         Ok(())
     }
 
+    async fn take_turn(self: Arc<Self>, recorder: Arc<Recorder>, turn: usize) -> Result<()> {
+        let old = any_of(&self.visible()).filter(|_| turn.is_multiple_of(TURNS_PER_OLD_READ)).cloned();
+        tokio::try_join!(self.write_and_read(&recorder), self.read_back(&recorder, old), self.share(&recorder, turn))?;
+        Ok(())
+    }
+
     /// After a write that is not acknowledged, an earlier record is read:
     /// an API must not deny it while it cannot write.
-    async fn write_and_read(self: Arc<Self>, recorder: Arc<Recorder>) -> Result<()> {
+    async fn write_and_read(&self, recorder: &Recorder) -> Result<()> {
         let record = Record::new();
         let name = &self.config.name;
         let operation = Operation::WriteRecord { id: record.id.clone(), value: record.value.clone() };
         let number = recorder.invoke(WRITER, &OperationGroup::writes(name), operation)?;
-        let last = || self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let record = match self.write(&record).await {
             Ok(record) => {
                 recorder.complete(number, Completion::ok(Reply::WriteRecord { id: record.id.clone() }))?;
                 tokio::time::sleep(self.visible_within).await;
-                Some(last().insert(record).clone())
+                self.visible().push(record.clone());
+                Some(record)
             }
             Err(failure) => {
                 recorder.complete(number, failure.completion)?;
-                last().clone()
+                self.visible().last().cloned()
             }
         };
+        self.read_back(recorder, record).await
+    }
+
+    async fn read_back(&self, recorder: &Recorder, record: Option<Record>) -> Result<()> {
         let Some(record) = record else { return Ok(()) };
         let operation = Operation::ReadRecord { value: record.value.clone() };
-        let number = recorder.invoke(READER, &OperationGroup::reads(name), operation)?;
+        let number = recorder.invoke(READER, &OperationGroup::reads(&self.config.name), operation)?;
         let read = self.read(&record, ConnectionMode::New).await;
         recorder
             .complete(number, read.map_or_else(|it| it.completion, |found| Completion::ok(Reply::ReadRecord { found })))

@@ -1,6 +1,6 @@
 //! The values and ids of records, and what a response says of one. Pure, apart from random numbers.
 
-use gauntlet_core::contract::request::{Request, Response, Values};
+use gauntlet_core::contract::request::{Part, Request, Response, Values};
 use uuid::Uuid;
 
 use crate::client::api;
@@ -28,6 +28,20 @@ impl Record {
             id: Uuid::new_v4().to_string(),
             value: format!("{PREFIX}{}", &Uuid::new_v4().simple().to_string()[..DIGITS]),
         }
+    }
+
+    /// Its value, and those of its updates. They differ in the last digit.
+    pub fn versions(&self) -> impl Iterator<Item = String> {
+        let mut stem = self.value.clone();
+        let last = stem.pop();
+        let others = "0123456789".chars().filter(move |digit| Some(*digit) != last);
+        last.into_iter().chain(others).map(move |digit| format!("{stem}{digit}"))
+    }
+
+    /// Those of its versions that a response has.
+    pub fn versions_in(&self, read: &Request, response: &Response) -> Vec<String> {
+        let text = read.value.as_ref().unwrap_or(&Part::Body).extract(response).unwrap_or_default();
+        self.versions().filter(|value| !read.is_missing(response.status) && text.contains(value)).collect()
     }
 
     pub fn values(&self) -> Values {
@@ -60,6 +74,11 @@ impl Record {
             None => values_in(&text).next().map(str::to_owned),
         }
     }
+}
+
+/// One of the items, at random.
+pub fn any_of<T>(items: &[T]) -> Option<&T> {
+    items.get((Uuid::new_v4().as_fields().0 as usize).checked_rem(items.len())?)
 }
 
 /// Another character of the same kind: a digit, a hexadecimal letter or another letter.

@@ -9,6 +9,8 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use gauntlet_histories::checkers::records::{self, Report};
+use gauntlet_histories::checkers::shared::{self, Consistency};
+use gauntlet_histories::history::{Attempt, History};
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
@@ -51,6 +53,21 @@ async fn read(State(notes): State<Shared>, Path(id): Path<usize>) -> Result<Json
     text.map(|text| Json(json!({"text": text}))).ok_or(StatusCode::NOT_FOUND)
 }
 
+/// Changes a note in the way that the path names.
+async fn change(State(notes): State<Shared>, Path((id, how)): Path<(usize, String)>, body: String) -> StatusCode {
+    let mut notes = notes.lock().unwrap();
+    let Some(text) = notes.texts[id - 1].clone() else { return StatusCode::NOT_FOUND };
+    let (previous, value) = body.split_once(' ').unwrap_or(("", &body));
+    notes.texts[id - 1] = match how.as_str() {
+        "swap" if previous != text => return StatusCode::CONFLICT,
+        "swap" | "set" => Some(value.to_owned()),
+        "add" => Some(text + value),
+        "delete" => None,
+        _ => Some(text),
+    };
+    StatusCode::OK
+}
+
 /// Each note has its text twice, and a search is repeated in the response.
 async fn list(State(notes): State<Shared>, Query(query): Query<HashMap<String, String>>) -> Json<Value> {
     let notes = notes.lock().unwrap();
@@ -63,11 +80,17 @@ async fn list(State(notes): State<Shared>, Query(query): Query<HashMap<String, S
 
 /// Runs the client with these changes of its templates. `meanwhile` changes the notes after the tenth.
 async fn run(changes: Value, meanwhile: fn(&mut Notes)) -> anyhow::Result<Report> {
+    Ok(records::check(&history(changes, meanwhile, 40).await?, 20, false))
+}
+
+/// The client stops once there are so many notes.
+async fn history(changes: Value, meanwhile: fn(&mut Notes), until: usize) -> anyhow::Result<History> {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let notes = Shared::default();
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
     let router = Router::new().route("/login", post(log_in)).route("/notes", post(write).get(list));
-    let router = router.route("/notes/{id}", get(read)).with_state(notes.clone());
+    let router =
+        router.route("/notes/{id}", get(read)).route("/notes/{id}/{how}", post(change)).with_state(notes.clone());
     let site = format!("http://web:{}/", listener.local_addr()?.port());
     let _server = tokio_util::task::AbortOnDropHandle::new(tokio::spawn(async { axum::serve(listener, router).await }));
     let mut templates = json!({"name": "notes", "writes_per_second": 200, "visible_within_ms": 0,
@@ -84,7 +107,7 @@ async fn run(changes: Value, meanwhile: fn(&mut Notes)) -> anyhow::Result<Report
     let running = CancellationToken::new();
     let recorder = Arc::new(Recorder::create(folder.path(), "c", false)?);
     let workers = client.clone().start(recorder.clone(), running.clone(), Duration::from_secs(30)).await?;
-    for (count, change) in [(10, meanwhile), (40, |_| {})] {
+    for (count, change) in [(10, meanwhile), (until, |_| {})] {
         let enough = || async { (notes.lock().unwrap().texts.len() >= count).then_some(()).ok_or("too few notes") };
         crate::lifecycle::retry_until_reached("notes", Duration::from_secs(60), &running, enough).await?;
         change(&mut notes.lock().unwrap());
@@ -92,11 +115,31 @@ async fn run(changes: Value, meanwhile: fn(&mut Notes)) -> anyhow::Result<Report
     running.cancel();
     workers.join_all().await.into_iter().collect::<anyhow::Result<()>>()?;
     client.verify(&recorder).await?;
-    Ok(records::check(&recorder.history()?, 20, false))
+    recorder.history()
 }
 
 fn counts(report: &Report) -> [usize; 3] {
     [&report.lost, &report.wrong, &report.duplicated].map(|found| found.anomalies.len())
+}
+
+#[tokio::test]
+async fn races_fail_no_request_and_show_stale_reads_lost_updates_and_deleted_records() {
+    for (update, body, appends, delete, expected) in [
+        ("set", "{value}", false, "delete", [false; 3]),
+        ("add", "{value}", true, "delete", [false; 3]),
+        ("swap", "{previous} {value}", false, "delete", [false; 3]),
+        ("set", "{previous} {value}", false, "delete", [false, true, false]),
+        ("ignore", "{value}", false, "ignore", [true, false, true]),
+    ] {
+        let changes = json!({"update_appends": appends, "conflicts": [409], "list": null,
+            "update": {"post": format!("SITEnotes/{{id}}/{update}"), "body": body},
+            "delete": {"post": format!("SITEnotes/{{id}}/{delete}")}});
+        let history = history(changes, |_| {}, 120).await.unwrap();
+        let report = shared::check(&history, Consistency::Linearizable);
+        let found = [&report.stale, &report.lost_updates, &report.undeleted].map(|it| !it.anomalies.is_empty());
+        assert_eq!((found, report.anomalies().is_empty()), (expected, expected == [false; 3]), "{update}: {report:?}");
+        assert!(history.attempts.iter().all(Attempt::is_ok) && report.deleted > 0 && report.insufficient.is_empty());
+    }
 }
 
 #[tokio::test]

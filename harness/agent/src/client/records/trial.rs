@@ -3,13 +3,15 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
+use gauntlet_core::contract::request::Request;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use super::RecordsClient;
 use super::final_state::{LAGS_AT_MOST, PAUSE};
 use super::record::Record;
-use crate::client::api::{ConnectionMode, retry_during_startup};
+use super::shared::Shared;
+use crate::client::api::{ConnectionMode, Failure, retry_during_startup};
 
 impl RecordsClient {
     /// # Errors
@@ -24,7 +26,31 @@ impl RecordsClient {
         if self.config.list.is_some() {
             self.try_list(&record, within, running).await.context("`list` does not work")?;
         }
+        for (key, request) in [("update", &self.config.update), ("delete", &self.config.delete)] {
+            let Some(request) = request else { continue };
+            let changed = retry_during_startup(within, running, || self.try_change(request)).await;
+            changed.with_context(|| format!("`{key}` does not work"))?;
+        }
         Ok(())
+    }
+
+    /// Changes a new record. If the change is acknowledged and has no effect, that is a defect which the control finds.
+    async fn try_change(&self, request: &Request) -> Result<(), Failure> {
+        let mut shared = Shared::new(self.write(&Record::new()).await?);
+        let value = shared.record.versions().nth(1);
+        let deadline = Instant::now() + self.visible_within + LAGS_AT_MOST;
+        loop {
+            let is_late = Instant::now() >= deadline;
+            let (_, saved) = self.read_shared(&shared).await?;
+            if saved.is_some() || is_late {
+                shared.saved = saved.unwrap_or_default();
+                match self.change(request, &shared, value.as_ref()).await {
+                    Err(failure) if !is_late && failure.status.is_some_and(|it| self.config.read.is_missing(it)) => {}
+                    ended => return ended,
+                }
+            }
+            sleep(PAUSE).await;
+        }
     }
 
     /// A record that appears late is the system's defect, which the control finds.

@@ -1,4 +1,5 @@
 //! The MySQL client: inserts rows with unique keys, one per transaction, and reads them back at the end.
+//! Another worker overwrites, deletes and reads rows of its own.
 //!
 //! The table has the server's default engine, as those of an application have that name none.
 
@@ -7,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use async_trait::async_trait;
-use gauntlet_histories::history::{Operation, OperationGroup, Reply};
+use gauntlet_histories::history::{Operation, OperationGroup, Reply, Step};
 use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Error};
 use serde::Deserialize;
@@ -15,6 +16,7 @@ use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::link::Server;
+use crate::client::changed_keys::{self, Keys};
 use crate::client::read_back::{self, Values};
 use crate::client::recorder::{Completion, Recorder};
 use crate::client::{Client, Config, Workers};
@@ -75,9 +77,9 @@ impl MysqlClient {
         Ok(self.server.connect().await?.query_drop(format!("DROP TABLE IF EXISTS {}", self.table)).await?)
     }
 
-    /// All rows of the table. A missing table counts as empty.
+    /// The rows that were only inserted. A missing table counts as empty.
     async fn rows(&self) -> Result<Values> {
-        let select = format!("SELECT name, value FROM {}", self.table);
+        let select = format!("SELECT name, value FROM {} WHERE name NOT LIKE '{}%'", self.table, changed_keys::PREFIX);
         match self.server.connect().await?.query::<(String, String), _>(select).await {
             Err(Error::Server(error)) if error.code == NO_SUCH_TABLE => Ok(Values::new()),
             rows => Ok(rows?.into_iter().map(|(key, value)| (key, (value, None))).collect()),
@@ -94,14 +96,14 @@ impl MysqlClient {
             // Key and value contain only letters, digits, `-` and `:`.
             let insert = format!("INSERT INTO {} (name, value) VALUES ('{key}', '{value}')", self.table);
             let id = recorder.invoke(process, &group, Operation::Write { key, value, wait: None })?;
-            recorder.complete(id, self.execute(&mut kept, &insert).await)?;
+            recorder.complete(id, self.execute(&mut kept, &insert, |_| Reply::Committed).await)?;
             sleep(self.pause).await;
         }
         Ok(())
     }
 
     /// Keeps the connection only after a success: a new one may reach another server.
-    async fn execute(&self, kept: &mut Option<Conn>, statement: &str) -> Completion {
+    async fn execute(&self, kept: &mut Option<Conn>, statement: &str, reply: fn(Vec<String>) -> Reply) -> Completion {
         let mut connection = match kept.take() {
             Some(connection) => connection,
             None => match self.server.connect().await {
@@ -109,10 +111,10 @@ impl MysqlClient {
                 Err(error) => return Completion::failed(error.to_string()),
             },
         };
-        match timeout(self.op_timeout, connection.query_drop(statement)).await {
-            Ok(Ok(())) => {
+        match timeout(self.op_timeout, connection.query(statement)).await {
+            Ok(Ok(rows)) => {
                 *kept = Some(connection);
-                Completion::ok(Reply::Committed)
+                Completion::ok(reply(rows))
             }
             Ok(Err(Error::Server(error))) if REFUSALS.contains(&error.code) => {
                 if error.code == NO_SUCH_TABLE {
@@ -127,6 +129,29 @@ impl MysqlClient {
     }
 }
 
+/// The connection of the worker that changes rows.
+struct Rows<'a> {
+    client: &'a MysqlClient,
+    kept: Option<Conn>,
+}
+
+#[async_trait]
+impl Keys for Rows<'_> {
+    async fn apply(&mut self, key: &str, step: &Step) -> Completion {
+        let table = &self.client.table;
+        let statement = match (step, step.value()) {
+            (Step::Read, _) => {
+                let select = format!("SELECT value FROM {table} WHERE name = '{key}'");
+                return self.client.execute(&mut self.kept, &select, |values| Reply::Values { values }).await;
+            }
+            (Step::Create { value }, _) => format!("INSERT INTO {table} (name, value) VALUES ('{key}', '{value}')"),
+            (_, Some(value)) => format!("UPDATE {table} SET value = '{value}' WHERE name = '{key}'"),
+            (_, None) => format!("DELETE FROM {table} WHERE name = '{key}'"),
+        };
+        self.client.execute(&mut self.kept, &statement, |_| Reply::Committed).await
+    }
+}
+
 #[async_trait]
 impl Client for MysqlClient {
     async fn start(
@@ -136,11 +161,17 @@ impl Client for MysqlClient {
         timeout: Duration,
     ) -> Result<Workers> {
         lifecycle::retry_until_reached("mysql", timeout, &running, || self.create_table()).await?;
-        Ok((0..WORKERS).map(|process| self.clone().write(recorder.clone(), process, running.clone())).collect())
+        let mut workers: Workers =
+            (0..WORKERS).map(|process| self.clone().write(recorder.clone(), process, running.clone())).collect();
+        workers.spawn(async move {
+            changed_keys::work(Rows { client: &self, kept: None }, "mysql", &recorder, self.pause, running).await
+        });
+        Ok(workers)
     }
 
     async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
         read_back::values(recorder, self.verify_timeout, || self.rows()).await?;
+        changed_keys::read_back(Rows { client: self, kept: None }, recorder, self.verify_timeout).await?;
         if let Err(error) = self.drop_table().await {
             tracing::warn!("table {} could not be dropped: {error:#}", self.table);
         }

@@ -14,11 +14,12 @@ use redis::aio::{ConnectionLike, MultiplexedConnection};
 use redis::{ErrorKind, Pipeline, RedisError, RedisResult, ServerErrorKind, Value};
 use tokio_util::sync::CancellationToken;
 
+use super::keys::RedisKeys;
 use super::read_back;
 use super::router::Router;
 use crate::client::config::Config;
 use crate::client::recorder::{Completion, Recorder};
-use crate::client::{Client, Workers};
+use crate::client::{Client, Workers, changed_keys};
 use crate::lifecycle;
 use crate::settings::env;
 use crate::stores::redis::link::{RedisSettings, Timeouts};
@@ -41,11 +42,20 @@ pub struct RedisConfig {
     /// The replica count and the timeout of `WAIT`.
     pub wait_replicas: u32,
     pub wait_ms: u64,
+    /// Whether a further worker overwrites, deletes and reads keys. Only for a single server.
+    pub changes_keys: bool,
 }
 
 impl Default for RedisConfig {
     fn default() -> Self {
-        Self { prefix: "gauntlet".into(), plain_workers: 1, wait_workers: 1, wait_replicas: 1, wait_ms: 500 }
+        Self {
+            prefix: "gauntlet".into(),
+            plain_workers: 1,
+            wait_workers: 1,
+            wait_replicas: 1,
+            wait_ms: 500,
+            changes_keys: false,
+        }
     }
 }
 
@@ -132,12 +142,23 @@ impl Client for RedisClient {
                 }
             }
         }
+        if self.config.changes_keys {
+            workers.spawn(async move {
+                let keys = RedisKeys::new(&self.router, &self.config.prefix);
+                changed_keys::work(keys, "redis", &recorder, self.pause, running).await
+            });
+        }
         Ok(workers)
     }
 
     /// Reads back every key that was ever written.
     async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
-        read_back::dump(&self.router, &self.config.prefix, recorder, self.verify_timeout).await
+        read_back::dump(&self.router, &self.config.prefix, recorder, self.verify_timeout).await?;
+        if self.config.changes_keys {
+            let keys = RedisKeys::new(&self.router, &self.config.prefix);
+            changed_keys::read_back(keys, recorder, self.verify_timeout).await?;
+        }
+        Ok(())
     }
 }
 

@@ -4,6 +4,7 @@ mod client;
 mod cluster_view;
 mod dataset;
 mod dump;
+mod keys;
 pub mod link;
 mod probe;
 mod read_back;

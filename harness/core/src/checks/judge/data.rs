@@ -3,7 +3,7 @@
 use super::tolerance::{LossWindows, Tolerance};
 use super::{Hit, Judgement, SETTLES_WITHIN_US, hits};
 use crate::checks::input::{Allowance, Consumer, Jobs, Messages, Model, Records, Revisions, Transactions, Writes};
-use crate::checks::load::NO_UNKNOWN_VALUES;
+use crate::checks::load::{NO_UNKNOWN_VALUES, changed_keys};
 use crate::duration::micros;
 use crate::interval::{FaultInterval, Impact, Target};
 use crate::{Check, CheckResult, check_kinds};
@@ -37,6 +37,8 @@ pub enum Data {
         has_list: bool,
         /// Records become visible after a delay, which a fault may prolong.
         is_delayed: bool,
+        #[serde(default)]
+        is_linearizable: bool,
     },
 }
 
@@ -71,10 +73,10 @@ impl Writer {
         match &self.data {
             Data::Store(store) => store.check(self, &hits(&judgement.faults, &store.workload), history),
             Data::Jobs => Jobs { check, client, faults: interruptions(judgement) }.check(history),
-            &Data::Records { has_list, is_delayed } => {
+            &Data::Records { has_list, is_delayed, is_linearizable } => {
                 let only_final_state = is_delayed && !judgement.faults.is_empty();
                 let situations = judgement.situations.clone();
-                Records { check, client, has_list, only_final_state, situations }.check(history)
+                Records { check, client, has_list, only_final_state, is_linearizable, situations }.check(history)
             }
         }
     }
@@ -127,6 +129,10 @@ impl StoreData {
             excused: windows.unsynced,
         };
         let mut results = writes.check(history);
+        // A loss of writes, whether it is allowed or already reported, also takes overwrites and deletes back.
+        if !may_lose && !results.iter().any(CheckResult::is_broken) {
+            results.extend(history.and_then(|history| changed_keys(&check, &client, history)));
+        }
         match self.model {
             Model::Revisions => results.push(Revisions { check: check.named(REVISIONS_KEPT), client }.check(history)),
             Model::Transactions => results.extend(Transactions { check, client, may_lose }.check(history)),

@@ -8,7 +8,7 @@ use crate::yaml::Located;
 use std::collections::BTreeSet;
 
 /// The placeholders that clients supply.
-const SUPPLIED: [&str; 4] = ["client", "id", "page", "value"];
+const SUPPLIED: [&str; 5] = ["client", "id", "page", "previous", "value"];
 
 pub(super) fn check(validation: &mut Validation<'_>) {
     let contract = validation.contract;
@@ -16,6 +16,7 @@ pub(super) fn check(validation: &mut Validation<'_>) {
     for entry in &contract.records {
         let known = preparation(validation, entry);
         templates(validation, entry, &known);
+        changes(validation, entry, &known);
         limits(validation, entry);
     }
 }
@@ -61,7 +62,8 @@ fn preparation(validation: &mut Validation<'_>, records: &Records) -> BTreeSet<S
         request(validation, step, &known, &["save", "login"]);
         known.extend(step.save.keys().cloned());
     }
-    for name in records.secrets.keys().chain(records.prepare.iter().flat_map(|step| step.save.keys())) {
+    let saved = records.prepare.iter().chain([&records.read]).flat_map(|step| step.save.keys());
+    for name in records.secrets.keys().chain(saved) {
         if SUPPLIED.contains(&name.as_str()) || !placeholders(&format!("{{{name}}}")).eq([name.clone()]) {
             let hint = format!("use letters, digits and `_`, and none of {}", SUPPLIED.join(", "));
             validation.add_hinted(&records.name, format!("`{name}` cannot be the name of a placeholder"), hint);
@@ -75,7 +77,7 @@ fn preparation(validation: &mut Validation<'_>, records: &Records) -> BTreeSet<S
 fn templates(validation: &mut Validation<'_>, records: &Records, known: &BTreeSet<String>) {
     let Records { write, read, list, .. } = records;
     request(validation, write, &with(known, &["id", "value"]), &["id"]);
-    request(validation, read, &with(known, &["id", "value"]), &["value", "missing"]);
+    request(validation, read, &with(known, &["id", "value"]), &["value", "missing", "save"]);
     list.iter().for_each(|list| request(validation, list, &with(known, &["page", "value"]), &[]));
     let has = |request: &Request, name: &str| request.placeholders().contains(name);
     if !has(write, "value") {
@@ -90,6 +92,33 @@ fn templates(validation: &mut Validation<'_>, records: &Records, known: &BTreeSe
     }
     if let Some(list) = list.as_ref().filter(|list| has(list, "page") && has(list, "value")) {
         validation.add(list, "`list` has either {page} or {value}");
+    }
+}
+
+fn changes(validation: &mut Validation<'_>, records: &Records, known: &BTreeSet<String>) {
+    let Records { read, update, delete, .. } = records;
+    let has = |request: &Request, name: &str| request.placeholders().contains(name);
+    let mut of_record = with(known, &["id", "previous"]);
+    of_record.extend(read.save.keys().cloned());
+    update.iter().for_each(|update| request(validation, update, &with(&of_record, &["value"]), &[]));
+    delete.iter().for_each(|delete| request(validation, delete, &of_record, &[]));
+    for (key, change, name) in [("update", update, "id"), ("update", update, "value"), ("delete", delete, "id")] {
+        if let Some(change) = change.as_ref().filter(|change| !has(change, name)) {
+            validation.add(change, format!("`{key}` must contain {{{name}}}"));
+        }
+    }
+    let is_changed = update.is_some() || delete.is_some();
+    let mistakes = [
+        (is_changed && has(read, "value"), "with `update` or `delete`, `read` must find a record by {id} alone"),
+        (!is_changed && !read.save.is_empty(), "`save` in `read` needs `update` or `delete`"),
+        (read.save.keys().any(|name| known.contains(name)), "`read` saves a placeholder that already has a value"),
+        (records.update_appends && update.is_none(), "`updateAppends` needs `update`"),
+        (records.linearizable && !is_changed, "`linearizable` needs `update` or `delete`"),
+        (records.linearizable && !records.visible_within.0.is_zero(), "`linearizable` allows no `visibleWithin`"),
+        (records.conflicts.iter().any(|it| !(400..600).contains(it)), "`conflicts` are statuses from 400 to 599"),
+    ];
+    for (_, mistake) in mistakes.into_iter().filter(|(is_made, _)| *is_made) {
+        validation.add(&records.name, mistake);
     }
 }
 
@@ -111,7 +140,14 @@ mod tests {
     fn records_that_could_verify_nothing_are_refused() {
         const WRITE: &str = "write: {post: 'http://web/n', body: '{value}', id: /id}";
         const READ: &str = "read: {get: 'http://web/n/{id}'}";
+        const UPDATE: &str = "update: {put: 'http://web/n/{id}', body: '{previous} {value}'}";
         for (entry, expected) in [
+            (format!("{WRITE}, {READ}, {UPDATE}, linearizable: true"), ""),
+            (format!("{WRITE}, {READ}, {UPDATE}, linearizable: true, visibleWithin: 1s"), "allows no"),
+            (format!("{WRITE}, {READ}, linearizable: true"), "needs `update` or `delete`"),
+            (format!("{WRITE}, {READ}, updateAppends: true"), "needs `update`"),
+            (format!("{WRITE}, {READ}, delete: {{post: 'http://web/n'}}"), "`delete` must contain {id}"),
+            (format!("{WRITE}, {UPDATE}, read: {{get: 'http://web/{{value}}'}}"), "by {id} alone"),
             (format!("{WRITE}, {READ}"), ""),
             (format!("write: {{put: 'http://web/n/{{id}}', body: '{{value}}'}}, {READ}"), ""),
             (format!("write: {{post: 'http://web/n', body: a, id: /id}}, {READ}"), "must contain {value}"),

@@ -4,6 +4,7 @@
 //! store; those of times look at every instant. Seeds are fixed, and a failure prints its history.
 
 mod pipelines;
+mod shared;
 mod stores;
 mod times;
 

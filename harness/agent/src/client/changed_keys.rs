@@ -1,0 +1,92 @@
+//! A worker for the clients of stores that creates keys, later overwrites or deletes each, and reads old ones.
+//!
+//! It reads only after a write has succeeded on the same connection, so that no replica answers.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use async_trait::async_trait;
+use gauntlet_histories::checkers::shared::unsettled;
+use gauntlet_histories::history::{Observation, Operation, OperationGroup, Outcome, Reply, Step};
+use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
+
+use super::recorder::{Completion, Recorder};
+
+/// Its keys begin with this, and have only letters, digits, `-` and `:`. So do its values.
+pub const PREFIX: &str = "changed:";
+
+/// Its number in the history, which no other worker has.
+const PROCESS: u32 = 1000;
+
+/// A key is changed once so many newer ones exist.
+const AGE: usize = 5;
+
+const RETRY_PAUSE: Duration = Duration::from_millis(200);
+
+/// A connection to a store.
+#[async_trait]
+pub trait Keys: Send {
+    /// Writes the step's value, or deletes or reads the key. The reply to a read is [`Reply::Values`].
+    async fn apply(&mut self, key: &str, step: &Step) -> Completion;
+}
+
+/// Works until it is cancelled, with a pause after each operation.
+///
+/// # Errors
+/// The history cannot be written.
+pub async fn work(
+    mut keys: impl Keys,
+    store: &str,
+    recorder: &Recorder,
+    pause: Duration,
+    running: CancellationToken,
+) -> Result<()> {
+    let group = OperationGroup::changes(store);
+    let mut created = Vec::new();
+    for number in (0_u64..).take_while(|_| !running.is_cancelled()) {
+        for (key, step) in round(format!("{PREFIX}{}:{number}", recorder.client()), &created) {
+            let id = recorder.invoke(PROCESS, &group, Operation::Shared { record: key.clone(), step: step.clone() })?;
+            let completion = keys.apply(&key, &step).await;
+            let is_ok = completion.outcome == Outcome::Ok;
+            recorder.complete(id, completion)?;
+            sleep(pause).await;
+            if !is_ok || running.is_cancelled() {
+                break;
+            }
+            created.extend(matches!(step, Step::Create { .. }).then_some(key));
+        }
+    }
+    Ok(())
+}
+
+/// Creates the `new` key, changes and reads a recent one, and reads one of half the age of the client.
+fn round(new: String, created: &[String]) -> Vec<(String, Step)> {
+    let mut steps = vec![(new.clone(), Step::Create { value: new })];
+    if let Some(place) = created.len().checked_sub(AGE) {
+        let key = &created[place];
+        let change =
+            if place.is_multiple_of(2) { Step::Overwrite { value: format!("{key}:new") } } else { Step::Delete };
+        steps.extend([(key.clone(), change), (key.clone(), Step::Read), (created[place / 2].clone(), Step::Read)]);
+    }
+    steps
+}
+
+/// Records the final state of the keys. It gives up at one that is not answered `within` the time.
+///
+/// # Errors
+/// The history cannot be read or written.
+pub async fn read_back(mut keys: impl Keys, recorder: &Recorder, within: Duration) -> Result<()> {
+    for open in unsettled(&recorder.history().context("the history cannot be read")?) {
+        let deadline = Instant::now() + within;
+        let values = loop {
+            match keys.apply(&open.record, &Step::Read).await.reply {
+                Some(Reply::Values { values }) => break values,
+                _ if Instant::now() >= deadline => return Ok(()),
+                _ => sleep(RETRY_PAUSE).await,
+            }
+        };
+        recorder.observe(Observation::Shared { record: open.record, values })?;
+    }
+    Ok(())
+}

@@ -1,0 +1,204 @@
+//! Records that several workers update and delete at the same moment, over connections of their own.
+//!
+//! Such a record is created, waits in a pool, has one race of changes, and is then only read. Reads before the race
+//! fill the application's caches. Reads after it begin once its changes have to be visible.
+
+use std::collections::VecDeque;
+use std::sync::{MutexGuard, PoisonError};
+
+use anyhow::Result;
+use futures::future::try_join_all;
+use gauntlet_core::contract::request::{Request, Values};
+use gauntlet_histories::history::{Operation, OperationGroup, Reply, Step};
+use tokio::time::sleep;
+
+use super::record::{Record, any_of};
+use super::{CHANGER, RecordsClient};
+use crate::client::api::{ConnectionMode, Failure};
+use crate::client::recorder::{Completion, Recorder};
+
+/// Of so many turns, one creates a record and one has a race. The others read, so that none is without a request.
+const TURNS_PER_RACE: usize = 5;
+
+/// So many records wait, so that changes are tried also while none can be created.
+const RESERVE: usize = 4;
+
+/// The races in turn: the number of updates, and whether there is a delete.
+const RACES: [(usize, bool); 4] = [(3, false), (0, true), (3, false), (1, true)];
+
+/// The records that no change is under way for.
+#[derive(Default)]
+pub struct Pool {
+    waiting: VecDeque<Shared>,
+    changed: Vec<Shared>,
+    races: usize,
+}
+
+#[derive(Clone)]
+pub struct Shared {
+    /// With its first value.
+    pub record: Record,
+    /// What `read` has saved before any change.
+    pub saved: Values,
+    pub may_be_deleted: bool,
+}
+
+impl Shared {
+    pub fn new(record: Record) -> Self {
+        Self { record, saved: Values::new(), may_be_deleted: false }
+    }
+}
+
+enum Task {
+    Create,
+    /// With the number of the race.
+    Race(Shared, usize),
+    Read(Shared),
+}
+
+impl Pool {
+    fn task(&mut self, turn: usize) -> Task {
+        let task = match turn % TURNS_PER_RACE {
+            0 => None,
+            1 if self.waiting.len() < RESERVE => None,
+            3 => self.waiting.pop_front().map(|shared| Task::Race(shared, self.races)),
+            _ => any_of(&self.changed).or(self.waiting.back()).cloned().map(Task::Read),
+        };
+        self.races += usize::from(matches!(task, Some(Task::Race(..))));
+        task.unwrap_or(Task::Create)
+    }
+}
+
+impl RecordsClient {
+    fn pool(&self) -> MutexGuard<'_, Pool> {
+        self.pool.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Does nothing without `update` and `delete`.
+    pub(super) async fn share(&self, recorder: &Recorder, turn: usize) -> Result<()> {
+        if self.config.update.is_none() && self.config.delete.is_none() {
+            return Ok(());
+        }
+        let task = self.pool().task(turn);
+        match task {
+            Task::Create => self.create(recorder).await,
+            Task::Race(shared, number) => self.race(recorder, shared, number).await,
+            Task::Read(shared) => self.look(recorder, &shared).await.map(drop),
+        }
+    }
+
+    fn begin(&self, recorder: &Recorder, record: &Record, step: Step) -> Result<u64> {
+        let operation = Operation::Shared { record: record.value.clone(), step };
+        recorder.invoke(CHANGER, &OperationGroup::changes(&self.config.name), operation)
+    }
+
+    /// Only a record that was seen is changed: a fault may hold its creation back.
+    async fn create(&self, recorder: &Recorder) -> Result<()> {
+        let record = Record::new();
+        let number = self.begin(recorder, &record, Step::Create { value: record.value.clone() })?;
+        let shared = match self.write(&record).await {
+            Ok(record) => Shared::new(record),
+            Err(failure) => return recorder.complete(number, failure.completion),
+        };
+        recorder.complete(number, Completion::ok(Reply::WriteRecord { id: shared.record.id.clone() }))?;
+        sleep(self.visible_within).await;
+        let saved = self.look(recorder, &shared).await?;
+        self.pool().waiting.extend(saved.map(|saved| Shared { saved, ..shared }));
+        Ok(())
+    }
+
+    /// All changes are recorded before one is sent, so they are concurrent in the history too.
+    async fn race(&self, recorder: &Recorder, mut shared: Shared, number: usize) -> Result<()> {
+        if let Some(saved) = self.look(recorder, &shared).await? {
+            shared.saved = saved;
+        }
+        let changes = self.changes(&shared.record, number);
+        shared.may_be_deleted = changes.iter().any(|(_, step)| *step == Step::Delete);
+        let is_contested = changes.len() > 1;
+        let mut sends = Vec::new();
+        for (request, step) in changes {
+            let number = self.begin(recorder, &shared.record, step.clone())?;
+            let shared = &shared;
+            sends.push(async move {
+                let sent = self.change(request, shared, step.value()).await;
+                recorder.complete(number, self.completion(sent, shared, is_contested))
+            });
+        }
+        tokio::try_join!(try_join_all(sends), self.look(recorder, &shared))?;
+        sleep(self.visible_within).await;
+        self.look(recorder, &shared).await?;
+        self.pool().changed.push(shared);
+        Ok(())
+    }
+
+    fn changes(&self, record: &Record, race: usize) -> Vec<(&Request, Step)> {
+        let delete = self.config.delete.as_ref().map(|request| (request, Step::Delete));
+        let Some(update) = &self.config.update else { return Vec::from_iter(delete) };
+        let (updates, deletes) = RACES[if delete.is_some() { race % RACES.len() } else { 0 }];
+        let is_condition = |name: &String| name == "previous" || self.config.read.save.contains_key(name);
+        let step = |value| match update.placeholders().iter().any(is_condition) {
+            _ if self.config.update_appends => Step::Append { value },
+            true => Step::Replace { previous: record.value.clone(), value },
+            false => Step::Overwrite { value },
+        };
+        let updates = record.versions().skip(1).take(updates).map(|value| (update, step(value)));
+        updates.chain(delete.filter(|_| deletes)).collect()
+    }
+
+    /// Sends an update with its value, or a delete.
+    pub(super) async fn change(
+        &self,
+        request: &Request,
+        shared: &Shared,
+        value: Option<&String>,
+    ) -> Result<(), Failure> {
+        let own = [("id", Some(&shared.record.id)), ("previous", Some(&shared.record.value)), ("value", value)];
+        let mut values = shared.saved.clone();
+        values.extend(own.into_iter().filter_map(|(name, text)| Some((name.to_owned(), text?.clone()))));
+        let response = self.api.send(request, &values, ConnectionMode::New).await?;
+        if request.is_success(response.status) {
+            Ok(())
+        } else {
+            Err(self.api.failure(request, &values, &response, ""))
+        }
+    }
+
+    /// A refusal that the race explains is a correct answer.
+    fn completion(&self, sent: Result<(), Failure>, shared: &Shared, is_contested: bool) -> Completion {
+        let Err(failure) = sent else { return Completion::ok(Reply::Committed) };
+        match failure.status {
+            _ if !is_contested => failure.completion,
+            Some(status) if shared.may_be_deleted && self.config.read.is_missing(status) => Completion::ok(Reply::Gone),
+            Some(status) if self.config.conflicts.contains(&status) => Completion::ok(Reply::Conflict),
+            _ => failure.completion,
+        }
+    }
+
+    /// Records a read. Returns what it has saved, if it has found the record.
+    async fn look(&self, recorder: &Recorder, shared: &Shared) -> Result<Option<Values>> {
+        let number = self.begin(recorder, &shared.record, Step::Read)?;
+        let (completion, saved) = match self.read_shared(shared).await {
+            Ok((values, saved)) => (Completion::ok(Reply::Values { values }), saved),
+            Err(failure) => (failure.completion, None),
+        };
+        recorder.complete(number, completion).map(|()| saved)
+    }
+
+    /// The record's values with what `read` saves, or else what is in their place.
+    /// A deleted record may leave a notice, which counts as nothing.
+    pub(super) async fn read_shared(&self, shared: &Shared) -> Result<(Vec<String>, Option<Values>), Failure> {
+        let read = &self.config.read;
+        let own = shared.record.values();
+        let response = self.api.send(read, &own, ConnectionMode::New).await?;
+        let values = shared.record.versions_in(read, &response);
+        if values.is_empty() {
+            let other = shared.record.found_in(read, &response).filter(|_| !shared.may_be_deleted);
+            return Ok((other.iter().map(|text| self.api.quoted(text)).collect(), None));
+        }
+        let mut saved = Values::new();
+        for (name, part) in &read.save {
+            saved.insert(name.clone(), self.api.part(read, &own, &response, part)?);
+        }
+        Ok((values, Some(saved)))
+    }
+}

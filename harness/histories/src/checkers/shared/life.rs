@@ -1,0 +1,146 @@
+//! The operations on one shared record, and what each read has to show of them.
+
+use std::collections::BTreeMap;
+
+use crate::checkers::anomaly::Evidence;
+use crate::checkers::order::Clock;
+use crate::history::{History, Observation, Operation, Reply, Step};
+
+/// Reads of the final state follow each other from this time on.
+const END_US: u64 = u64::MAX / 2;
+
+/// An answered read, or a change that may have taken effect. Times are those of the [`Clock`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Event<'a> {
+    pub step: &'a Step,
+    /// What a read has returned.
+    pub found: &'a [String],
+    pub began_us: u64,
+    /// `None` for a change that may take effect at any later time, or never.
+    pub ended_us: Option<u64>,
+    /// Its end on the wall clock; 0 for a read of the final state.
+    pub wall_us: u64,
+}
+
+impl Event<'_> {
+    pub fn precedes(&self, later: &Self) -> bool {
+        self.ended_us.is_some_and(|at_us| at_us < later.began_us)
+    }
+
+    pub fn is_final(&self) -> bool {
+        self.began_us >= END_US
+    }
+
+    /// Whether this read has returned the value of the change.
+    fn shows(&self, change: &Self) -> bool {
+        change.step.value().is_some_and(|value| self.found.contains(value))
+    }
+
+    pub fn evidence(&self, origin_us: u64) -> Evidence {
+        let since = |at_us: u64| (!self.is_final()).then(|| at_us.saturating_sub(origin_us));
+        Evidence {
+            step: self.step.clone(),
+            found: self.found.to_vec(),
+            began_us: since(self.began_us),
+            ended_us: self.ended_us.and_then(since),
+        }
+    }
+}
+
+/// What has happened to one record.
+#[derive(Default)]
+pub struct Life<'a> {
+    /// The id under which an API has it.
+    pub id: Option<&'a str>,
+    pub changes: Vec<Event<'a>>,
+    pub reads: Vec<Event<'a>>,
+    /// The values of the changes that were refused.
+    pub refused: Vec<&'a String>,
+}
+
+/// The shared records of a history, by their names.
+pub fn lives(history: &History) -> BTreeMap<&str, Life<'_>> {
+    let clock = Clock::new(history);
+    let mut lives: BTreeMap<&str, Life<'_>> = BTreeMap::new();
+    for attempt in &history.attempts {
+        let Operation::Shared { record, step } = &attempt.op else { continue };
+        let life = lives.entry(record).or_default();
+        let event = Event {
+            step,
+            found: &[],
+            began_us: clock.began(attempt),
+            ended_us: clock.succeeded(attempt),
+            wall_us: attempt.ended_us(),
+        };
+        if let Some(Reply::WriteRecord { id }) = &attempt.reply {
+            life.id = Some(id);
+        }
+        match &attempt.reply {
+            Some(Reply::Values { values }) => life.reads.push(Event { found: values, ..event }),
+            _ if *step == Step::Read => {}
+            // A server may make the change, and miss the record only when it tries again or prepares its response.
+            Some(Reply::Gone) => life.changes.push(Event { ended_us: None, ..event }),
+            Some(Reply::Conflict) => life.refused.extend(step.value()),
+            _ if attempt.outcome.is_without_effect() => life.refused.extend(step.value()),
+            _ => life.changes.push(event),
+        }
+    }
+    for (seen, at_us) in history.observations.iter().zip(END_US..) {
+        let Observation::Shared { record, values } = seen else { continue };
+        let read = Event { step: &Step::Read, found: values, began_us: at_us, ended_us: Some(at_us), wall_us: 0 };
+        lives.entry(record).or_default().reads.push(read);
+    }
+    lives
+}
+
+impl<'a> Life<'a> {
+    pub fn has_acknowledged(&self, is_wanted: impl Fn(&Step) -> bool) -> bool {
+        self.changes.iter().any(|change| change.ended_us.is_some() && is_wanted(change.step))
+    }
+
+    pub fn final_read(&self) -> Option<&Event<'a>> {
+        self.reads.last().filter(|read| read.is_final())
+    }
+
+    /// A value of the read that no change can have written by then.
+    pub fn unwritten(&self, read: &Event<'a>) -> Option<&'a String> {
+        let is_written = |value| self.changes.iter().any(|it| it.step.value() == Some(value) && !read.precedes(it));
+        read.found.iter().find(|value| !is_written(*value))
+    }
+
+    /// The first change that was acknowledged before the read, and of which the read shows no effect.
+    /// A wrong value says nothing of that.
+    pub fn missed(&self, read: &Event<'a>) -> Option<&Event<'a>> {
+        let missed = self.changes.iter().find(|change| change.precedes(read) && !self.reflects(read, change));
+        missed.filter(|_| self.unwritten(read).is_none())
+    }
+
+    /// Whether the read shows the change, or another one that may have followed and undone it.
+    /// An update beside a delete may create the record again, without its earlier values.
+    fn reflects(&self, read: &Event<'a>, change: &Event<'a>) -> bool {
+        let may_undo = |other: &Event<'a>| match other.step {
+            Step::Delete => !self.changes.iter().any(|source| read.shows(source) && source.precedes(other)),
+            Step::Append { .. } | Step::Read => false,
+            Step::Create { .. } | Step::Overwrite { .. } | Step::Replace { .. } => read.shows(other),
+        };
+        let mut between = self.changes.iter().filter(|other| !other.precedes(change) && !read.precedes(other));
+        read.shows(change) || between.any(may_undo)
+    }
+
+    /// Two conditional writes that have both replaced the same value, with the reads that show unacknowledged ones.
+    pub fn rivals(&self) -> Option<Vec<Event<'a>>> {
+        let mut winners: BTreeMap<&String, Vec<Event<'a>>> = BTreeMap::new();
+        for change in &self.changes {
+            let Step::Replace { previous, .. } = change.step else { continue };
+            let proof = match self.reads.iter().find(|read| read.shows(change)) {
+                _ if change.ended_us.is_some() => vec![*change],
+                Some(read) => vec![*change, *read],
+                None => continue,
+            };
+            if let Some(other) = winners.insert(previous, proof.clone()) {
+                return Some([other, proof].concat());
+            }
+        }
+        None
+    }
+}
