@@ -3,7 +3,8 @@
 //! - [`registry`]: the list of all scenarios
 //! - [`running`]: which containers run, and which were restarted
 //! - [`clients`]: in-cluster clients, and checks of their histories
-//! - [`experiment`]: the runner of experiments
+//! - [`schedule`]: faults with targets and times, as a value; [`experiment`]: runs one under load
+//! - `calls`: which workloads call which; [`eviction`]: empties a node
 //! - [`causes`]: what led to a failure
 //! - [`driver`]: what scenarios know of a kind of store; [`stores`]: the kinds, each with its scenarios
 //! - [`steps`]: runs the steps documented in the contract, in order
@@ -34,6 +35,7 @@
 pub mod api;
 pub mod autoscaler;
 pub mod backup;
+mod calls;
 pub mod causes;
 pub mod certificate;
 mod certificate_names;
@@ -45,6 +47,7 @@ pub mod deployment;
 pub mod disk;
 pub mod drain;
 pub mod driver;
+pub mod eviction;
 pub mod experiment;
 pub mod ingress;
 mod job_end;
@@ -56,6 +59,7 @@ pub mod procedures;
 pub mod registry;
 pub mod replacement;
 pub mod running;
+pub mod schedule;
 pub mod security;
 pub mod sse;
 pub mod steps;

@@ -2,8 +2,10 @@
 
 use crate::bus::{now_ms, now_us};
 use crate::context::ScenarioContext;
+use crate::context::user_tests::Started;
 use futures::StreamExt;
 use gauntlet_chaos::disturbance::Disturbance;
+use gauntlet_chaos::fault::inject_unproven;
 use gauntlet_chaos::{Fault, Injected};
 use gauntlet_core::event::{Event, Phase};
 use gauntlet_core::verdict::{Control, FaultId, FaultRecord};
@@ -65,25 +67,26 @@ impl ScenarioContext {
         let injected_us = now_us();
         let mut ongoing = Vec::new();
         for fault in faults {
-            ongoing.push(self.inject(fault, control.clone()).await?);
+            let mut injected = self.inject(fault, control.clone()).await?;
+            self.prove_effect(&mut injected).await;
+            ongoing.push(injected);
         }
         let effective_us = now_us();
         if !ongoing.iter().all(Ongoing::took_effect) {
-            for fault in ongoing {
-                self.heal(fault).await?;
+            for mut fault in ongoing {
+                self.heal(&mut fault).await?;
+                self.prove_healing(fault).await;
             }
             return self.abandon_tests(tests).await.map(|()| None);
         }
-        self.phase(Phase::Observe);
-        let is_observed = CancellationToken::new();
-        let observe = async { observe.await.inspect(|_| is_observed.cancel()) };
-        let (seen, ()) = futures::future::try_join(Box::pin(observe), self.repeat_tests(tests, &is_observed)).await?;
+        let seen = self.observe_beside(tests, observe).await?;
         let observed_us = now_us();
-        self.pause_in(ongoing.iter().map(|fault| fault.index).collect()).await;
+        self.pause_under_faults().await;
         self.phase(Phase::Heal);
         let mut first_healed_us = None;
-        for fault in ongoing {
-            self.heal(fault).await?;
+        for mut fault in ongoing {
+            self.heal(&mut fault).await?;
+            self.prove_healing(fault).await;
             first_healed_us.get_or_insert_with(now_us);
         }
         let healed_us = now_us();
@@ -114,7 +117,7 @@ impl ScenarioContext {
     }
 
     /// Saves the logs that these faults may take with them.
-    async fn save_endangered_logs(&self, faults: Vec<Arc<dyn Disturbance>>) {
+    pub async fn save_endangered_logs(&self, faults: Vec<Arc<dyn Disturbance>>) {
         const AT_ONCE: usize = 8;
         let snapshot = self.view().snapshot();
         let mut saves = Vec::new();
@@ -126,11 +129,28 @@ impl ScenarioContext {
         futures::stream::iter(saves).buffer_unordered(AT_ONCE).collect::<()>().await;
     }
 
-    /// Pauses under the faults with these records, if that is asked for and something is broken.
-    async fn pause_in(&self, faults: Vec<usize>) {
+    /// Observes faults that are in effect, and repeats the contract's tests until that is over.
+    ///
+    /// # Errors
+    /// `observe` failed, or a test could not be run.
+    pub async fn observe_beside<T>(
+        &self,
+        tests: Vec<Started<'_>>,
+        observe: impl Future<Output = Result<T, Error>> + Send,
+    ) -> Result<T, Error> {
+        self.phase(Phase::Observe);
+        let is_observed = CancellationToken::new();
+        let observe = async { observe.await.inspect(|_| is_observed.cancel()) };
+        let (seen, ()) = futures::future::try_join(Box::pin(observe), self.repeat_tests(tests, &is_observed)).await?;
+        Ok(seen)
+    }
+
+    /// Pauses under the faults that are in place, if that is asked for and something is broken.
+    pub async fn pause_under_faults(&self) {
         let Some(pause) = &self.pause else { return };
-        let faults: Vec<String> =
-            self.observe(|seen| faults.iter().map(|at| seen.faults[*at].description.clone()).collect());
+        let faults: Vec<String> = self.observe(|seen| {
+            seen.faults.iter().filter(|it| it.healing_ms.is_none()).map(|it| it.description.clone()).collect()
+        });
         pause.take(&self.name, &faults, self.cluster(), &self.emitter).await;
     }
 
@@ -140,8 +160,11 @@ impl ScenarioContext {
         self.is_disturbed.store(true, Ordering::Relaxed);
     }
 
-    /// Journals and injects a fault, and records the proof of its effect.
-    async fn inject<F: Fault>(&self, fault: F, control: Control) -> Result<Ongoing<F>, Error> {
+    /// Journals and injects a fault. The verdict is inconclusive unless its effect and its healing are proven.
+    ///
+    /// # Errors
+    /// It could not be injected.
+    pub async fn inject<F: Fault>(&self, fault: F, control: Control) -> Result<Ongoing<F>, Error> {
         self.end_undisturbed().await;
         let disturbance = fault.disturbance();
         self.disturbances.lock().unwrap_or_else(PoisonError::into_inner).push(disturbance.clone());
@@ -157,40 +180,57 @@ impl ScenarioContext {
                 .push(FaultRecord { at_ms: now_ms(), ..FaultRecord::new(id.clone(), description.clone(), control) });
             (index, id)
         });
-        self.emitter.emit(Event::FaultInjecting { scenario: scenario.clone(), fault: id.clone(), description });
-        let injected = gauntlet_chaos::inject(&self.fault_context, fault).await?;
-        self.intervals().set_effective(index, now_us());
-        self.record_intervals();
-        self.diagnostics.injected();
-        let proof = injected.effect().clone();
-        self.observe(|observations| observations.faults[index].effect = proof.clone());
-        self.emitter.emit(Event::FaultProven { scenario, fault: id.clone(), proof });
-        Ok(Ongoing { injected, index, id })
+        self.emitter.emit(Event::FaultInjecting { scenario, fault: id.clone(), description });
+        let injected = inject_unproven(&self.fault_context, fault).await?;
+        Ok(Ongoing { injected, index, id, healing: TimeWindow { from_us: 0, to_us: 0 } })
     }
 
-    /// Heals a fault and records the proof.
-    async fn heal<F: Fault>(&self, ongoing: Ongoing<F>) -> Result<(), Error> {
+    /// Waits for the proof of a fault's effect, and records it.
+    pub async fn prove_effect<F: Fault>(&self, ongoing: &mut Ongoing<F>) {
+        ongoing.injected.prove_effect().await;
+        self.intervals().set_effective(ongoing.index, now_us());
+        self.record_intervals();
+        self.diagnostics.injected();
+        let proof = ongoing.injected.effect().clone();
+        self.observe(|observations| observations.faults[ongoing.index].effect = proof.clone());
+        self.emitter.emit(Event::FaultProven { scenario: self.name.clone(), fault: ongoing.id.clone(), proof });
+    }
+
+    /// Heals a fault.
+    ///
+    /// # Errors
+    /// It could not be healed.
+    pub async fn heal<F: Fault>(&self, ongoing: &mut Ongoing<F>) -> Result<(), Error> {
         self.diagnostics.before_healing(self.cluster()).await;
         self.observe(|observations| observations.faults[ongoing.index].healing_ms = Some(now_ms()));
         let from_us = now_us();
-        let proof = ongoing.injected.heal().await?;
-        self.intervals().set_healed(ongoing.index, TimeWindow { from_us, to_us: now_us() });
+        ongoing.injected.heal_unproven().await?;
+        ongoing.healing = TimeWindow { from_us, to_us: now_us() };
+        Ok(())
+    }
+
+    /// Waits for the proof that a fault is healed, and records it. Its interval does not grow by the time for which
+    /// the proof was put off.
+    pub async fn prove_healing<F: Fault>(&self, ongoing: Ongoing<F>) {
+        let began_us = now_us();
+        let proof = ongoing.injected.prove_healing().await;
+        self.intervals().set_healed(ongoing.index, ongoing.healing.widened(0, now_us().saturating_sub(began_us)));
         self.observe(|observations| observations.faults[ongoing.index].healed = proof.clone());
         self.emitter.emit(Event::FaultHealed { scenario: self.name.clone(), fault: ongoing.id, proof });
-        Ok(())
     }
 }
 
-/// An active fault and the place of its record.
+/// An injected fault and the place of its record.
 #[must_use = "the fault stays until it is healed"]
-struct Ongoing<F: Fault> {
+pub struct Ongoing<F: Fault> {
     injected: Injected<F>,
     index: usize,
     id: FaultId,
+    healing: TimeWindow,
 }
 
 impl<F: Fault> Ongoing<F> {
-    fn took_effect(&self) -> bool {
+    pub fn took_effect(&self) -> bool {
         matches!(self.injected.effect(), Proof::Shown(_))
     }
 }

@@ -56,11 +56,17 @@ impl Planned {
         let info = self.scenario.info();
         let plans = system.deployment().and_then(|deployment| self.scenario.plan(deployment).ok());
         let subjects = plans.map_or(1, |plans| plans.iter().filter(|plan| plan.obstacle().is_none()).count());
-        let start = if info.cluster == ClusterNeed::Shared { Duration::ZERO } else { USUAL_START };
+        let start = if self.cluster(system) == ClusterNeed::Shared { Duration::ZERO } else { USUAL_START };
         Some(info.expected.0 * u32::try_from(subjects).unwrap_or(1) + start)
     }
 
-    /// Whether it deploys the release that `--from` names first.
+    /// The cluster that it needs for the system.
+    pub fn cluster(&self, system: &System) -> ClusterNeed {
+        let has_previous = system.previous.is_some() && !system.is_previous_implied;
+        system.deployment().map_or(self.scenario.info().cluster, |it| self.scenario.cluster(it, has_previous))
+    }
+
+    /// Whether it always deploys the release that `--from` names first.
     pub fn starts_from_previous_release(&self) -> bool {
         self.scenario.info().cluster == ClusterNeed::PreviousRelease
     }

@@ -30,7 +30,7 @@ impl RerunCommand {
     /// Repeats one scenario as it was in its repetition, by itself. `placement` is the one that it had.
     pub fn scenario(&self, planned: &Planned, seed: Seed, placement: Option<&str>) -> String {
         let name = planned.scenario.info().name;
-        let previous = if planned.starts_from_previous_release() { self.previous.as_str() } else { "" };
+        let previous = if planned.scenario.may_upgrade() { self.previous.as_str() } else { "" };
         let version = planned.kubernetes.map(|version| format!(" --kubernetes {version}")).unwrap_or_default();
         let placement = placement.map(|placement| format!(" --expect-placement {placement}")).unwrap_or_default();
         format!(

@@ -7,6 +7,7 @@ use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::admission::Answers;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
+use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, CheckResult, Error, Finding, Info, Subject};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -29,6 +30,16 @@ pub trait Scenario: Send + Sync {
     /// The capabilities that some of its plans use on this deployment, beyond those without which it is skipped.
     fn further_needs(&self, _deployment: Deployment<'_>) -> Vec<Capability> {
         vec![]
+    }
+
+    /// The cluster that it needs for this deployment, given whether the run has a previous release.
+    fn cluster(&self, _deployment: Deployment<'_>, _has_previous: bool) -> ClusterNeed {
+        self.info().cluster
+    }
+
+    /// Whether [`Self::cluster`] can ask for the previous release, so that `--from` concerns it.
+    fn may_upgrade(&self) -> bool {
+        self.info().cluster == ClusterNeed::PreviousRelease
     }
 
     /// Whether it expects pods to move to another worker node. It is skipped on a cluster with only one.

@@ -96,7 +96,7 @@ impl Shared {
 
     /// The controls that a scenario shares with others; `None` if its cluster is not like theirs.
     pub fn controls(&self, planned: &Planned) -> Option<Arc<Controls>> {
-        let is_usual = !planned.scenario.info().cluster.is_particular();
+        let is_usual = !planned.cluster(&self.options.system).is_particular();
         is_usual.then(|| self.state().controls.entry(planned.repetition).or_default().clone())
     }
 

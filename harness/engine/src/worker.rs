@@ -93,7 +93,9 @@ impl Worker<'_> {
         let Some(deployed) = self.cluster_for(queued).await else { return };
         self.current = run_on(shared, queued, deployed).await;
         let info = planned.scenario.info();
-        if let Some(particular) = self.current.take_if(|_| info.cluster.is_particular() || info.uninstalls) {
+        if let Some(particular) =
+            self.current.take_if(|_| planned.cluster(&shared.options.system).is_particular() || info.uninstalls)
+        {
             retire(shared, &particular, None).await;
         }
     }
@@ -103,7 +105,7 @@ impl Worker<'_> {
     async fn cluster_for(&mut self, queued: Queued) -> Option<Deployed> {
         let shared = self.shared;
         let planned = &self.shared.options.scenarios[queued.position];
-        let need = planned.scenario.info().cluster;
+        let need = planned.cluster(&shared.options.system);
         let is_in_the_way = |deployed: &mut Deployed| match need {
             // A deployment that is kept would be in the way of the next one on an existing cluster.
             ClusterNeed::Shared if !deployed.used || shared.options.keep.keeps(true) => false,
@@ -289,7 +291,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
     if next.is_some() {
         startup::check_images(planned.scenario.info().name, release, &shared.emitter)?;
     }
-    let has_zones = planned.scenario.info().cluster == ClusterNeed::Zones;
+    let has_zones = planned.cluster(&shared.options.system) == ClusterNeed::Zones;
     // Keep the number of zones, for workloads that need one zone per pod.
     let nodes_per_zone = if has_zones { u8::try_from(NODES_PER_ZONE).unwrap_or(u8::MAX) } else { 1 };
     let of_overlay = options.system.deployment().and_then(|deployment| deployment.overlay.nodes);
@@ -302,7 +304,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         beforehand: vec![],
         needs: shared.needs.clone(),
         workers: given_size.unwrap_or_else(|| nodes_needed(&release.objects).saturating_mul(nodes_per_zone)),
-        has_separate_volumes: planned.scenario.info().cluster == ClusterNeed::SeparateVolumes,
+        has_separate_volumes: planned.cluster(&shared.options.system) == ClusterNeed::SeparateVolumes,
         kubernetes: planned.kubernetes,
         images: vec![],
         detached: options.keep != Keep::Never,
@@ -353,7 +355,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
 /// The release to deploy for a scenario, and the release to upgrade to, if any.
 fn releases<'a>(shared: &'a Shared, planned: &Planned) -> (&'a Arc<Release>, Option<&'a Arc<Release>>) {
     match &shared.previous {
-        Some(previous) if planned.scenario.info().cluster == ClusterNeed::PreviousRelease => {
+        Some(previous) if planned.cluster(&shared.options.system) == ClusterNeed::PreviousRelease => {
             (previous, Some(&shared.release))
         }
         _ => (&shared.release, None),
@@ -405,7 +407,7 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     shared.emitter.emit(Event::ScenarioStarted {
         scenario: name.clone(),
         summary: info.summary.to_owned(),
-        cluster: info.cluster,
+        cluster: planned.cluster(&shared.options.system),
         seed: planned.repetition_seed(shared.options.seed),
         deadline_ms: u64::try_from(info.deadline.0.as_millis()).unwrap_or(u64::MAX),
     });

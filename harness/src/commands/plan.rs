@@ -86,7 +86,7 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
     if arguments.exact && arguments.only.is_empty() && arguments.skip.is_empty() {
         return Err(Error::input("--exact requires --only or --skip"));
     }
-    if arguments.from.is_some() && !planned.iter().any(Planned::starts_from_previous_release) {
+    if arguments.from.is_some() && !planned.iter().any(|it| it.scenario.may_upgrade()) {
         return Err(Error::input("--from has no effect: no selected scenario starts from a previous release")
             .hint("leave it out, or select release.upgrade"));
     }

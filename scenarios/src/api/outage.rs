@@ -3,7 +3,10 @@
 
 use crate::clients::StatedLimits;
 use crate::clients::{Load, checks};
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
+use crate::experiment::victims::name_of;
+use crate::experiment::{Clients, Experiment, Observer, Record, Stage, Terms};
+use crate::schedule::{Fault, Step, Target};
+use async_trait::async_trait;
 use gauntlet_chaos::api_outage::ApiOutage;
 use gauntlet_chaos::replace::PodId;
 use gauntlet_cluster::ready::is_ready;
@@ -57,7 +60,14 @@ impl Scenario for ApiServerOutage {
 
 impl ApiServerOutage {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        experiment::run(ctx, ApiAway { lost_pod_of: None }).await
+        let candidates = replaceable(&ctx.workloads, &ctx.view().snapshot());
+        let lost_pod_of = ctx.choose("lost", &candidates, |(it, _)| it.name.clone()).map(|(it, _)| it.clone());
+        let fault = match &lost_pod_of {
+            Some(workload) => Fault::ApiOutageAfterKill(Target::One(name_of(ctx, workload)).into()),
+            None => Fault::ApiOutage,
+        };
+        let experiment = Experiment::new(expectation::REPLACES.id, API_AWAY, [Step::new([fault]).lasting(AWAY_FOR)]);
+        experiment.with_clients(Clients::All(Load::LIGHT)).run(ctx, &mut ApiAway { lost_pod_of }).await
     }
 }
 
@@ -66,49 +76,27 @@ struct ApiAway {
     lost_pod_of: Option<WorkloadRef>,
 }
 
-impl Experiment for ApiAway {
-    type Seen = ();
-
-    fn clients(&self) -> Clients {
-        Clients::All(Load::LIGHT)
-    }
-
-    async fn faults(&mut self, on: &Stage<'_>, _: usize) -> Result<Faults, Error> {
-        let candidates = replaceable(&on.ctx.workloads, &on.ctx.view().snapshot());
-        let (workload, pod) = on.ctx.choose("lost", &candidates, |(_, pod)| pod.name.clone()).cloned().unzip();
-        self.lost_pod_of = workload;
-        Ok(experiment::faults([ApiOutage::new(pod.into_iter().collect())]))
-    }
-
-    async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<(), Error> {
-        // The view is frozen: it shows the state from just before the outage.
-        if let Some(remark) = nothing_missed(self.lost_pod_of.as_ref(), &on.ctx.view().snapshot()) {
-            on.ctx.remark(remark);
-        }
-        tokio::time::sleep(AWAY_FOR).await;
-        Ok(())
-    }
-
-    async fn recover(&mut self, on: &mut Stage<'_>, _: usize, _: &Observed<()>) -> Result<bool, Error> {
-        let is_steady = on.check_steady_state(expectation::REPLACES.id, API_AWAY).await;
-        on.await_service().await?;
-        Ok(is_steady)
-    }
-
-    fn situation(&self, _: usize) -> Situation {
-        API_AWAY
-    }
-
+#[async_trait]
+impl Observer for ApiAway {
     /// Each pipeline keeps accepting jobs.
-    fn limits(&self, ctx: &ScenarioContext, _: usize) -> Vec<StatedLimits> {
+    async fn before(&mut self, stage: &Stage<'_>, _: usize, terms: &mut Terms) -> Result<bool, Error> {
         let limit = |pipeline: &Pipeline| {
             let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
             StatedLimits::unavailability(&pipeline.name, promise, pipeline.done_within.0.max(checks::SHORTEST_LIMIT))
         };
-        ctx.deployment().pipelines().map(limit).collect()
+        terms.limits = stage.ctx.deployment().pipelines().map(limit).collect();
+        Ok(true)
     }
 
-    fn add_checks(&self, ctx: &ScenarioContext, record: &Record<()>) {
+    async fn during(&mut self, stage: &Stage<'_>, _: usize) -> Result<bool, Error> {
+        // The view is frozen: it shows the state from just before the outage.
+        if let Some(remark) = nothing_missed(self.lost_pod_of.as_ref(), &stage.ctx.view().snapshot()) {
+            stage.ctx.remark(remark);
+        }
+        Ok(true)
+    }
+
+    fn add_checks(&self, ctx: &ScenarioContext, record: &Record) {
         if let Some(histories) = &record.of_writers {
             checks::jobs_done(ctx, histories, &API_AWAY, INTERRUPTED_JOBS_PERCENT);
         }

@@ -5,7 +5,7 @@ use super::fields::{spec_field, with_value};
 use super::suspects::Broken;
 use crate::clients::checks::SERVICE_ANSWERS;
 use crate::deployment::InManifests;
-use crate::drain::DRAIN_COMPLETES;
+use crate::eviction::DRAIN_COMPLETES;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::expectation::DRAINS;
 use gauntlet_core::manifests::Manifest;

@@ -10,7 +10,7 @@ mod servers;
 use crate::clients::Load;
 use crate::clients::StatedLimits;
 use crate::clients::checks::SHORTEST_LIMIT;
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Stage};
+use crate::experiment::{Clients, Stage};
 use futures::future::join_all;
 use gauntlet_chaos::renewal::RenewCertificate;
 use gauntlet_cluster::host::programs::Tool;
@@ -29,6 +29,7 @@ use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use section::Renewal;
 use servers::{File, Server};
+use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 const RENEWED: Situation =
@@ -99,7 +100,13 @@ async fn run(ctx: &ScenarioContext, procedure: Option<&Renewal>) -> Result<(), E
         return Ok(());
     }
     let promise = procedure.map_or(RENEWS_CERTIFICATES.id, |it| it.promise.as_str());
-    experiment::run(ctx, Renewing { servers, procedure, promise, renewed: vec![] }).await
+    let narrowed = OnceLock::new();
+    let Some(mut stage) = Stage::start(ctx, &narrowed, Clients::All(Load::LIGHT)).await? else { return Ok(()) };
+    let mut renewing = Renewing { servers, procedure, promise, renewed: vec![] };
+    let faults = renewing.faults(ctx)?;
+    stage.enter(&RENEWED, &renewing.limits(stage.ctx));
+    let observed = stage.ctx.with_faults(faults, &stage.control, renewing.observe(&stage)).await;
+    stage.finish(observed.map(|observed| observed.is_some_and(|it| it.seen))).await.map(drop)
 }
 
 /// The fault for a file, and the chain that it has afterwards. Where the run has not issued the certificate,
@@ -167,50 +174,35 @@ impl Renewing<'_> {
         // A server may reload only if its own certificate has changed.
         if is_reissued { check.broken(finding) } else { check.warning(finding) }
     }
-}
 
-impl Experiment for Renewing<'_> {
-    /// Whether all pods are ready.
-    type Seen = bool;
-
-    fn clients(&self) -> Clients {
-        Clients::All(Load::LIGHT)
-    }
-
-    async fn faults(&mut self, on: &Stage<'_>, _: usize) -> Result<Faults, Error> {
+    fn faults(&mut self, ctx: &ScenarioContext) -> Result<Vec<RenewCertificate>, Error> {
         let mut faults = Vec::new();
         for Server { file, .. } in &self.servers {
             if self.renewed.iter().all(|(known, _)| known != file) {
-                let (fault, chain) = renewed(on.ctx, file)?;
+                let (fault, chain) = renewed(ctx, file)?;
                 faults.push(fault);
                 self.renewed.push((file.clone(), chain));
             }
         }
-        Ok(experiment::faults(faults))
+        Ok(faults)
     }
 
-    async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<bool, Error> {
-        let ctx = on.ctx;
+    /// Returns whether all pods are ready.
+    async fn observe(&self, stage: &Stage<'_>) -> Result<bool, Error> {
+        let ctx = stage.ctx;
         let began = Instant::now();
         let check = ctx.check(NEW_CERTIFICATE_SERVED, self.promise).when(RENEWED);
-        if !self.follow(ctx, &check).await? || !on.check_steady_state(self.promise, RENEWED).await {
+        let within = ctx.deployment().contract.steady_state.within.0;
+        if !self.follow(ctx, &check).await? || !ctx.check_steady_state(&check, within).await {
             return Ok(false);
         }
         let served: Vec<_> = self.servers.iter().map(|server| self.served(ctx, server, &check, began)).collect();
         join_all(served).await.into_iter().for_each(|result| ctx.record(result));
-        on.await_service().await.map(|()| true)
-    }
-
-    async fn recover(&mut self, _: &mut Stage<'_>, _: usize, observed: &Observed<bool>) -> Result<bool, Error> {
-        Ok(observed.seen)
-    }
-
-    fn situation(&self, _: usize) -> Situation {
-        RENEWED
+        stage.await_service().await.map(|()| true)
     }
 
     /// Unless the procedure restarts it, a single pod has to keep serving too.
-    fn limits(&self, ctx: &ScenarioContext, _: usize) -> Vec<StatedLimits> {
+    fn limits(&self, ctx: &ScenarioContext) -> Vec<StatedLimits> {
         let single = ctx.endpoints.iter().filter(|it| it.replicas == 1 && self.procedure.is_none());
         single.map(|endpoint| StatedLimits::unavailability(&endpoint.name, self.promise, SHORTEST_LIMIT)).collect()
     }

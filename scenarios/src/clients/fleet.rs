@@ -64,8 +64,8 @@ pub struct Fleet<'a> {
     /// The clients and groups of which an operation has failed before the first fault.
     pub(super) unreliable: BTreeSet<(&'a str, OperationGroup)>,
     pub(super) periods: Vec<Period>,
-    /// The clients that have recovered from the last of them, once that is checked.
-    pub(super) recovered: Option<Vec<Client<'a>>>,
+    /// When the wait for the recovery from the last of them began, and the clients that have recovered.
+    pub(super) recovered: Option<(tokio::time::Instant, Vec<Client<'a>>)>,
 }
 
 /// What a store with replicas says of itself.

@@ -49,11 +49,11 @@ impl<'a> Fleet<'a> {
     pub async fn finish_after_recovery(mut self, is_steady: bool) -> Result<Histories, Error> {
         let ctx = self.ctx;
         let part = self.part.clone();
-        let began = Instant::now();
         if is_steady && self.recovered.is_none() {
             self.has_recovered().await?;
         }
-        let recovered = self.recovered.take().unwrap_or_default();
+        // New jobs share the time of the wait for the clients.
+        let (began, recovered) = self.recovered.take().unwrap_or_else(|| (Instant::now(), vec![]));
         let histories = self.finish().await?;
         for client in recovered {
             let Client::Jobs(pipeline) = client else { continue };
@@ -77,9 +77,11 @@ impl<'a> Fleet<'a> {
     /// # Errors
     /// A history could not be fetched.
     pub async fn has_recovered(&mut self) -> Result<bool, Error> {
+        let began = Instant::now();
         let situation = self.periods.last().map(|period| &period.situation);
         let (is_redundant, recovered) = tokio::join!(Box::pin(self.check_redundancy(situation)), self.check_recovery());
-        Ok(self.recovered.insert(recovered?).len() == self.clients.len() && is_redundant)
+        let (_, recovered) = self.recovered.insert((began, recovered?));
+        Ok(recovered.len() == self.clients.len() && is_redundant)
     }
 
     /// Checks that every client is served, and returns those that are.

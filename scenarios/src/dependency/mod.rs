@@ -1,14 +1,12 @@
 //! Scenarios in which something that workloads depend on fails: another workload, or DNS.
 //!
-//! - `edges`: the dependencies in the graph of connections, and which can fail at the same time (pure)
-//! - `calls`: the dependencies of the running deployment, and faults on them
+//! - `faults`: the step for a group of dependencies
 //! - `restarts`: how long probes tolerate a failure, and which containers they had killed
 //! - `responses`: requests that never end, and latency and errors beside those of the control (pure)
 //! - `outage`, `slow`, `dns`: the scenarios
 
-pub(crate) mod calls;
-pub(crate) mod dns;
-pub(crate) mod edges;
+mod dns;
+mod faults;
 mod outage;
 mod responses;
 mod restarts;

@@ -1,20 +1,23 @@
 //! `dependency.outage`: the calls of each workload to each other one fail for longer than its probes tolerate.
 //! It must not be restarted, must recover by itself, and must not acknowledge what it then loses.
 
-use super::calls::{self, NoDependencies};
-use super::edges::{Dependency, named};
+use super::faults::disturbing;
 use super::restarts::{self, History};
+use crate::calls::edges::{Dependency, named};
+use crate::calls::{self, NoDependencies};
 use crate::clients::Load;
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Stage};
+use crate::experiment::{Clients, Experiment, Observer, Stage, Terms, Times};
+use crate::schedule::{CallsAre, Step};
+use async_trait::async_trait;
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::ready;
-use gauntlet_cluster::traffic::Effect;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::{HumanDuration, micros};
 use gauntlet_core::expectation::OUTLASTS_DEPENDENCIES;
 use gauntlet_core::words::{list, seconds};
 use gauntlet_core::{Error, Finding, Info, Outcome, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 check_kinds! {
@@ -42,8 +45,8 @@ findings! {
 }
 
 /// The kinds of outage. The short form has only the first.
-const OUTAGES: [(Effect, &str); 3] =
-    [(Effect::Refuse, "refused"), (Effect::Cut, "unanswered"), (Effect::Reset, "reset")];
+const OUTAGES: [(CallsAre, &str); 3] =
+    [(CallsAre::Refused, "refused"), (CallsAre::Unanswered, "unanswered"), (CallsAre::Reset, "reset")];
 
 /// Bounds of the length of an outage. The shortest outlasts common timeouts and lets every pooled connection be used.
 const SHORTEST: Duration = Duration::from_secs(10);
@@ -81,29 +84,69 @@ async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.inapplicable(NoDependencies);
         return Ok(());
     }
-    experiment::run(ctx, Outages::default()).await
+    let narrowed = OnceLock::new();
+    let clients = Clients::All(Load { without_stores: true, ..Load::LIGHT });
+    let Some(stage) = Stage::start(ctx, &narrowed, clients).await? else { return Ok(()) };
+    let groups = calls::groups(stage.ctx).await?;
+    let is_short = !ctx.is_selected && calls::promises(ctx.deployment(), OUTLASTS_DEPENDENCIES).is_empty();
+    if is_short && !groups.is_empty() {
+        ctx.remark(ShortForm);
+    }
+    let mut observer = Outages::default();
+    for (are, word) in OUTAGES.into_iter().take(if is_short { 1 } else { OUTAGES.len() }) {
+        observer.steps.extend(groups.iter().map(|group| Outage::new(ctx, group, are, word)));
+    }
+    let steps: Vec<Step> = observer.steps.iter().map(|outage| outage.step(ctx)).collect();
+    Experiment::new(OUTLASTS_DEPENDENCIES.id, Situation::NoFault, steps).run_on(stage, &mut observer).await.map(drop)
+}
+
+/// One step.
+struct Outage {
+    group: Vec<Dependency>,
+    are: CallsAre,
+    word: &'static str,
+    /// For each dependency, how long its caller's probes tolerate a failure.
+    tolerated: Vec<Duration>,
+}
+
+impl Outage {
+    fn new(ctx: &ScenarioContext, group: &[Dependency], are: CallsAre, word: &'static str) -> Self {
+        let snapshot = ctx.view().snapshot();
+        let tolerated =
+            |it: &Dependency| it.caller.pods(&snapshot).map(|pod| restarts::tolerance(pod, ready::now())).max();
+        Self {
+            group: group.to_vec(),
+            are,
+            word,
+            tolerated: group.iter().map(|it| tolerated(it).unwrap_or_default()).collect(),
+        }
+    }
+
+    fn length(&self) -> Duration {
+        self.tolerated.iter().copied().max().unwrap_or_default().clamp(SHORTEST, LONGEST)
+    }
+
+    fn step(&self, ctx: &ScenarioContext) -> Step {
+        // The back-off of a caller that exits grows with the outage.
+        let within = ctx.deployment().contract.steady_state.within.0 + self.length();
+        disturbing(ctx, &self.group, self.are).lasting(self.length()).recovering_within(within)
+    }
 }
 
 #[derive(Default)]
 struct Outages {
-    /// The groups, each with its kind of outage.
-    steps: Vec<(Vec<Dependency>, Effect, &'static str)>,
+    steps: Vec<Outage>,
     /// Those whose caller was restarted. A further outage would show nothing new.
     failed: Vec<Dependency>,
-    /// For each dependency of the current step: how long its caller's probes tolerate a failure,
-    /// and its restarts before it.
-    callers: Vec<(Duration, History)>,
+    /// For each dependency of the current step, the restarts of its caller before it.
+    restarts: Vec<History>,
 }
 
 impl Outages {
-    fn length(&self) -> Duration {
-        self.callers.iter().map(|(tolerated, _)| *tolerated).max().unwrap_or_default().clamp(SHORTEST, LONGEST)
-    }
-
     async fn check_restarts(&mut self, ctx: &ScenarioContext, step: usize) -> Result<(), Error> {
-        let (group, _, word) = &self.steps[step];
-        let us = micros(self.length());
-        for (dependency, (tolerated, before)) in group.iter().zip(&self.callers) {
+        let Outage { group, word, tolerated, .. } = &self.steps[step];
+        let us = micros(self.steps[step].length());
+        for ((dependency, tolerated), before) in group.iter().zip(tolerated).zip(&self.restarts) {
             let now = restarts::history(ctx, &dependency.caller).await?;
             let [killed, exited] = restarts::ended(before, &now);
             let names =
@@ -135,61 +178,34 @@ fn situation(group: &[Dependency], word: &str) -> Situation {
     Situation::described("dependency-away", format!("while {calls} are {word}"), format!("after {calls} were {word}"))
 }
 
-impl Experiment for Outages {
-    type Seen = ();
-
-    fn clients(&self) -> Clients {
-        Clients::All(Load { without_stores: true, ..Load::LIGHT })
-    }
-
-    async fn prepare(&mut self, on: &Stage<'_>) -> Result<usize, Error> {
-        let groups = calls::groups(on.ctx).await?;
-        let is_short = !on.ctx.is_selected && calls::promises(on.ctx.deployment(), OUTLASTS_DEPENDENCIES).is_empty();
-        if is_short && !groups.is_empty() {
-            on.ctx.remark(ShortForm);
+#[async_trait]
+impl Observer for Outages {
+    async fn before(&mut self, stage: &Stage<'_>, step: usize, terms: &mut Terms) -> Result<bool, Error> {
+        let outage = &self.steps[step];
+        if outage.group.iter().all(|dependency| self.failed.contains(dependency)) {
+            return Ok(false);
         }
-        for (effect, word) in OUTAGES.into_iter().take(if is_short { 1 } else { OUTAGES.len() }) {
-            self.steps.extend(groups.iter().map(|group| (group.clone(), effect, word)));
+        self.restarts.clear();
+        for dependency in &outage.group {
+            self.restarts.push(restarts::history(stage.ctx, &dependency.caller).await?);
         }
-        Ok(self.steps.len())
+        stage.ctx.note(format!("the outage lasts {}", seconds(micros(outage.length()))));
+        terms.situation = situation(&outage.group, outage.word);
+        Ok(true)
     }
 
-    async fn faults(&mut self, on: &Stage<'_>, step: usize) -> Result<Faults, Error> {
-        let (group, effect, _) = &mut self.steps[step];
-        group.retain(|dependency| !self.failed.contains(dependency));
-        self.callers.clear();
-        for Dependency { caller, .. } in group.iter() {
-            let tolerated =
-                caller.pods(&on.ctx.view().snapshot()).map(|pod| restarts::tolerance(pod, ready::now())).max();
-            self.callers.push((tolerated.unwrap_or_default(), restarts::history(on.ctx, caller).await?));
+    /// TCP doubles its pauses, so a stalled connection may resume as long after the outage as that has lasted.
+    /// What the caller does with the late answers has to be seen, and nothing shows when the last of them has come.
+    async fn healed(&mut self, _: &Stage<'_>, step: usize, _: Times) -> Result<bool, Error> {
+        if matches!(self.steps[step].are, CallsAre::Unanswered) {
+            tokio::time::sleep(self.steps[step].length().min(RESUME_WITHIN)).await;
         }
-        Ok(experiment::faults(group.iter().map(|dependency| calls::disturbed(on.ctx, dependency, *effect))))
-    }
-
-    fn situation(&self, step: usize) -> Situation {
-        let (group, _, word) = &self.steps[step];
-        situation(group, word)
-    }
-
-    /// The length is a parameter of the fault, not a timeout.
-    async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<(), Error> {
-        on.ctx.note(format!("the outage lasts {}", seconds(micros(self.length()))));
-        tokio::time::sleep(self.length()).await;
-        Ok(())
+        Ok(true)
     }
 
     /// A caller that recovers only through its liveness probe is restarted after the fault,
     /// so restarts are counted last.
-    async fn recover(&mut self, on: &mut Stage<'_>, step: usize, _: &Observed<()>) -> Result<bool, Error> {
-        let (group, effect, word) = &self.steps[step];
-        // TCP doubles its pauses, so a stalled connection may resume as long after the outage as that has lasted.
-        // What the caller does with the late answers has to be seen, and nothing shows when the last of them has come.
-        if *effect == Effect::Cut {
-            tokio::time::sleep(self.length().min(RESUME_WITHIN)).await;
-        }
-        // The back-off of a caller that exits grows with the outage.
-        let within = on.ctx.deployment().contract.steady_state.within.0 + self.length();
-        let has_recovered = on.check_recovery(OUTLASTS_DEPENDENCIES.id, &situation(group, word), within).await?;
-        self.check_restarts(on.ctx, step).await.map(|()| has_recovered)
+    async fn after(&mut self, stage: &Stage<'_>, step: usize, has_recovered: bool) -> Result<bool, Error> {
+        self.check_restarts(stage.ctx, step).await.map(|()| has_recovered)
     }
 }

@@ -1,14 +1,16 @@
 //! `dependency.slow`: the calls of each workload to each other one are delayed. Requests must end,
 //! and afterwards be as fast and as successful as in the control.
 
-use super::calls;
-use super::edges::{Dependency, named};
+use super::faults::disturbing;
 use super::responses::{Sample, samples};
+use crate::calls;
+use crate::calls::edges::{Dependency, named};
 use crate::clients::client::PATIENCE;
 use crate::clients::{Load, now_us};
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Stage};
+use crate::experiment::{Clients, Experiment, Observer, Stage, Terms, Times};
+use crate::schedule::CallsAre;
+use async_trait::async_trait;
 use gauntlet_chaos::traffic::DisturbTraffic;
-use gauntlet_cluster::traffic::Effect;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::{HumanDuration, micros};
 use gauntlet_core::expectation::BOUNDS_REQUESTS;
@@ -18,6 +20,7 @@ use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::OperationGroup;
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 check_kinds! {
@@ -71,9 +74,26 @@ impl Scenario for DependencySlow {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         calls::may_have_dependencies(deployment, BOUNDS_REQUESTS)?;
-        let plan = Plan::new(|ctx| experiment::run(ctx, Delays::default()));
-        Ok(vec![plan.judges(calls::promises(deployment, BOUNDS_REQUESTS))])
+        Ok(vec![Plan::new(run).judges(calls::promises(deployment, BOUNDS_REQUESTS))])
     }
+}
+
+async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
+    let narrowed = OnceLock::new();
+    let clients = Clients::All(Load { without_stores: true, is_patient: true, ..Load::LIGHT });
+    let Some(stage) = Stage::start(ctx, &narrowed, clients).await? else { return Ok(()) };
+    let mut observer = Delays::default();
+    let mut steps = Vec::new();
+    for group in calls::groups(stage.ctx).await? {
+        for (delay, lasts) in DELAYS {
+            steps.push(disturbing(ctx, &group, CallsAre::Delayed(HumanDuration(delay))).lasting(lasts));
+            observer.steps.push((group.clone(), delay, lasts));
+        }
+    }
+    // The sample of the control has the same clients at the same time as those after a fault.
+    tokio::time::sleep(SAMPLED).await;
+    observer.control = sampled(&stage, last_sample()).await?;
+    Experiment::new(BOUNDS_REQUESTS.id, Situation::NoFault, steps).run_on(stage, &mut observer).await.map(drop)
 }
 
 #[derive(Default)]
@@ -81,15 +101,17 @@ struct Delays {
     /// The groups, each with its delay and how long that lasts.
     steps: Vec<(Vec<Dependency>, Duration, Duration)>,
     control: Samples,
+    /// Those of the current step.
+    times: Times,
 }
 
 type Samples = BTreeMap<OperationGroup, Sample>;
 
 /// The samples of requests to Services and for records that began in the window.
-async fn sampled(on: &Stage<'_>, window: TimeWindow) -> Result<Samples, Error> {
-    let mut histories = on.peek().await?;
+async fn sampled(stage: &Stage<'_>, window: TimeWindow) -> Result<Samples, Error> {
+    let mut histories = stage.peek().await?;
     // Their clients wait for each response, and not for long.
-    histories.retain(|name, _| on.ctx.deployment().pipelines().all(|pipeline| pipeline.name.value != *name));
+    histories.retain(|name, _| stage.ctx.deployment().pipelines().all(|pipeline| pipeline.name.value != *name));
     Ok(samples(histories.values(), window, now_us()))
 }
 
@@ -108,11 +130,11 @@ impl Delays {
     }
 
     /// Only samples that begin after the fault count.
-    async fn check_speed(&self, on: &Stage<'_>, step: usize, healed_us: u64) -> Result<bool, Error> {
+    async fn check_speed(&self, stage: &Stage<'_>, step: usize, healed_us: u64) -> Result<bool, Error> {
         let look = async || {
             let window =
                 Some(last_sample()).filter(|it| it.from_us >= healed_us).ok_or("the sample is not complete")?;
-            let now = match sampled(on, window).await {
+            let now = match sampled(stage, window).await {
                 Ok(now) => now,
                 Err(error) => return Ok(Err(error)),
             };
@@ -123,9 +145,9 @@ impl Delays {
             unlike.map_or(Ok(Ok(())), Err)
         };
         let began = Instant::now();
-        let check = on.ctx.check(SPEED_RETURNS, BOUNDS_REQUESTS.id).when(self.delayed(step));
-        let returned = on.ctx.poll_until("requests to be as in the control", RETURNS_WITHIN, look).await;
-        on.ctx.record(match &returned {
+        let check = stage.ctx.check(SPEED_RETURNS, BOUNDS_REQUESTS.id).when(self.delayed(step));
+        let returned = stage.ctx.poll_until("requests to be as in the control", RETURNS_WITHIN, look).await;
+        stage.ctx.record(match &returned {
             Ok(fetched) => {
                 fetched.clone().map(|()| check.held(Finding::took(began.elapsed(), Some(RETURNS_WITHIN))))?
             }
@@ -135,50 +157,27 @@ impl Delays {
     }
 }
 
-impl Experiment for Delays {
-    type Seen = ();
-
-    fn clients(&self) -> Clients {
-        Clients::All(Load { without_stores: true, is_patient: true, ..Load::LIGHT })
+#[async_trait]
+impl Observer for Delays {
+    async fn before(&mut self, _: &Stage<'_>, step: usize, terms: &mut Terms) -> Result<bool, Error> {
+        terms.situation = self.delayed(step);
+        Ok(true)
     }
 
-    /// The sample of the control has the same clients at the same time as those after a fault.
-    async fn prepare(&mut self, on: &Stage<'_>) -> Result<usize, Error> {
-        for group in calls::groups(on.ctx).await? {
-            self.steps.extend(DELAYS.map(|(delay, lasts)| (group.clone(), delay, lasts)));
-        }
-        tokio::time::sleep(SAMPLED).await;
-        self.control = sampled(on, last_sample()).await?;
-        Ok(self.steps.len())
+    async fn healed(&mut self, _: &Stage<'_>, _: usize, times: Times) -> Result<bool, Error> {
+        self.times = times;
+        Ok(true)
     }
 
-    async fn faults(&mut self, on: &Stage<'_>, step: usize) -> Result<Faults, Error> {
-        let (group, delay, _) = &self.steps[step];
-        let effect = Effect::Delay { ms: delay.as_millis() as u32, jitter_ms: 0 };
-        Ok(experiment::faults(group.iter().map(|dependency| calls::disturbed(on.ctx, dependency, effect))))
-    }
-
-    fn situation(&self, step: usize) -> Situation {
-        self.delayed(step)
-    }
-
-    /// The length is a parameter of the fault, not a timeout.
-    async fn observe(&mut self, _: &Stage<'_>, step: usize) -> Result<(), Error> {
-        tokio::time::sleep(self.steps[step].2).await;
-        Ok(())
-    }
-
-    async fn recover(&mut self, on: &mut Stage<'_>, step: usize, observed: &Observed<()>) -> Result<bool, Error> {
+    async fn after(&mut self, stage: &Stage<'_>, step: usize, has_recovered: bool) -> Result<bool, Error> {
         let situation = self.delayed(step);
-        let within = on.ctx.deployment().contract.steady_state.within.0;
-        let has_recovered = on.check_recovery(BOUNDS_REQUESTS.id, &situation, within).await?
-            && self.check_speed(on, step, observed.healed_us).await?;
+        let has_recovered = has_recovered && self.check_speed(stage, step, self.times.healed_us).await?;
         if self.steps[step].2 > PATIENCE {
-            let during = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
-            let delayed = sampled(on, TimeWindow { from_us: observed.effective_us, ..during }).await?;
-            for (group, sample) in &sampled(on, during).await? {
+            let during = TimeWindow { from_us: self.times.injected_us, to_us: self.times.observed_us };
+            let delayed = sampled(stage, TimeWindow { from_us: self.times.effective_us, ..during }).await?;
+            for (group, sample) in &sampled(stage, during).await? {
                 let has_met_delay = delayed.get(group).is_some_and(|it| !it.times.is_empty());
-                check_ends(on.ctx, (group, sample), has_met_delay, &situation);
+                check_ends(stage.ctx, (group, sample), has_met_delay, &situation);
             }
         }
         Ok(has_recovered)

@@ -3,20 +3,20 @@
 
 mod writes;
 
+use crate::calls;
 use crate::clients::{Load, now_us};
-use crate::dependency::calls;
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Stage};
+use crate::experiment::faults::volumes;
+use crate::experiment::victims::name_of;
+use crate::experiment::{Clients, Experiment, Observer, Stage, Terms};
+use crate::schedule::{Fault, Step, Target};
+use async_trait::async_trait;
 use gauntlet_chaos::full_volume::VolumesFull;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::error::WithContext;
 use gauntlet_core::expectation::OUTLASTS_FULL_VOLUME;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
-use k8s_openapi::api::core::v1::PersistentVolumeClaim;
-use kube::Api;
-use std::collections::BTreeMap;
 use std::time::Duration;
 use writes::Failures;
 
@@ -66,45 +66,33 @@ impl Scenario for DiskFull {
 }
 
 async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
-    let mut steps = Vec::new();
+    let mut workloads = Vec::new();
     // Records may be kept on any volume.
     let has_records = ctx.deployment().records().next().is_some();
     for workload in ctx.workloads.iter().filter(|it| it.is_serving() && (has_records || is_store(ctx, it))) {
-        let volumes = volumes(ctx, workload).await?;
-        steps.extend((!volumes.is_empty()).then(|| (workload.clone(), VolumesFull { volumes })));
+        if !volumes::provisioned(ctx, workload).await?.is_empty() {
+            workloads.push(workload.clone());
+        }
     }
-    if steps.is_empty() {
+    if workloads.is_empty() {
         ctx.inapplicable(NothingWrites);
         return Ok(());
     }
-    experiment::run(ctx, Full { steps }).await
+    // The back-off of a server that exits grows with the fault.
+    let within = ctx.deployment().contract.steady_state.within.0 + FAIL_WITHIN;
+    let fill = |workload: &WorkloadRef| Fault::FillVolumesOf(Target::All(name_of(ctx, workload)).into());
+    let steps: Vec<Step> = workloads.iter().map(|it| Step::new([fill(it)]).recovering_within(within)).collect();
+    let experiment = Experiment::new(OUTLASTS_FULL_VOLUME.id, situation(&workloads[0]), steps);
+    experiment.with_clients(Clients::All(Load::every_ms(20))).run(ctx, &mut Full { workloads }).await
 }
 
 fn is_store(ctx: &ScenarioContext, workload: &WorkloadRef) -> bool {
     ctx.deployment().stores().any(|store| !store.is_cache() && store.workload.value == workload.name)
 }
 
-/// The provisioned volumes of all pods of a workload, by their claims. Replicas fill up together.
-async fn volumes(ctx: &ScenarioContext, workload: &WorkloadRef) -> Result<BTreeMap<String, String>, Error> {
-    let snapshot = ctx.view().snapshot();
-    let mounted = workload.pods(&snapshot).filter_map(|pod| pod.spec.as_ref()?.volumes.as_ref()).flatten();
-    let claims: Vec<String> =
-        mounted.filter_map(|it| Some(it.persistent_volume_claim.as_ref()?.claim_name.clone())).collect();
-    let api = Api::<PersistentVolumeClaim>::namespaced(ctx.access().client.clone(), &workload.namespace);
-    let mut volumes = BTreeMap::new();
-    for name in claims {
-        let claim = api.get(&name).await.with_context(|| format!("cannot read the claim {name}"))?;
-        // The name that provisioners give; a volume of the manifests is a folder of its node.
-        let provisioned = format!("pvc-{}", claim.metadata.uid.unwrap_or_default());
-        volumes.extend(
-            claim.spec.and_then(|spec| spec.volume_name).filter(|it| *it == provisioned).map(|volume| (name, volume)),
-        );
-    }
-    Ok(volumes)
-}
-
 struct Full {
-    steps: Vec<(WorkloadRef, VolumesFull)>,
+    /// One for each step.
+    workloads: Vec<WorkloadRef>,
 }
 
 fn situation(workload: &WorkloadRef) -> Situation {
@@ -112,34 +100,22 @@ fn situation(workload: &WorkloadRef) -> Situation {
     Situation::described("volumes-full", format!("while {volumes} are full"), format!("after {volumes} were full"))
 }
 
-impl Experiment for Full {
-    type Seen = ();
-
-    fn clients(&self) -> Clients {
-        Clients::All(Load::every_ms(20))
+#[async_trait]
+impl Observer for Full {
+    async fn before(&mut self, _: &Stage<'_>, step: usize, terms: &mut Terms) -> Result<bool, Error> {
+        terms.situation = situation(&self.workloads[step]);
+        Ok(true)
     }
 
-    async fn prepare(&mut self, _: &Stage<'_>) -> Result<usize, Error> {
-        Ok(self.steps.len())
-    }
-
-    async fn faults(&mut self, _: &Stage<'_>, step: usize) -> Result<Faults, Error> {
-        Ok(experiment::faults([self.steps[step].1.clone()]))
-    }
-
-    fn situation(&self, step: usize) -> Situation {
-        situation(&self.steps[step].0)
-    }
-
-    async fn observe(&mut self, on: &Stage<'_>, step: usize) -> Result<(), Error> {
-        let ctx = on.ctx;
-        let workload = &self.steps[step].0;
+    async fn during(&mut self, stage: &Stage<'_>, step: usize) -> Result<bool, Error> {
+        let ctx = stage.ctx;
+        let workload = &self.workloads[step];
         let since_us = now_us();
         // The clients of other stores say nothing of this one.
         let is_other =
             |name: &str| ctx.deployment().store(name).is_some_and(|store| store.workload.value != workload.name);
         let failures = async || {
-            let histories = on.peek().await?;
+            let histories = stage.peek().await?;
             Ok::<_, Error>(Failures::from_histories(
                 histories.iter().filter(|(name, _)| !is_other(name)).map(|(_, it)| it),
                 since_us,
@@ -162,12 +138,6 @@ impl Experiment for Full {
             _ if errors < ERRORS && timeouts > errors => check.broken(WritesFailed { errors, timeouts, example }),
             _ => check.held(WritesFailed { errors, timeouts, example }),
         });
-        Ok(())
-    }
-
-    async fn recover(&mut self, on: &mut Stage<'_>, step: usize, _: &Observed<()>) -> Result<bool, Error> {
-        // The back-off of a server that exits grows with the fault.
-        let within = on.ctx.deployment().contract.steady_state.within.0 + FAIL_WITHIN;
-        on.check_recovery(OUTLASTS_FULL_VOLUME.id, &situation(&self.steps[step].0), within).await
+        Ok(true)
     }
 }

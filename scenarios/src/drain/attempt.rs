@@ -1,7 +1,7 @@
 //! Deliberate evictions: those that the budget allows must be granted, and one more must be refused.
 
-use super::budgets::selects;
 use crate::clients::now_us;
+use crate::eviction::budgets::selects;
 use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;

@@ -2,65 +2,13 @@
 //!
 //! - [`watch`]: how many members were ready at every moment, and why they went
 //! - [`attempt`]: one eviction that must be refused, one that must be granted
-//! - [`budgets`]: which disruption budgets select and block which pods
 //! - [`quorum`]: the scenario about quorums
 //! - [`nodes`]: the scenario for every deployment
 
 pub mod attempt;
-pub mod budgets;
 pub mod nodes;
 pub mod quorum;
 pub mod watch;
 
 pub use nodes::DrainNodes;
 pub use quorum::DrainQuorum;
-
-use crate::clients::now_us;
-use gauntlet_cluster::nodes::{DrainOutcome, empty, pods_to_evict};
-use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checks::CheckInput;
-use gauntlet_core::checks::disruption::{Drain, DrainResult};
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::{Check, Error, Subject, check_kinds};
-use gauntlet_engine::ScenarioContext;
-use k8s_openapi::api::core::v1::Pod;
-use std::sync::Arc;
-use std::time::Duration;
-
-check_kinds! {
-    pub DRAIN_COMPLETES = "drain-completes", "draining {subject} completes", "{subject} cannot be drained: {finding}";
-}
-
-/// Evicts the pods of a cordoned node. Records and returns whether it was empty in time. A drain that the manifests
-/// forbid ends once the API has refused it.
-async fn empty_node(ctx: &ScenarioContext, node: &str, within: Duration, check: &Check) -> Result<bool, Error> {
-    let from_us = now_us();
-    let manifests = Manifest::rendered(ctx.rendered_objects().await?);
-    let forbidding = budgets::forbidding(&manifests);
-    let is_hopeless =
-        |snapshot: &Snapshot| budgets::is_forbidden(snapshot, &settled_on(ctx, snapshot, node), &forbidding);
-    let result = match empty(ctx.access(), ctx.view(), node, within, is_hopeless, ctx.progress()).await? {
-        DrainOutcome::Empty(drained) => {
-            DrainResult::Empty { evicted: drained.evicted.len(), refusals: drained.refusals }
-        }
-        DrainOutcome::Late { left } => {
-            let snapshot = ctx.view().snapshot();
-            let blocking = budgets::blocking(&snapshot, &settled_on(ctx, &snapshot, node));
-            blocking.map_or(DrainResult::NotEmpty { left }, |budget| DrainResult::Blocked { budget })
-        }
-    };
-    let is_empty = matches!(result, DrainResult::Empty { .. });
-    let check = check.clone().about(Subject::Node(node.to_owned()));
-    let limit_us = within.as_micros() as u64;
-    ctx.check_input(CheckInput::Drain(Drain { check, limit_us, from_us, to_us: now_us(), result }));
-    Ok(is_empty)
-}
-
-/// The pods that are left on a node, of the workloads that have all their pods:
-/// a budget with an absolute number does not count those that have not been created yet.
-fn settled_on(ctx: &ScenarioContext, snapshot: &Snapshot, node: &str) -> Vec<Arc<Pod>> {
-    let incomplete = || ctx.workloads.iter().filter(|workload| workload.shortfall(snapshot).is_some());
-    let mut pods = pods_to_evict(&snapshot.pods, node);
-    pods.retain(|pod| !incomplete().any(|workload| workload.pods(snapshot).any(|own| own == pod)));
-    pods
-}

@@ -1,22 +1,17 @@
 //! `drain.nodes`: every node in turn is drained while clients send requests to every Service and write to every store.
 //! It needs no contract.
 
-use super::{DRAIN_COMPLETES, empty_node};
-use crate::experiment::{self, Experiment, Faults, Observed, Stage};
-use gauntlet_chaos::cordon::Cordon;
-use gauntlet_cluster::nodes;
+use crate::experiment::{Experiment, Observer, Stage, Terms};
+use crate::schedule::{Fault, Step, Target};
+use async_trait::async_trait;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Capability, Error, Finding, Info, Situation, expectation};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
-use std::time::Duration;
 
 /// Nodes were drained one after the other.
 pub(super) const NODES_DRAINED: Situation =
     Situation::planned("nodes-drained", "while nodes are drained", "while nodes are drained");
-
-/// Drain timeout: the usual one for `kubectl drain` during an upgrade.
-const EMPTY_WITHIN: Duration = Duration::from_secs(120);
 
 pub struct DrainNodes;
 
@@ -46,44 +41,29 @@ impl Scenario for DrainNodes {
 
 impl DrainNodes {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        experiment::run(ctx, Drains(ctx.cluster().workers())).await
+        let nodes = ctx.cluster().workers();
+        let drain = |node: &String| Step::new([Fault::DrainNodeOf(Target::Node(node.clone()).into())]);
+        let experiment = Experiment::new(expectation::DRAINS.id, NODES_DRAINED, nodes.iter().map(drain));
+        experiment.run(ctx, &mut Drains(nodes)).await
     }
 }
 
 /// The nodes, one for each step. Evictions are graceful and other pods remain, so Services have the default limit.
 struct Drains<'a>(&'a [String]);
 
-impl Experiment for Drains<'_> {
-    /// Whether the node was empty in time.
-    type Seen = bool;
-
-    async fn prepare(&mut self, _: &Stage<'_>) -> Result<usize, Error> {
-        Ok(self.0.len())
+#[async_trait]
+impl Observer for Drains<'_> {
+    async fn before(&mut self, _: &Stage<'_>, step: usize, terms: &mut Terms) -> Result<bool, Error> {
+        terms.recovers_from = Some(Situation::NodeDrained(self.0[step].clone()));
+        Ok(true)
     }
 
-    async fn faults(&mut self, on: &Stage<'_>, step: usize) -> Result<Faults, Error> {
-        nodes::check_drainable(on.ctx.access(), on.ctx.view(), &self.0[step]).await?;
-        Ok(experiment::faults([Cordon::new(&self.0[step])]))
-    }
-
-    async fn observe(&mut self, on: &Stage<'_>, step: usize) -> Result<bool, Error> {
-        empty_node(on.ctx, &self.0[step], EMPTY_WITHIN, &on.ctx.check(DRAIN_COMPLETES, expectation::DRAINS.id)).await
-    }
-
-    async fn recover(&mut self, on: &mut Stage<'_>, step: usize, observed: &Observed<bool>) -> Result<bool, Error> {
-        let node = &self.0[step];
-        let situation = Situation::NodeDrained(node.clone());
-        let mut goes_on = on.check_steady_state(expectation::DRAINS.id, situation.clone()).await && observed.seen;
-        if let Some(writers) = on.writers.as_ref().filter(|_| goes_on) {
-            goes_on = writers.check_redundancy(Some(&situation)).await;
+    async fn after(&mut self, stage: &Stage<'_>, step: usize, has_recovered: bool) -> Result<bool, Error> {
+        if !has_recovered {
+            stage
+                .ctx
+                .note(format!("the results up to {} decide the verdict: no further node is drained", self.0[step]));
         }
-        if !goes_on {
-            on.ctx.note(format!("the results up to {node} decide the verdict: no further node is drained"));
-        }
-        Ok(goes_on)
-    }
-
-    fn situation(&self, _: usize) -> Situation {
-        NODES_DRAINED
+        Ok(has_recovered)
     }
 }

@@ -2,12 +2,13 @@
 //! while clients work. No eviction may take a quorum's members below its floor, evictions beyond a budget are refused,
 //! and clients lose nothing.
 
+use super::attempt;
 use super::nodes::NODES_DRAINED;
 use super::watch::Watcher;
-use super::{DRAIN_COMPLETES, attempt, empty_node};
 use crate::clients::StatedLimits;
 use crate::clients::fleet::Histories;
 use crate::clients::{Fleet, Load, now_us, start_load};
+use crate::eviction::{DRAIN_COMPLETES, empty_node};
 use futures::future::join_all;
 use gauntlet_chaos::cordon::Cordon;
 use gauntlet_cluster::nodes;

@@ -1,6 +1,5 @@
 //! The pods of a store, and commands in them.
 
-use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::ready;
 use gauntlet_core::Error;
@@ -44,14 +43,16 @@ impl<'a> Members<'a> {
         names
     }
 
+    /// Whether the node of the member with this name may be disturbed.
+    pub fn is_on_worker(&self, name: &str) -> bool {
+        let pod = self.pods().into_iter().find(|pod| pod.name_any() == name);
+        let node = pod.and_then(|pod| pod.spec.as_ref()?.node_name.clone());
+        node.is_some_and(|node| self.ctx.cluster().workers().contains(&node))
+    }
+
     /// The server's container in a pod.
     pub fn place<'b>(&'b self, pod: &'b str) -> ContainerRef<'b> {
         ContainerRef { namespace: self.namespace(), pod, container: self.workload.main_container() }
-    }
-
-    /// The fault that kills the server in a pod and keeps it down.
-    pub fn hold(&self, pod: &str) -> HoldContainer {
-        HoldContainer::new(self.namespace(), pod, self.workload.main_container())
     }
 
     /// Runs a read-only command in a pod, and returns its output.

@@ -119,6 +119,11 @@ pub trait Driver: Any + Send + Sync {
         false
     }
 
+    /// If they vote: the pod of their leader, or that of the client's `stream`, by the client's answer to `peers`.
+    fn leader(&self, _peers: &str, _stream: &str) -> Option<String> {
+        None
+    }
+
     /// Why a workload with this many replicas cannot be such a store.
     fn size_problem(&self, _members: u32) -> Option<String> {
         None

@@ -7,10 +7,10 @@
 use super::avoided::AfterNotice;
 use super::pods::node_of;
 use super::volumes::check_bound;
-use crate::clients::Client;
-use crate::clients::tool::ToolPod;
-use crate::experiment::{self, Experiment, Faults, Observed, Record, Stage};
-use gauntlet_chaos::outage::{NodeOutage, Outage};
+use crate::experiment::{Experiment, Observer, Record, Stage};
+use crate::schedule::{Fault, Step, Target};
+use async_trait::async_trait;
+use gauntlet_chaos::outage::Outage;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{node_loss, ready};
@@ -40,7 +40,14 @@ pub async fn lose(
     situation: &Situation,
     once_noticed: impl Future<Output = Result<(), Error>> + Send,
 ) -> Result<(), Error> {
-    experiment::run(ctx, NodesOut { nodes, outage, situation, once_noticed: Some(once_noticed) }).await
+    let targets = nodes.iter().cloned().map(Target::Node).collect();
+    let fault = match outage {
+        Outage::Stop => Fault::StopNodeOf(targets),
+        Outage::Freeze => Fault::FreezeNodeOf(targets),
+        Outage::Disconnect => Fault::IsolateNodeOf(targets),
+    };
+    let mut observer = NodesOut { nodes, outage, situation, once_noticed: Some(once_noticed), after_notice: None };
+    Experiment::new(expectation::REPLACES.id, situation.clone(), [Step::new([fault])]).run(ctx, &mut observer).await
 }
 
 struct NodesOut<'a, F> {
@@ -48,6 +55,8 @@ struct NodesOut<'a, F> {
     outage: Outage,
     situation: &'a Situation,
     once_noticed: Option<F>,
+    /// `None` if the nodes stay out until their pods are evicted.
+    after_notice: Option<AfterNotice>,
 }
 
 impl<F> NodesOut<'_, F> {
@@ -56,20 +65,10 @@ impl<F> NodesOut<'_, F> {
     }
 }
 
-impl<F: Future<Output = Result<(), Error>> + Send> Experiment for NodesOut<'_, F> {
-    /// `None` if the nodes stay out until their pods are evicted.
-    type Seen = Option<AfterNotice>;
-
-    async fn faults(&mut self, on: &Stage<'_>, _: usize) -> Result<Faults, Error> {
-        if on.ctx.endpoints.is_empty() {
-            // A client on another node is needed to observe that these nodes stop responding.
-            ToolPod::client(on.ctx, &Client::Services(&[])).await?;
-        }
-        Ok(experiment::faults([NodeOutage::new(self.nodes.to_vec(), self.outage)]))
-    }
-
-    async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<Self::Seen, Error> {
-        let ctx = on.ctx;
+#[async_trait]
+impl<F: Future<Output = Result<(), Error>> + Send> Observer for NodesOut<'_, F> {
+    async fn during(&mut self, stage: &Stage<'_>, _: usize) -> Result<bool, Error> {
+        let ctx = stage.ctx;
         let nodes = self.nodes;
         await_noticed(ctx, nodes).await?;
         if let Some(once_noticed) = self.once_noticed.take() {
@@ -78,34 +77,27 @@ impl<F: Future<Output = Result<(), Error>> + Send> Experiment for NodesOut<'_, F
         if self.outage != Outage::Stop {
             let check = self.check(ctx, REPLACED_ELSEWHERE);
             replace_elsewhere(ctx, nodes, check, ctx.deployment().contract.steady_state.within.0).await?;
-            return Ok(None);
+            return Ok(true);
         }
-        let after_notice = AfterNotice::observe(ctx, &on.fleet, nodes).await;
+        self.after_notice = Some(AfterNotice::observe(ctx, &stage.fleet, nodes).await);
         // Last, because it removes lost pods from their Services.
         check_bound(ctx, nodes, self.situation).await?;
-        Ok(Some(after_notice))
+        Ok(true)
     }
 
-    async fn recover(&mut self, on: &mut Stage<'_>, _: usize, _: &Observed<Self::Seen>) -> Result<bool, Error> {
-        let ctx = on.ctx;
-        let is_stopped = self.outage == Outage::Stop;
-
-        let is_steady = on.check_steady_state(expectation::REPLACES.id, self.situation.clone()).await;
-        if is_steady && !is_stopped {
+    async fn after(&mut self, stage: &Stage<'_>, _: usize, has_recovered: bool) -> Result<bool, Error> {
+        let ctx = stage.ctx;
+        if has_recovered && self.outage != Outage::Stop {
             let check = self.check(ctx, NONE_LEFT_OVER);
             let within = ctx.deployment().contract.steady_state.within.0;
             ctx.check_until(check, "evicted pods to terminate", within, |snapshot| left_over(&ctx.workloads, snapshot))
                 .await;
         }
-        Ok(is_steady)
+        Ok(has_recovered)
     }
 
-    fn situation(&self, _: usize) -> Situation {
-        self.situation.clone()
-    }
-
-    fn add_checks(&self, ctx: &ScenarioContext, record: &Record<Self::Seen>) {
-        for after_notice in record.steps.iter().flat_map(|step| &step.seen) {
+    fn add_checks(&self, ctx: &ScenarioContext, record: &Record) {
+        if let Some(after_notice) = &self.after_notice {
             after_notice.check(ctx, &record.histories, self.situation);
         }
     }

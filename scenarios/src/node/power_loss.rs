@@ -6,16 +6,19 @@
 //! one that does.
 
 use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
-use crate::clients::{Client, Histories, Load, now_us, start_load};
+use crate::clients::{Client, Histories, Load, now_us};
 use crate::driver;
+use crate::experiment::victims::name_in;
+use crate::experiment::{Clients, Experiment, Observer, Record, Stage, Terms, Times};
+use crate::schedule::{Fault, Step, Target};
 use crate::volumes::own::OwnVolumes;
-use gauntlet_chaos::outage::{NodeOutage, Outage};
+use async_trait::async_trait;
+use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::MESSAGES_INTACT;
 use gauntlet_core::checks::judge::{WRITTEN_BACK, unsynced_time};
-use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::checks::load::ACKNOWLEDGED_WRITES;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
@@ -99,10 +102,9 @@ impl StorePowerLoss {
         if let Some(node) = nodes.iter().find(|node| !ctx.cluster().workers().contains(node)) {
             return Err(Error::harness(format!("{node} has a member of a store and may not be disturbed")));
         }
-        let nodes = nodes.into_iter().cloned().collect();
         let own = OwnVolumes::begin(ctx).await?;
         let tried = match watch_disk(&own, first).await {
-            Ok(()) => Trial { ctx, own: &own, stores: &stores, nodes }.run().await,
+            Ok(()) => Trial { ctx, own: &own, stores: &stores, cuts: vec![], served_us: None }.run().await,
             Err(error) => Err(error),
         };
         let removed = own.remove().await;
@@ -220,44 +222,65 @@ struct Trial<'a> {
     ctx: &'a ScenarioContext,
     own: &'a OwnVolumes<'a>,
     stores: &'a [StoreOnDisk<'a>],
-    nodes: Vec<String>,
+    cuts: Vec<Cut>,
+    /// When the wait for the clients ended after the last cut.
+    served_us: Option<u64>,
+}
+
+#[async_trait]
+impl Observer for Trial<'_> {
+    async fn before(&mut self, stage: &Stage<'_>, step: usize, _: &mut Terms) -> Result<bool, Error> {
+        if self.stores.iter().all(|store| self.cuts.iter().any(|cut| cut.is_conclusive(store.may_lose))) {
+            return Ok(false);
+        }
+        if step > 0 {
+            stage.ctx.note("disks lost almost no unsynced data: cutting the power again");
+        }
+        let writing = writing_time(self.stores.iter().map(|store| store.may_lose));
+        let written = stage.fleet.progress_of(|name| self.is_store(name), WRITTEN, WRITTEN_WITHIN);
+        tokio::join!(written, tokio::time::sleep(writing)).0.map(|_| true)
+    }
+
+    async fn healed(&mut self, _: &Stage<'_>, _: usize, times: Times) -> Result<bool, Error> {
+        let cut = self.cut(self.cuts.last().copied()).await?;
+        self.ctx.note(format!("a disk lost the unsynced writes of the last {} ms", cut.lost_us / 1000));
+        self.cuts.push(cut.before(times.injected_us));
+        Ok(true)
+    }
+
+    async fn after(&mut self, stage: &Stage<'_>, _: usize, has_recovered: bool) -> Result<bool, Error> {
+        // The client of a stream gets less time to recover than a store has here.
+        if !has_recovered {
+            let within = self.ctx.deployment().contract.steady_state.within.0;
+            stage.fleet.await_service_of(|name| self.is_store(name), MIN_SUCCESSES, within).await?;
+        }
+        self.served_us = Some(now_us());
+        Ok(has_recovered)
+    }
+
+    fn add_checks(&self, ctx: &ScenarioContext, record: &Record) {
+        let Some((last, to_us)) = record.steps.last().zip(self.served_us) else { return };
+        let window = TimeWindow { from_us: last.injected_us, to_us };
+        // No client can be served without power.
+        let without_power =
+            Duration::from_secs(last.first_healed_us.saturating_sub(last.injected_us).div_ceil(1_000_000));
+        let limit = ctx.deployment().contract.steady_state.within.0 + without_power;
+        self.stores.iter().for_each(|store| add_checks(ctx, &record.histories, store, &self.cuts, (window, limit)));
+    }
 }
 
 impl Trial<'_> {
-    async fn run(&self) -> Result<(), Error> {
+    async fn run(&mut self) -> Result<(), Error> {
         let ctx = self.ctx;
-        let within = self.ctx.deployment().contract.steady_state.within.0;
-        let (control, mut fleet) = start_load(ctx, Load { looks_up: true, ..Load::every_ms(50) }).await?;
-        fleet.enter(POWER_CUT);
-        let is_store = |name: &str| self.stores.iter().any(|store| store.name() == name);
-        let writing = writing_time(self.stores.iter().map(|store| store.may_lose));
-        let mut cuts: Vec<Cut> = Vec::new();
-        let (injected_us, healed_us) = loop {
-            let written = fleet.progress_of(is_store, WRITTEN, WRITTEN_WITHIN);
-            tokio::join!(written, tokio::time::sleep(writing)).0?;
-            let outage = NodeOutage::new(self.nodes.clone(), Outage::Stop);
-            let Some(observed) = ctx.with_fault(outage, &control, async { Ok(()) }).await? else {
-                return fleet.finish().await.map(drop);
-            };
-            let cut = self.cut(cuts.last().copied()).await?;
-            ctx.note(format!("a disk lost the unsynced writes of the last {} ms", cut.lost_us / 1000));
-            cuts.push(cut.before(observed.injected_us));
-            let is_conclusive =
-                self.stores.iter().all(|store| cuts.iter().any(|cut| cut.is_conclusive(store.may_lose)));
-            if is_conclusive || cuts.len() == CUTS || ctx.steady_state(within).await.is_err() {
-                break (observed.injected_us, observed.first_healed_us);
-            }
-            ctx.note("disks lost almost no unsynced data: cutting the power again");
-        };
-        let check = ctx.check(STEADY_STATE, expectation::REPLACES.id).when(POWER_CUT);
-        let is_steady = ctx.check_steady_state(&check, within).await;
-        fleet.await_service_of(is_store, MIN_SUCCESSES, within).await?;
-        let window = TimeWindow { from_us: injected_us, to_us: now_us() };
-        let histories = fleet.finish_after_recovery(is_steady).await?;
-        // No client can be served without power.
-        let limit = within + Duration::from_secs(healed_us.saturating_sub(injected_us).div_ceil(1_000_000));
-        self.stores.iter().for_each(|store| add_checks(ctx, &histories, store, &cuts, (window, limit)));
-        Ok(())
+        let members = self.stores.iter().map(|it| name_in(ctx, &it.claim.0, &it.store.workload));
+        let members: BTreeSet<String> = members.collect();
+        let cut = Step::new([Fault::StopNodeOf(members.into_iter().map(Target::All).collect())]);
+        let clients = Clients::OfData(Load { looks_up: true, ..Load::every_ms(50) });
+        Experiment::new(expectation::REPLACES.id, POWER_CUT, vec![cut; CUTS]).with_clients(clients).run(ctx, self).await
+    }
+
+    fn is_store(&self, client: &str) -> bool {
+        self.stores.iter().any(|store| store.name() == client)
     }
 
     /// Reads the note of the latest cut, waiting until it differs from the one `before`. The fault's time cannot

@@ -1,8 +1,11 @@
 //! `release.migration`: a release's database migrations are killed in the middle of a step, under load. The old pods
 //! must keep serving, nothing may be lost, and a rerun must complete the migrations.
 
-use crate::experiment::{self, Experiment, Faults, Observed, Stage};
-use gauntlet_chaos::database_migration::{DatabaseMigration, End, InterruptedMigration};
+use crate::experiment::faults::releases;
+use crate::experiment::{Experiment, Observer, Stage};
+use crate::schedule::{Fault, Step};
+use async_trait::async_trait;
+use gauntlet_chaos::database_migration::{DatabaseMigration, End};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::JobPart;
@@ -64,49 +67,34 @@ impl Scenario for ReleaseMigration {
 
 impl ReleaseMigration {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        let faults = InterruptedMigration::all(ctx.deployed_objects(), &ctx.run, &release_name(ctx));
+        let faults = releases::interrupted_migrations(ctx);
         if faults.is_empty() {
             ctx.inapplicable(without_migration(ctx));
             return Ok(());
         }
         let migrations: Vec<(String, DatabaseMigration)> =
             faults.iter().map(|fault| (fault.workload().to_owned(), fault.migration().clone())).collect();
-        experiment::run(ctx, Interruption { faults: experiment::faults(faults), migrations }).await
+        let steps = [Step::new([Fault::InterruptMigrations])];
+        Experiment::new(expectation::MIGRATES.id, MIGRATION_INTERRUPTED, steps)
+            .run(ctx, &mut Interruption { migrations })
+            .await
     }
 }
 
 struct Interruption {
-    faults: Faults,
     /// Each with the name of its workload.
     migrations: Vec<(String, DatabaseMigration)>,
 }
 
-impl Experiment for Interruption {
-    type Seen = ();
-
-    async fn faults(&mut self, _: &Stage<'_>, _: usize) -> Result<Faults, Error> {
-        Ok(std::mem::take(&mut self.faults))
-    }
-
-    async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<(), Error> {
+#[async_trait]
+impl Observer for Interruption {
+    async fn during(&mut self, stage: &Stage<'_>, _: usize) -> Result<bool, Error> {
         for (workload, migration) in &self.migrations {
-            check_completed(on.ctx, workload, migration, on.ctx.deployment().contract.steady_state.within.0).await;
+            check_completed(stage.ctx, workload, migration, stage.ctx.deployment().contract.steady_state.within.0)
+                .await;
         }
-        on.await_service().await
+        stage.await_service().await.map(|()| true)
     }
-
-    async fn recover(&mut self, on: &mut Stage<'_>, _: usize, _: &Observed<()>) -> Result<bool, Error> {
-        Ok(on.check_steady_state(expectation::MIGRATES.id, MIGRATION_INTERRUPTED).await)
-    }
-
-    fn situation(&self, _: usize) -> Situation {
-        MIGRATION_INTERRUPTED
-    }
-}
-
-/// A release that is new to the database, which earlier scenarios and runs may have used.
-pub(super) fn release_name(ctx: &ScenarioContext) -> String {
-    format!("{}-{}", ctx.slug(), ctx.run.rsplit('-').next().unwrap_or_default())
 }
 
 /// Checks that a rerun completes the killed migration.

@@ -3,8 +3,8 @@
 
 use super::moved_data::MovedData;
 use super::upgrade::{OldPods, SERVED_BY_RELEASE, answered_by};
-use super::{SERVED, SERVED_WITHIN};
 use crate::clients::{Client, Fleet, Load, start_probes};
+use crate::experiment::{SERVED, SERVED_WITHIN};
 use crate::steps::{Procedure, StepFailed};
 use async_trait::async_trait;
 use gauntlet_chaos::fault::FaultContext;

@@ -4,10 +4,11 @@
 use super::configuration::Configuration;
 use super::moved_data::check_dataset;
 use super::new_client::{ACCESS_KEPT, DATA_KEPT, check_access, connect, has_own_dataset};
-use super::restart::rolls;
+use super::restart::{restart_of, rolls};
 use crate::driver;
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Stage};
-use gauntlet_chaos::replace::RollingRestart;
+use crate::experiment::{Clients, Experiment, Observer, Stage, Terms};
+use crate::schedule::{Fault, Step};
+use async_trait::async_trait;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::checks::judge::Persistence;
 use gauntlet_core::checks::kinds::STEADY_STATE;
@@ -63,10 +64,15 @@ impl Scenario for ReleaseReapply {
 
 async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
     let snapshot = ctx.view().snapshot();
-    let restarted = ctx.workloads.iter().filter(|workload| rolls(workload, &snapshot)).cloned().collect();
+    let restarted: Vec<WorkloadRef> =
+        ctx.workloads.iter().filter(|workload| rolls(workload, &snapshot)).cloned().collect();
     let stores = fill(ctx).await?;
     let before = Configuration::read(ctx).await?;
-    experiment::run(ctx, Reapplication { before, stores, restarted, changed: vec![] }).await
+    let restart = (!restarted.is_empty()).then(|| restart_of(ctx, &restarted));
+    let steps: Vec<Step> = [Fault::Reapply].into_iter().chain(restart).map(|fault| Step::new([fault])).collect();
+    let mut observer = Reapplication { before, stores, last_step: steps.len() - 1, changed: vec![] };
+    // A running writer would keep its password, which a store may rightly refuse afterwards.
+    Experiment::new(REAPPLIES.id, REAPPLIED, steps).with_clients(Clients::OfServices).run(ctx, &mut observer).await
 }
 
 /// The stores that serve a client, each with the data that was written to it. A cache gets none.
@@ -102,16 +108,12 @@ fn check(ctx: &ScenarioContext, kind: CheckKind) -> Check {
 struct Reapplication<'a> {
     before: Configuration,
     stores: Vec<(&'a Store, Option<Snapshot>)>,
-    restarted: Vec<WorkloadRef>,
+    last_step: usize,
     /// The Secrets that the first step has changed.
     changed: Vec<String>,
 }
 
 impl Reapplication<'_> {
-    fn last_step(&self) -> usize {
-        if self.restarted.is_empty() { APPLY } else { RESTART }
-    }
-
     fn check_changes(&mut self, ctx: &ScenarioContext, now: &Configuration) {
         self.changed = self.before.changed_secrets(now);
         let check = check(ctx, NOTHING_CHANGES);
@@ -144,45 +146,29 @@ impl Reapplication<'_> {
     }
 }
 
-impl Experiment for Reapplication<'_> {
-    /// Whether the release is up.
-    type Seen = bool;
-
-    /// A running writer would keep its password, which a store may rightly refuse afterwards.
-    fn clients(&self) -> Clients {
-        Clients::OfServices
+#[async_trait]
+impl Observer for Reapplication<'_> {
+    async fn before(&mut self, _: &Stage<'_>, step: usize, terms: &mut Terms) -> Result<bool, Error> {
+        if step == RESTART {
+            terms.situation = Situation::Restarted;
+        }
+        Ok(true)
     }
 
-    async fn prepare(&mut self, _: &Stage<'_>) -> Result<usize, Error> {
-        Ok(self.last_step() + 1)
+    async fn during(&mut self, stage: &Stage<'_>, step: usize) -> Result<bool, Error> {
+        let ctx = stage.ctx;
+        let check = check(ctx, STEADY_STATE).when(Situation::Restarted);
+        Ok(step == APPLY || ctx.check_release(ctx.deployed_release(), &check).await?)
     }
 
-    async fn faults(&mut self, on: &Stage<'_>, step: usize) -> Result<Faults, Error> {
-        Ok(match step {
-            APPLY => experiment::faults([on.ctx.upgrade_to(on.ctx.deployed_release(), vec![]).even_if_unchanged()]),
-            _ => experiment::faults([RollingRestart::new(self.restarted.clone())]),
-        })
-    }
-
-    async fn observe(&mut self, on: &Stage<'_>, step: usize) -> Result<bool, Error> {
-        let ctx = on.ctx;
-        let situation = self.situation(step);
-        let is_up = ctx.check_release(ctx.deployed_release(), &check(ctx, STEADY_STATE).when(situation)).await?;
+    async fn after(&mut self, stage: &Stage<'_>, step: usize, has_recovered: bool) -> Result<bool, Error> {
         if step == APPLY {
-            self.check_changes(ctx, &Configuration::read(ctx).await?);
+            self.check_changes(stage.ctx, &Configuration::read(stage.ctx).await?);
         }
-        Ok(is_up)
-    }
-
-    async fn recover(&mut self, on: &mut Stage<'_>, step: usize, observed: &Observed<bool>) -> Result<bool, Error> {
         // A changed password may be why pods do not come up.
-        if step == self.last_step() || !observed.seen {
-            self.check_stores(on.ctx).await?;
+        if step == self.last_step || !has_recovered {
+            self.check_stores(stage.ctx).await?;
         }
-        Ok(observed.seen)
-    }
-
-    fn situation(&self, step: usize) -> Situation {
-        if step == APPLY { REAPPLIED } else { Situation::Restarted }
+        Ok(has_recovered)
     }
 }

@@ -1,11 +1,14 @@
 //! `release.restart`: all workloads are restarted, as in a release. Quorums that the contract promises during
 //! rollouts must stay ready.
 
-use super::{Replacement, keeping_quorums, termination};
+use super::termination::GONE_WITHIN;
+use super::{keeping_quorums, termination};
 use crate::clients::Client;
-use crate::experiment;
+use crate::experiment::victims::name_of;
+use crate::experiment::{Experiment, Observer, Stage, Terms};
 use crate::lasting_pods::has_lasting_pods;
-use gauntlet_chaos::replace::RollingRestart;
+use crate::schedule::{Action, Fault, Step, Target};
+use async_trait::async_trait;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
@@ -54,11 +57,34 @@ impl ReleaseRestart {
         }
         let restarted: Vec<String> = workloads.iter().map(|workload| workload.name.clone()).collect();
         let groups = in_order(ctx, workloads, &snapshot).into_iter().filter(|group| !group.is_empty());
-        let steps = groups.map(|group| experiment::faults([RollingRestart::new(group)])).collect();
-        let situation = Situation::Restarted;
-        let completes = expectation::RESTARTS;
-        let replacement = Replacement { steps, situation, completes };
-        termination::observed(ctx, Box::pin(keeping_quorums(ctx, &restarted, experiment::run(ctx, replacement)))).await
+        let restart = |group: Vec<WorkloadRef>| Step::new([restart_of(ctx, &group)]).meanwhile(Action::AwaitSteady);
+        let experiment = Experiment::new(expectation::RESTARTS.id, Situation::Restarted, groups.map(restart));
+        termination::observed(ctx, Box::pin(keeping_quorums(ctx, &restarted, experiment.run(ctx, &mut OldPods)))).await
+    }
+}
+
+pub(super) fn restart_of(ctx: &ScenarioContext, workloads: &[WorkloadRef]) -> Fault {
+    Fault::Restart(workloads.iter().map(|workload| Target::One(name_of(ctx, workload))).collect())
+}
+
+/// Lets the old pods of a step end, so that the next one excuses nothing of theirs.
+struct OldPods;
+
+#[async_trait]
+impl Observer for OldPods {
+    async fn before(&mut self, stage: &Stage<'_>, step: usize, _: &mut Terms) -> Result<bool, Error> {
+        let ctx = stage.ctx;
+        let are_gone = |snapshot: &Snapshot| {
+            let mut pods = ctx.workloads.iter().flat_map(|workload| workload.pods(snapshot));
+            let terminating = pods.find(|pod| pod.metadata.deletion_timestamp.is_some());
+            terminating.map_or(Ok(()), |pod| Err(format!("{} is terminating", pod.name_any())))
+        };
+        if step > 0
+            && let Err(late) = ctx.view().wait_for("old pods to end", GONE_WITHIN, ctx.progress(), are_gone).await
+        {
+            ctx.note(late.to_string());
+        }
+        Ok(true)
     }
 }
 

@@ -2,11 +2,14 @@
 //! starts, and one whose database migration fails halfway. Quorums that the contract promises during rollouts
 //! must stay ready.
 
-use super::database_migration::release_name;
-use super::{SERVED, SERVED_WITHIN, keeping_quorums};
-use crate::experiment::{self, Experiment, Faults, Observed, Stage};
-use gauntlet_chaos::database_migration::{DatabaseMigration, FailingMigration};
-use gauntlet_chaos::release::{Defect, FailingRelease, Release};
+use super::keeping_quorums;
+use crate::experiment::faults::releases::{self, deployment_of, keeps_old_pods};
+use crate::experiment::victims::name_of;
+use crate::experiment::{Experiment, Observer, Stage, Terms};
+use crate::experiment::{SERVED, SERVED_WITHIN};
+use crate::schedule::{BadRelease, Fault, Step, Target, Targets};
+use async_trait::async_trait;
+use gauntlet_chaos::release::{Defect, Release};
 use gauntlet_chaos::rollout_history;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::contract::Deployment;
@@ -17,7 +20,6 @@ use gauntlet_core::{Error, Finding, Info, Situation, Subject, check_kinds, expec
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use k8s_openapi::api::apps::v1;
 use kube::ResourceExt;
-use std::sync::Arc;
 
 /// A release was rolled out that does not start, or is bad for another reason.
 const RELEASE_FAILED: Situation =
@@ -74,70 +76,44 @@ impl ReleaseRollback {
             return Ok(());
         }
         let names: Vec<String> = released.iter().map(|deployment| deployment.name_any()).collect();
-        let releases = BadReleases { released: released.into_iter().cloned().collect(), changed: vec![] };
-        keeping_quorums(ctx, &names, experiment::run(ctx, releases)).await
+        let released: Vec<WorkloadRef> = released
+            .iter()
+            .map(|it| WorkloadRef::new("Deployment", it.namespace().unwrap_or_default(), it.name_any()))
+            .collect();
+        let of: Targets = released.iter().map(|workload| Target::One(name_of(ctx, workload))).collect();
+        let faults = Defect::ALL.map(|defect| Fault::BadRelease(BadRelease { of: of.clone(), defect }));
+        let steps = faults.into_iter().chain([Fault::FailMigrations]).map(|fault| Step::new([fault]));
+        let experiment = Experiment::new(expectation::ROLLS_BACK.id, RELEASE_FAILED, steps);
+        keeping_quorums(ctx, &names, experiment.run(ctx, &mut BadReleases { released, changed: vec![] })).await
     }
 }
 
 /// A step for each defect, and a last one for migrations that fail halfway. To undo those, a Deployment is rolled back,
 /// and a Job is deleted.
 struct BadReleases {
-    released: Vec<Arc<v1::Deployment>>,
+    released: Vec<WorkloadRef>,
     /// The namespaces and names of the Deployments that the current step changes.
     changed: Vec<(String, String)>,
 }
 
-impl Experiment for BadReleases {
-    type Seen = ();
-
-    async fn prepare(&mut self, _: &Stage<'_>) -> Result<usize, Error> {
-        Ok(Defect::ALL.len() + 1)
-    }
-
-    async fn faults(&mut self, on: &Stage<'_>, step: usize) -> Result<Faults, Error> {
-        let Some(&defect) = Defect::ALL.get(step) else { return Ok(self.failing_migrations(on.ctx)) };
-        let releases: Vec<Release> =
-            self.released.iter().filter_map(|it| Release::from_deployment(it, defect)).collect();
-        if defect == Defect::Image && is_refused(on.ctx, &releases).await? {
-            return Ok(vec![]);
-        }
-        self.changed = releases.iter().map(|it| (it.namespace.clone(), it.deployment.clone())).collect();
-        Ok(experiment::faults([FailingRelease::new(defect, releases)]))
-    }
-
-    async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<(), Error> {
-        // The release fails at once: with fewer answers, one failed request would be more than a percent.
-        on.fleet.await_service(2 * SERVED, SERVED_WITHIN).await?;
-        roll_back(on.ctx, &self.changed).await
-    }
-
-    async fn recover(&mut self, on: &mut Stage<'_>, _: usize, _: &Observed<()>) -> Result<bool, Error> {
-        Ok(on.check_steady_state(expectation::ROLLS_BACK.id, RELEASE_FAILED).await)
-    }
-
-    fn situation(&self, _: usize) -> Situation {
-        RELEASE_FAILED
-    }
-}
-
-impl BadReleases {
-    fn failing_migrations(&mut self, ctx: &ScenarioContext) -> Faults {
-        let is_released = |(namespace, name): (&str, &str)| {
-            self.released.iter().any(|it| it.name_any() == name && it.namespace().as_deref() == Some(namespace))
+#[async_trait]
+impl Observer for BadReleases {
+    async fn before(&mut self, stage: &Stage<'_>, step: usize, _: &mut Terms) -> Result<bool, Error> {
+        let Some(&defect) = Defect::ALL.get(step) else {
+            let migrations = releases::failing_migrations(stage.ctx);
+            let changed = migrations.iter().filter_map(|fault| deployment_of(fault.migration()));
+            self.changed = changed.map(|(namespace, name)| (namespace.to_owned(), name.to_owned())).collect();
+            return Ok(!migrations.is_empty());
         };
-        let mut faults = FailingMigration::all(ctx.deployed_objects(), &ctx.run, &release_name(ctx));
-        faults.retain(|fault| deployment_of(fault.migration()).is_none_or(is_released));
-        let changed = faults.iter().filter_map(|fault| deployment_of(fault.migration()));
-        self.changed = changed.map(|(namespace, name)| (namespace.to_owned(), name.to_owned())).collect();
-        experiment::faults(faults)
+        let releases = releases::with_defect(stage.ctx, &self.released, defect);
+        self.changed = releases.iter().map(|it| (it.namespace.clone(), it.deployment.clone())).collect();
+        Ok(defect != Defect::Image || !is_refused(stage.ctx, &releases).await?)
     }
-}
 
-/// The namespace and name of the Deployment whose init container migrates.
-fn deployment_of(migration: &DatabaseMigration) -> Option<(&str, &str)> {
-    match migration {
-        DatabaseMigration::InitContainer { namespace, deployment, .. } => Some((namespace, deployment)),
-        DatabaseMigration::Job { .. } => None,
+    async fn during(&mut self, stage: &Stage<'_>, _: usize) -> Result<bool, Error> {
+        // The release fails at once: with fewer answers, one failed request would be more than a percent.
+        stage.fleet.await_service(2 * SERVED, SERVED_WITHIN).await?;
+        roll_back(stage.ctx, &self.changed).await.map(|()| true)
     }
 }
 
@@ -163,37 +139,4 @@ async fn roll_back(ctx: &ScenarioContext, deployments: &[(String, String)]) -> R
         });
     }
     Ok(())
-}
-
-/// Whether the previous release's pods are expected to keep serving. A single replica with `Recreate` is exempt, since
-/// two pods usually cannot share its volume; so is a Deployment owned by an operator, which would revert it.
-fn keeps_old_pods(deployment: &v1::Deployment) -> bool {
-    let Some(spec) = &deployment.spec else { return false };
-    let recreates = spec.strategy.as_ref().is_some_and(|strategy| strategy.type_.as_deref() == Some("Recreate"));
-    let replicas = spec.replicas.unwrap_or(1);
-    let is_rolled = spec.paused != Some(true) && deployment.owner_references().is_empty();
-    is_rolled && replicas > 0 && (replicas > 1 || !recreates)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde_json::json;
-
-    #[test]
-    fn single_replica_with_recreate_is_skipped() {
-        for (replicas, strategy, paused, expected) in [
-            (1, "RollingUpdate", false, true),
-            (1, "Recreate", false, false),
-            // Several replicas exist so that one stays available.
-            (3, "Recreate", false, true),
-            (3, "RollingUpdate", true, false),
-            (0, "RollingUpdate", false, false),
-        ] {
-            let spec = json!({"replicas": replicas, "strategy": {"type": strategy}, "paused": paused, "selector": {},
-                "template": {}});
-            let deployment = serde_json::from_value(json!({"spec": spec})).unwrap();
-            assert_eq!(keeps_old_pods(&deployment), expected, "{replicas} {strategy} {paused}");
-        }
-    }
 }

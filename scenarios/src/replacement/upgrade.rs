@@ -4,8 +4,10 @@
 use super::changes::changed_fields;
 use super::configuration::Configuration;
 use super::new_client::{ACCESS_KEPT, DATA_KEPT, check_access};
-use super::{SERVED, SERVED_WITHIN, immutable, stale};
-use crate::clients::{Client, Fleet, Load, inferred, pods, start_probes, start_writers};
+use super::{immutable, stale};
+use crate::clients::{Client, Fleet, Load, start_probes, start_writers};
+use crate::experiment::faults::releases;
+use crate::experiment::{SERVED, SERVED_WITHIN};
 use gauntlet_cluster::apply::{self, Refusal, name_of};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::{WorkloadRef, workloads};
@@ -77,11 +79,7 @@ impl ReleaseUpgrade {
         }
         let load = Load { without_stores: new_store.is_some(), ..Load::every_ms(50) };
         let (control, mut writers) = start_writers(ctx, &others, control, load).await?;
-        let policies: Vec<Value> =
-            release.objects.iter().filter(|object| object["kind"] == "NetworkPolicy").cloned().collect();
-        // Admit the clients together with the release's own policies.
-        let targets = [ctx.endpoints.to_vec(), inferred::targets(ctx.deployment(), &release.objects)].concat();
-        let upgrade = ctx.upgrade_to(&release, pods::policies_of_services(&targets, &policies));
+        let upgrade = releases::next(ctx)?;
         let upgrade = if changes_anything(before, &release.objects) { upgrade.even_if_unchanged() } else { upgrade };
         let configuration = Configuration::read(ctx).await?;
         let snapshot = ctx.view().snapshot();

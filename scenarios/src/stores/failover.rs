@@ -4,13 +4,14 @@
 use crate::clients::{Histories, Load, now_us};
 use crate::driver::Members;
 use crate::driver::checks::PRIMARY_REJOINS;
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
-use gauntlet_chaos::outage::NodeOutage;
+use crate::experiment::victims::name_of_store;
+use crate::experiment::{Clients, Experiment, Observer, Record, Stage, Terms, Times};
+use crate::schedule::{Fault, Step, Target};
+use async_trait::async_trait;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::{Check, Error, Metric, Situation, findings, names};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_histories::checkers::TimeWindow;
-use kube::ResourceExt;
 use std::time::{Duration, Instant};
 
 findings! {
@@ -26,7 +27,7 @@ pub trait Roles: Send + Sync {
     /// even if late. It runs while the old primary is still down, so that failures can be inspected.
     fn check_takeover(
         &self,
-        on: &Stage<'_>,
+        stage: &Stage<'_>,
         check: &Check,
         began_us: u64,
     ) -> impl Future<Output = Result<bool, Error>> + Send;
@@ -65,67 +66,68 @@ pub struct Failover<'a, R> {
     pub check: Check,
     /// The time for the old primary to rejoin once it can start.
     pub rejoins_within: Duration,
-    /// Set when the fault is about to be injected.
-    pub began_us: u64,
 }
 
-impl<R: Roles> Experiment for Failover<'_, R> {
-    /// Whether there is a new primary.
-    type Seen = bool;
+/// A failover under way.
+struct Takeover<'a, R> {
+    failover: Failover<'a, R>,
+    began_us: u64,
+    has_successor: bool,
+}
 
-    fn clients(&self) -> Clients {
-        Clients::OfData(self.load)
-    }
-
-    async fn faults(&mut self, on: &Stage<'_>, _: usize) -> Result<Faults, Error> {
+#[async_trait]
+impl<R: Roles> Observer for Takeover<'_, R> {
+    async fn before(&mut self, _: &Stage<'_>, _: usize, terms: &mut Terms) -> Result<bool, Error> {
+        terms.victims.insert(0, vec![self.failover.primary.to_owned()]);
         self.began_us = now_us();
-        if self.loss == Loss::Server {
-            return Ok(experiment::faults([self.members.hold(self.primary)]));
-        }
-        let pod = self.members.pods().into_iter().find(|pod| pod.name_any() == self.primary);
-        let node = pod.and_then(|pod| pod.spec.as_ref()?.node_name.clone());
-        let node = node.filter(|node| on.ctx.cluster().workers().contains(node));
-        if node.is_none() {
-            on.ctx.inapplicable(ProtectedNode { pod: self.primary.to_owned() });
-        }
-        Ok(experiment::faults(node.map(NodeOutage::stop)))
+        Ok(true)
     }
 
-    async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<bool, Error> {
-        self.roles.check_takeover(on, &self.check, self.began_us).await
+    async fn during(&mut self, stage: &Stage<'_>, _: usize) -> Result<bool, Error> {
+        self.has_successor = self.failover.roles.check_takeover(stage, &self.failover.check, self.began_us).await?;
+        Ok(true)
     }
 
-    async fn recover(&mut self, on: &mut Stage<'_>, _: usize, observed: &Observed<bool>) -> Result<bool, Error> {
-        // Without a new primary there is none to replicate from.
-        if observed.seen {
-            self.check_rejoins(on.ctx).await;
-        }
-        let check = Check { subject: None, ..self.check.clone() }.when(self.loss.situation(self.primary));
-        Ok(on.ctx.check_steady_state(&check, self.rejoins_within).await)
+    /// Without a new primary there is none to replicate from.
+    async fn healed(&mut self, stage: &Stage<'_>, _: usize, _: Times) -> Result<bool, Error> {
+        Ok(!self.has_successor || self.failover.check_rejoins(stage.ctx).await)
     }
 
-    fn situation(&self, _: usize) -> Situation {
-        self.loss.situation(self.primary)
-    }
-
-    fn add_checks(&self, ctx: &ScenarioContext, record: &Record<bool>) {
-        self.roles.add_checks(ctx, &record.histories, &self.check, record.during);
+    fn add_checks(&self, ctx: &ScenarioContext, record: &Record) {
+        self.failover.roles.add_checks(ctx, &record.histories, &self.failover.check, record.during());
     }
 }
 
 impl<R: Roles> Failover<'_, R> {
-    async fn check_rejoins(&self, ctx: &ScenarioContext) {
+    /// # Errors
+    /// As [`Experiment::run`].
+    pub async fn run(self) -> Result<(), Error> {
+        let ctx = self.members.ctx;
+        if self.loss == Loss::Node && !self.members.is_on_worker(self.primary) {
+            ctx.inapplicable(ProtectedNode { pod: self.primary.to_owned() });
+            return Ok(());
+        }
+        let primary = Target::Primary(name_of_store(self.members)).into();
+        let fault = if self.loss == Loss::Node { Fault::StopNodeOf(primary) } else { Fault::Hold(primary) };
+        let step = Step::new([fault]).recovering_within(self.rejoins_within);
+        let experiment = Experiment::new(&self.check.promise, self.loss.situation(self.primary), [step]);
+        let experiment = experiment.with_clients(Clients::OfData(self.load));
+        experiment.run(ctx, &mut Takeover { failover: self, began_us: 0, has_successor: false }).await
+    }
+
+    async fn check_rejoins(&self, ctx: &ScenarioContext) -> bool {
         let started = Instant::now();
         let within = self.rejoins_within;
         let what = format!("{} to be a replica in sync", self.primary);
         let rejoined = ctx.poll_until(&what, within, || self.roles.is_replica(self.primary)).await;
         let check = self.check.named(PRIMARY_REJOINS);
-        ctx.record(match rejoined {
+        ctx.record(match &rejoined {
             Ok(()) => {
                 let metric = Metric::seconds(names::REJOIN_TIME, started.elapsed().as_secs_f64());
                 check.held(AsExpected).with(metric.limit(within.as_secs_f64()))
             }
             Err(late) => check.broken(late.finding(None)).at(now_us() / 1000),
         });
+        rejoined.is_ok()
     }
 }

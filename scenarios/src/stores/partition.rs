@@ -2,21 +2,21 @@
 //! resumes. The store must return to one primary, and lose no more than its settings allow.
 
 use crate::clients::Load;
-use crate::dependency::calls;
 use crate::driver::Members;
 use crate::driver::checks::{NoFailover, ONE_PRIMARY, Primaries};
 use crate::driver::leadership::{self, Leadership, check_one_primary};
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Stage};
+use crate::experiment::victims::name_of_store;
+use crate::experiment::{Clients, Experiment, Observer, Stage, Terms, Times};
+use crate::schedule::{Fault, Step, Target};
+use async_trait::async_trait;
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_chaos::traffic::CutTraffic;
-use gauntlet_cluster::traffic::Party;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::HAS_ONE_PRIMARY;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, Error, Finding, Info, Situation, Subject, findings};
 use gauntlet_engine::{Plan, Scenario, any_of};
-use kube::ResourceExt;
 use std::time::Duration;
 
 findings! {
@@ -57,16 +57,19 @@ impl Scenario for StorePartition {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let plans = leadership::stores(deployment).map(|(store, leadership)| {
-            let run = move |ctx| async move {
-                let members = Members::new(ctx, store)?;
-                let primaries = vec![];
-                experiment::run(ctx, Partition { members, leadership, primaries, victim: String::new(), limit: None })
-                    .await
-            };
+            let run = move |ctx| async move { run(Members::new(ctx, store)?, leadership).await };
             Plan::new(run).about(Subject::store(&store.name.value)).judges(deployment.promises_of(&[HAS_ONE_PRIMARY]))
         });
         any_of(plans, NoFailover { store_type: "Redis or PostgreSQL" })
     }
+}
+
+async fn run(members: Members<'_>, leadership: &dyn Leadership) -> Result<(), Error> {
+    let mut observer = Partition { members, leadership, primaries: vec![], victim: String::new(), limit: None };
+    let primary = || Target::Primary(name_of_store(members)).into();
+    let steps = [Fault::CutFromPeers(primary()), Fault::FreezeNodeOf(primary())].map(|fault| Step::new([fault]));
+    let experiment = Experiment::new(HAS_ONE_PRIMARY.id, observer.hit(FROZEN), steps);
+    experiment.with_clients(Clients::OfData(Load::every_ms(50))).run(members.ctx, &mut observer).await
 }
 
 struct Partition<'a> {
@@ -100,65 +103,47 @@ impl Partition<'_> {
         }
     }
 
-    /// The other members, and what they call, such as the etcd that holds the lease of a primary.
-    async fn peers(&self) -> Result<Vec<Party>, Error> {
-        let Members { ctx, workload, .. } = self.members;
-        let namespace = self.members.namespace();
-        let members =
-            self.members.names().into_iter().filter(|pod| *pod != self.victim).map(|pod| Party::pod(namespace, pod));
-        let dependencies = calls::find(ctx).await?;
-        let own =
-            dependencies.iter().filter(|it| it.caller.name == workload.name.value && it.caller.namespace == namespace);
-        Ok(members.chain(own.flat_map(|it| calls::parties(ctx, &it.callee))).collect())
+    fn can_freeze(&self) -> bool {
+        self.members.is_on_worker(&self.victim)
+            && self.members.ctx.cluster().capabilities().contains(&NodeOutage::NEEDS)
     }
 
-    fn freeze(&self) -> Option<NodeOutage> {
-        let cluster = self.members.ctx.cluster();
-        let pod = self.members.pods().into_iter().find(|pod| pod.name_any() == self.victim)?;
-        let node = pod.spec.as_ref()?.node_name.clone().filter(|node| cluster.workers().contains(node))?;
-        cluster.capabilities().contains(&NodeOutage::NEEDS).then(|| NodeOutage::freeze(node))
+    /// Checks that each shard has one primary, and returns whether it has.
+    async fn find_primaries(&mut self, situation: Situation) -> bool {
+        self.primaries =
+            check_one_primary(self.members, self.leadership, &self.check(situation)).await.unwrap_or_default();
+        !self.primaries.is_empty()
     }
 }
 
-impl Experiment for Partition<'_> {
-    type Seen = ();
-
-    fn clients(&self) -> Clients {
-        Clients::OfData(Load::every_ms(50))
-    }
-
-    async fn prepare(&mut self, _: &Stage<'_>) -> Result<usize, Error> {
-        let found = check_one_primary(self.members, self.leadership, &self.check(Situation::NoFault)).await;
-        self.primaries = found.unwrap_or_default();
-        Ok(if self.primaries.is_empty() { 0 } else { FROZEN + 1 })
-    }
-
-    async fn faults(&mut self, on: &Stage<'_>, step: usize) -> Result<Faults, Error> {
-        self.victim = on.ctx.choose("victim", &self.primaries, String::clone).cloned().unwrap_or_default();
-        self.limit = self.leadership.acknowledges_alone_for(self.members, &self.victim).await;
+#[async_trait]
+impl Observer for Partition<'_> {
+    async fn before(&mut self, stage: &Stage<'_>, step: usize, terms: &mut Terms) -> Result<bool, Error> {
         if step == CUT_OFF {
-            let victim = Party::pod(self.members.namespace(), &self.victim);
-            return Ok(experiment::faults([CutTraffic::between(vec![victim], self.peers().await?)]));
+            self.find_primaries(Situation::NoFault).await;
         }
-        let freeze = self.freeze();
-        if freeze.is_none() {
-            on.ctx.remark(NotFrozen { store: self.members.store.name.value.clone() });
+        let Some(victim) = stage.ctx.choose("victim", &self.primaries, String::clone) else { return Ok(false) };
+        self.victim = victim.clone();
+        if step == FROZEN && !self.can_freeze() {
+            stage.ctx.remark(NotFrozen { store: self.members.store.name.value.clone() });
+            return Ok(false);
         }
-        Ok(experiment::faults(freeze))
+        self.limit = self.leadership.acknowledges_alone_for(self.members, &self.victim).await;
+        terms.situation = self.hit(step);
+        terms.victims.insert(0, vec![self.victim.clone()]);
+        Ok(true)
     }
 
-    fn situation(&self, step: usize) -> Situation {
-        self.hit(step)
-    }
-
-    async fn observe(&mut self, on: &Stage<'_>, step: usize) -> Result<(), Error> {
+    async fn during(&mut self, stage: &Stage<'_>, step: usize) -> Result<bool, Error> {
         let limit_ends = tokio::time::Instant::now() + self.limit.filter(|_| step == CUT_OFF).unwrap_or_default();
         let look = async || {
             let now = self.leadership.primaries(self.members).await.concat();
             now.iter().any(|pod| !self.primaries.contains(pod)).then_some(()).ok_or("no other member is a primary")
         };
-        if on.ctx.poll_until("another member to take over", REPLACED_WITHIN, look).await.is_err() {
-            on.ctx.remark(NoSuccessor { primary: self.victim.clone(), store: self.members.store.name.value.clone() });
+        if stage.ctx.poll_until("another member to take over", REPLACED_WITHIN, look).await.is_err() {
+            stage
+                .ctx
+                .remark(NoSuccessor { primary: self.victim.clone(), store: self.members.store.name.value.clone() });
         }
         tokio::time::sleep_until(limit_ends.max(tokio::time::Instant::now()) + BEYOND_LIMIT).await;
         if step == CUT_OFF && self.limit.is_none() {
@@ -166,18 +151,13 @@ impl Experiment for Partition<'_> {
             let hint = "let a primary refuse writes without a replica: `min-replicas-to-write` of Redis, \
                         synchronous commits of PostgreSQL";
             several.into_iter().for_each(|members| {
-                on.ctx.record(self.check(self.hit(step)).warning(Finding::from(Primaries { members }).hint(hint)))
+                stage.ctx.record(self.check(self.hit(step)).warning(Finding::from(Primaries { members }).hint(hint)))
             });
         }
-        Ok(())
+        Ok(true)
     }
 
-    async fn recover(&mut self, on: &mut Stage<'_>, step: usize, _: &Observed<()>) -> Result<bool, Error> {
-        let situation = self.hit(step);
-        let within = on.ctx.deployment().contract.steady_state.within.0;
-        let found = check_one_primary(self.members, self.leadership, &self.check(situation.clone())).await;
-        let Some(primaries) = found else { return Ok(false) };
-        self.primaries = primaries;
-        on.check_recovery(HAS_ONE_PRIMARY.id, &situation, within).await
+    async fn healed(&mut self, _: &Stage<'_>, step: usize, _: Times) -> Result<bool, Error> {
+        Ok(self.find_primaries(self.hit(step)).await)
     }
 }

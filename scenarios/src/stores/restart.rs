@@ -1,20 +1,20 @@
-//! Every pod of a store is force-deleted. The replacement pods must serve again, with every acknowledged write.
+//! Every pod of a store is killed. The replacement pods must serve again, with every acknowledged write.
 
 use crate::clients::Load;
 use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
+use crate::clients::now_us;
 use crate::driver::checks::NoStore;
 use crate::driver::{self, Members};
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
-use gauntlet_chaos::replace::{KillPods, PodId};
-use gauntlet_cluster::ready::is_ready;
+use crate::experiment::victims::name_of_store;
+use crate::experiment::{Clients, Experiment, Observer, Record, Stage};
+use crate::schedule::{Action, Fault, Step, Target};
+use async_trait::async_trait;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::{Error, Finding, Info, Situation, Subject, names};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use gauntlet_histories::checkers::TimeWindow;
 use std::time::Duration;
-
-/// Successes of the store's client that show that it is served again.
-const MIN_SUCCESSES: u64 = 50;
 
 /// The scenario for one kind of store.
 pub struct Restart {
@@ -33,56 +33,43 @@ impl Scenario for Restart {
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let within = deployment.contract.steady_state.within.0;
         let plans = deployment.listed_stores().filter(|store| (self.is_meant)(store)).map(|store| {
-            let run = move |ctx| async move {
-                experiment::run(ctx, PodsLost { members: Members::new(ctx, store)?, within }).await
-            };
-            Plan::new(run).about(Subject::store(&store.name.value)).judges(driver::promises(store))
+            Plan::new(move |ctx| run(ctx, store, within))
+                .about(Subject::store(&store.name.value))
+                .judges(driver::promises(store))
         });
         any_of(plans, NoStore { store_type: self.kind })
     }
 }
 
-struct PodsLost<'a> {
-    members: Members<'a>,
-    within: Duration,
+async fn run(ctx: &ScenarioContext, store: &Store, within: Duration) -> Result<(), Error> {
+    let kill = Fault::Kill(Target::All(name_of_store(Members::new(ctx, store)?)).into());
+    let step = Step::new([kill]).meanwhile(Action::AwaitSteady);
+    let clients = Clients::OfData(Load { looks_up: true, ..Load::every_ms(20) });
+    let experiment = Experiment::new(driver::durability(store), Situation::PodsKilled, [step]).with_clients(clients);
+    experiment.run(ctx, &mut PodsLost { store, within, served_us: None }).await
 }
 
-impl Experiment for PodsLost<'_> {
-    /// Whether the steady state has returned.
-    type Seen = bool;
+struct PodsLost<'a> {
+    store: &'a Store,
+    within: Duration,
+    /// When the wait for its clients ended.
+    served_us: Option<u64>,
+}
 
-    fn clients(&self) -> Clients {
-        Clients::OfData(Load { looks_up: true, ..Load::every_ms(20) })
+#[async_trait]
+impl Observer for PodsLost<'_> {
+    async fn after(&mut self, _: &Stage<'_>, _: usize, has_recovered: bool) -> Result<bool, Error> {
+        self.served_us = Some(now_us());
+        Ok(has_recovered)
     }
 
-    async fn faults(&mut self, _: &Stage<'_>, _: usize) -> Result<Faults, Error> {
-        let pods = self.members.pods().iter().filter(|pod| is_ready(pod)).map(|pod| PodId::from_pod(pod)).collect();
-        Ok(experiment::faults([KillPods::new(pods)]))
-    }
-
-    async fn observe(&mut self, on: &Stage<'_>, _: usize) -> Result<bool, Error> {
-        let store = self.members.store;
-        let is_steady = on.check_steady_state(driver::durability(store), Situation::PodsKilled).await;
-        if is_steady {
-            on.fleet.await_service_of(|name| name == store.name.value, MIN_SUCCESSES, self.within).await?;
-        }
-        Ok(is_steady)
-    }
-
-    async fn recover(&mut self, _: &mut Stage<'_>, _: usize, observed: &Observed<bool>) -> Result<bool, Error> {
-        Ok(observed.seen)
-    }
-
-    fn situation(&self, _: usize) -> Situation {
-        Situation::PodsKilled
-    }
-
-    fn add_checks(&self, ctx: &ScenarioContext, record: &Record<bool>) {
-        let store = self.members.store;
+    fn add_checks(&self, ctx: &ScenarioContext, record: &Record) {
+        let store = self.store;
+        let window = TimeWindow { to_us: self.served_us.unwrap_or(record.during().to_us), ..record.during() };
         let client = store.name.as_str();
         let promise = driver::durability(store);
         let metric = Some(names::LONGEST_UNAVAILABILITY);
-        let served = Served { client, groups: None, window: record.during, limit: self.within, metric };
+        let served = Served { client, groups: None, window, limit: self.within, metric };
         let check = ctx.check(SERVED_AFTER_FAULT, promise).when(Situation::PodsKilled).about(Subject::client(client));
         checks::served(ctx, &record.histories, check, served);
     }

@@ -2,19 +2,18 @@
 //! finish twice or be rerun needlessly, and the history must show that a run was interrupted and repeated.
 
 use crate::clients::{Fleet, Load, start_load};
+use crate::experiment::victims::name_in;
+use crate::experiment::{Experiment, Observer, Stage, Terms};
+use crate::schedule::{Fault, Step, Target};
+use async_trait::async_trait;
 use gauntlet_chaos::hold::HoldContainer;
-use gauntlet_cluster::ready::{is_ready, pods_of};
-use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
-use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::{Control, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
+use gauntlet_core::{Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::checkers::job_runs::InterruptedJobs;
-use k8s_openapi::api::core::v1::Pod;
-use kube::ResourceExt;
 
 /// Processes that do the work of clients were killed.
 const WORKERS_KILLED: Situation =
@@ -73,19 +72,22 @@ impl WorkerLoss {
         let check = ctx.check(INTERRUPTED_RUNS_REPEATED, promise).about(Subject::client(client));
         let load = Load::every_ms(20);
         let (control, mut fleet) = start_load(ctx, load).await?;
+        let experiment = Experiment::new(expectation::REPLACES.id, WORKERS_KILLED, vec![kill(ctx, pipeline); LOSSES]);
         let mut interrupted = InterruptedJobs::default();
         for series in 1..=SERIES {
-            fleet.enter(WORKERS_KILLED);
-            let (faults, is_steady) = kill_workers(ctx, pipeline, &control, &fleet).await?;
-            let histories = fleet.finish_after_recovery(is_steady).await?;
+            let stage = Stage { ctx, fleet, writers: None, control: control.clone() };
+            let record = experiment.run_on(stage, &mut Submissions(client)).await?;
             // Without these, the result is already inconclusive.
-            let Some(faults) = faults else { return Ok(()) };
-            let Some(history) = histories.get(client) else { return Ok(()) };
-            if !interrupted.add_history(history, &faults, &pipeline.done_state) {
+            let Some(history) = record.histories.get(client).filter(|_| !record.steps.is_empty()) else {
+                return Ok(());
+            };
+            let kills: Vec<TimeWindow> =
+                record.steps.iter().map(|it| TimeWindow { from_us: it.injected_us, to_us: it.healed_us }).collect();
+            if !interrupted.add_history(history, &kills, &pipeline.done_state) {
                 ctx.record(check.not_judged(RunsNotReported));
                 return Ok(());
             }
-            if !is_steady || !interrupted.needs_more() || series == SERIES {
+            if !record.has_recovered || !interrupted.needs_more() || series == SERIES {
                 break;
             }
             ctx.note("no run was interrupted and repeated so far: the workers are killed again");
@@ -105,45 +107,24 @@ fn promise<'a>(deployment: Deployment<'a>, pipeline: &'a Pipeline) -> &'a str {
     of_objective.or(pipeline.promise.as_ref()).map_or(expectation::REPLACES.id, |promise| promise.as_str())
 }
 
-/// Runs one series of kills. Returns their windows, and whether the system recovered from each. The windows are unknown
-/// after a kill without proof of its effect, which may still have interrupted jobs.
-async fn kill_workers(
-    ctx: &ScenarioContext,
-    pipeline: &Pipeline,
-    control: &Control,
-    fleet: &Fleet<'_>,
-) -> Result<(Option<Vec<TimeWindow>>, bool), Error> {
-    let deployment = ctx.deployment();
-    let workers: Vec<&WorkloadEntry> =
-        pipeline.workers.iter().filter_map(|it| deployment.workload(it.as_str())).collect();
-    let within = deployment.contract.steady_state.within.0;
-    let mut faults = vec![];
-    for _ in 0..LOSSES {
-        let snapshot = ctx.view().snapshot();
-        let victims = workers.iter().flat_map(|workload| {
-            let pods = pods_of(workload, &snapshot).into_iter().filter(|pod| is_ready(pod));
-            pods.filter_map(|pod| kill(workload, &pod)).collect::<Vec<HoldContainer>>()
-        });
-        let killed = ctx.with_faults(victims.collect(), control, async { Ok(()) }).await?;
-        let Some(killed) = killed else { return Ok((None, false)) };
-        faults.push(TimeWindow { from_us: killed.injected_us, to_us: killed.healed_us });
-        let check = ctx.check(STEADY_STATE, expectation::REPLACES.id).when(WORKERS_KILLED);
-        if !ctx.check_steady_state(&check, within).await {
-            return Ok((Some(faults), false));
-        }
-        if !fleet.progress_of(|client| client == pipeline.name.value, MIN_SUCCESSES, within).await? {
-            ctx.suspect("too few jobs are accepted: the workers are not killed again");
-            break;
-        }
-    }
-    Ok((Some(faults), true))
+/// Kills the containers of all workers, which start again at once.
+fn kill(ctx: &ScenarioContext, pipeline: &Pipeline) -> Step {
+    let workers = pipeline.workers.iter().filter_map(|name| ctx.deployment().workload(name));
+    Step::new([Fault::Hold(workers.map(|it| Target::All(name_in(ctx, &it.namespace, &it.name))).collect())])
 }
 
-/// Kills the container of a pod that does the work.
-fn kill(workload: &WorkloadEntry, pod: &Pod) -> Option<HoldContainer> {
-    let first = || Some(pod.spec.as_ref()?.containers.first()?.name.clone());
-    let container = workload.container.clone().or_else(first)?;
-    Some(HoldContainer::new(workload.namespace.as_str(), pod.name_any(), container))
+/// Lets the client with this name submit jobs between two kills, so that the workers have some.
+struct Submissions<'a>(&'a str);
+
+#[async_trait]
+impl Observer for Submissions<'_> {
+    async fn before(&mut self, stage: &Stage<'_>, step: usize, _: &mut Terms) -> Result<bool, Error> {
+        let within = stage.ctx.deployment().contract.steady_state.within.0;
+        if step > 0 {
+            stage.fleet.await_service_of(|client| client == self.0, MIN_SUCCESSES, within).await?;
+        }
+        Ok(true)
+    }
 }
 
 fn interrupted_jobs(interrupted: &gauntlet_histories::checkers::job_runs::InterruptedJobs) -> String {

@@ -161,9 +161,12 @@ impl Intervals {
     fn last_return(&self, target: &Target, effective_us: u64) -> u64 {
         let healed_us = target.window.to_us;
         let earliest_us = if target.impact.is_replacement() { effective_us } else { healed_us };
-        let next_us = self.faults.iter().map(|fault| fault.window.from_us).find(|from_us| *from_us > healed_us);
-        let absences = self.absences(target).filter(|absence| absence.from_us < next_us.unwrap_or(OPEN));
-        absences.map(|absence| absence.to_us).fold(earliest_us, u64::max)
+        let next_us = self.faults.iter().map(|fault| fault.window.from_us).find(|from_us| *from_us > earliest_us);
+        let extend = |end_us: u64, absence: TimeWindow| {
+            let is_own = absence.from_us < next_us.unwrap_or(OPEN) || absence.contains(end_us);
+            if is_own { end_us.max(absence.to_us) } else { end_us }
+        };
+        self.absences(target).fold(earliest_us, extend)
     }
 }
 

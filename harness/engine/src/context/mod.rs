@@ -12,7 +12,7 @@ mod excuses;
 pub(crate) mod intervals;
 pub(crate) mod noticed;
 mod releases;
-mod user_tests;
+pub(crate) mod user_tests;
 
 use crate::bus::Emitter;
 use crate::confirmed::{Confirmed, Unusable};

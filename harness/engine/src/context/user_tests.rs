@@ -67,7 +67,7 @@ pub(crate) struct Testing {
 }
 
 /// A test whose container has started.
-pub(crate) struct Started<'a> {
+pub struct Started<'a> {
     test: &'a UserTest,
     when: When,
     namespace: String,
@@ -83,7 +83,7 @@ impl ScenarioContext {
     }
 
     /// Runs the tests that come before the first fault, and starts those that run during this one. They need the API.
-    pub(crate) fn begin_tests(&self, has_api: bool) -> BoxFuture<'_, Result<Vec<Started<'_>>, Error>> {
+    pub fn begin_tests(&self, has_api: bool) -> BoxFuture<'_, Result<Vec<Started<'_>>, Error>> {
         let begin = async move {
             if !self.testing.has_begun.swap(true, Ordering::Relaxed) {
                 for test in self.tests(When::Before) {
@@ -136,7 +136,10 @@ impl ScenarioContext {
     }
 
     /// Removes tests that were started for a fault without an effect.
-    pub(crate) async fn abandon_tests(&self, started: Vec<Started<'_>>) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// The API refuses.
+    pub async fn abandon_tests(&self, started: Vec<Started<'_>>) -> Result<(), Error> {
         self.testing.is_beside_fault.fetch_and(started.is_empty(), Ordering::Relaxed);
         apply::delete(self.access(), &started.into_iter().flat_map(|run| run.objects).collect::<Vec<_>>()).await
     }

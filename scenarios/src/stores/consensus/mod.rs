@@ -6,19 +6,18 @@ mod survivors;
 
 pub use survivors::LOST_QUORUM;
 
-use crate::clients::{Histories, Load, now_us};
+use crate::clients::{Histories, Load, now_us, start_load};
 use crate::driver::Members;
 use crate::driver::checks::SURVIVORS_KEEP_RUNNING;
-use crate::experiment::{self, Clients, Experiment, Faults, Observed, Record, Stage};
-use gauntlet_chaos::traffic::CutTraffic;
-use gauntlet_cluster::traffic::Party;
+use crate::experiment::victims::name_of_store;
+use crate::experiment::{Experiment, Observer, Record, Stage, Terms, Times};
+use crate::schedule::{Fault, Step, Target};
+use async_trait::async_trait;
 use gauntlet_core::checks::REFUSALS_NEEDED;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Check, CheckKind, Error, Situation};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_histories::checkers::TimeWindow;
-use k8s_openapi::api::core::v1::Pod;
-use kube::ResourceExt;
 use std::time::Duration;
 use survivors::Survivors;
 
@@ -31,10 +30,10 @@ pub trait Voters: Send + Sync {
 
     /// Checks that the members are one healthy cluster, and returns the pod of its leader.
     /// `None` if a result says that they are not.
-    fn leader(&self, on: &Stage<'_>) -> impl Future<Output = Result<Option<String>, Error>> + Send;
+    fn leader(&self, stage: &Stage<'_>) -> impl Future<Output = Result<Option<String>, Error>> + Send;
 
-    /// Checks that all members catch up and that the steady state returns, and returns whether both hold.
-    fn check_return(&self, on: &Stage<'_>, situation: &Situation) -> impl Future<Output = bool> + Send;
+    /// Checks that all members catch up, and returns whether they do.
+    fn check_return(&self, stage: &Stage<'_>, situation: &Situation) -> impl Future<Output = bool> + Send;
 
     /// Checks the budgets of elections, and that nothing was acknowledged without a quorum.
     fn add_checks(&self, ctx: &ScenarioContext, histories: &Histories, windows: &[Window]);
@@ -46,6 +45,8 @@ pub struct Limits {
     pub resume: Duration,
     /// Clients are served again this long after the quorum is restored.
     pub restore: Duration,
+    /// The steady state returns this long after all members have caught up.
+    pub steady: Duration,
     /// How long to wait for clients beyond the limit, so that one that is late is noticed.
     pub margin: Duration,
     /// Successes of every client that show that it is served.
@@ -87,6 +88,26 @@ impl Loss {
         }
     }
 
+    /// Its fault, and the pods that have its role now. Members after the first step are lost in turn, by name.
+    fn fault(&self, members: Members<'_>, is_first: bool) -> (Fault, Option<Vec<String>>) {
+        let workload = name_of_store(members);
+        let (target, pods) = match self {
+            Self::Quorum(pods) => (Target::Majority(workload), Some(pods.clone())),
+            Self::Member(pod) | Self::FromPeers(pod) if is_first => {
+                (Target::Primary(workload), Some(vec![pod.clone()]))
+            }
+            Self::Member(pod) | Self::FromPeers(pod) | Self::FromClients(pod) => {
+                (Target::Pod(format!("{}/{pod}", members.namespace())), None)
+            }
+        };
+        let fault = match self {
+            Self::Member(_) | Self::Quorum(_) => Fault::Hold,
+            Self::FromPeers(_) => Fault::CutFromPeers,
+            Self::FromClients(_) => Fault::CutFromClients,
+        };
+        (fault(target.into()), pods)
+    }
+
     /// The members that are killed.
     fn killed(&self) -> &[String] {
         match self {
@@ -119,117 +140,102 @@ pub struct Window {
     pub limit: Duration,
 }
 
-pub struct Consensus<'a, V> {
+/// Runs the losses that `choose` gives for the leader's pod.
+///
+/// # Errors
+/// As [`Experiment::run`].
+pub async fn run(
+    members: Members<'_>,
+    voters: impl Voters,
+    load: Load,
+    choose: fn(Members<'_>, &str) -> Vec<Loss>,
+) -> Result<(), Error> {
+    let (control, fleet) = start_load(members.ctx, load).await?;
+    let stage = Stage { ctx: members.ctx, fleet, writers: None, control };
+    let losses = voters.leader(&stage).await?.map(|leader| choose(members, &leader)).unwrap_or_default();
+    let step = |number: usize| {
+        Step::new([losses[number].fault(members, number == 0).0]).recovering_within(voters.limits().steady)
+    };
+    let promise = voters.check(members.ctx, SURVIVORS_KEEP_RUNNING).promise;
+    let experiment = Experiment::new(&promise, Situation::QuorumLost, (0..losses.len()).map(step));
+    let mut observer = Consensus { members, voters, losses, survivors: Survivors::new(members, &[]), windows: vec![] };
+    experiment.run_on(stage, &mut observer).await.map(drop)
+}
+
+struct Consensus<'a, V> {
     members: Members<'a>,
     voters: V,
-    load: Load,
-    /// The losses, given the leader's pod.
-    choose: fn(Members<'_>, &str) -> Vec<Loss>,
+    /// One for each step.
     losses: Vec<Loss>,
     survivors: Survivors<'a>,
     windows: Vec<Window>,
 }
 
-impl<'a, V: Voters> Consensus<'a, V> {
-    pub fn new(members: Members<'a>, voters: V, load: Load, choose: fn(Members<'_>, &str) -> Vec<Loss>) -> Self {
-        Self { members, voters, load, choose, losses: vec![], survivors: Survivors::new(members, &[]), windows: vec![] }
-    }
-
+impl<V: Voters> Consensus<'_, V> {
     fn check_survivors(&self, loss: &Loss) {
         self.survivors.check(&self.voters.check(self.members.ctx, SURVIVORS_KEEP_RUNNING).when(loss.situation()));
     }
-
-    /// The system's running pods that are not members, and the clients' pods.
-    fn non_members(&self, on: &Stage<'_>) -> Vec<Party> {
-        let members = self.members.names();
-        let own = on.fleet.pods().into_iter().map(|(_, pod, namespace)| (namespace, pod));
-        let namespaces: Vec<&str> = on.ctx.deployment().workloads().map(|it| it.namespace.as_str()).collect();
-        let is_running = |pod: &Pod| pod.status.as_ref().is_some_and(|it| it.phase.as_deref() == Some("Running"));
-        let snapshot = on.ctx.view().snapshot();
-        let of_system = snapshot.pods.iter().filter(|pod| is_running(pod)).filter_map(|pod| {
-            let namespace = pod.namespace()?;
-            let name = pod.name_any();
-            let is_member = namespace == self.members.namespace() && members.contains(&name);
-            (namespaces.contains(&namespace.as_str()) && !is_member).then_some((namespace, name))
-        });
-        own.chain(of_system).map(|(namespace, pod)| Party::pod(namespace, pod)).collect()
-    }
 }
 
-impl<V: Voters> Experiment for Consensus<'_, V> {
-    type Seen = ();
-
-    fn clients(&self) -> Clients {
-        Clients::OfData(self.load)
-    }
-
-    async fn prepare(&mut self, on: &Stage<'_>) -> Result<usize, Error> {
-        let leader = self.voters.leader(on).await?;
-        self.losses = leader.map(|leader| (self.choose)(self.members, &leader)).unwrap_or_default();
-        Ok(self.losses.len())
-    }
-
-    async fn faults(&mut self, on: &Stage<'_>, step: usize) -> Result<Faults, Error> {
+#[async_trait]
+impl<V: Voters> Observer for Consensus<'_, V> {
+    async fn before(&mut self, stage: &Stage<'_>, step: usize, terms: &mut Terms) -> Result<bool, Error> {
         let loss = &self.losses[step];
         self.survivors = Survivors::new(self.members, loss.killed());
         if matches!(loss, Loss::Quorum(_) | Loss::FromPeers(_)) {
-            on.ctx.note(format!("the next fault lasts {}", HumanDuration(self.survivors.liveness_timeout())));
+            stage.ctx.note(format!("the next fault lasts {}", HumanDuration(self.survivors.liveness_timeout())));
         }
-        let party = |pod: &String| Party::pod(self.members.namespace(), pod);
-        let cut = |pod, others| experiment::faults([CutTraffic::between(vec![party(pod)], others)]);
-        Ok(match loss {
-            Loss::FromPeers(pod) => cut(pod, self.members.names().iter().filter(|it| *it != pod).map(party).collect()),
-            Loss::FromClients(pod) => cut(pod, self.non_members(on)),
-            _ => experiment::faults(loss.killed().iter().map(|pod| self.members.hold(pod))),
-        })
+        terms.situation = loss.situation();
+        terms.victims.extend(loss.fault(self.members, step == 0).1.map(|pods| (0, pods)));
+        Ok(true)
     }
 
-    async fn observe(&mut self, on: &Stage<'_>, step: usize) -> Result<(), Error> {
+    async fn during(&mut self, stage: &Stage<'_>, step: usize) -> Result<bool, Error> {
         let Limits { resume, margin, successes, .. } = self.voters.limits();
         let loss = &self.losses[step];
         let patience = resume + margin;
         match loss {
             Loss::Member(_) => {
-                on.fleet.await_service(successes, patience).await?;
+                stage.fleet.await_service(successes, patience).await?;
                 self.check_survivors(loss);
             }
             Loss::Quorum(_) | Loss::FromPeers(_) => self.survivors.await_restart().await,
             Loss::FromClients(pod) => {
-                let others = on.fleet.await_service_of(|client| client != pod, successes, patience);
+                let others = stage.fleet.await_service_of(|client| client != pod, successes, patience);
                 // The client that is pinned to it waits long for each response, while the others are served
                 // within a second.
-                tokio::join!(others, on.fleet.await_publishes(pod, REFUSALS_NEEDED, patience)).0?;
+                tokio::join!(others, stage.fleet.await_publishes(pod, REFUSALS_NEEDED, patience)).0?;
             }
         }
-        Ok(())
+        Ok(true)
     }
 
-    async fn recover(&mut self, on: &mut Stage<'_>, step: usize, observed: &Observed<()>) -> Result<bool, Error> {
-        let Limits { resume, restore, margin, successes } = self.voters.limits();
+    async fn healed(&mut self, stage: &Stage<'_>, step: usize, times: Times) -> Result<bool, Error> {
+        let Limits { resume, restore, margin, successes, .. } = self.voters.limits();
         let loss = self.losses[step].clone();
-        let injected_us = observed.injected_us;
+        let injected_us = times.injected_us;
         let was_without_quorum = matches!(loss, Loss::Quorum(_) | Loss::FromPeers(_));
         let (served, limit) = if was_without_quorum {
-            on.fleet.await_service(successes, restore + margin).await?;
+            stage.fleet.await_service(successes, restore + margin).await?;
             // The first member that returns restores the quorum.
-            (TimeWindow { from_us: observed.first_healed_us, to_us: now_us() }, restore)
+            (TimeWindow { from_us: times.first_healed_us, to_us: now_us() }, restore)
         } else {
-            (TimeWindow { from_us: injected_us, to_us: observed.observed_us }, resume)
+            (TimeWindow { from_us: injected_us, to_us: times.observed_us }, resume)
         };
-        let is_whole = self.voters.check_return(on, &loss.situation()).await;
-        if was_without_quorum {
-            self.check_survivors(&loss);
-        }
-        let during = TimeWindow { from_us: observed.effective_us, to_us: observed.observed_us };
+        let is_whole = self.voters.check_return(stage, &loss.situation()).await;
+        let during = TimeWindow { from_us: times.effective_us, to_us: times.observed_us };
         self.windows.push(Window { loss, during, served, limit });
         Ok(is_whole)
     }
 
-    fn situation(&self, step: usize) -> Situation {
-        self.losses[step].situation()
+    async fn after(&mut self, _: &Stage<'_>, step: usize, has_recovered: bool) -> Result<bool, Error> {
+        if matches!(self.losses[step], Loss::Quorum(_) | Loss::FromPeers(_)) {
+            self.check_survivors(&self.losses[step]);
+        }
+        Ok(has_recovered)
     }
 
-    fn add_checks(&self, ctx: &ScenarioContext, record: &Record<()>) {
+    fn add_checks(&self, ctx: &ScenarioContext, record: &Record) {
         self.voters.add_checks(ctx, &record.histories, &self.windows);
     }
 }

@@ -56,6 +56,14 @@ impl EtcdStatus {
         Self { members: answers.map(member).collect() }
     }
 
+    /// The pod of the member that answers and that a majority follows.
+    pub fn elected(&self) -> Option<String> {
+        let answering = || self.members.iter().filter(|member| member.error.is_none());
+        let has_majority =
+            |it: &&Member| answering().filter(|other| other.leader == it.id).count() * 2 > self.members.len();
+        answering().find(has_majority).map(|leader| leader.pod().to_owned())
+    }
+
     /// The pod of the leader that all `members` follow.
     ///
     /// # Errors

@@ -8,8 +8,8 @@ use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
 use crate::clients::{Histories, Load, now_us};
 use crate::driver::checks::{MEMBERS_AGREE, MEMBERS_CATCH_UP, NoStore, NoWorkload};
 use crate::driver::{self, Members};
-use crate::experiment::{self, Stage};
-use crate::stores::consensus::{Consensus, Limits, Loss, Voters, Window};
+use crate::experiment::Stage;
+use crate::stores::consensus::{self, Limits, Loss, Voters, Window};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::checks::load::{READS_NEED_QUORUM, WRITES_NEED_QUORUM};
 use gauntlet_core::contract::Deployment;
@@ -123,12 +123,12 @@ impl Scenario for MemberLoss {
 
 async fn run(ctx: &ScenarioContext, terms: Terms<'_>) -> Result<(), Error> {
     let losses = |members: Members<'_>, leader: &str| vec![Loss::Member(leader.to_owned()), Loss::quorum(members)];
-    experiment::run(ctx, Consensus::new(Members::new(ctx, terms.store)?, terms, Load::every_ms(20), losses)).await
+    consensus::run(Members::new(ctx, terms.store)?, terms, Load::every_ms(20), losses).await
 }
 
 impl Terms<'_> {
-    async fn query_status(&self, on: &Stage<'_>) -> Result<EtcdStatus, String> {
-        EtcdStatus::parse(&on.fleet.query_client(self.name(), "peers").await?)
+    async fn query_status(&self, stage: &Stage<'_>) -> Result<EtcdStatus, String> {
+        EtcdStatus::parse(&stage.fleet.query_client(self.name(), "peers").await?)
     }
 }
 
@@ -136,7 +136,13 @@ impl Voters for Terms<'_> {
     fn limits(&self) -> Limits {
         let resume = self.resumes_within;
         let restore = self.restored_within;
-        Limits { resume, restore, margin: resume.max(RESUMES_WITHIN), successes: MIN_SUCCESSES }
+        Limits {
+            resume,
+            restore,
+            steady: self.whole_within,
+            margin: resume.max(RESUMES_WITHIN),
+            successes: MIN_SUCCESSES,
+        }
     }
 
     fn check(&self, ctx: &ScenarioContext, kind: CheckKind) -> Check {
@@ -144,23 +150,23 @@ impl Voters for Terms<'_> {
     }
 
     /// Split members would serve clients too, each with different data.
-    async fn leader(&self, on: &Stage<'_>) -> Result<Option<String>, Error> {
-        let look = async || self.query_status(on).await?.leader(self.members);
-        let agreed = on.ctx.poll_until("all members to follow one leader", AGREE_WITHIN, look).await;
-        let check = self.check(on.ctx, MEMBERS_AGREE).when(Situation::NoFault);
-        on.ctx.record(match &agreed {
+    async fn leader(&self, stage: &Stage<'_>) -> Result<Option<String>, Error> {
+        let look = async || self.query_status(stage).await?.leader(self.members);
+        let agreed = stage.ctx.poll_until("all members to follow one leader", AGREE_WITHIN, look).await;
+        let check = self.check(stage.ctx, MEMBERS_AGREE).when(Situation::NoFault);
+        stage.ctx.record(match &agreed {
             Ok(_) => check.held(AsExpected),
             Err(late) => check.broken(late.finding(None)),
         });
         Ok(agreed.ok())
     }
 
-    async fn check_return(&self, on: &Stage<'_>, situation: &Situation) -> bool {
-        let ctx = on.ctx;
+    async fn check_return(&self, stage: &Stage<'_>, situation: &Situation) -> bool {
+        let ctx = stage.ctx;
         let started = Instant::now();
         let within = self.whole_within;
         let catch_up = CatchUp::default();
-        let look = async || catch_up.check(&self.query_status(on).await?, self.members);
+        let look = async || catch_up.check(&self.query_status(stage).await?, self.members);
         let caught_up = ctx.poll_until("all members to catch up", within, look).await;
         let check = self.check(ctx, MEMBERS_CATCH_UP).when(situation.clone());
         let is_whole = caught_up.is_ok();
@@ -171,7 +177,7 @@ impl Voters for Terms<'_> {
             }
             Err(late) => check.broken(late.finding(None)).at(now_us() / 1000),
         });
-        ctx.check_steady_state(&Check { subject: None, ..check }, within).await && is_whole
+        is_whole
     }
 
     fn add_checks(&self, ctx: &ScenarioContext, histories: &Histories, windows: &[Window]) {

@@ -81,6 +81,10 @@ impl Driver for Etcd {
         Some(self)
     }
 
+    fn leader(&self, peers: &str, _: &str) -> Option<String> {
+        EtcdStatus::parse(peers).ok()?.elected()
+    }
+
     fn votes(&self) -> bool {
         true
     }

@@ -1,6 +1,6 @@
 //! The driver of JetStream.
 
-use super::peers::NatsStatus;
+use super::peers::{NatsStatus, label};
 use super::{DEFAULT_SYNC_INTERVAL, JetStream, recognition, tls};
 use crate::driver::client::{CONSUMER, ClientSpec, Connection};
 use crate::driver::redundancy::{Copies, PeerStatus, Redundancy};
@@ -91,6 +91,13 @@ impl Driver for JetStream {
     fn consumer(&self, deployment: Deployment<'_>, store: &Store) -> Option<DurableConsumer> {
         let replicated_within = deployment.consensus(&store.name.value)?.forgotten_acks_within.0;
         Some(DurableConsumer { name: CONSUMER.to_owned(), replicated_within, leads_alone_for: LOST_QUORUM })
+    }
+
+    fn leader(&self, peers: &str, stream: &str) -> Option<String> {
+        let status = NatsStatus::parse(peers).ok()?;
+        let name = status.leader_of(stream)?;
+        let server = status.servers.iter().find(|server| server.name.as_deref() == Some(name))?;
+        Some(label(server.host()).to_owned())
     }
 
     fn votes(&self) -> bool {

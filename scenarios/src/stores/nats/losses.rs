@@ -5,8 +5,7 @@ use super::voters::Peers;
 use crate::clients::Load;
 use crate::driver::checks::NoFailover;
 use crate::driver::{self, Members};
-use crate::experiment;
-use crate::stores::consensus::{Consensus, Loss};
+use crate::stores::consensus::{self, Loss};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::traffic::CutTraffic;
 use gauntlet_core::contract::Deployment;
@@ -90,7 +89,7 @@ impl Scenario for Losses {
                 _ => Plan::new(move |ctx| async move {
                     let members = Members::new(ctx, store)?;
                     let peers = Peers { members, jetstream, objective };
-                    experiment::run(ctx, Consensus::new(members, peers, self.load, self.choose)).await
+                    consensus::run(members, peers, self.load, self.choose).await
                 }),
             };
             Some(

@@ -63,7 +63,13 @@ impl Voters for Peers<'_> {
         // Long enough to notice a client that exceeds the longest limit.
         let others = self.objective.unavailable_at_most.iter().map(|other| other.window.0);
         let longest = others.fold(resume.max(restore), Duration::max);
-        Limits { resume, restore, margin: longest + SLOWEST_ELECTION - resume.min(restore), successes: 20 }
+        Limits {
+            resume,
+            restore,
+            steady: self.objective.whole_within.0,
+            margin: longest + SLOWEST_ELECTION - resume.min(restore),
+            successes: 20,
+        }
     }
 
     fn check(&self, ctx: &ScenarioContext, kind: CheckKind) -> Check {
@@ -71,30 +77,30 @@ impl Voters for Peers<'_> {
     }
 
     /// The leader of the stream under load.
-    async fn leader(&self, on: &Stage<'_>) -> Result<Option<String>, Error> {
-        let Some(pods) = self.pods_by_server(on).await? else { return Ok(None) };
-        let status = self.check_stream_replicas(on).await?;
-        let stream = on.fleet.stream();
+    async fn leader(&self, stage: &Stage<'_>) -> Result<Option<String>, Error> {
+        let Some(pods) = self.pods_by_server(stage).await? else { return Ok(None) };
+        let status = self.check_stream_replicas(stage).await?;
+        let stream = stage.fleet.stream();
         let leader = status.leader_of(&stream).and_then(|server| Some((server, pods.get(server)?)));
         let (server, pod) = leader.ok_or_else(|| Error::harness(format!("no pod is the leader of {stream}")))?;
-        on.ctx.note(format!("{pod} leads {:?}", status.led_by(server)));
+        stage.ctx.note(format!("{pod} leads {:?}", status.led_by(server)));
         Ok(Some(pod.clone()))
     }
 
-    async fn check_return(&self, on: &Stage<'_>, situation: &Situation) -> bool {
+    async fn check_return(&self, stage: &Stage<'_>, situation: &Situation) -> bool {
         let within = self.objective.whole_within.0;
         let started = Instant::now();
-        let current = self.await_current(on, within).await;
+        let current = self.await_current(stage, within).await;
         let took = started.elapsed();
-        let check = self.check(on.ctx, REPLICAS_CURRENT).when(situation.clone());
-        on.ctx.record(match &current {
+        let check = self.check(stage.ctx, REPLICAS_CURRENT).when(situation.clone());
+        stage.ctx.record(match &current {
             Ok(_) => {
                 let metric = Metric::seconds(names::REPLICAS_CURRENT_TIME, took.as_secs_f64());
                 check.held(Finding::took(took, Some(within))).with(metric.limit(within.as_secs_f64()))
             }
             Err(late) => check.broken(late.finding(None)).at(now_us() / 1000),
         });
-        on.ctx.check_steady_state(&check, within).await && current.is_ok()
+        current.is_ok()
     }
 
     fn add_checks(&self, ctx: &ScenarioContext, histories: &Histories, windows: &[Window]) {
@@ -122,32 +128,32 @@ impl<'a> Peers<'a> {
         names.filter(|name| histories.load.pinned && histories.get(name).is_some()).collect()
     }
 
-    async fn query_status(&self, on: &Stage<'_>) -> Result<NatsStatus, String> {
-        NatsStatus::parse(&on.fleet.query_client(self.name(), "peers").await?)
+    async fn query_status(&self, stage: &Stage<'_>) -> Result<NatsStatus, String> {
+        NatsStatus::parse(&stage.fleet.query_client(self.name(), "peers").await?)
     }
 
     /// Queries every member until all have reported their names. Returns `None` and records a broken check if
     /// a member's certificate lacks the name that clients use.
-    async fn pods_by_server(&self, on: &Stage<'_>) -> Result<Option<BTreeMap<String, String>>, Error> {
+    async fn pods_by_server(&self, stage: &Stage<'_>) -> Result<Option<BTreeMap<String, String>>, Error> {
         let look = async || {
-            let answer = self.query_status(on).await?;
+            let answer = self.query_status(stage).await?;
             let certificates = answer.not_covered();
             // Retrying cannot fix a certificate.
             if certificates.is_empty() { named(&answer, &self.members.names()).map(Ok) } else { Ok(Err(certificates)) }
         };
-        let pods = on.ctx.poll_until("every peer to report its name", HEALTHY_WITHIN, look).await;
+        let pods = stage.ctx.poll_until("every peer to report its name", HEALTHY_WITHIN, look).await;
         let record = |certificates| {
             let membership = self.members.store.promise.as_ref().unwrap_or(&self.objective.promise);
-            let check = on.ctx.check(NAMES_COVERED, membership).about(Subject::store(self.name()));
-            on.ctx.record(check.when(Situation::NoFault).broken(NamesNotCovered { certificates }));
+            let check = stage.ctx.check(NAMES_COVERED, membership).about(Subject::store(self.name()));
+            stage.ctx.record(check.when(Situation::NoFault).broken(NamesNotCovered { certificates }));
         };
         Ok(pods.map_err(|late| Error::harness(late.to_string()))?.map_err(record).ok())
     }
 
     /// Waits until all replicas are current, and checks that each of the contract's streams has as many
     /// as are promised.
-    async fn check_stream_replicas(&self, on: &Stage<'_>) -> Result<NatsStatus, Error> {
-        let answer = self.await_current(on, HEALTHY_WITHIN).await;
+    async fn check_stream_replicas(&self, stage: &Stage<'_>) -> Result<NatsStatus, Error> {
+        let answer = self.await_current(stage, HEALTHY_WITHIN).await;
         let answer =
             answer.map_err(|late| Error::harness(format!("the streams are not healthy before the fault: {late}")))?;
         if self.jetstream.streams.is_empty() {
@@ -156,24 +162,24 @@ impl<'a> Peers<'a> {
         let expected = self.jetstream.stream_replicas;
         let streams = answer.replicas(&self.jetstream.streams);
         let is_kept = streams.values().all(|replicas| *replicas == Some(expected));
-        let check = on.ctx.check(STREAM_REPLICAS, self.durability()).about(Subject::store(self.name()));
+        let check = stage.ctx.check(STREAM_REPLICAS, self.durability()).about(Subject::store(self.name()));
         let finding = Finding::from(StreamReplicas { expected, streams });
-        on.ctx.record(if is_kept { check.held(finding) } else { check.broken(finding) });
+        stage.ctx.record(if is_kept { check.held(finding) } else { check.broken(finding) });
         Ok(answer)
     }
 
     /// Waits until every stream and consumer has a live leader and all replicas have caught up.
-    async fn await_current(&self, on: &Stage<'_>, within: Duration) -> Result<NatsStatus, TimedOut<String>> {
-        let own = on.fleet.stream();
+    async fn await_current(&self, stage: &Stage<'_>, within: Duration) -> Result<NatsStatus, TimedOut<String>> {
+        let own = stage.fleet.stream();
         let streams: Vec<&str> = self.jetstream.streams.iter().map(String::as_str).chain([own.as_str()]).collect();
         let caught_up = Mutex::new(CaughtUp::default());
         let look = async || {
-            let mut answer = self.query_status(on).await?;
+            let mut answer = self.query_status(stage).await?;
             caught_up.lock().unwrap_or_else(PoisonError::into_inner).apply(&mut answer);
             let lacking = answer.not_current(&streams);
             if lacking.is_empty() { Ok(answer) } else { Err(lacking.join("; ")) }
         };
-        on.ctx.poll_until("every replica of every stream to be current", within, look).await
+        stage.ctx.poll_until("every replica of every stream to be current", within, look).await
     }
 
     /// Checks that clients without a quorum got no acknowledgement, and that those of the majority were

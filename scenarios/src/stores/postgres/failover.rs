@@ -11,7 +11,7 @@ use crate::driver::checks::{
     NoFailover, NoMemberAnswered, ONE_PRIMARY, Primaries, REPLICA_TAKEOVER, REPLICAS_IN_SYNC, TakenOver,
 };
 use crate::driver::{self, Members};
-use crate::experiment::{self, Stage};
+use crate::experiment::Stage;
 use crate::stores::failover::{Failover, Loss, MIN_SUCCESSES, Roles};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::outage::NodeOutage;
@@ -158,10 +158,9 @@ async fn run(ctx: &ScenarioContext, terms: Terms<'_>, loss: Loss) -> Result<(), 
         load: Load::every_ms(20),
         check: ctx.check(REPLICA_TAKEOVER, terms.promise).about(Subject::pod(&primary)).when(loss.situation(&primary)),
         rejoins_within: terms.rejoins_within,
-        began_us: 0,
     };
     tokio::select! {
-        ended = experiment::run(ctx, failover) => ended,
+        ended = failover.run() => ended,
         never = servers.watch(&answers) => match never {},
     }
 }
@@ -218,23 +217,23 @@ struct Watched<'a> {
 }
 
 impl Roles for Watched<'_> {
-    async fn check_takeover(&self, on: &Stage<'_>, check: &Check, began_us: u64) -> Result<bool, Error> {
+    async fn check_takeover(&self, stage: &Stage<'_>, check: &Check, began_us: u64) -> Result<bool, Error> {
         let within = self.terms.within;
         let look = async || {
             let successor = self.answers.read(|seen| roles::successor(seen, self.primary, began_us));
             successor.ok_or("no other server accepts writes")
         };
-        let found = on.ctx.poll_until("a replica to take over", within * 2, look).await;
+        let found = stage.ctx.poll_until("a replica to take over", within * 2, look).await;
         let is_replaced = found.is_ok();
         let deadline_ms = began_us / 1000 + u64::try_from(within.as_millis()).unwrap_or(u64::MAX);
-        on.ctx.record(match found {
+        stage.ctx.record(match found {
             Ok((by, at_us)) => match Duration::from_micros(at_us.saturating_sub(began_us)) {
                 took if took > within => check.broken(Finding::took(took, Some(within))).at(deadline_ms),
                 _ => check.held(TakenOver { by }),
             },
             Err(late) => check.broken(late.finding(Some(within))).at(deadline_ms),
         });
-        on.fleet.await_service(MIN_SUCCESSES, within).await?;
+        stage.fleet.await_service(MIN_SUCCESSES, within).await?;
         Ok(is_replaced)
     }
 

@@ -9,7 +9,7 @@ use crate::clients::checks::{self, Served};
 use crate::clients::{Histories, Load};
 use crate::driver::checks::{NoCli, NoFailover, NoMemberAnswered, REPLICA_TAKEOVER, TakenOver};
 use crate::driver::{self, Members};
-use crate::experiment::{self, Stage};
+use crate::experiment::Stage;
 use crate::stores::failover::{Failover, Loss, MIN_SUCCESSES, Roles};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::checks::kinds::SLOTS_SERVED;
@@ -84,9 +84,8 @@ async fn run(ctx: &ScenarioContext, store: &Store, cluster: &Cluster, objective:
         load: Load::every_ms(50),
         check: ctx.check(REPLICA_TAKEOVER, &objective.promise).about(Subject::pod(&victim.pod)),
         rejoins_within: objective.rejoin_within.0,
-        began_us: 0,
     };
-    experiment::run(ctx, failover).await
+    failover.run().await
 }
 
 /// The shard that loses its primary.
@@ -98,11 +97,11 @@ struct Shard<'a> {
 
 impl Roles for Shard<'_> {
     /// The old primary's return is checked even if no successor was seen.
-    async fn check_takeover(&self, on: &Stage<'_>, check: &Check, began_us: u64) -> Result<bool, Error> {
-        let successor = await_successor(on.ctx, &self.nodes, self.victim, self.budget).await;
-        on.fleet.await_service(MIN_SUCCESSES, self.budget).await?;
-        let views = settled_views(on.ctx, &self.nodes, self.victim).await;
-        check_takeover(on.ctx, check, successor, &views, began_us / 1000 + millis(self.budget));
+    async fn check_takeover(&self, stage: &Stage<'_>, check: &Check, began_us: u64) -> Result<bool, Error> {
+        let successor = await_successor(stage.ctx, &self.nodes, self.victim, self.budget).await;
+        stage.fleet.await_service(MIN_SUCCESSES, self.budget).await?;
+        let views = settled_views(stage.ctx, &self.nodes, self.victim).await;
+        check_takeover(stage.ctx, check, successor, &views, began_us / 1000 + millis(self.budget));
         Ok(true)
     }
 

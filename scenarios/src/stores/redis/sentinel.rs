@@ -7,7 +7,7 @@ use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
 use crate::clients::{Histories, Load};
 use crate::driver::Members;
 use crate::driver::checks::{NoMemberAnswered, ONE_PRIMARY, Primaries, REPLICA_TAKEOVER, REPLICAS_IN_SYNC, TakenOver};
-use crate::experiment::{self, Stage};
+use crate::experiment::Stage;
 use crate::stores::failover::{Failover, Loss, MIN_SUCCESSES, Roles};
 use gauntlet_core::contract::objective::Failover as Objective;
 use gauntlet_core::contract::store::Store;
@@ -37,9 +37,8 @@ pub async fn run(ctx: &ScenarioContext, store: &Store, kind: &Sentinel, objectiv
         load: Load::every_ms(50),
         check: check.when(Loss::Server.situation(&primary)),
         rejoins_within: objective.rejoin_within.0,
-        began_us: 0,
     };
-    experiment::run(ctx, failover).await
+    failover.run().await
 }
 
 /// Waits until there is one primary and all other servers are in sync, and records why if there is not.
@@ -75,19 +74,19 @@ struct Watched<'a> {
 }
 
 impl Roles for Watched<'_> {
-    async fn check_takeover(&self, on: &Stage<'_>, check: &Check, _: u64) -> Result<bool, Error> {
+    async fn check_takeover(&self, stage: &Stage<'_>, check: &Check, _: u64) -> Result<bool, Error> {
         let look = async || {
             let all = self.nodes.primaries().await.unwrap_or_default();
             all.into_iter().find(|pod| pod != self.primary).ok_or("Sentinel has promoted no replica")
         };
-        let found = on.ctx.poll_until("a replica to take over", self.within, look).await;
+        let found = stage.ctx.poll_until("a replica to take over", self.within, look).await;
         let is_replaced = found.is_ok();
-        on.ctx.record(match found {
+        stage.ctx.record(match found {
             Ok(by) => check.held(TakenOver { by }),
             Err(late) => check.broken(late.finding(None)),
         });
         if is_replaced {
-            on.fleet.await_service(MIN_SUCCESSES, self.within).await?;
+            stage.fleet.await_service(MIN_SUCCESSES, self.within).await?;
         }
         Ok(is_replaced)
     }

@@ -126,6 +126,9 @@ records:
       - {method: PATCH, url: 'http://web.shop.svc/settings', json: {currency: EUR}}
     write: {put: 'http://web.shop.svc/orders/{id}', json: {note: '{value}'}}
     read: {get: 'http://web.shop.svc/orders/{id}', value: /note, missing: [404]}
+    update: {post: 'http://web.shop.svc/orders/{id}/note', json: {line: '{value}'}}
+    updateAppends: true
+    conflicts: [409, 423]
     visibleWithin: 5s
 
 tests:
@@ -147,5 +150,16 @@ experiments:
         services: [{name: web, unavailableAtMost: 5s}]
         recoversWithin: 2m
       - faults: [{stop-node-of: db}, {freeze-node-of: db}, {isolate-node-of: db}]
-      - faults: [{calls: {from: web, to: db, are: {delayed: 500ms}}}, {calls: {from: db, to: web, are: {lossy: 20%}}}]
+      - faults: [{calls: {from: web, to: db, are: {delayed: 500ms}}}, {calls: {from: db, to: web, ports: [8080], are: {lossy: 20%}}}]
+      - faults:
+          - {id: a, cut-from-peers: {primary: db}, until: {new-primary: db}, atMost: 60s}
+          - {pause: {of: {replica: db}, container: db, process: patroni}, after: {began: a}, plus: 2s, for: 10s}
+          - {stop: {same-pod: a}, after: {ended: a}}
+          - {lose-volume-of: {pod: db-0}, after: {ready: db}}
+      - faults: [{cut: {of: {majority: db}, from: {all: web}}}, {cut-from-clients: {one: db}}]
+      - faults: [{drain-node-of: {node: node-1}}, {start-cron-job: backup}, {fill-volumes-of: db}]
+      - faults: [{dns-outage, for: 5s}, {upgrade, plus: 1s}, {reapply, after: {ready: web}}]
+      - faults: [{bad-release: {of: web, defect: image}}]
+      - faults: [{interrupt-migrations, id: a, for: 30s}, {fail-migrations, after: {ended: a}}]
+      - faults: [{api-outage, id: a, for: 30s}, {api-outage-after-kill: web, after: {ended: a}}]
     promise: availability

@@ -202,7 +202,7 @@ fn records_tests_and_experiments_that_would_verify_nothing_are_refused() {
         ("get?{id}", "get?{key}", "{key} has no value here"),
         ("command: [sh,", "comand: [sh,", "has no field `comand`"),
         ("when: []", "files: {../x: a}", "the name of a file"),
-        ("are: refused}}]", "are: refused}}, {kill: web}]", "`calls` would not hold"),
+        ("are: refused}}]", "are: refused}}, {kill: web, for: 1s}]", "nothing to heal"),
         ("wait: 6s", "wait: 5h", "at most 30m"),
         ("[kubectl rollout restart statefulset/bus -n pinboard]", "[]", "needs `commands`"),
     ] {

@@ -1,6 +1,10 @@
 //! The dependencies of the running deployment, and faults on the calls of one.
+//!
+//! - `edges`: the dependencies in the graph of connections, and which can fail at the same time (pure)
 
-use super::edges::{self, Dependency};
+pub mod edges;
+
+use edges::Dependency;
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::images::is_substitute;
 use gauntlet_cluster::ready::is_finished;
@@ -109,4 +113,5 @@ pub fn disturbed(ctx: &ScenarioContext, dependency: &Dependency, effect: Effect)
     // Both ends of a connection are to be reset.
     let both_ways = matches!(effect, Effect::Refuse | Effect::Reset);
     DisturbTraffic::new(TrafficFault { from, to, both_ways, ports: Vec::from_iter(ports(ctx, dependency)), effect })
+        .following(vec![dependency.caller.clone()], vec![dependency.callee.clone()])
 }

@@ -1,0 +1,116 @@
+//! Releases as faults: the next one, the same one again, bad ones, and their database migrations.
+
+use crate::clients::{inferred, pods};
+use gauntlet_chaos::database_migration::{DatabaseMigration, FailingMigration, InterruptedMigration};
+use gauntlet_chaos::release::{Defect, FailingRelease, Release};
+use gauntlet_chaos::upgrade::Upgrade;
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_core::Error;
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::apps::v1;
+use kube::ResourceExt;
+use serde_json::Value;
+use std::sync::Arc;
+
+/// The one that follows the previous release, or else the deployed one.
+pub(super) fn under_test(ctx: &ScenarioContext) -> &Arc<gauntlet_engine::release::Release> {
+    ctx.next_release().unwrap_or(ctx.deployed_release())
+}
+
+/// The rollout of the release under test over the previous one.
+///
+/// # Errors
+/// The scenario does not start from a previous release.
+pub fn next(ctx: &ScenarioContext) -> Result<Upgrade, Error> {
+    let release = ctx.next_release()?;
+    let policies: Vec<Value> =
+        release.objects.iter().filter(|object| object["kind"] == "NetworkPolicy").cloned().collect();
+    // Admit the clients together with the release's own policies.
+    let targets = [ctx.endpoints.to_vec(), inferred::targets(ctx.deployment(), &release.objects)].concat();
+    Ok(ctx.upgrade_to(release, pods::policies_of_services(&targets, &policies)))
+}
+
+/// As [`next`], after its prerequisites were created.
+pub(super) async fn upgrade(ctx: &ScenarioContext) -> Result<Upgrade, Error> {
+    ctx.prepare_release(ctx.next_release()?).await?;
+    next(ctx)
+}
+
+pub(super) fn reapplied(ctx: &ScenarioContext) -> Upgrade {
+    ctx.upgrade_to(under_test(ctx), vec![]).even_if_unchanged()
+}
+
+fn deployment(ctx: &ScenarioContext, namespace: &str, name: &str) -> Option<Arc<v1::Deployment>> {
+    let mut deployments = ctx.view().snapshot().deployments.into_iter();
+    deployments.find(|it| it.name_any() == name && it.namespace().as_deref() == Some(namespace))
+}
+
+/// The releases with this defect, for the Deployments among the workloads.
+pub fn with_defect(ctx: &ScenarioContext, workloads: &[WorkloadRef], defect: Defect) -> Vec<Release> {
+    let deployments = workloads.iter().filter_map(|workload| deployment(ctx, &workload.namespace, &workload.name));
+    deployments.filter_map(|deployment| Release::from_deployment(&deployment, defect)).collect()
+}
+
+pub(super) fn failing(ctx: &ScenarioContext, workloads: &[WorkloadRef], defect: Defect) -> Option<FailingRelease> {
+    let releases = with_defect(ctx, workloads, defect);
+    (!releases.is_empty()).then(|| FailingRelease::new(defect, releases))
+}
+
+pub fn interrupted_migrations(ctx: &ScenarioContext) -> Vec<InterruptedMigration> {
+    InterruptedMigration::all(ctx.deployed_objects(), &ctx.run, &release_name(ctx))
+}
+
+/// Those of Jobs, and of the Deployments that keep their old pods meanwhile.
+pub fn failing_migrations(ctx: &ScenarioContext) -> Vec<FailingMigration> {
+    let is_rolled =
+        |(namespace, name): (&str, &str)| deployment(ctx, namespace, name).is_some_and(|it| keeps_old_pods(&it));
+    let mut faults = FailingMigration::all(ctx.deployed_objects(), &ctx.run, &release_name(ctx));
+    faults.retain(|fault| deployment_of(fault.migration()).is_none_or(is_rolled));
+    faults
+}
+
+/// A release that is new to the database, which earlier scenarios and runs may have used.
+fn release_name(ctx: &ScenarioContext) -> String {
+    format!("{}-{}", ctx.slug(), ctx.run.rsplit('-').next().unwrap_or_default())
+}
+
+/// The namespace and name of the Deployment whose init container migrates.
+pub fn deployment_of(migration: &DatabaseMigration) -> Option<(&str, &str)> {
+    match migration {
+        DatabaseMigration::InitContainer { namespace, deployment, .. } => Some((namespace, deployment)),
+        DatabaseMigration::Job { .. } => None,
+    }
+}
+
+/// Whether the previous release's pods are expected to keep serving. A single replica with `Recreate` is exempt, since
+/// two pods usually cannot share its volume; so is a Deployment owned by an operator, which would revert it.
+pub fn keeps_old_pods(deployment: &v1::Deployment) -> bool {
+    let Some(spec) = &deployment.spec else { return false };
+    let recreates = spec.strategy.as_ref().is_some_and(|strategy| strategy.type_.as_deref() == Some("Recreate"));
+    let replicas = spec.replicas.unwrap_or(1);
+    let is_rolled = spec.paused != Some(true) && deployment.owner_references().is_empty();
+    is_rolled && replicas > 0 && (replicas > 1 || !recreates)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn single_replica_with_recreate_is_skipped() {
+        for (replicas, strategy, paused, expected) in [
+            (1, "RollingUpdate", false, true),
+            (1, "Recreate", false, false),
+            // Several replicas exist so that one stays available.
+            (3, "Recreate", false, true),
+            (3, "RollingUpdate", true, false),
+            (0, "RollingUpdate", false, false),
+        ] {
+            let spec = json!({"replicas": replicas, "strategy": {"type": strategy}, "paused": paused, "selector": {},
+                "template": {}});
+            let deployment = serde_json::from_value(json!({"spec": spec})).unwrap();
+            assert_eq!(keeps_old_pods(&deployment), expected, "{replicas} {strategy} {paused}");
+        }
+    }
+}

@@ -1,0 +1,42 @@
+//! The volumes that a fault can fill.
+
+use gauntlet_chaos::full_volume::VolumesFull;
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use kube::Api;
+use std::collections::BTreeMap;
+
+/// One fault for each of the workloads that has volumes.
+pub(super) async fn filled(ctx: &ScenarioContext, workloads: &[WorkloadRef]) -> Result<Vec<VolumesFull>, Error> {
+    let mut faults = Vec::new();
+    for workload in workloads {
+        let volumes = provisioned(ctx, workload).await?;
+        faults.extend((!volumes.is_empty()).then_some(VolumesFull { volumes }));
+    }
+    Ok(faults)
+}
+
+/// The provisioned volumes of all pods of a workload, by their claims. Replicas fill up together.
+///
+/// # Errors
+/// A claim cannot be read.
+pub async fn provisioned(ctx: &ScenarioContext, workload: &WorkloadRef) -> Result<BTreeMap<String, String>, Error> {
+    let snapshot = ctx.view().snapshot();
+    let mounted = workload.pods(&snapshot).filter_map(|pod| pod.spec.as_ref()?.volumes.as_ref()).flatten();
+    let claims: Vec<String> =
+        mounted.filter_map(|it| Some(it.persistent_volume_claim.as_ref()?.claim_name.clone())).collect();
+    let api = Api::<PersistentVolumeClaim>::namespaced(ctx.access().client.clone(), &workload.namespace);
+    let mut volumes = BTreeMap::new();
+    for name in claims {
+        let claim = api.get(&name).await.with_context(|| format!("cannot read the claim {name}"))?;
+        // The name that provisioners give; a volume of the manifests is a folder of its node.
+        let provisioned = format!("pvc-{}", claim.metadata.uid.unwrap_or_default());
+        volumes.extend(
+            claim.spec.and_then(|spec| spec.volume_name).filter(|it| *it == provisioned).map(|volume| (name, volume)),
+        );
+    }
+    Ok(volumes)
+}

@@ -1,0 +1,44 @@
+//! What some faults do after their injection. Such a fault does not end before its work.
+
+use super::releases;
+use crate::eviction::{DRAIN_COMPLETES, empty_node};
+use crate::job_end::await_end;
+use gauntlet_core::{Check, Error};
+use gauntlet_engine::ScenarioContext;
+use std::time::Duration;
+
+/// Drain timeout: the usual one for `kubectl drain` during an upgrade.
+const EMPTY_WITHIN: Duration = Duration::from_secs(120);
+
+pub enum Work {
+    /// These cordoned nodes are emptied.
+    Evictions(Vec<String>),
+    /// The release that was applied comes up.
+    Release,
+    /// A Job runs to its end. It may fail, since other faults may be in place.
+    Job { namespace: String, name: String },
+}
+
+impl Work {
+    /// Results have the promise of the step's check of the `steady` state. Returns `false` if one is broken.
+    pub async fn complete(self, ctx: &ScenarioContext, steady: &Check) -> Result<bool, Error> {
+        match self {
+            Self::Evictions(nodes) => {
+                for node in &nodes {
+                    if !empty_node(ctx, node, EMPTY_WITHIN, &ctx.check(DRAIN_COMPLETES, &steady.promise)).await? {
+                        return Ok(false);
+                    }
+                }
+            }
+            Self::Release => return ctx.check_release(releases::under_test(ctx), steady).await,
+            Self::Job { namespace, name } => {
+                let within = ctx.deployment().contract.steady_state.within.0;
+                ctx.note(match await_end(ctx, &namespace, &name, within).await {
+                    Ok(end) => format!("the job {name} has {}", if end.succeeded { "succeeded" } else { "failed" }),
+                    Err(error) => error.message,
+                });
+            }
+        }
+        Ok(true)
+    }
+}

@@ -1,0 +1,238 @@
+//! Acts on the cluster for the timeline of one step, and remembers whom its faults have hit.
+
+use super::actions::lacking;
+use super::faults::{self, Aim, Work};
+use super::observer::{Terms, Times};
+use super::stage::Stage;
+use super::victims::{self, Search, Victim};
+use crate::clients::now_us;
+use crate::schedule::timeline::Injector;
+use crate::schedule::{Condition, Fault, Step, Target, Targets};
+use async_trait::async_trait;
+use futures::future::join_all;
+use gauntlet_core::{Check, Error, Subject, findings};
+use gauntlet_engine::experiment::Ongoing;
+use gauntlet_proposal::flow;
+use kube::ResourceExt;
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+findings! {
+    ConditionNotMet { message: String } = "condition-not-met"
+        => format!("a condition of the schedule never held: {message}");
+}
+
+/// What stands for one fault of a schedule on the cluster, such as a hold for each of its pods.
+type Parts = Vec<Ongoing<Box<dyn gauntlet_chaos::Fault>>>;
+
+pub(super) struct LiveInjector<'a> {
+    stage: &'a Stage<'a>,
+    step: &'a Step,
+    number: usize,
+    terms: &'a Terms,
+    /// The step's check of the steady state.
+    check: Check,
+    /// The primaries at the begin of the step, for the workloads of which a new one is awaited.
+    primaries: BTreeMap<&'a str, Vec<String>>,
+    /// By the index of the fault.
+    parts: Vec<tokio::sync::Mutex<Parts>>,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    aims: BTreeMap<usize, Aim>,
+    work: BTreeMap<usize, Work>,
+    healed: BTreeSet<usize>,
+    has_failed: bool,
+    injected_us: Option<u64>,
+    first_healed_us: Option<u64>,
+}
+
+impl<'a> LiveInjector<'a> {
+    pub async fn new(
+        stage: &'a Stage<'a>,
+        step: &'a Step,
+        number: usize,
+        terms: &'a Terms,
+        check: Check,
+    ) -> Result<Self, Error> {
+        let conditions: Vec<&Condition> = step.faults.iter().flat_map(|timed| timed.conditions()).collect();
+        let mut primaries = BTreeMap::new();
+        for condition in conditions {
+            let Condition::NewPrimary(name) = condition else { continue };
+            let found = victims::primaries(stage, &victims::workload(stage.ctx, name)?).await;
+            primaries.insert(name.as_str(), found.map_err(Error::harness)?);
+        }
+        let parts = step.faults.iter().map(|_| tokio::sync::Mutex::default()).collect();
+        Ok(Self { stage, step, number, terms, check, primaries, parts, state: Mutex::default() })
+    }
+
+    /// Only the first injection and the first healing.
+    pub fn times(&self) -> Times {
+        let state = self.state();
+        let [injected_us, first_healed_us] =
+            [state.injected_us, state.first_healed_us].map(|at| at.unwrap_or_else(now_us));
+        Times { injected_us, first_healed_us, ..Times::default() }
+    }
+
+    /// Whether a wait for pods has broken the check of the steady state.
+    pub fn has_failed(&self) -> bool {
+        self.state().has_failed
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn resolve(&self, index: usize) -> Result<Aim, Error> {
+        let fault = &self.step.faults[index].fault;
+        if matches!(fault, Fault::Calls(_)) {
+            // Its proof needs a pod at each end.
+            for name in fault.workloads() {
+                self.find(index, &Target::One(name.to_owned()).into(), &[]).await?;
+            }
+        }
+        let victims = match (fault.pods(), self.terms.victims.get(&index)) {
+            (None, _) => vec![],
+            (Some(_), Some(names)) => self.named(fault, names)?,
+            (Some(targets), None) => self.find(index, targets, &[]).await?,
+        };
+        let other_side =
+            if let Fault::Cut(cut) = fault { self.find(index, &cut.from, &victims).await? } else { vec![] };
+        Aim::new(self.stage.ctx, fault, victims, other_side)
+    }
+
+    /// The pods with these names among those of the fault's workloads.
+    fn named(&self, fault: &Fault, names: &[String]) -> Result<Vec<Victim>, Error> {
+        let ctx = self.stage.ctx;
+        let mut found = Vec::new();
+        for name in fault.workloads() {
+            found.extend(victims::pods(ctx, &victims::workload(ctx, name)?));
+        }
+        found.retain(|victim| names.contains(&victim.pod.name_any()));
+        if found.len() < names.len() {
+            return Err(Error::harness(format!("one of {} was gone before its fault", names.join(", "))));
+        }
+        Ok(found)
+    }
+
+    /// Waits until each target has its pods: an earlier fault may have taken the only one.
+    async fn find(&self, index: usize, targets: &Targets, taken: &[Victim]) -> Result<Vec<Victim>, Error> {
+        let ctx = self.stage.ctx;
+        let mut found: Vec<Victim> = Vec::new();
+        for target in &targets.0 {
+            let written = flow(&json!(target));
+            let earlier = if let Target::SamePod(id) = target { self.step.position(id) } else { None };
+            let earlier = earlier.and_then(|other| Some(self.state().aims.get(&other)?.victims.clone()));
+            let is_free = |it: &Victim| {
+                self.can_hit(index, it) && taken.iter().chain(&found).all(|other| other.pod.uid() != it.pod.uid())
+            };
+            let seed = ctx.seed.derive(&format!("{} {index} {written}", self.number));
+            let search = Search { stage: self.stage, seed, earlier: earlier.unwrap_or_default(), is_free: &is_free };
+            let within = ctx.deployment().contract.steady_state.within.0;
+            let more = ctx.poll_until(&format!("the target {written}"), within, || search.find(target)).await;
+            found.extend(more.map_err(|late| Error::harness(late.to_string()))?);
+        }
+        Ok(found)
+    }
+
+    /// Whether no other fault that is in place has taken the pod, and its node may be disturbed if it has to be.
+    fn can_hit(&self, index: usize, victim: &Victim) -> bool {
+        let is_on = |nodes: &[String]| victim.node().is_some_and(|node| nodes.contains(node));
+        let own = &self.step.faults[index].fault;
+        let state = self.state();
+        let is_taken = state.aims.iter().filter(|(other, _)| !state.healed.contains(other)).any(|(other, aim)| {
+            let fault = &self.step.faults[*other].fault;
+            let is_hit = aim.victims.iter().any(|it| it.pod.uid() == victim.pod.uid());
+            (fault.is_node_outage() && is_on(&aim.nodes)) || (fault.suspends() && own.suspends() && is_hit)
+        });
+        let has_process = victim.is_running() || !own.suspends();
+        !is_taken && has_process && (own.nodes().is_none() || is_on(self.stage.ctx.cluster().workers()))
+    }
+
+    async fn holds(&self, condition: &Condition) -> Result<(), String> {
+        let ctx = self.stage.ctx;
+        let Some(name) = condition.workload() else { return Ok(()) };
+        let workload = victims::workload(ctx, name).map_err(|error| error.message)?;
+        let Some(before) = self.primaries.get(name).filter(|_| matches!(condition, Condition::NewPrimary(_))) else {
+            return lacking(&workload, None, &ctx.view().snapshot()).map_or(Ok(()), Err);
+        };
+        let now = victims::primaries(self.stage, &workload).await?;
+        if now.iter().all(|pod| before.contains(pod)) { Err("no other member is a primary".to_owned()) } else { Ok(()) }
+    }
+}
+
+#[async_trait]
+impl Injector for LiveInjector<'_> {
+    async fn aim(&self, index: usize) -> Result<(), Error> {
+        let aim = self.resolve(index).await?;
+        self.state().aims.insert(index, aim);
+        Ok(())
+    }
+
+    async fn inject(&self, index: usize) -> Result<(), Error> {
+        let ctx = self.stage.ctx;
+        let aim = self.state().aims.get(&index).cloned().ok_or_else(|| Error::harness("a fault has no targets"))?;
+        let (parts, work) = faults::build(self.stage, &self.step.faults[index].fault, &aim).await?;
+        self.state().work.extend(work.map(|work| (index, work)));
+        ctx.save_endangered_logs(parts.iter().map(|part| part.disturbance()).collect()).await;
+        self.state().injected_us.get_or_insert_with(now_us);
+        for part in parts {
+            let ongoing = ctx.inject(part, self.stage.control.clone()).await?;
+            self.parts[index].lock().await.push(ongoing);
+        }
+        Ok(())
+    }
+
+    async fn prove_effect(&self, index: usize) -> bool {
+        let mut parts = self.parts[index].lock().await;
+        let proofs: Vec<_> = parts.iter_mut().map(|part| self.stage.ctx.prove_effect(part)).collect();
+        join_all(proofs).await;
+        parts.iter().all(Ongoing::took_effect)
+    }
+
+    async fn complete(&self, index: usize) -> Result<bool, Error> {
+        let Some(work) = self.state().work.remove(&index) else { return Ok(true) };
+        work.complete(self.stage.ctx, &self.check).await
+    }
+
+    async fn heal(&self, index: usize) -> Result<(), Error> {
+        for part in self.parts[index].lock().await.iter_mut() {
+            self.stage.ctx.heal(part).await?;
+        }
+        self.state().healed.insert(index);
+        Ok(())
+    }
+
+    async fn prove_healing(&self, index: usize) {
+        let mut proofs = Vec::new();
+        for part in std::mem::take(&mut *self.parts[index].lock().await) {
+            proofs.push(async move {
+                self.stage.ctx.prove_healing(part).await;
+                self.state().first_healed_us.get_or_insert_with(now_us);
+            });
+        }
+        join_all(proofs).await;
+    }
+
+    async fn await_condition(&self, index: usize, condition: &Condition) -> bool {
+        let ctx = self.stage.ctx;
+        let at_most = self.step.faults[index].timing.at_most;
+        let within = at_most.unwrap_or(ctx.deployment().contract.steady_state.within).0;
+        let Err(late) = ctx.poll_until(&flow(&json!(condition)), within, || self.holds(condition)).await else {
+            return true;
+        };
+        // Pods that no fault keeps down have had the time of the steady state.
+        let is_unhindered = at_most.is_none() && self.step.faults.iter().all(|timed| !timed.fault.lasts());
+        match condition {
+            Condition::Ready(name) if is_unhindered => {
+                ctx.record(self.check.clone().about(Subject::workload(name)).broken(late.finding(None)));
+                self.state().has_failed = true;
+            }
+            _ => ctx.remark(ConditionNotMet { message: late.to_string() }),
+        }
+        false
+    }
+}

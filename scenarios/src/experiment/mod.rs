@@ -1,0 +1,132 @@
+//! The one interpreter of schedules: it runs their steps under load, checks the recovery from each, and has the
+//! histories judged.
+//!
+//! - `stage`: the clients and their control
+//! - `observer`: what a scenario adds to its schedule
+//! - `step`: one step, from its first fault to the recovery; `actions`: what happens meanwhile
+//! - `injector`: acts on the cluster for the timeline
+//! - [`victims`]: from roles to pods; [`faults`]: from those to faults
+
+mod actions;
+pub mod faults;
+mod injector;
+mod observer;
+mod stage;
+mod step;
+pub mod victims;
+
+pub use observer::{Observer, Record, Terms, Times};
+pub use stage::{Clients, SERVED, SERVED_WITHIN, Stage};
+
+use crate::schedule::{self, Fault, Step};
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::event::Phase;
+use gauntlet_core::{Error, Situation, findings};
+use gauntlet_engine::ScenarioContext;
+use std::sync::OnceLock;
+use step::StepRun;
+
+findings! {
+    StepsLeftOut { after: String } = "steps-left-out"
+        => format!("not tested: the further steps of a scenario, since the system did not recover {after}");
+}
+
+/// A schedule, with its load and the words of its results.
+pub struct Experiment {
+    steps: Vec<Step>,
+    clients: Clients,
+    /// The id of the promise that the system recovers.
+    promise: String,
+    situation: Situation,
+}
+
+impl Experiment {
+    /// Under the usual load of all clients.
+    pub fn new(promise: &str, situation: Situation, steps: impl IntoIterator<Item = Step>) -> Self {
+        Self { steps: steps.into_iter().collect(), clients: Clients::USUAL, promise: promise.to_owned(), situation }
+    }
+
+    #[must_use]
+    pub fn with_clients(self, clients: Clients) -> Self {
+        Self { clients, ..self }
+    }
+
+    /// Runs the clients without a fault, and then through the steps. A step from which the system does not recover is
+    /// the last. So is one with a fault whose effect is not proven, which makes the verdict inconclusive.
+    ///
+    /// # Errors
+    /// Clients or faults could not be handled. The engine heals what is left.
+    pub fn run<'a>(self, ctx: &'a ScenarioContext, observer: &'a mut dyn Observer) -> BoxFuture<'a, Result<(), Error>> {
+        let run = async move {
+            let narrowed = OnceLock::new();
+            let Some(stage) = Stage::start(ctx, &narrowed, self.clients).await? else { return Ok(()) };
+            self.run_on(stage, observer).await.map(drop)
+        };
+        run.boxed()
+    }
+
+    /// As [`Self::run`], with clients that already run.
+    ///
+    /// # Errors
+    /// As [`Self::run`].
+    pub async fn run_on(&self, mut stage: Stage<'_>, observer: &mut dyn Observer) -> Result<Record, Error> {
+        let ctx = stage.ctx;
+        let faults: Vec<&Fault> = self.steps.iter().flat_map(|step| &step.faults).map(|timed| &timed.fault).collect();
+        let witness = faults::start_witness(ctx, &faults).await?;
+        let mut steps = Vec::new();
+        let recovery = self.take_steps(&mut stage, observer, &mut steps).boxed().await;
+        let has_recovered = matches!(recovery, Ok(true));
+        let (histories, of_writers) = stage.finish(recovery).boxed().await?;
+        if let Some(witness) = witness {
+            witness.remove().await?;
+        }
+        let record = Record { histories, of_writers, steps, has_recovered };
+        if !record.steps.is_empty() {
+            ctx.phase(Phase::Judge);
+            observer.add_checks(ctx, &record);
+        }
+        Ok(record)
+    }
+
+    /// Adds the times of each step that was taken, and returns whether the system has recovered from the last.
+    async fn take_steps(
+        &self,
+        stage: &mut Stage<'_>,
+        observer: &mut dyn Observer,
+        taken: &mut Vec<Times>,
+    ) -> Result<bool, Error> {
+        let mut replay = Vec::new();
+        for (number, step) in self.steps.iter().enumerate() {
+            let mut terms = Terms::new(step, &self.promise, self.situation.clone());
+            if !observer.before(stage, number, &mut terms).await? {
+                continue;
+            }
+            stage.enter(&terms.situation, &terms.limits);
+            if !taken.is_empty() {
+                stage.separate_steps().await?;
+            }
+            let run = StepRun { step, number, promise: &self.promise, terms };
+            let Some(played) = run.play(stage, observer).boxed().await? else { return Ok(false) };
+            taken.push(played.times);
+            replay.push(played.replay(step));
+            save(stage.ctx, &replay)?;
+            if !run.recover(stage, observer, &played).boxed().await? {
+                // That failure may be accepted.
+                if number + 1 < self.steps.len() {
+                    stage.ctx.remark(StepsLeftOut { after: run.terms.situation.after() });
+                }
+                return Ok(false);
+            }
+        }
+        Ok(!taken.is_empty())
+    }
+}
+
+/// Writes the steps that were taken into the scenario's folder.
+fn save(ctx: &ScenarioContext, steps: &[Step]) -> Result<(), Error> {
+    let path = ctx.folder.join(format!("schedule-{}.yaml", ctx.slug()));
+    std::fs::write(&path, schedule::print(&ctx.slug(), steps))
+        .with_context(|| format!("cannot write {}", path.display()))
+}

@@ -1,0 +1,197 @@
+//! The faults that a schedule can name.
+
+use super::target::{Target, Targets};
+use gauntlet_chaos::release::Defect;
+use gauntlet_core::contract::objective::Percent;
+use gauntlet_core::duration::HumanDuration;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// What is done, and to whom.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub enum Fault {
+    /// Kills the processes of these pods with SIGKILL, and then deletes the pods.
+    Kill(Targets),
+    /// Deletes these pods with their grace period.
+    Stop(Targets),
+    /// Kills the main container of these pods, and keeps it down.
+    Hold(Targets),
+    /// Pauses one process with SIGSTOP.
+    Pause(Pause),
+    /// Kills these members of a StatefulSet, which return with empty volumes.
+    LoseVolumeOf(Targets),
+    /// Fills the volumes of these workloads.
+    FillVolumesOf(Targets),
+    /// Powers off the nodes of these pods.
+    StopNodeOf(Targets),
+    /// Freezes the nodes of these pods.
+    FreezeNodeOf(Targets),
+    /// Takes the nodes of these pods off the network.
+    IsolateNodeOf(Targets),
+    /// Cordons the nodes of these pods, and checks that they can be drained.
+    DrainNodeOf(Targets),
+    /// Drops all packets between some pods and others.
+    Cut(Cut),
+    /// Cuts these pods off from the others of their workload and from what it calls, but not from its clients.
+    CutFromPeers(Targets),
+    /// Cuts these pods off from all pods but those of their workload.
+    CutFromClients(Targets),
+    /// Disturbs the calls of one workload to another.
+    Calls(Calls),
+    /// Names do not resolve.
+    DnsOutage,
+    /// The API server is down. Nothing but `wait` can happen meanwhile.
+    ApiOutage,
+    /// The same, right after these pods were killed, so that controllers have to catch up afterwards.
+    ApiOutageAfterKill(Targets),
+    /// Begins a rolling restart of these workloads.
+    Restart(Targets),
+    /// Applies the deployed release again, and checks that it comes up.
+    Reapply,
+    /// Rolls the release out over that of `--from`, and checks that it comes up.
+    Upgrade,
+    /// Rolls out a release with a defect. Healing restores the Deployments.
+    BadRelease(BadRelease),
+    /// Kills the database migrations of a new release halfway.
+    InterruptMigrations,
+    /// Lets the database migrations of a new release fail halfway.
+    FailMigrations,
+    /// Starts a Job from this CronJob, and waits for its end.
+    StartCronJob(String),
+}
+
+/// One process in each of some pods.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "PausedProcess")]
+pub struct Pause {
+    /// The pods.
+    pub of: Targets,
+    /// The container. Defaults to the main one.
+    pub container: Option<String>,
+    /// The name of the program or script. Defaults to the container's first process that is no shell or init.
+    pub process: Option<String>,
+}
+
+/// The two sides of a cut.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "CutSides")]
+pub struct Cut {
+    /// The pods that are cut off.
+    pub of: Targets,
+    /// The pods that they cannot reach. None is on both sides.
+    pub from: Targets,
+}
+
+/// A release that has to be rolled back.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BadRelease {
+    /// The Deployments.
+    pub of: Targets,
+    /// What its pods lack: their `image`, `program` or `settings`. With `unnoticed` they start.
+    #[schemars(with = "String")]
+    pub defect: Defect,
+}
+
+/// The calls from all pods of one workload to all pods of another, also those that start meanwhile.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Calls {
+    /// The workload that calls.
+    pub from: String,
+    /// The workload that is called.
+    pub to: String,
+    /// The ports of its pods. Defaults to all that they declare.
+    #[serde(default)]
+    pub ports: Vec<u16>,
+    /// What happens to them.
+    pub are: CallsAre,
+}
+
+/// What happens to calls.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub enum CallsAre {
+    /// New connections are refused, and open ones reset.
+    Refused,
+    /// All packets are dropped.
+    Unanswered,
+    /// Connections are reset when they are used.
+    Reset,
+    /// Each packet is delayed by this time.
+    Delayed(HumanDuration),
+    /// This share of the packets is dropped, from 1% to 100%.
+    Lossy(Percent),
+}
+
+impl Fault {
+    /// The targets whose pods it hits.
+    pub fn pods(&self) -> Option<&Targets> {
+        match self {
+            Self::Kill(of) | Self::Stop(of) | Self::Hold(of) | Self::LoseVolumeOf(of) => Some(of),
+            Self::CutFromPeers(of) | Self::CutFromClients(of) | Self::ApiOutageAfterKill(of) => Some(of),
+            Self::Pause(Pause { of, .. }) | Self::Cut(Cut { of, .. }) => Some(of),
+            _ => self.nodes(),
+        }
+    }
+
+    /// The targets whose nodes it hits.
+    pub fn nodes(&self) -> Option<&Targets> {
+        match self {
+            Self::StopNodeOf(of) | Self::FreezeNodeOf(of) | Self::IsolateNodeOf(of) | Self::DrainNodeOf(of) => Some(of),
+            _ => None,
+        }
+    }
+
+    /// The targets that it hits as whole workloads.
+    pub fn whole_workloads(&self) -> Option<&Targets> {
+        match self {
+            Self::Restart(of) | Self::FillVolumesOf(of) | Self::BadRelease(BadRelease { of, .. }) => Some(of),
+            _ => None,
+        }
+    }
+
+    pub fn targets(&self) -> impl Iterator<Item = &Target> {
+        let other_side = if let Self::Cut(cut) = self { Some(&cut.from) } else { None };
+        self.pods().or(self.whole_workloads()).into_iter().chain(other_side).flat_map(|targets| &targets.0)
+    }
+
+    /// The workloads that it names.
+    pub fn workloads(&self) -> Vec<&str> {
+        match self {
+            Self::Calls(Calls { from, to, .. }) => vec![from, to],
+            Self::StartCronJob(name) => vec![name],
+            _ => self.targets().filter_map(Target::workload).collect(),
+        }
+    }
+
+    /// Whether it stays in place until it is healed.
+    pub fn lasts(&self) -> bool {
+        !matches!(
+            self,
+            Self::Kill(_)
+                | Self::Stop(_)
+                | Self::LoseVolumeOf(_)
+                | Self::Restart(_)
+                | Self::Reapply
+                | Self::Upgrade
+                | Self::StartCronJob(_)
+        )
+    }
+
+    pub fn is_api_outage(&self) -> bool {
+        matches!(self, Self::ApiOutage | Self::ApiOutageAfterKill(_))
+    }
+
+    pub fn is_node_outage(&self) -> bool {
+        matches!(self, Self::StopNodeOf(_) | Self::FreezeNodeOf(_) | Self::IsolateNodeOf(_))
+    }
+
+    /// Whether it keeps the main process of its pods from running.
+    pub fn suspends(&self) -> bool {
+        matches!(self, Self::Hold(_) | Self::Pause(Pause { container: None, .. }))
+    }
+}

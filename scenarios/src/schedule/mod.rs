@@ -1,0 +1,94 @@
+//! A schedule as a value: steps of faults, each with a target, a begin and an end. Contracts and scenarios write the
+//! same ones, and nothing here touches a cluster.
+//!
+//! - `fault`, `target`, `timing`: what is done, to whom, and when
+//! - `step`: faults that overlap, and what happens meanwhile
+//! - `order`: which moments of a step precede which; `validation`: what cannot be run
+//! - `printing`: a schedule as YAML
+//! - [`timeline`]: begins and ends the faults of a step, on any cluster
+
+mod fault;
+mod order;
+mod printing;
+mod step;
+mod target;
+pub mod timeline;
+mod timing;
+mod validation;
+
+pub use fault::{BadRelease, Calls, CallsAre, Cut, Fault, Pause};
+pub use printing::print;
+pub use step::{Action, Limits, Step};
+pub use target::{Target, Targets};
+pub use timing::{Condition, TimedFault, Timing};
+
+use gauntlet_core::contract::check::Validation;
+use gauntlet_core::contract::model::ManifestName;
+use gauntlet_core::contract::reference::{OverlayFilter, Ref};
+use gauntlet_core::contract::section::Entry;
+use gauntlet_core::contract::user_test::passes_own_tests;
+use gauntlet_core::yaml::Located;
+use serde::Deserialize;
+
+/// Steps of faults under the load of all clients. After each step, pods and clients must recover.
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[schemars(rename = "Experiment")]
+pub struct Schedule {
+    /// The name in reports.
+    pub name: Located<String>,
+    /// The steps, in order.
+    pub steps: Vec<Step>,
+    /// The id of the promise that this entry is checked for. Without it, it counts for a built-in expectation.
+    #[serde(default = "passes_own_tests")]
+    pub promise: Ref,
+    /// The overlays to which this entry applies; empty means all.
+    #[serde(default)]
+    pub overlays: OverlayFilter,
+}
+
+impl Entry for Schedule {
+    const KEY: &'static str = "experiments";
+    const DESCRIPTION: &'static str = "The system's own experiments, which combine faults, waits and checks.";
+
+    fn promise(&self) -> Option<&Ref> {
+        Some(&self.promise).filter(|id| id.is_written())
+    }
+
+    fn overlays(&self) -> &OverlayFilter {
+        &self.overlays
+    }
+
+    fn manifest_names(&self) -> Vec<ManifestName> {
+        let mut names = Vec::new();
+        for step in &self.steps {
+            for timed in &step.faults {
+                names.extend(timed.workloads().into_iter().map(|name| workload_name(name, timed)));
+            }
+            names.extend(step.meanwhile.iter().filter_map(Action::workload).map(|name| workload_name(name, name)));
+            names.extend(step.services.iter().map(|limits| ManifestName::Endpoint(limits.name.clone())));
+        }
+        names
+    }
+
+    fn validate(&self, validation: &mut Validation<'_>) {
+        validation.not_empty(&self.name);
+        if self.steps.is_empty() || self.steps.iter().any(|step| step.faults.is_empty()) {
+            validation.add(&self.name, "an experiment needs steps, each with a fault");
+        }
+        self.steps.iter().for_each(|step| validation::check(step, &self.name, validation));
+    }
+}
+
+fn workload_name<T>(written: &str, place: &Located<T>) -> ManifestName {
+    ManifestName::Workload(Located {
+        value: without_namespace(written).to_owned(),
+        line: place.line,
+        column: place.column,
+    })
+}
+
+/// The name in `NAME` or `NAMESPACE/NAME`.
+pub fn without_namespace(written: &str) -> &str {
+    written.split_once('/').map_or(written, |(_, name)| name)
+}

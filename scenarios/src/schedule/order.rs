@@ -1,0 +1,52 @@
+//! Which moments of a step wait for which.
+
+use super::step::Step;
+use super::timing::Condition;
+use std::collections::BTreeSet;
+
+/// Something that happens once to the fault with this index.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Moment {
+    Began(usize),
+    Ended(usize),
+}
+
+impl Step {
+    /// `None` unless the condition is about a fault of the step.
+    pub(super) fn moment(&self, condition: &Condition) -> Option<Moment> {
+        match condition {
+            Condition::Began(id) => self.position(id).map(Moment::Began),
+            Condition::Ended(id) => self.position(id).map(Moment::Ended),
+            Condition::Ready(_) | Condition::NewPrimary(_) => None,
+        }
+    }
+
+    /// The moment that a fault waits for before it begins: the one that it names, or the begin of the fault before it.
+    pub(super) fn trigger(&self, index: usize) -> Option<Moment> {
+        let named = self.faults[index].timing.after.as_ref().and_then(|condition| self.moment(condition));
+        named.or(index.checked_sub(1).map(Moment::Began))
+    }
+
+    /// Whether `later` cannot happen before `earlier`.
+    pub(super) fn precedes(&self, earlier: Moment, later: Moment) -> bool {
+        let mut seen = BTreeSet::new();
+        let mut open = vec![later];
+        while let Some(moment) = open.pop() {
+            open.extend(self.awaited_by(moment).into_iter().filter(|awaited| seen.insert(*awaited)));
+        }
+        seen.contains(&earlier)
+    }
+
+    fn awaited_by(&self, moment: Moment) -> Vec<Moment> {
+        let ends_with_step = |index: usize| self.faults[index].fault.lasts() && !self.faults[index].has_own_end();
+        let last_moment = |index| if ends_with_step(index) { Moment::Began(index) } else { Moment::Ended(index) };
+        match moment {
+            Moment::Began(index) => Vec::from_iter(self.trigger(index)),
+            Moment::Ended(index) if ends_with_step(index) => (0..self.faults.len()).map(last_moment).collect(),
+            Moment::Ended(index) => {
+                let until = self.faults[index].timing.until.as_ref().and_then(|condition| self.moment(condition));
+                until.into_iter().chain([Moment::Began(index)]).collect()
+            }
+        }
+    }
+}

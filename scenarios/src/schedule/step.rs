@@ -1,0 +1,101 @@
+//! One step of a schedule: faults that may overlap, what happens while they last, and what must hold.
+
+use super::timing::TimedFault;
+use gauntlet_core::contract::objective::Percent;
+use gauntlet_core::contract::reference::Ref;
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::yaml::Located;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// Faults that may overlap. The system recovers before the next step.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[schemars(rename = "ExperimentStep")]
+pub struct Step {
+    /// By default they begin in order, and end after the last entry of `meanwhile`.
+    pub faults: Vec<Located<TimedFault>>,
+    /// Waits and tests while the faults are in effect, in order.
+    #[serde(default)]
+    pub meanwhile: Vec<Action>,
+    /// Limits for Services from the first fault until pods and clients have recovered.
+    #[serde(default)]
+    pub services: Vec<Limits>,
+    /// The time for the steady state to return after healing. Defaults to `steadyState.within`.
+    #[serde(default)]
+    pub recovers_within: Option<HumanDuration>,
+}
+
+impl Step {
+    pub fn new(faults: impl IntoIterator<Item = impl Into<TimedFault>>) -> Self {
+        let faults = faults.into_iter().map(|fault| Located::nowhere(fault.into())).collect();
+        Self { faults, meanwhile: vec![], services: vec![], recovers_within: None }
+    }
+
+    #[must_use]
+    pub fn meanwhile(mut self, action: Action) -> Self {
+        self.meanwhile.push(action);
+        self
+    }
+
+    /// Lets its faults last for this time.
+    #[must_use]
+    pub fn lasting(self, time: Duration) -> Self {
+        self.meanwhile(Action::Wait(HumanDuration(time)))
+    }
+
+    #[must_use]
+    pub fn recovering_within(self, time: Duration) -> Self {
+        Self { recovers_within: Some(HumanDuration(time)), ..self }
+    }
+
+    /// The index of the fault with this id.
+    pub fn position(&self, id: &str) -> Option<usize> {
+        self.faults.iter().position(|timed| timed.timing.id.as_deref() == Some(id))
+    }
+}
+
+/// What happens while faults are in effect.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case", rename_all_fields = "camelCase")]
+#[schemars(rename = "ExperimentAction")]
+pub enum Action {
+    /// Lets the faults last for this time.
+    Wait(HumanDuration),
+    /// Checks that a workload has enough ready pods in time.
+    AwaitReady {
+        /// The workload.
+        workload: Ref,
+        /// How many of its pods. Defaults to all, of its current template.
+        #[serde(default)]
+        pods: Option<usize>,
+        /// The time limit.
+        within: HumanDuration,
+    },
+    /// Checks that the steady state returns before anything is healed, and waits until Services answer.
+    AwaitSteady,
+    /// Runs this entry of `tests` once.
+    Test(Ref),
+}
+
+impl Action {
+    pub(super) fn workload(&self) -> Option<&Ref> {
+        if let Self::AwaitReady { workload, .. } = self { Some(workload) } else { None }
+    }
+}
+
+/// What clients of a Service may notice.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[schemars(rename = "ExperimentLimits")]
+pub struct Limits {
+    /// The name of a Service, or of an entry of `endpoints`.
+    pub name: Located<String>,
+    /// The share of requests that may fail.
+    #[serde(default)]
+    pub errors_at_most: Option<Percent>,
+    /// The longest time without an answer.
+    #[serde(default)]
+    pub unavailable_at_most: Option<HumanDuration>,
+}

@@ -1,0 +1,231 @@
+//! Begins and ends the faults of one step at their moments. It decides only when; an [`Injector`] acts.
+//!
+//! One fault can hide the proof of another. So a fault has begun only once its effect is proven, and a healing is
+//! proven only while no fault is in place. The proof of a node's outage takes two heartbeats, and runs beside the rest.
+
+use super::order::Moment;
+use super::step::Step;
+use super::timing::Condition;
+use async_trait::async_trait;
+use futures::future::{join_all, try_join_all};
+use gauntlet_core::Error;
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::sync::{Mutex, watch};
+use tokio::time::{Instant, sleep, sleep_until};
+
+/// Acts on a cluster. Faults are known by their index in the step.
+#[async_trait]
+pub trait Injector: Sync {
+    /// Waits until the fault's targets have their pods.
+    async fn aim(&self, index: usize) -> Result<(), Error>;
+
+    async fn inject(&self, index: usize) -> Result<(), Error>;
+
+    /// Returns whether the fault has had its effect.
+    async fn prove_effect(&self, index: usize) -> bool;
+
+    /// Does the work that belongs to a fault, such as the evictions of a drain. Returns `false` after a failed check.
+    async fn complete(&self, index: usize) -> Result<bool, Error>;
+
+    async fn heal(&self, index: usize) -> Result<(), Error>;
+
+    async fn prove_healing(&self, index: usize);
+
+    /// Waits for a condition of the fault that is about a workload, and returns whether it has come.
+    async fn await_condition(&self, index: usize, condition: &Condition) -> bool;
+}
+
+/// Why the rest of a step's faults were not injected.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Halt {
+    /// A fault had no proven effect.
+    Unproven,
+    /// A check has failed.
+    Failed,
+    /// The condition for the begin of the fault with this index never held.
+    NeverDue(usize),
+}
+
+#[derive(Default)]
+struct State {
+    moments: BTreeSet<Moment>,
+    proven: BTreeSet<usize>,
+    /// The faults that are injected and not healed, in order.
+    in_place: Vec<usize>,
+    /// Those that are healed without a proof so far.
+    unproven: Vec<usize>,
+    is_over: bool,
+    halt: Option<Halt>,
+}
+
+/// One run of a step.
+pub struct Timeline<'a> {
+    step: &'a Step,
+    injector: &'a dyn Injector,
+    state: watch::Sender<State>,
+    /// Held during an injection, and during a proof that a new fault could hide.
+    proving: Mutex<()>,
+}
+
+impl<'a> Timeline<'a> {
+    pub fn new(step: &'a Step, injector: &'a dyn Injector) -> Self {
+        Self { step, injector, state: watch::Sender::default(), proving: Mutex::default() }
+    }
+
+    /// Returns once every fault has begun, and those with an end of their own have ended.
+    ///
+    /// # Errors
+    /// A fault could not be injected or healed.
+    pub async fn play(&self) -> Result<Option<Halt>, Error> {
+        let faults: Vec<_> = (0..self.step.faults.len()).map(|index| self.play_fault(index)).collect();
+        try_join_all(faults).await?;
+        self.state.send_modify(|state| state.is_over = true);
+        Ok(self.state.borrow().halt)
+    }
+
+    /// Waits until the first fault is proven, and those that follow it at once. Returns whether they are.
+    pub async fn await_opening(&self) -> bool {
+        let later = self.step.faults.iter().skip(1);
+        let following = later.take_while(|it| it.timing.after.is_none() && it.timing.plus.is_none()).count();
+        self.await_state(|state| (0..=following).all(|index| state.proven.contains(&index))).await
+    }
+
+    /// Waits until [`Self::play`] has nothing left to do.
+    pub async fn await_end(&self) {
+        self.await_state(|state| state.is_over).await;
+    }
+
+    /// Heals what is left, and then proves all healings. Nodes come first, since other faults are healed on them.
+    ///
+    /// # Errors
+    /// A fault could not be healed.
+    pub async fn heal_all(&self) -> Result<(), Error> {
+        let mut left = self.state.borrow().in_place.clone();
+        left.sort_by_key(|index| self.step.faults[*index].fault.is_node_outage());
+        for index in left.into_iter().rev() {
+            self.heal(index).await?;
+        }
+        self.prove_healings().await;
+        Ok(())
+    }
+
+    async fn play_fault(&self, index: usize) -> Result<(), Error> {
+        if self.unless_halted(self.await_begin(index)).await != Some(true) {
+            self.halt(Halt::NeverDue(index));
+            return Ok(());
+        }
+        let Some(began) = self.begin(index).await? else { return Ok(()) };
+        if !self.injector.complete(index).await? {
+            self.halt(Halt::Failed);
+        }
+        let timed = &self.step.faults[index];
+        if !timed.fault.lasts() {
+            self.reach(Moment::Ended(index));
+        } else if timed.has_own_end() && self.unless_halted(self.await_own_end(index, began)).await.is_some() {
+            self.end(index).await?;
+        }
+        Ok(())
+    }
+
+    async fn await_begin(&self, index: usize) -> bool {
+        let timing = &self.step.faults[index].timing;
+        if let Some(trigger) = self.step.trigger(index) {
+            self.await_state(|state| state.moments.contains(&trigger)).await;
+        }
+        if let Some(condition) = &timing.after
+            && !self.await_condition(index, condition).await
+        {
+            return false;
+        }
+        sleep(timing.plus.map_or(Duration::ZERO, |time| time.0)).await;
+        true
+    }
+
+    /// Returns when the fault was injected, if it has had its effect.
+    async fn begin(&self, index: usize) -> Result<Option<Instant>, Error> {
+        self.injector.aim(index).await?;
+        let proving = self.proving.lock().await;
+        self.injector.inject(index).await?;
+        let began = Instant::now();
+        self.state.send_modify(|state| state.in_place.push(index));
+        if self.step.faults[index].fault.is_node_outage() {
+            drop(proving);
+            self.reach(Moment::Began(index));
+        }
+        if !self.injector.prove_effect(index).await {
+            self.state.send_modify(|state| state.halt = Some(Halt::Unproven));
+            return Ok(None);
+        }
+        self.state.send_modify(|state| state.proven.extend([index]));
+        self.reach(Moment::Began(index));
+        Ok(Some(began))
+    }
+
+    async fn await_own_end(&self, index: usize, began: Instant) {
+        let timing = &self.step.faults[index].timing;
+        if let Some(condition) = &timing.until {
+            self.await_condition(index, condition).await;
+        }
+        sleep_until(began + timing.length.map_or(Duration::ZERO, |time| time.0)).await;
+    }
+
+    async fn end(&self, index: usize) -> Result<(), Error> {
+        self.heal(index).await?;
+        let _proving = self.proving.lock().await;
+        let is_hidden = self.state.borrow().in_place.iter().any(|other| self.step.faults[*other].fault.lasts());
+        if !is_hidden {
+            self.prove_healings().await;
+        }
+        self.reach(Moment::Ended(index));
+        Ok(())
+    }
+
+    async fn heal(&self, index: usize) -> Result<(), Error> {
+        self.injector.heal(index).await?;
+        self.state.send_modify(|state| {
+            state.in_place.retain(|other| *other != index);
+            state.unproven.push(index);
+        });
+        Ok(())
+    }
+
+    async fn prove_healings(&self) {
+        let mut healed = Vec::new();
+        self.state.send_modify(|state| healed.append(&mut state.unproven));
+        join_all(healed.into_iter().map(|index| self.injector.prove_healing(index))).await;
+    }
+
+    async fn await_condition(&self, index: usize, condition: &Condition) -> bool {
+        match self.step.moment(condition) {
+            Some(moment) => self.await_state(|state| state.moments.contains(&moment)).await,
+            None => self.injector.await_condition(index, condition).await,
+        }
+    }
+
+    /// Returns `false` if the step is halted first.
+    async fn await_state(&self, holds: impl Fn(&State) -> bool) -> bool {
+        let mut states = self.state.subscribe();
+        states.wait_for(|state| holds(state) || state.halt.is_some()).await.is_ok_and(|state| holds(&state))
+    }
+
+    async fn unless_halted<T>(&self, wait: impl Future<Output = T>) -> Option<T> {
+        tokio::select! {
+            biased;
+            _ = self.await_state(|_| false) => None,
+            value = wait => Some(value),
+        }
+    }
+
+    fn reach(&self, moment: Moment) {
+        self.state.send_modify(|state| state.moments.extend([moment]));
+    }
+
+    fn halt(&self, reason: Halt) {
+        self.state.send_modify(|state| state.halt = state.halt.or(Some(reason)));
+    }
+}
+
+#[cfg(test)]
+#[path = "timeline_tests.rs"]
+mod tests;

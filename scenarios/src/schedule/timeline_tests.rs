@@ -1,0 +1,87 @@
+//! Tests of the timeline on a fake cluster, with paused time.
+
+use super::*;
+use gauntlet_core::yaml;
+
+/// A proof takes a second, that of a node 20, and a condition 7. Nothing has an effect on the workload `numb`.
+struct Fake {
+    step: Step,
+    began: Instant,
+    log: Mutex<Vec<String>>,
+}
+
+impl Fake {
+    async fn log(&self, sign: char, index: usize) {
+        self.log.lock().await.push(format!("{sign}{index}@{}", self.began.elapsed().as_secs()));
+    }
+}
+
+#[async_trait]
+impl Injector for Fake {
+    async fn aim(&self, _: usize) -> Result<(), Error> {
+        Ok(())
+    }
+
+    async fn inject(&self, index: usize) -> Result<(), Error> {
+        self.log('+', index).await;
+        Ok(())
+    }
+
+    async fn prove_effect(&self, index: usize) -> bool {
+        let fault = &self.step.faults[index].fault;
+        sleep(Duration::from_secs(if fault.is_node_outage() { 20 } else { 1 })).await;
+        fault.workloads() != ["numb"]
+    }
+
+    async fn complete(&self, _: usize) -> Result<bool, Error> {
+        Ok(true)
+    }
+
+    async fn heal(&self, index: usize) -> Result<(), Error> {
+        self.log('-', index).await;
+        Ok(())
+    }
+
+    async fn prove_healing(&self, index: usize) {
+        self.log('?', index).await;
+    }
+
+    async fn await_condition(&self, _: usize, condition: &Condition) -> bool {
+        sleep(Duration::from_secs(7)).await;
+        condition.workload() != Some("numb")
+    }
+}
+
+/// The log has `+` for an injection, `-` for a healing and `?` for its proof, each with the fault and the second.
+async fn play(faults: &str) -> (String, Option<Halt>) {
+    let step = yaml::parse("step", &format!("faults: [{faults}]")).unwrap();
+    let fake = Fake { step, began: Instant::now(), log: Mutex::default() };
+    let timeline = Timeline::new(&fake.step, &fake);
+    let halt = timeline.play().await.unwrap();
+    timeline.heal_all().await.unwrap();
+    (fake.log.lock().await.join(" "), halt)
+}
+
+#[tokio::test(start_paused = true)]
+async fn faults_begin_and_end_at_their_moments_and_no_healing_is_proven_under_another_fault() {
+    for (faults, expected) in [
+        ("{hold: a}, {hold: b}", "+0@0 +1@1 -1@2 -0@2 ?1@2 ?0@2"),
+        ("{hold: a, for: 5s}, {hold: b, plus: 2s, for: 9s}", "+0@0 +1@3 -0@5 -1@12 ?0@12 ?1@12"),
+        ("{hold: a, id: x, until: {new-primary: a}}, {kill: b, after: {ended: x}}", "+0@0 -0@8 ?0@8 +1@8 -1@9 ?1@9"),
+        ("{kill: a}, {kill: a, after: {ready: a}, plus: 1s}", "+0@0 +1@9 -1@10 -0@10 ?1@10 ?0@10"),
+        ("{freeze-node-of: a}, {hold: b}", "+0@0 +1@0 -0@20 -1@20 ?0@20 ?1@20"),
+        ("{freeze-node-of: a, for: 5s}", "+0@0 -0@20 ?0@20"),
+    ] {
+        assert_eq!(play(faults).await, (expected.to_owned(), None), "{faults}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn nothing_begins_after_a_fault_without_an_effect_or_a_condition_that_never_holds() {
+    for (faults, expected, halt) in [
+        ("{hold: a, for: 60s}, {hold: numb}, {kill: b}", "+0@0 +1@1 -1@2 -0@2 ?1@2 ?0@2", Halt::Unproven),
+        ("{hold: a}, {kill: b, after: {ready: numb}}, {kill: c}", "+0@0 -0@8 ?0@8", Halt::NeverDue(1)),
+    ] {
+        assert_eq!(play(faults).await, (expected.to_owned(), Some(halt)), "{faults}");
+    }
+}

@@ -1,0 +1,179 @@
+//! Finds what cannot be run in a step, before a cluster starts.
+
+use super::fault::{Calls, CallsAre, Fault};
+use super::order::Moment::{Began, Ended};
+use super::step::{Action, Step};
+use super::target::Target;
+use super::timing::{Condition, TimedFault};
+use gauntlet_core::contract::check::Validation;
+use gauntlet_core::contract::reference::Ref;
+use std::time::Duration;
+
+/// The longest delay of calls.
+const LONGEST_DELAY: Duration = Duration::from_secs(600);
+
+/// Half of the time limit of an experiment.
+const LONGEST_WAIT: Duration = Duration::from_secs(1800);
+
+/// Mistakes without a place of their own are reported at the experiment's `name`.
+pub fn check(step: &Step, name: &Ref, validation: &mut Validation<'_>) {
+    for (index, timed) in step.faults.iter().enumerate() {
+        let problem = in_settings(&timed.fault).or_else(|| in_timing(timed)).map(str::to_owned);
+        if let Some(problem) = problem.or_else(|| in_references(step, index)).or_else(|| conflict(step, index)) {
+            validation.add(timed, problem);
+        }
+    }
+    let tests: Vec<&str> = validation.contract.tests.iter().map(|test| test.name.as_str()).collect();
+    for action in &step.meanwhile {
+        match action {
+            Action::Test(test) => validation.require_known("test", test, &tests),
+            Action::Wait(time) if time.0 > LONGEST_WAIT => validation.add(name, "a `wait` is at most 30m"),
+            _ => {}
+        }
+    }
+    for limits in step.services.iter().filter(|it| it.errors_at_most.is_none() && it.unavailable_at_most.is_none()) {
+        validation.add(&limits.name, "the Service needs `errorsAtMost` or `unavailableAtMost`");
+    }
+}
+
+fn in_settings(fault: &Fault) -> Option<&'static str> {
+    let has_role = fault.targets().any(|target| !matches!(target, Target::One(_) | Target::All(_)));
+    let has_node = fault.targets().any(|target| matches!(target, Target::Node(_)));
+    match fault {
+        Fault::Calls(Calls { are: CallsAre::Delayed(by), .. }) if by.0.is_zero() || by.0 > LONGEST_DELAY => {
+            Some("a delay is from 1ms to 10m")
+        }
+        Fault::Calls(Calls { are: CallsAre::Lossy(share), .. }) if share.0 < 1.0 => Some("a loss is from 1% to 100%"),
+        _ if has_role && fault.whole_workloads().is_some() => {
+            Some("this fault hits whole workloads, so give only their names")
+        }
+        _ if has_node && fault.nodes().is_none() => Some("`node` is a target only for faults on nodes"),
+        _ => None,
+    }
+}
+
+fn in_timing(timed: &TimedFault) -> Option<&'static str> {
+    let timing = &timed.timing;
+    if timed.has_own_end() && !timed.fault.lasts() {
+        Some("this fault has nothing to heal, so it takes neither `for` nor `until`")
+    } else if timing.length.is_some() && timing.until.is_some() {
+        Some("a fault ends either after `for` or at `until`")
+    } else if timing.at_most.is_some() && timed.conditions().all(|condition| condition.workload().is_none()) {
+        Some("`atMost` limits the wait for `ready` or `new-primary`, and this fault has neither")
+    } else if [timing.plus, timing.length, timing.at_most].into_iter().flatten().any(|time| time.0 > LONGEST_WAIT) {
+        Some("a time is at most 30m")
+    } else {
+        None
+    }
+}
+
+fn same_pods(fault: &Fault) -> impl Iterator<Item = &String> {
+    fault.targets().filter_map(|target| if let Target::SamePod(id) = target { Some(id) } else { None })
+}
+
+fn in_references(step: &Step, index: usize) -> Option<String> {
+    let timed = &step.faults[index];
+    if let Some(id) = timed.timing.id.as_ref().filter(|id| step.position(id) != Some(index)) {
+        return Some(format!("two faults of the step have the id `{id}`"));
+    }
+    let awaited = timed.conditions().filter_map(|condition| match condition {
+        Condition::Began(id) | Condition::Ended(id) => Some(id),
+        Condition::Ready(_) | Condition::NewPrimary(_) => None,
+    });
+    if let Some(id) = awaited.chain(same_pods(&timed.fault)).find(|id| step.position(id).is_none()) {
+        return Some(format!("no fault of the step has the id `{id}`"));
+    }
+    if step.precedes(Began(index), Began(index)) || (timed.has_own_end() && step.precedes(Ended(index), Ended(index))) {
+        return Some(
+            "this fault waits for a moment that waits for it; one without `for` or `until` ends last".to_owned(),
+        );
+    }
+    let has_hit_pods =
+        |other: usize| step.faults[other].fault.pods().is_some() && step.precedes(Began(other), Began(index));
+    let id = same_pods(&timed.fault).find(|id| !step.position(id).is_some_and(has_hit_pods))?;
+    Some(format!("`same-pod` needs a fault that hits pods and begins earlier, unlike `{id}`"))
+}
+
+/// Why another fault of the step keeps this one from being injected.
+fn conflict(step: &Step, index: usize) -> Option<String> {
+    let fault = &step.faults[index].fault;
+    if fault.is_api_outage() && needs_api(step, index) {
+        return Some(
+            "nothing but `wait` can happen during `api-outage`: no other fault, condition or check".to_owned(),
+        );
+    }
+    let is_in_place =
+        |other: &usize| step.precedes(Began(*other), Began(index)) && !step.precedes(Ended(*other), Began(index));
+    let is_in_the_way = |other: &usize| {
+        let earlier = &step.faults[*other];
+        (earlier.fault.is_node_outage() || (earlier.fault.suspends() && fault.suspends()))
+            && shares_pods(earlier, fault)
+    };
+    let other = (0..step.faults.len()).filter(is_in_place).find(is_in_the_way)?;
+    Some(format!("its target is still down by fault {} of the step; begin it `after` that has `ended`", other + 1))
+}
+
+/// Whether the later fault certainly hits pods of the earlier one.
+fn shares_pods(earlier: &TimedFault, later: &Fault) -> bool {
+    let covers = |first: &Target, second: &Target| match first {
+        Target::All(name) => second.workload() == Some(name.as_str()),
+        Target::Pod(_) | Target::Node(_) => first == second,
+        _ => false,
+    };
+    let is_named = same_pods(later).any(|id| earlier.timing.id.as_ref() == Some(id));
+    let is_covered = earlier.fault.targets().any(|first| later.targets().any(|second| covers(first, second)));
+    is_named || (is_covered && later.pods().is_some())
+}
+
+/// Whether the step does anything but wait during the `outage`.
+fn needs_api(step: &Step, outage: usize) -> bool {
+    let is_apart = |other: usize| {
+        let is_brief = matches!(step.faults[other].fault, Fault::Kill(_) | Fault::Stop(_) | Fault::Restart(_));
+        let done = if is_brief { Began(other) } else { Ended(other) };
+        other == outage || step.precedes(done, Began(outage)) || step.precedes(Ended(outage), Began(other))
+    };
+    step.faults[outage].timing.until.is_some()
+        || !(0..step.faults.len()).all(is_apart)
+        || step.meanwhile.iter().any(|action| !matches!(action, Action::Wait(_)))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn experiments_that_cannot_be_run_are_refused() {
+        for (step, expected) in [
+            ("faults: [{kill: web}, dns-outage], meanwhile: [{wait: 5s}]", ""),
+            ("faults: [{calls: {from: web, to: web, are: {delayed: 1s}}}]", ""),
+            ("faults: [{calls: {from: web, to: web, are: refused}}, {kill: web}]", ""),
+            ("faults: [{kill: web}, {api-outage, id: a, for: 5s}, {hold: web, after: {ended: a}}]", ""),
+            ("faults: [{hold: web, until: {began: b}}, {kill: web, id: b, plus: 1s}]", ""),
+            ("faults: [{hold: web, id: a, for: 1s}, {hold: {same-pod: a}, after: {ended: a}}]", ""),
+            ("faults: [{hold: web, id: a}, {pause: {of: {same-pod: a}}}]", "still down by fault 1"),
+            ("faults: [{stop-node-of: {all: web}}, {kill: web}]", "still down by fault 1"),
+            ("faults: [{hold: web, id: a}, {kill: web, after: {ended: a}}]", "waits for a moment that waits for it"),
+            ("faults: [{kill: web, after: {began: b}}, {kill: web, id: b}]", "waits for a moment that waits for it"),
+            ("faults: [{kill: web, after: {began: a}}]", "no fault of the step has the id `a`"),
+            ("faults: [{kill: web, id: a}, {kill: web, id: a}]", "two faults"),
+            ("faults: [{dns-outage, id: a}, {kill: {same-pod: a}}]", "hits pods"),
+            ("faults: [{kill: web, for: 1s}]", "nothing to heal"),
+            ("faults: [{kill: web, aftr: {ready: web}}]", "aftr"),
+            ("faults: [{for: 1s}]", "names no fault"),
+            ("faults: [{restart: {primary: web}}]", "whole workloads"),
+            ("faults: [{kill: {node: a}}]", "faults on nodes"),
+            ("faults: []", "each with a fault"),
+            ("faults: [{calls: {from: web, to: web, are: {lossy: 0%}}}]", "from 1% to 100%"),
+            ("faults: [{kill: web}], meanwhile: [{test: smoke}]", "no test is called"),
+            ("faults: [api-outage, {kill: web}]", "no other fault"),
+            ("faults: [{kill: web}], services: [{name: web}]", "needs `errorsAtMost`"),
+        ] {
+            let text = format!(
+                "name: a\noverlays: {{a: {{path: a}}}}\npromises: [{{id: p, says: it lasts}}]\n\
+                 workloads: [{{name: web, kind: Deployment, namespace: shop, labels: {{app: web}}}}]\n\
+                 experiments: [{{name: one, promise: p, steps: [{{{step}}}]}}]"
+            );
+            let problems =
+                crate::registry::parse("system.yaml", &text).err().map(|it| it.to_string()).unwrap_or_default();
+            assert!(problems.contains(expected) && problems.is_empty() == expected.is_empty(), "{step}: {problems}");
+        }
+    }
+}
