@@ -80,6 +80,9 @@ records:
   - name: notes
     write: {post: 'http://web.pinboard.svc/cgi-bin/add', body: '{value}', id: body}
     read: {get: 'http://web.pinboard.svc/cgi-bin/get?{id}', value: body}
+    update: {post: 'http://web.pinboard.svc/cgi-bin/edit?{id}', body: '{previous} {value}'}
+    delete: {post: 'http://web.pinboard.svc/cgi-bin/remove?{id}'}
+    linearizable: true
     list: {get: 'http://web.pinboard.svc/cgi-bin/all'}
     writesPerSecond: 5
     promise: notes
@@ -104,6 +107,10 @@ experiments:
     steps:
       - faults: [{kill: web}]
         meanwhile: [{await-ready: {workload: web, within: 30s}}]
+      - faults:
+          - {calls: {from: web, to: redis, are: refused}, until: {began: crash}}
+          - {id: loss, kill: web}
+          - {id: crash, hold: {same-pod: loss}, for: 1s}
     promise: replacement
     overlays: [notes]
 

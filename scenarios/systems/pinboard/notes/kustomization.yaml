@@ -10,5 +10,7 @@ configMapGenerator:
     files:
       - add=add.sh
       - all=all.sh
+      - edit=edit.sh
       - get=get.sh
       - redis=redis.sh
+      - remove=remove.sh

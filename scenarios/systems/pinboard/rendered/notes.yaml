@@ -4,12 +4,14 @@
   "data": {
     "add": "#!/bin/busybox sh\n# Stores the body as a note, and answers with its id.\nread -r text\nread -r id < /proc/sys/kernel/random/uuid\n./redis HSET notes \"$id\" \"$text\" || exec printf 'Status: 503\\r\\n\\r\\n'\nprintf 'Status: 201\\r\\n\\r\\n%s\\n' \"$id\"\n",
     "all": "#!/bin/busybox sh\n# Answers with all notes, one a line.\ntexts=$(./redis HVALS notes) || exec printf 'Status: 503\\r\\n\\r\\n'\nprintf 'Status: 200\\r\\n\\r\\n%s\\n' \"$texts\"\n",
+    "edit": "#!/bin/busybox sh\n# The body has the present text of the note whose id is the query, and a new one. Redis compares and writes in one step.\nread -r old new\nswap=\"if redis.call('HGET', KEYS[1], ARGV[1]) ~= ARGV[2] then return '409' end\"\nswap=\"$swap redis.call('HSET', KEYS[1], ARGV[1], ARGV[3]) return '200'\"\nstatus=$(./redis EVAL \"\\\"$swap\\\"\" 1 notes \"$QUERY_STRING\" \"$old\" \"$new\") || status=503\nprintf 'Status: %s\\r\\n\\r\\n' \"$status\"\n",
     "get": "#!/bin/busybox sh\n# Answers with the note whose id is the query.\ntext=$(./redis HGET notes \"$QUERY_STRING\") || exec printf 'Status: 503\\r\\n\\r\\n'\n[ -n \"$text\" ] || exec printf 'Status: 404\\r\\n\\r\\n'\nprintf 'Status: 200\\r\\n\\r\\n%s\\n' \"$text\"\n",
-    "redis": "#!/bin/busybox sh\n# Sends one command to Redis, and prints the texts in its answer. It fails unless the answer is complete, and no error.\nprintf '%s\\r\\nQUIT\\r\\n' \"$*\" | timeout 3 nc redis 6379 |\n  awk '{ sub(/\\r/, \"\") } /^-/ { exit } /^\\+OK/ { ok = 1 } /^[^$*:+]/ { print } END { exit !ok }'\n"
+    "redis": "#!/bin/busybox sh\n# Sends one command to Redis, and prints the texts in its answer. It fails unless the answer is complete, and no error.\nprintf '%s\\r\\nQUIT\\r\\n' \"$*\" | timeout 3 nc redis 6379 |\n  awk '{ sub(/\\r/, \"\") } /^-/ { exit } /^\\+OK/ { ok = 1 } /^[^$*:+]/ { print } END { exit !ok }'\n",
+    "remove": "#!/bin/busybox sh\n# Deletes the note whose id is the query.\n./redis HDEL notes \"$QUERY_STRING\" || exec printf 'Status: 503\\r\\n\\r\\n'\nprintf 'Status: 200\\r\\n\\r\\n'\n"
   },
   "kind": "ConfigMap",
   "metadata": {
-    "name": "scripts-m8cbdhd9df",
+    "name": "scripts-6956d95m8c",
     "namespace": "pinboard"
   }
 }
@@ -136,7 +138,7 @@
           {
             "configMap": {
               "defaultMode": 365,
-              "name": "scripts-m8cbdhd9df"
+              "name": "scripts-6956d95m8c"
             },
             "name": "scripts"
           }
