@@ -117,12 +117,11 @@ impl Redactor {
     pub fn lines(&self, text: &str) -> String {
         let known = self.current();
         let without = |text: &str| known.without(text).into_owned();
-        let line = |line: &str| match (known.without(line), serde_json::from_str(line)) {
-            (Cow::Owned(_), Ok(mut value)) => {
-                object::each_string(&mut value, &without);
-                value.to_string()
-            }
-            (redacted, _) => redacted.into_owned(),
+        let line = |line: &str| {
+            let Cow::Owned(redacted) = known.without(line) else { return line.to_owned() };
+            let Ok(mut value) = serde_json::from_str::<Value>(line) else { return redacted };
+            object::each_string(&mut value, &without);
+            value.to_string()
         };
         text.lines().map(|text| line(text) + "\n").collect()
     }

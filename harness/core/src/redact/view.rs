@@ -22,8 +22,11 @@ struct Jump {
 type Step = (Vec<u8>, usize);
 
 impl View {
-    /// `None` if decoding changes nothing.
-    fn decode(text: &[u8], step: impl Fn(&[u8], usize) -> Option<Step>) -> Option<Self> {
+    /// `None` if decoding changes nothing. Every encoded part has one of the `marks`, which most texts lack.
+    fn decode(text: &[u8], marks: &[u8], step: impl Fn(&[u8], usize) -> Option<Step>) -> Option<Self> {
+        if !marks.iter().any(|mark| text.contains(mark)) {
+            return None;
+        }
         let mut view = Self { bytes: Vec::new(), jumps: Vec::new() };
         let mut copied = 0;
         let mut at = 0;
@@ -61,7 +64,7 @@ impl View {
 
 /// The text joined into one line, without line breaks, indentation and log timestamps.
 pub fn joined(text: &[u8]) -> Option<View> {
-    View::decode(text, |text, at| {
+    View::decode(text, b"\n", |text, at| {
         let is_end = text[at] == b'\n' || (text[at] == b'\r' && text.get(at + 1) == Some(&b'\n'));
         if !is_end {
             return None;
@@ -89,7 +92,7 @@ fn time(text: &[u8]) -> Option<usize> {
 
 /// The text without ANSI colour codes.
 pub fn without_colours(text: &[u8]) -> Option<View> {
-    View::decode(text, |text, at| {
+    View::decode(text, b"\x1b\\", |text, at| {
         let escapes: [&[u8]; 3] = [b"\x1b[", br"\u001b[", br"\x1b["];
         let escape = escapes.iter().find(|escape| text[at..].starts_with(escape))?;
         let set = &text[at + escape.len()..];
@@ -100,7 +103,7 @@ pub fn without_colours(text: &[u8]) -> Option<View> {
 
 /// Percent-encoding decoded.
 pub fn percent_decoded(text: &[u8]) -> Option<View> {
-    View::decode(text, |text, at| {
+    View::decode(text, b"%", |text, at| {
         let encoded = (text[at] == b'%').then(|| number(text.get(at + 1..at + 3)?, 16))??;
         Some((vec![u8::try_from(encoded).ok()?], 3))
     })
@@ -108,7 +111,7 @@ pub fn percent_decoded(text: &[u8]) -> Option<View> {
 
 /// Escapes of JSON decoded.
 pub fn unescaped(text: &[u8]) -> Option<View> {
-    View::decode(text, |text, at| {
+    View::decode(text, b"\\", |text, at| {
         if text[at] != b'\\' {
             return None;
         }
@@ -138,7 +141,7 @@ fn unicode(text: &[u8], at: usize) -> Option<Step> {
 /// Entities of HTML and XML decoded.
 pub fn without_entities(text: &[u8]) -> Option<View> {
     const NAMED: [(&[u8], u8); 5] = [(b"amp", b'&'), (b"lt", b'<'), (b"gt", b'>'), (b"quot", b'"'), (b"apos", b'\'')];
-    View::decode(text, |text, at| {
+    View::decode(text, b"&", |text, at| {
         if text[at] != b'&' {
             return None;
         }
