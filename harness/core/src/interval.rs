@@ -56,6 +56,8 @@ pub enum Impact {
     Killed,
     /// Its process was killed, and could not start until the fault was healed.
     KeptDown,
+    /// One of its processes stood still until the fault was healed.
+    Paused,
     /// Its node lost its power, and with it what was not synced to disk.
     PoweredOff,
     /// Its node was frozen or disconnected. Its processes went on afterwards.
@@ -69,7 +71,7 @@ pub enum Impact {
 impl Impact {
     /// Whether the pod serves nobody until the fault is healed.
     pub fn is_absence(self) -> bool {
-        matches!(self, Self::KeptDown | Self::PoweredOff | Self::Unreachable)
+        matches!(self, Self::KeptDown | Self::Paused | Self::PoweredOff | Self::Unreachable)
     }
 
     /// Whether the pod was hit only because of where it was placed.
@@ -88,6 +90,7 @@ impl Impact {
             Self::Stopped => "stopped",
             Self::Killed => "killed",
             Self::KeptDown => "kept down",
+            Self::Paused => "paused",
             Self::PoweredOff => "without power",
             Self::Unreachable => "unreachable",
             Self::Partitioned => "cut off",

@@ -37,7 +37,7 @@ check_kinds! {
     NO_JOB_DUPLICATED = "no-job-duplicated", "no job finishes twice or is rerun needlessly";
     NO_JOB_LOST = "no-job-lost", "every accepted job finishes";
     pub NO_UNKNOWN_VALUES = "no-unknown-values", "{subject} holds no value that no client wrote";
-    READS_CURRENT = "reads-current", "reads of {subject} see all previously acknowledged writes";
+    pub READS_CURRENT = "reads-current", "reads of {subject} see all previously acknowledged writes";
     pub READS_NEED_QUORUM = "reads-need-quorum", "{subject} answers no linearizable read{during}";
     RECORDS_CURRENT = "records-current", "no read of {subject} is stale";
     RECORDS_INTACT = "records-intact", "no record of {subject} has a wrong value";
@@ -255,11 +255,18 @@ fn failed_dump(history: &History) -> Option<String> {
 }
 
 /// The result for the keys that the client of a store has overwritten and deleted; `None` if it has none.
-pub(super) fn changed_keys(check: &crate::check::Check, client: &str, history: &History) -> Option<CheckResult> {
-    let report = shared::check(history, Consistency::Current);
+/// Reads are not called current if some times are `excused`: then there is only a broken result.
+pub(super) fn changed_keys(
+    check: &crate::check::Check,
+    client: &str,
+    history: &History,
+    excused: &[TimeWindow],
+) -> Option<CheckResult> {
+    let report = shared::check_outside(history, Consistency::Current, excused);
     let conclusion = Conclusion::new(&report.anomalies(), &report.insufficient);
     let keys = (report.created, "changed records of {subject}");
-    (report.created > 0).then(|| concluded(&check.named(READS_CURRENT), (history, client), conclusion, keys))
+    let result = concluded(&check.named(READS_CURRENT), (history, client), conclusion, keys);
+    (result.is_broken() || (report.created > 0 && excused.is_empty())).then_some(result)
 }
 
 impl Records {

@@ -1,6 +1,6 @@
 //! When the lost writes of a history were acknowledged, and which others survive around them.
 
-use gauntlet_histories::history::{Attempt, History, Operation};
+use gauntlet_histories::history::{Attempt, History, Observation, Operation};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -35,8 +35,7 @@ impl Loss {
         if last - first > LONGEST_US {
             return None;
         }
-        let others: Vec<u64> =
-            history.attempts.iter().filter_map(acknowledged_us).filter(|at| !lost.contains(at)).collect();
+        let others = others_us(history, &lost);
         let second = |at_us: u64| usize::try_from(at_us / 1_000_000 - first / 1_000_000).unwrap_or(0);
         let mut per_second = vec![0; second(last) + 1];
         lost_us.iter().for_each(|at| per_second[second(*at)] += 1);
@@ -55,14 +54,45 @@ impl Loss {
     }
 }
 
+/// When the writes were acknowledged that are not `lost`. A change of a shared record counts only if the final state
+/// has its value: a later change may hide its loss.
+fn others_us(history: &History, lost: &BTreeSet<u64>) -> Vec<u64> {
+    let mut kept: BTreeSet<&String> = BTreeSet::new();
+    for seen in &history.observations {
+        if let Observation::Shared { values, .. } = seen {
+            kept.extend(values);
+        }
+    }
+    let counts = |attempt: &&Attempt| match &attempt.op {
+        Operation::Shared { step, .. } => step.value().is_some_and(|value| kept.contains(value)),
+        _ => true,
+    };
+    history.attempts.iter().filter(counts).filter_map(acknowledged_us).filter(|at| !lost.contains(at)).collect()
+}
+
 /// When a write was acknowledged; `None` for other operations and outcomes.
 pub(super) fn acknowledged_us(attempt: &Attempt) -> Option<u64> {
-    let is_write = matches!(
-        attempt.op,
-        Operation::Write { .. }
-            | Operation::Publish { .. }
-            | Operation::WriteRecord { .. }
-            | Operation::JobSubmit { .. }
-    );
+    let is_write = attempt.op.is_write() || matches!(attempt.op, Operation::JobSubmit { .. });
     attempt.completed.filter(|_| is_write && attempt.is_ok()).map(|at| at.wall_us)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_histories::checkers::testing::attempt;
+    use gauntlet_histories::history::{Outcome, Step};
+
+    #[test]
+    fn a_shared_record_survives_a_loss_only_if_it_is_found_in_the_end() {
+        let create = |(name, at_us): (&str, u64)| {
+            let op = Operation::Shared { record: name.into(), step: Step::Create { value: name.into() } };
+            attempt(op, at_us, Some(at_us), Outcome::Ok, None)
+        };
+        let history = History {
+            attempts: [("kept", 1), ("deleted", 2), ("lost", 3)].map(create).into(),
+            observations: vec![Observation::Shared { record: "kept".into(), values: vec!["kept".into()] }],
+        };
+        let lost_us = acknowledged_us(&history.attempts[2]).unwrap();
+        assert_eq!(Loss::from_history(&history, &[lost_us]).unwrap().others_before, 1);
+    }
 }

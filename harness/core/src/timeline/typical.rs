@@ -18,8 +18,14 @@ pub fn typical_failure<'a>(attempts: impl IntoIterator<Item = &'a Attempt>) -> O
     Some(match first.op {
         // The errors of a contract's templates begin with the request.
         Operation::WriteRecord { .. } | Operation::ReadRecord { .. } | Operation::JobSubmit { .. } => error,
+        Operation::Shared { .. } if begins_with_request(&error) => error,
         _ => format!("{}: {error}", what(&first.op)),
     })
+}
+
+/// Shared records are those of an HTTP API or of a store.
+fn begins_with_request(error: &str) -> bool {
+    ["GET ", "POST ", "PUT ", "PATCH ", "DELETE "].iter().any(|method| error.starts_with(method))
 }
 
 /// The words of an error without ids, addresses and times. A number that may be an HTTP status stays.
@@ -34,16 +40,19 @@ fn kind(error: &str) -> Vec<&str> {
 mod tests {
     use super::*;
     use gauntlet_histories::checkers::testing::attempt;
-    use gauntlet_histories::history::Outcome;
+    use gauntlet_histories::history::{Outcome, Step};
 
     #[test]
     fn errors_that_differ_only_in_ids_are_of_one_kind() {
         let probe = Operation::HttpProbe { target: "http://web/".into() };
         let read = Operation::ReadRecord { value: "v".into() };
+        let delete = Operation::Shared { record: "k".into(), step: Step::Delete };
         for (op, errors, expected) in [
             (&probe, &[][..], None),
             (&probe, &["status 502", "status 503", "status 503"], Some("GET http://web/: status 503")),
             (&read, &["GET /a1 timed out", "GET /b2 got 500", "GET /c3 got 500"], Some("GET /b2 got 500")),
+            (&delete, &["DELETE /k got 500"], Some("DELETE /k got 500")),
+            (&delete, &["timed out"], Some("k: delete: timed out")),
         ] {
             let failed = attempt(op.clone(), 0, Some(1), Outcome::Failed, None);
             let with_error = |error: &&str| Attempt { error: Some((*error).into()), ..failed.clone() };

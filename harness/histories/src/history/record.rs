@@ -60,6 +60,17 @@ pub enum Operation {
     Connect { target: String },
 }
 
+impl Operation {
+    /// Whether it stores or deletes a key, a message or a record.
+    pub fn is_write(&self) -> bool {
+        match self {
+            Self::Write { .. } | Self::Publish { .. } | Self::WriteRecord { .. } => true,
+            Self::Shared { step, .. } => *step != Step::Read,
+            _ => false,
+        }
+    }
+}
+
 /// The system's response to a successful operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
@@ -269,4 +280,14 @@ pub enum Entry {
         at: Stamp,
         seen: Observation,
     },
+}
+
+impl Entry {
+    /// Its line in a history, with the line break. Here, the serializer is optimised in every profile.
+    ///
+    /// # Errors
+    /// It cannot be written as JSON.
+    pub fn line(&self) -> serde_json::Result<String> {
+        Ok(serde_json::to_string(self)? + "\n")
+    }
 }

@@ -3,10 +3,10 @@
 use super::tolerance::{LossWindows, Tolerance};
 use super::{Hit, Judgement, SETTLES_WITHIN_US, hits};
 use crate::checks::input::{Allowance, Consumer, Jobs, Messages, Model, Records, Revisions, Transactions, Writes};
-use crate::checks::load::{NO_UNKNOWN_VALUES, changed_keys};
+use crate::checks::load::{NO_UNKNOWN_VALUES, READS_CURRENT, changed_keys};
 use crate::duration::micros;
 use crate::interval::{FaultInterval, Impact, Target};
-use crate::{Check, CheckResult, check_kinds};
+use crate::{Check, CheckResult, Outcome, check_kinds};
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::History;
 use serde::{Deserialize, Serialize};
@@ -93,6 +93,16 @@ fn interruptions(judgement: &Judgement) -> Option<Vec<TimeWindow>> {
     (!windows.is_empty()).then_some(windows)
 }
 
+/// Registers and changed keys have one check of their reads, which gets the worse of their results.
+fn add_reads(results: &mut Vec<CheckResult>, new: CheckResult) {
+    let severity = |result: &CheckResult| (result.is_broken(), result.outcome != Outcome::Held);
+    match results.iter_mut().find(|result| result.check.is(READS_CURRENT)) {
+        Some(known) if severity(known) < severity(&new) => *known = new,
+        Some(_) => {}
+        None => results.push(new),
+    }
+}
+
 impl StoreData {
     /// Whether these faults may cost the store all its data, so that its durability is not judged.
     pub fn may_lose_all(&self, faults: &[FaultInterval]) -> bool {
@@ -119,7 +129,8 @@ impl StoreData {
         if let Some(share) = share.filter(|_| windows.unsynced.is_empty()) {
             check.promise.clone_from(&share.promise);
         }
-        let may_lose = windows != LossWindows::default();
+        let excused = [windows.tolerated.as_slice(), &windows.unsynced].concat();
+        let may_lose = !excused.is_empty();
         let writes = Writes {
             check: check.clone(),
             client: client.clone(),
@@ -129,14 +140,16 @@ impl StoreData {
             excused: windows.unsynced,
         };
         let mut results = writes.check(history);
-        // A loss of writes, whether it is allowed or already reported, also takes overwrites and deletes back.
-        if !may_lose && !results.iter().any(CheckResult::is_broken) {
-            results.extend(history.and_then(|history| changed_keys(&check, &client, history)));
-        }
+        // A loss of writes that is already reported also takes overwrites and deletes back.
+        let without_loss = history.filter(|_| !results.iter().any(CheckResult::is_broken));
+        let of_changes = without_loss.and_then(|history| changed_keys(&check, &client, history, &excused));
         match self.model {
             Model::Revisions => results.push(Revisions { check: check.named(REVISIONS_KEPT), client }.check(history)),
             Model::Transactions => results.extend(Transactions { check, client, may_lose }.check(history)),
             _ => {}
+        }
+        if let Some(result) = of_changes {
+            add_reads(&mut results, result);
         }
         results
     }

@@ -5,6 +5,7 @@ use crate::checks::input::{Allowance, Model};
 use crate::interval::Impact::{self, *};
 use crate::{Check, Outcome, names};
 use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::history::{Observation, Operation, Step};
 use serde_json::{Value, json};
 use std::ops::Range;
 use std::time::Duration;
@@ -74,18 +75,28 @@ fn replicated(alone_for: Option<u64>, percent: Option<f64>) -> Tolerance {
 
 /// The outcome of `acknowledged-writes` for the store `db`, if it has one.
 fn durability(tolerance: Tolerance, faults: Vec<FaultInterval>, lost: Range<u64>) -> Option<Outcome> {
+    outcomes("acknowledged-writes", Model::Writes, tolerance, faults, &history(0..0, lost)).pop()
+}
+
+/// The outcomes of the checks of this name for the store `db`.
+fn outcomes(
+    name: &str,
+    model: Model,
+    tolerance: Tolerance,
+    faults: Vec<FaultInterval>,
+    history: &History,
+) -> Vec<Outcome> {
     let store = StoreData {
         workload: "shop/db".to_owned(),
-        model: Model::Writes,
+        model,
         tolerance,
         confirms_by_replica: false,
         stream: String::new(),
         consumer: None,
     };
     let writer = Writer { check: Check::new("s", "c", "p"), client: "c".to_owned(), data: Data::Store(store.into()) };
-    let history = history(0..0, lost);
-    let results = Judgement { faults, writers: vec![writer], ..Judgement::default() }.check(|_| Some(&history));
-    results.iter().find(|result| result.check.id.name() == "acknowledged-writes").map(|result| result.outcome)
+    let results = Judgement { faults, writers: vec![writer], ..Judgement::default() }.check(|_| Some(history));
+    results.iter().filter(|result| result.check.id.name() == name).map(|result| result.outcome).collect()
 }
 
 const HELD: Option<Outcome> = Some(Outcome::Held);
@@ -115,6 +126,8 @@ fn an_asynchronous_store_may_lose_a_window_and_no_older_write() {
         (None, KeptDown, 1, 2..3, BROKEN),
         (None, KeptDown, 1, 150..151, BROKEN),
         (None, Unreachable, 1, 200..205, HELD),
+        (None, Impact::Paused, 1, 200..205, HELD),
+        (None, Impact::Paused, 1, 150..151, BROKEN),
         (None, Stopped, 1, 300..301, BROKEN),
         (None, Partitioned, 1, 100..200, HELD),
         (Some(10), Partitioned, 1, 100..110, HELD),
@@ -125,6 +138,30 @@ fn an_asynchronous_store_may_lose_a_window_and_no_older_write() {
     ] {
         let outcome = durability(replicated(alone_for, None), vec![fault("db", impact, pods, 3)], lost.clone());
         assert_eq!(outcome, expected, "{alone_for:?} {impact:?} {pods} {lost:?}");
+    }
+}
+
+#[test]
+fn a_deleted_key_may_return_only_if_a_write_of_that_time_may_be_lost() {
+    for (model, alone_for, deleted_at, returns, expected) in [
+        (Model::Writes, Some(0), 100, false, HELD),
+        (Model::Writes, Some(0), 100, true, BROKEN),
+        (Model::Writes, None, 100, true, None),
+        (Model::Writes, None, 50, true, BROKEN),
+        (Model::Revisions, Some(0), 100, true, BROKEN),
+        (Model::Transactions, Some(0), 100, true, BROKEN),
+    ] {
+        let mut history = history(0..0, 0..0);
+        for (at, step) in [(1, Step::Create { value: "v".into() }), (deleted_at, Step::Delete)] {
+            let mut change = history.attempts[at].clone();
+            change.op = Operation::Shared { record: "k".into(), step };
+            history.attempts.push(change);
+        }
+        let values = Vec::from_iter(returns.then(|| "v".to_owned()));
+        history.observations.push(Observation::Shared { record: "k".into(), values });
+        let faults = vec![fault("db", KeptDown, 1, 3)];
+        let found = outcomes("reads-current", model, replicated(alone_for, None), faults, &history);
+        assert_eq!(found, Vec::from_iter(expected), "{model:?} {alone_for:?} {deleted_at}");
     }
 }
 

@@ -107,7 +107,9 @@ impl Tolerance {
             (Persistence::SyncedWithin(_), _) => self.unsynced(hit).is_some_and(|time| time >= WRITTEN_BACK),
             (_, Impact::Partitioned) | (Persistence::AtStop, Impact::Stopped) => false,
             // A primary that returns empty before it is replaced empties its replicas too.
-            (_, Impact::KeptDown | Impact::Unreachable) => !is_replaced || self.is_beyond_failover(hit),
+            (_, Impact::KeptDown | Impact::Paused | Impact::Unreachable) => {
+                !is_replaced || self.is_beyond_failover(hit)
+            }
             _ => true,
         }
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::checkers::TimeWindow;
 use crate::checkers::anomaly::Evidence;
 use crate::checkers::order::Clock;
 use crate::history::{History, Observation, Operation, Reply, Step};
@@ -59,24 +60,27 @@ pub struct Life<'a> {
 }
 
 /// The shared records of a history, by their names.
-pub fn lives(history: &History) -> BTreeMap<&str, Life<'_>> {
+/// An operation that was under way at an `excused` time counts as unanswered.
+pub fn lives<'a>(history: &'a History, excused: &[TimeWindow]) -> BTreeMap<&'a str, Life<'a>> {
     let clock = Clock::new(history);
     let mut lives: BTreeMap<&str, Life<'_>> = BTreeMap::new();
     for attempt in &history.attempts {
         let Operation::Shared { record, step } = &attempt.op else { continue };
         let life = lives.entry(record).or_default();
+        let under_way = TimeWindow { from_us: attempt.invoked.wall_us, to_us: attempt.ended_us() };
+        let counts = !excused.iter().any(|window| window.overlaps(under_way));
         let event = Event {
             step,
             found: &[],
             began_us: clock.began(attempt),
-            ended_us: clock.succeeded(attempt),
+            ended_us: clock.succeeded(attempt).filter(|_| counts),
             wall_us: attempt.ended_us(),
         };
         if let Some(Reply::WriteRecord { id }) = &attempt.reply {
             life.id = Some(id);
         }
         match &attempt.reply {
-            Some(Reply::Values { values }) => life.reads.push(Event { found: values, ..event }),
+            Some(Reply::Values { values }) if counts => life.reads.push(Event { found: values, ..event }),
             _ if *step == Step::Read => {}
             // A server may make the change, and miss the record only when it tries again or prepares its response.
             Some(Reply::Gone) => life.changes.push(Event { ended_us: None, ..event }),

@@ -12,6 +12,7 @@ mod linear;
 #[cfg(test)]
 mod tests;
 
+use super::TimeWindow;
 use super::anomaly::{Anomaly, AnomalyKind, Found, Shortfall};
 use crate::history::{History, Step};
 use crate::item::Item;
@@ -46,9 +47,14 @@ pub struct Report {
 
 /// Judges every shared record.
 pub fn check(history: &History, consistency: Consistency) -> Report {
+    check_outside(history, consistency, &[])
+}
+
+/// As [`check`], for a store that may lose the changes of the `excused` times, and answer from an old copy in them.
+pub fn check_outside(history: &History, consistency: Consistency, excused: &[TimeWindow]) -> Report {
     let mut report = Report::default();
     let mut unread = 0;
-    for (name, life) in lives(history).iter().filter(|(_, life)| is_created(life)) {
+    for (name, life) in lives(history, excused).iter().filter(|(_, life)| is_created(life)) {
         report.created += 1;
         report.updated += u64::from(life.has_acknowledged(Step::is_cumulative));
         report.deleted += u64::from(life.has_acknowledged(|step| *step == Step::Delete));
@@ -72,7 +78,7 @@ pub struct Unsettled {
 /// The records that a client has to read in the end, or to read again.
 pub fn unsettled(history: &History) -> Vec<Unsettled> {
     let is_open = |life: &Life<'_>| life.final_read().is_none_or(|read| life.missed(read).is_some());
-    let open = lives(history).into_iter().filter(|(_, life)| is_created(life) && is_open(life));
+    let open = lives(history, &[]).into_iter().filter(|(_, life)| is_created(life) && is_open(life));
     let described = open.map(|(name, life)| Unsettled {
         record: name.to_owned(),
         id: life.id.unwrap_or(name).to_owned(),
