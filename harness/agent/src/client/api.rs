@@ -87,7 +87,8 @@ impl Api {
         let secret = |(name, variable): (&String, &String)| {
             Ok((name.clone(), env(variable).with_context(|| format!("the Secret has no value for {{{name}}}"))?))
         };
-        let values = config.secrets.iter().map(secret).collect::<Result<_>>()?;
+        let tokens = config.tokens.clone().into_iter().map(Ok);
+        let values = config.secrets.iter().map(secret).chain(tokens).collect::<Result<_>>()?;
         Ok(Self {
             kept: http_client::plain(|builder| common(builder).pool_idle_timeout(Duration::from_secs(1)))?,
             fresh: http_client::plain(|builder| common(builder).pool_max_idle_per_host(0))?,

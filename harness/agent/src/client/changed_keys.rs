@@ -1,6 +1,6 @@
 //! A worker for the clients of stores that creates keys, later overwrites or deletes each, and reads old ones.
 //!
-//! It reads only after a write has succeeded on the same connection, so that no replica answers.
+//! It reads only after a write has succeeded, so that no replica answers on a connection that is kept.
 
 use std::time::Duration;
 
@@ -14,7 +14,8 @@ use tokio_util::sync::CancellationToken;
 use super::recorder::{Completion, Recorder};
 
 /// Its keys begin with this, and have only letters, digits, `-` and `:`. So do its values.
-pub const PREFIX: &str = "changed:";
+/// Backups compare no such keys, since they change while a backup is taken.
+pub const PREFIX: &str = "gauntlet:changed:";
 
 /// Its number in the history, which no other worker has.
 const PROCESS: u32 = 1000;
@@ -31,7 +32,23 @@ pub trait Keys: Send {
     async fn apply(&mut self, key: &str, step: &Step) -> Completion;
 }
 
-/// Works until it is cancelled, with a pause after each operation.
+/// The SQL statement of a step, for a table with this column of keys and the column `value`.
+pub fn statement(table: &str, column: &str, key: &str, step: &Step) -> String {
+    match (step, step.value()) {
+        (Step::Read, _) => format!("SELECT value FROM {table} WHERE {column} = '{key}'"),
+        (Step::Create { value }, _) => format!("INSERT INTO {table} ({column}, value) VALUES ('{key}', '{value}')"),
+        (_, Some(value)) => format!("UPDATE {table} SET value = '{value}' WHERE {column} = '{key}'"),
+        (_, None) => format!("DELETE FROM {table} WHERE {column} = '{key}'"),
+    }
+}
+
+/// The reply to a step that has succeeded, and returned these values.
+pub fn reply(step: &Step, values: Vec<String>) -> Reply {
+    if *step == Step::Read { Reply::Values { values } } else { Reply::Committed }
+}
+
+/// Works until it is cancelled, with a pause after each operation. Scenarios wait for successes of every group of
+/// operations, so the pause should let this one keep up with the others.
 ///
 /// # Errors
 /// The history cannot be written.

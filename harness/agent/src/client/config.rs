@@ -88,6 +88,8 @@ pub struct ApiConfig {
     pub addresses: BTreeMap<String, IpAddr>,
     /// The environment variable that has the value of each placeholder.
     pub secrets: BTreeMap<String, String>,
+    /// The values of further placeholders, which are as secret.
+    pub tokens: BTreeMap<String, String>,
     pub headers: BTreeMap<String, String>,
     pub basic_auth: Option<String>,
     pub prepare: Vec<Request>,

@@ -6,23 +6,27 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use axum::extract::State;
+use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use clap::{Args, ValueEnum};
-use serde_json::json;
+use serde::Deserialize;
+use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
-use super::runner::Runner;
+use super::sessions::Sessions;
 use crate::{http_client, http_server, output};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ControlCommand {
+    /// Starts a session whose configuration is the first line of the input.
+    Open,
     Start,
     Stop,
     Verify,
+    Close,
     Status,
     History,
     Peers,
@@ -32,6 +36,9 @@ pub enum ControlCommand {
 pub struct ControlArgs {
     /// The command to send to the client.
     word: ControlCommand,
+    /// The name of the session.
+    #[arg(long, default_value = "")]
+    session: String,
     /// The address of the client's control API.
     #[arg(long, default_value = "127.0.0.1:7070")]
     addr: SocketAddr,
@@ -44,60 +51,81 @@ pub struct ControlArgs {
 ///
 /// # Errors
 /// The port is taken, or the listener breaks.
-pub async fn serve(address: SocketAddr, runner: Arc<Runner>, shutdown: CancellationToken) -> Result<()> {
+pub async fn serve(address: SocketAddr, sessions: Arc<Sessions>, shutdown: CancellationToken) -> Result<()> {
     let router = Router::new()
         .route("/start", post(start))
         .route("/stop", post(stop))
         .route("/verify", post(verify))
-        .route("/status", get(|State(runner): State<Arc<Runner>>| async move { Json(runner.status()) }))
+        .route("/close", post(close))
+        .route("/status", get(status))
         .route("/history", get(history))
         .route("/peers", get(peers))
-        .with_state(runner);
+        .with_state(sessions);
     http_server::serve(http_server::bind(address).await?, router, shutdown).await
 }
 
-async fn start(State(runner): State<Arc<Runner>>) -> Response {
-    let started = runner.start().await;
-    answer(&runner, started)
+#[derive(Deserialize)]
+struct Choice {
+    #[serde(default)]
+    session: String,
 }
 
-async fn stop(State(runner): State<Arc<Runner>>) -> Response {
-    runner.stop().await;
-    answer(&runner, Ok(()))
-}
+/// Why a command has failed.
+struct Refusal(anyhow::Error);
 
-async fn verify(State(runner): State<Arc<Runner>>) -> Response {
-    let verified = runner.verify().await;
-    answer(&runner, verified)
-}
-
-fn answer(runner: &Runner, outcome: Result<()>) -> Response {
-    match outcome {
-        Ok(()) => Json(runner.status()).into_response(),
-        Err(error) => {
-            let body = json!({"error": format!("{error:#}"), "status": runner.status()});
-            (StatusCode::SERVICE_UNAVAILABLE, Json(body)).into_response()
-        }
+impl From<anyhow::Error> for Refusal {
+    fn from(error: anyhow::Error) -> Self {
+        Self(error)
     }
 }
 
-async fn history(State(runner): State<Arc<Runner>>) -> Response {
-    match runner.history() {
-        Ok(text) => ([("content-type", "application/jsonl")], text).into_response(),
-        Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, format!("{error:#}\n")).into_response(),
+impl IntoResponse for Refusal {
+    fn into_response(self) -> Response {
+        (StatusCode::SERVICE_UNAVAILABLE, Json(json!({"error": format!("{:#}", self.0)}))).into_response()
     }
 }
 
-async fn peers(State(runner): State<Arc<Runner>>) -> Response {
-    match runner.peers().await {
-        Ok(peers) => Json(peers).into_response(),
-        Err(error) => (StatusCode::SERVICE_UNAVAILABLE, format!("{error:#}\n")).into_response(),
+type Answer = Result<Json<Value>, Refusal>;
+
+async fn start(sessions: State<Arc<Sessions>>, choice: Query<Choice>, config: String) -> Answer {
+    if !config.is_empty() {
+        let config = serde_json::from_str(&config).context("the configuration of the session is not valid")?;
+        sessions.open(&choice.session, &config).await?;
     }
+    sessions.get(&choice.session)?.start().await?;
+    status(sessions, choice).await
+}
+
+async fn stop(sessions: State<Arc<Sessions>>, choice: Query<Choice>) -> Answer {
+    sessions.get(&choice.session)?.stop().await;
+    status(sessions, choice).await
+}
+
+async fn verify(sessions: State<Arc<Sessions>>, choice: Query<Choice>) -> Answer {
+    sessions.get(&choice.session)?.verify().await?;
+    status(sessions, choice).await
+}
+
+async fn close(sessions: State<Arc<Sessions>>, choice: Query<Choice>) -> Result<(), Refusal> {
+    Ok(sessions.close(&choice.session).await?)
+}
+
+async fn status(sessions: State<Arc<Sessions>>, choice: Query<Choice>) -> Answer {
+    Ok(Json(sessions.get(&choice.session)?.status()))
+}
+
+async fn history(sessions: State<Arc<Sessions>>, choice: Query<Choice>) -> Result<Response, Refusal> {
+    Ok(([("content-type", "application/jsonl")], sessions.get(&choice.session)?.history()?).into_response())
+}
+
+async fn peers(sessions: State<Arc<Sessions>>, choice: Query<Choice>) -> Answer {
+    Ok(Json(sessions.peers(&choice.session).await?))
 }
 
 pub async fn send_command(args: ControlArgs) -> Result<ExitCode> {
     let (word, is_order) = match args.word {
-        ControlCommand::Start => ("start", true),
+        ControlCommand::Open | ControlCommand::Start => ("start", true),
+        ControlCommand::Close => ("close", true),
         ControlCommand::Stop => ("stop", true),
         ControlCommand::Verify => ("verify", true),
         ControlCommand::Status => ("status", false),
@@ -105,8 +133,12 @@ pub async fn send_command(args: ControlArgs) -> Result<ExitCode> {
         ControlCommand::Peers => ("peers", false),
     };
     let client = http_client::plain(|builder| builder.timeout(Duration::from_secs(args.timeout)))?;
-    let url = format!("http://{}/{word}", args.addr);
-    let request = if is_order { client.post(&url) } else { client.get(&url) };
+    let url = format!("http://{}/{word}?session={}", args.addr, args.session);
+    let mut config = String::new();
+    if args.word == ControlCommand::Open {
+        std::io::stdin().read_line(&mut config).context("the configuration could not be read")?;
+    }
+    let request = if is_order { client.post(&url).body(config) } else { client.get(&url) };
     let answer = request.send().await.with_context(|| format!("no client answers at {}", args.addr))?;
     let agreed = answer.status().is_success();
     let body = answer.text().await.context("the client's response could not be read")?;

@@ -2,14 +2,15 @@
 //!
 //! `agent client pipeline|records|services|STORE`. Servers and credentials come from the same environment
 //! variables that the system's services use (`REDIS_URL`, `PGHOST`, `NATS_URL`, …; see [`crate::stores`]).
-//! The configuration is JSON ([`Config`]) from `--config FILE` or `GAUNTLET_CLIENT_CONFIG`. Each
-//! operation is written to the history file before it is sent. Stdout carries a best-effort copy, which may lag or
-//! break.
+//! A client has *sessions*, each with a configuration ([`Config`]) and a history. One from `--config FILE` or
+//! `GAUNTLET_CLIENT_CONFIG` is the session without a name. Each operation is written to the history file before it is
+//! sent. Stdout carries a best-effort copy, which may lag or break.
 //!
-//! A client is `idle`, `running`, `stopped`, `verifying` or `verified`. Control ([`control`]) is HTTP on port 7070:
-//! `POST /start` (responds once the system is reachable), `POST /stop`, `POST /verify` (reads the final state back),
-//! `GET /status`, `GET /history` (JSON lines), `GET /peers` (for stores with voting peers). `agent control COMMAND`
-//! sends the same requests through exec. SIGTERM stops the client, prints a summary and exits with 0.
+//! A session is `idle`, `running`, `stopped`, `verifying` or `verified`. Control ([`control`]) is HTTP on port 7070,
+//! with `?session=NAME`: `POST /start` (opens the session if the body is a configuration, and responds once the system
+//! is reachable), `POST /stop`, `POST /verify` (reads the final state back), `POST /close`, `GET /status`,
+//! `GET /history` (JSON lines), `GET /peers` (for stores with voting peers). `agent control COMMAND` sends the same
+//! requests through exec. SIGTERM stops the client, prints a summary of each session and exits with 0.
 
 mod api;
 pub(crate) mod changed_keys;
@@ -24,6 +25,7 @@ pub(crate) mod recorder;
 mod records;
 mod runner;
 mod services;
+mod sessions;
 mod store_clients;
 mod streams;
 
@@ -45,7 +47,7 @@ pub use control::ControlArgs;
 use crate::settings::env;
 use crate::{lifecycle, output};
 use recorder::Recorder;
-use runner::Runner;
+use sessions::Sessions;
 
 /// The workers of a running client. A worker returns an error only if it cannot record any more.
 pub(crate) type Workers = JoinSet<Result<()>>;
@@ -77,7 +79,7 @@ pub(crate) const OTHER_KINDS: &[&str] = &["pipeline", "records", "services"];
 pub struct ClientArgs {
     /// `pipeline`, `records`, `services`, or the protocol of a store.
     kind: String,
-    /// A JSON configuration file. Without it, GAUNTLET_CLIENT_CONFIG or the defaults are used.
+    /// A JSON configuration file. Without it and GAUNTLET_CLIENT_CONFIG, no session is open at first.
     #[arg(long)]
     config: Option<PathBuf>,
 }
@@ -88,28 +90,30 @@ pub struct ClientArgs {
 /// Bad configuration, a port that is taken, or a history that cannot be written.
 pub(crate) async fn run(args: ClientArgs, store_client: fn(&str, &Config) -> Result<Arc<dyn Client>>) -> Result<()> {
     let config = read_config(args.config)?;
-    let recorder = Arc::new(Recorder::create(&config.history_dir, &config.client, config.stream)?);
-    let client: Arc<dyn Client> = match args.kind.as_str() {
-        "pipeline" => Arc::new(pipeline::PipelineClient::new(&config)?),
-        "records" => Arc::new(records::RecordsClient::new(&config)?),
-        "services" => Arc::new(services::ServicesClient::new(&config)?),
-        store => store_client(store, &config)?,
-    };
+    let sessions = Arc::new(Sessions::new(Box::new(move |config| match args.kind.as_str() {
+        "pipeline" => Ok(Arc::new(pipeline::PipelineClient::new(config)?)),
+        "records" => Ok(Arc::new(records::RecordsClient::new(config)?)),
+        "services" => Ok(Arc::new(services::ServicesClient::new(config)?)),
+        store => store_client(store, config),
+    })));
     let shutdown = lifecycle::shutdown_on_signal()?;
-    let runner = Arc::new(Runner::new(client, recorder, &config));
-    if config.autostart {
-        let starting = runner.clone();
-        tokio::spawn(async move {
-            if let Err(error) = starting.start().await {
-                tracing::error!("the client did not start: {error:#}");
-            }
-        });
+    if let Some(config) = &config {
+        let runner = sessions.open("", config).await?;
+        if config.autostart {
+            tokio::spawn(async move {
+                if let Err(error) = runner.start().await {
+                    tracing::error!("the client did not start: {error:#}");
+                }
+            });
+        }
     }
-    let served = control::serve(config.control, runner.clone(), shutdown).await;
-    runner.stop().await;
-    // Stdout may be closed. The history file is authoritative.
-    if let Err(error) = output::line(serde_json::json!({"summary": runner.status()})) {
-        tracing::warn!("{error:#}");
+    let served = control::serve(config.unwrap_or_default().control, sessions.clone(), shutdown).await;
+    for runner in sessions.runners() {
+        runner.stop().await;
+        // Stdout may be closed. The history file is authoritative.
+        if let Err(error) = output::line(serde_json::json!({"summary": runner.status()})) {
+            tracing::warn!("{error:#}");
+        }
     }
     served
 }
@@ -122,14 +126,17 @@ pub async fn send_command(args: ControlArgs) -> Result<ExitCode> {
     control::send_command(args).await
 }
 
-fn read_config(path: Option<PathBuf>) -> Result<Config> {
+fn read_config(path: Option<PathBuf>) -> Result<Option<Config>> {
     let (text, origin) = match path {
         Some(path) => {
             let text =
                 std::fs::read_to_string(&path).with_context(|| format!("{} could not be read", path.display()))?;
             (text, path.display().to_string())
         }
-        None => (env("GAUNTLET_CLIENT_CONFIG").unwrap_or_else(|| "{}".into()), "GAUNTLET_CLIENT_CONFIG".into()),
+        None => match env("GAUNTLET_CLIENT_CONFIG") {
+            Some(text) => (text, "GAUNTLET_CLIENT_CONFIG".into()),
+            None => return Ok(None),
+        },
     };
     serde_json::from_str(&text).with_context(|| format!("{origin} is not a valid client configuration"))
 }

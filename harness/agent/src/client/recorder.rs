@@ -175,6 +175,29 @@ impl Recorder {
     /// # Errors
     /// A file that cannot be read.
     pub fn text(&self) -> Result<String> {
+        let mut text = String::new();
+        for path in self.files()? {
+            let part =
+                std::fs::read_to_string(&path).with_context(|| format!("{} could not be read", path.display()))?;
+            // Drop a partial last line left by a killed process.
+            let whole = part.rfind('\n').map_or(0, |end| end + 1);
+            text.push_str(&part[..whole]);
+        }
+        Ok(text)
+    }
+
+    /// Deletes all of that.
+    ///
+    /// # Errors
+    /// A file cannot be deleted.
+    pub fn delete(&self) -> Result<()> {
+        for path in self.files()? {
+            std::fs::remove_file(&path).with_context(|| format!("{} could not be deleted", path.display()))?;
+        }
+        Ok(())
+    }
+
+    fn files(&self) -> Result<Vec<PathBuf>> {
         let mut paths = Vec::new();
         let unreadable = || format!("{} could not be read", self.folder.display());
         for entry in std::fs::read_dir(&self.folder).with_context(unreadable)? {
@@ -184,15 +207,7 @@ impl Recorder {
             }
         }
         paths.sort();
-        let mut text = String::new();
-        for path in paths {
-            let part =
-                std::fs::read_to_string(&path).with_context(|| format!("{} could not be read", path.display()))?;
-            // Drop a partial last line left by a killed process.
-            let whole = part.rfind('\n').map_or(0, |end| end + 1);
-            text.push_str(&part[..whole]);
-        }
-        Ok(text)
+        Ok(paths)
     }
 
     /// [`Recorder::text`], parsed.
@@ -229,8 +244,7 @@ impl Recorder {
     }
 
     fn write(&self, entry: &Entry) -> Result<()> {
-        let mut line = serde_json::to_string(entry).context("a record cannot be written as JSON")?;
-        line.push('\n');
+        let line = entry.line().context("a record cannot be written as JSON")?;
         let mut guard = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         let file = guard.as_mut().context("the history could not be written before and is closed")?;
         if let Err(error) = file.write_all(line.as_bytes()) {

@@ -1,4 +1,4 @@
-//! The phases of a client.
+//! The phases of a session.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -149,6 +149,12 @@ impl Runner {
     /// A file that cannot be read.
     pub fn history(&self) -> Result<String> {
         self.recorder.text()
+    }
+
+    /// # Errors
+    /// A file cannot be deleted.
+    pub fn delete_history(&self) -> Result<()> {
+        self.recorder.delete()
     }
 
     fn error(&self) -> Option<String> {

@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::Duration;
 
-use crate::{AGENT, PROGRAM};
+use crate::{AGENT, PROGRAM, assert_changes_kept};
 use gauntlet_core::dataset::revisions::RevisionsDump;
 use gauntlet_histories::checkers::Conclusion;
 use gauntlet_histories::checkers::{revisions, writes};
@@ -34,6 +34,7 @@ fn without_a_quorum_nothing_is_acknowledged_and_everything_is_kept() {
     client.await_ok(50, Duration::from_secs(30));
     let history = client.verified_history();
     assert_eq!(writes::check(&history, NEEDS).conclude(0.0), Conclusion::Clean);
+    assert_changes_kept(&history);
     assert_eq!(revisions::check(&history, 100).conclude(), Conclusion::Clean);
 }
 

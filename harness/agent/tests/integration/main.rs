@@ -12,10 +12,18 @@ mod redis;
 mod services;
 mod tools;
 
+use gauntlet_histories::checkers::shared::{self, Consistency};
+use gauntlet_histories::history::History;
 use test_servers::agent::Agent;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_gauntlet-agent");
 const AGENT: Agent = Agent(PROGRAM);
+
+/// The client of a store has deleted keys, and all its reads of changed keys were current.
+fn assert_changes_kept(history: &History) {
+    let report = shared::check(history, Consistency::Current);
+    assert!(report.deleted > 0 && report.anomalies().is_empty() && report.insufficient.is_empty(), "{report:?}");
+}
 
 fn main() -> std::process::ExitCode {
     live_test::run([

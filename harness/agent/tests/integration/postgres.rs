@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::Duration;
 
-use crate::{AGENT, PROGRAM};
+use crate::{AGENT, PROGRAM, assert_changes_kept};
 use gauntlet_core::dataset::tables::TablesDump;
 use gauntlet_histories::checkers::writes::{Needs, check};
 use gauntlet_histories::checkers::{Conclusion, registers, transfers};
@@ -24,6 +24,7 @@ fn killed_database_keeps_committed_writes() {
     let report = check(&history, NEEDS);
     assert_eq!(report.conclude(0.0), Conclusion::Clean, "{report:?}");
     assert!(report.failed + report.unknown > 0, "no operation failed while the server was down");
+    assert_changes_kept(&history);
     assert_eq!(registers::check(&history, 10).conclude(), Conclusion::Clean);
     assert_eq!(transfers::check(&history, 10).conclude(), Conclusion::Clean);
 }

@@ -1,9 +1,11 @@
 //! Runs the Redis client against real servers and checks its history.
 
+use gauntlet_histories::history::OperationGroup;
 use std::time::Duration;
 
-use crate::AGENT;
+use crate::{AGENT, assert_changes_kept};
 use gauntlet_histories::checkers::availability;
+use gauntlet_histories::checkers::shared::{self, Consistency};
 use gauntlet_histories::checkers::writes::{Needs, check};
 use gauntlet_histories::checkers::{Anomaly, Conclusion, Shortfall};
 use serde_json::json;
@@ -31,8 +33,9 @@ fn failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard() {
     let to = history.attempts.last().unwrap().invoked.wall_us;
     let availability = availability::check(&history, from, to, 100, |_| true);
     assert!(availability.insufficient.is_empty(), "{:?}", availability.insufficient);
-    assert_eq!(availability.groups.len(), 3);
-    let mut gaps: Vec<_> = availability.groups.values().map(|group| group.longest_gap.length_us() / 1000).collect();
+    assert_eq!(availability.groups.len(), 4, "three shards, and the changed keys");
+    let shards = availability.groups.iter().filter(|(name, _)| matches!(name, OperationGroup::Shard(_)));
+    let mut gaps: Vec<_> = shards.map(|(_, group)| group.longest_gap.length_us() / 1000).collect();
     gaps.sort_unstable();
     // A failure is not detected before the node timeout (1 s here) has passed.
     assert!((1000..15_000).contains(&gaps[2]), "longest gaps per shard in ms: {gaps:?}");
@@ -134,6 +137,27 @@ fn keys_of_an_earlier_client_are_not_phantoms_but_unknown_keys_are() {
     assert!(matches!(&report.phantoms[..], [Anomaly::Phantom { .. }]), "{report:?}");
 }
 
+fn changed_keys_of_a_cluster_are_current() {
+    require(&["redis-server", "redis-cli"]);
+    let cluster = Cluster::start(3, 0, false);
+    let client = AGENT.client("redis", &cluster.env(), json!({}));
+    client.await_ok(100, Duration::from_secs(20));
+    assert_changes_kept(&client.verified_history());
+}
+
+fn keys_that_get_their_first_values_back_are_stale_or_undeleted() {
+    require(&["redis-server", "redis-cli"]);
+    let redis = Single::start();
+    let client = AGENT.client("redis", &redis.env(), json!({}));
+    client.await_ok(100, Duration::from_secs(20));
+    for number in [0, 1] {
+        let key = format!("gauntlet:changed:{}:{number}", client.status()["client"].as_str().unwrap());
+        assert_eq!(redis.cli(&["SET", &key, &key]).trim(), "OK");
+    }
+    let report = shared::check(&client.verified_history(), Consistency::Current);
+    assert_eq!([report.stale.anomalies.len(), report.undeleted.anomalies.len()], [1, 1], "{report:?}");
+}
+
 fn unreadable_final_state_is_not_data_loss() {
     require(&["redis-server"]);
     let mut redis = Single::start();
@@ -159,6 +183,8 @@ pub fn tests() -> Vec<live_test::Test> {
         data_loss_on_primary_is_detected,
         single_server_client_exits_on_sigterm_with_a_summary,
         keys_of_an_earlier_client_are_not_phantoms_but_unknown_keys_are,
+        changed_keys_of_a_cluster_are_current,
+        keys_that_get_their_first_values_back_are_stale_or_undeleted,
         unreadable_final_state_is_not_data_loss,
     ]
 }

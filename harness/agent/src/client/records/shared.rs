@@ -20,8 +20,9 @@ use crate::client::recorder::{Completion, Recorder};
 /// Of so many turns, one creates a record and one has a race. The others read, so that none is without a request.
 const TURNS_PER_RACE: usize = 5;
 
-/// So many records wait, so that changes are tried also while none can be created.
-const RESERVE: usize = 4;
+/// So many records wait, so that changes are tried also while none can be created. The time between races then
+/// doubles, so that the reserve lasts as long as 256 races usually do.
+const RESERVE: usize = 10;
 
 /// The races in turn: the number of updates, and whether there is a delete.
 const RACES: [(usize, bool); 4] = [(3, false), (0, true), (3, false), (1, true)];
@@ -32,6 +33,8 @@ pub struct Pool {
     waiting: VecDeque<Shared>,
     changed: Vec<Shared>,
     races: usize,
+    /// The turns for a race since a record was last added.
+    without_supply: usize,
 }
 
 #[derive(Clone)]
@@ -57,11 +60,23 @@ enum Task {
 }
 
 impl Pool {
+    fn add(&mut self, shared: Shared) {
+        self.waiting.push_back(shared);
+        self.without_supply = 0;
+    }
+
+    /// Counts a turn for a race, and says whether a record is spent on it.
+    fn may_race(&mut self) -> bool {
+        let earlier = self.without_supply;
+        self.without_supply += 1;
+        earlier == 0 || earlier.is_power_of_two() || self.waiting.is_empty()
+    }
+
     fn task(&mut self, turn: usize) -> Task {
         let task = match turn % TURNS_PER_RACE {
             0 => None,
             1 if self.waiting.len() < RESERVE => None,
-            3 => self.waiting.pop_front().map(|shared| Task::Race(shared, self.races)),
+            3 if self.may_race() => self.waiting.pop_front().map(|shared| Task::Race(shared, self.races)),
             _ => any_of(&self.changed).or(self.waiting.back()).cloned().map(Task::Read),
         };
         self.races += usize::from(matches!(task, Some(Task::Race(..))));
@@ -102,8 +117,9 @@ impl RecordsClient {
         };
         recorder.complete(number, Completion::ok(Reply::WriteRecord { id: shared.record.id.clone() }))?;
         sleep(self.visible_within).await;
-        let saved = self.look(recorder, &shared).await?;
-        self.pool().waiting.extend(saved.map(|saved| Shared { saved, ..shared }));
+        if let Some(saved) = self.look(recorder, &shared).await? {
+            self.pool().add(Shared { saved, ..shared });
+        }
         Ok(())
     }
 
@@ -200,5 +216,31 @@ impl RecordsClient {
             saved.insert(name.clone(), self.api.part(read, &own, &response, part)?);
         }
         Ok((values, Some(saved)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The rounds of turns that have a race.
+    fn races(pool: &mut Pool, rounds: usize, can_create: bool) -> Vec<usize> {
+        let mut races = Vec::new();
+        for turn in 0..rounds * TURNS_PER_RACE {
+            match pool.task(turn) {
+                Task::Create if can_create => pool.add(Shared::new(Record::new())),
+                Task::Race(..) => races.push(turn / TURNS_PER_RACE),
+                _ => {}
+            }
+        }
+        races
+    }
+
+    #[test]
+    fn races_go_on_through_a_long_outage_and_regain_their_rate_after_it() {
+        let mut pool = Pool::default();
+        assert_eq!(races(&mut pool, 20, true).len(), 20);
+        assert_eq!(races(&mut pool, 300, false), [0, 1, 3, 7, 15, 31, 63, 127, 255]);
+        assert_eq!(races(&mut pool, 3, true), [0, 1, 2]);
     }
 }

@@ -1,5 +1,5 @@
 //! The etcd client: writes each key once, reads it immediately from another member, and reads all keys back at the
-//! end.
+//! end. Another worker overwrites, deletes and reads keys of its own.
 //!
 //! Reads are linearizable, so neither writes nor reads succeed without a quorum.
 
@@ -9,10 +9,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
-use gauntlet_histories::history::{Operation, OperationGroup, Reply};
+use gauntlet_histories::history::{Operation, OperationGroup, Reply, Step};
 use serde_json::Value;
 use tokio_util::sync::CancellationToken;
 
+use crate::client::changed_keys::{self, Keys};
 use crate::client::config::Config;
 use crate::client::recorder::{Completion, Recorder};
 use crate::client::{Client, Workers};
@@ -63,14 +64,21 @@ impl Client for EtcdClient {
             let writer = Writer { client: self.clone(), recorder: recorder.clone(), process, member: process as usize };
             workers.spawn(writer.run(running.clone()));
         }
+        workers.spawn(async move {
+            let keys = EtcdKeys { link: &self.link, member: WORKERS as usize };
+            changed_keys::work(keys, "etcd", &recorder, self.pause / WORKERS, running).await
+        });
         Ok(workers)
     }
 
     /// Reads back every key, and deletes them.
     async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
         read_back::values(recorder, self.verify_timeout, || self.values()).await?;
-        if let Err(failure) = self.link.delete(&self.prefix).await {
-            tracing::warn!("the keys could not be deleted: {failure}");
+        changed_keys::read_back(EtcdKeys { link: &self.link, member: 0 }, recorder, self.verify_timeout).await?;
+        for prefix in [self.prefix.clone(), format!("{}{}", changed_keys::PREFIX, self.prefix)] {
+            if let Err(failure) = self.link.delete(&prefix).await {
+                tracing::warn!("the keys could not be deleted: {failure}");
+            }
         }
         Ok(())
     }
@@ -117,6 +125,25 @@ impl Writer {
             tokio::time::sleep(self.client.pause).await;
         }
         Ok(())
+    }
+}
+
+/// The worker that changes keys stays with a member until that fails.
+struct EtcdKeys<'a> {
+    link: &'a EtcdLink,
+    member: usize,
+}
+
+#[async_trait]
+impl Keys for EtcdKeys<'_> {
+    async fn apply(&mut self, key: &str, step: &Step) -> Completion {
+        let answer = match (step, step.value()) {
+            (Step::Read, _) => self.link.value(self.member, key).await,
+            (_, Some(value)) => self.link.put(self.member, key, value.as_bytes()).await.map(|_| None),
+            (_, None) => self.link.delete_key(self.member, key).await.map(|()| None),
+        };
+        self.member += usize::from(answer.is_err());
+        completion(answer, |found| changed_keys::reply(step, Vec::from_iter(found)))
     }
 }
 

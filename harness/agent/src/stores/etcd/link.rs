@@ -202,6 +202,25 @@ impl EtcdLink {
         Ok(range.kvs.first().map(|pair| pair.mod_revision))
     }
 
+    /// The value of a key, if there is one, by a linearizable read of one member.
+    ///
+    /// # Errors
+    /// As [`Self::revision`].
+    pub async fn value(&self, member: usize, key: &str) -> Result<Option<String>, Failure> {
+        let mut range: Range = self.post(member, "kv/range", &json!({"key": STANDARD.encode(key)})).await?;
+        let Some(pair) = range.kvs.pop() else { return Ok(None) };
+        let found = pair.decoded().map_err(|error| Failure::Unknown(format!("etcd sent invalid base64: {error}")))?;
+        Ok(Some(String::from_utf8_lossy(&found.value).into_owned()))
+    }
+
+    /// Deletes a key through one member.
+    ///
+    /// # Errors
+    /// The deletion was not acknowledged.
+    pub async fn delete_key(&self, member: usize, key: &str) -> Result<(), Failure> {
+        self.post::<Done>(member, "kv/deleterange", &json!({"key": STANDARD.encode(key)})).await.map(drop)
+    }
+
     /// All keys that begin with `prefix`, which is not empty, by linearizable reads.
     ///
     /// # Errors

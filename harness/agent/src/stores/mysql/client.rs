@@ -103,7 +103,12 @@ impl MysqlClient {
     }
 
     /// Keeps the connection only after a success: a new one may reach another server.
-    async fn execute(&self, kept: &mut Option<Conn>, statement: &str, reply: fn(Vec<String>) -> Reply) -> Completion {
+    async fn execute(
+        &self,
+        kept: &mut Option<Conn>,
+        statement: &str,
+        reply: impl FnOnce(Vec<String>) -> Reply,
+    ) -> Completion {
         let mut connection = match kept.take() {
             Some(connection) => connection,
             None => match self.server.connect().await {
@@ -138,17 +143,8 @@ struct Rows<'a> {
 #[async_trait]
 impl Keys for Rows<'_> {
     async fn apply(&mut self, key: &str, step: &Step) -> Completion {
-        let table = &self.client.table;
-        let statement = match (step, step.value()) {
-            (Step::Read, _) => {
-                let select = format!("SELECT value FROM {table} WHERE name = '{key}'");
-                return self.client.execute(&mut self.kept, &select, |values| Reply::Values { values }).await;
-            }
-            (Step::Create { value }, _) => format!("INSERT INTO {table} (name, value) VALUES ('{key}', '{value}')"),
-            (_, Some(value)) => format!("UPDATE {table} SET value = '{value}' WHERE name = '{key}'"),
-            (_, None) => format!("DELETE FROM {table} WHERE name = '{key}'"),
-        };
-        self.client.execute(&mut self.kept, &statement, |_| Reply::Committed).await
+        let statement = changed_keys::statement(&self.client.table, "name", key, step);
+        self.client.execute(&mut self.kept, &statement, |values| changed_keys::reply(step, values)).await
     }
 }
 
@@ -164,7 +160,8 @@ impl Client for MysqlClient {
         let mut workers: Workers =
             (0..WORKERS).map(|process| self.clone().write(recorder.clone(), process, running.clone())).collect();
         workers.spawn(async move {
-            changed_keys::work(Rows { client: &self, kept: None }, "mysql", &recorder, self.pause, running).await
+            changed_keys::work(Rows { client: &self, kept: None }, "mysql", &recorder, self.pause / WORKERS, running)
+                .await
         });
         Ok(workers)
     }

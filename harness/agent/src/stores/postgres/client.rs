@@ -6,10 +6,12 @@
 //!
 //! - [`registers`]: values that are overwritten repeatedly and read concurrently
 //! - [`accounts`]: transfers between accounts whose sum is constant
+//! - [`rows`]: rows that are overwritten, deleted and read
 //! - [`session`]: the connection of a worker
 
 mod accounts;
 mod registers;
+mod rows;
 mod session;
 
 use crate::client::read_back::{self, Values};
@@ -28,11 +30,12 @@ use tokio_util::sync::CancellationToken;
 
 use crate::client::config::Config;
 use crate::client::recorder::{Completion, Recorder};
-use crate::client::{Client, Workers};
+use crate::client::{Client, Workers, changed_keys};
 use crate::lifecycle;
 use crate::stores::postgres::link::{self, with_cause};
 use accounts::{ACCOUNTS, AccountWorker, BALANCE};
 use registers::RegisterWorker;
+use rows::Rows;
 use session::Session;
 
 /// Number of transfer workers. More than one, so that they contend for locks.
@@ -44,7 +47,7 @@ pub struct PostgresConfig {
     /// The table for inserted rows: created if missing, and dropped after it is read back. Lowercase letters, digits
     /// and `_`. Also the name prefix of the other tables.
     pub table: String,
-    /// Concurrent inserts: one per worker, each on its own connection. Three more workers run all other operations.
+    /// Concurrent inserts: one per worker, each on its own connection. Further workers run all other operations.
     pub workers: u32,
 }
 
@@ -101,10 +104,12 @@ impl PostgresClient {
         link::connect(&self.connection).await
     }
 
-    /// All rows of the table. A missing table counts as empty.
+    /// The rows that were only inserted. A missing table counts as empty.
     async fn rows(&self) -> Result<Values> {
         let connection = self.connect().await.map_err(with_cause)?;
-        let answer = match connection.simple_query(&format!("SELECT key, value FROM {}", self.config.table)).await {
+        let table = &self.config.table;
+        let select = format!("SELECT key, value FROM {table} WHERE key NOT LIKE '{}%'", changed_keys::PREFIX);
+        let answer = match connection.simple_query(&select).await {
             Err(error) if error.code() == Some(&SqlState::UNDEFINED_TABLE) => return Ok(Values::new()),
             answer => answer.map_err(with_cause)?,
         };
@@ -142,20 +147,23 @@ impl Client for PostgresClient {
         let mut workers = Workers::new();
         let rows = self.config.workers;
         for process in 0..rows {
-            let session = Session::new(self.clone());
-            let writer = Writer { client: self.clone(), recorder: recorder.clone(), process, session };
+            let writer = Writer { client: self.clone(), recorder: recorder.clone(), process };
             workers.spawn(writer.run(running.clone()));
         }
         workers.spawn(RegisterWorker::new(&self, &recorder, rows).run([rows, rows + 1], running.clone()));
         for process in rows + 2..rows + 2 + ACCOUNT_WORKERS {
             workers.spawn(AccountWorker::new(&self, &recorder, process).run(running.clone()));
         }
+        workers.spawn(
+            async move { changed_keys::work(Rows::new(&self), "postgres", &recorder, self.pause, running).await },
+        );
         Ok(workers)
     }
 
     /// Reads back every row, and drops the tables.
     async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
         read_back::values(recorder, self.verify_timeout, || self.rows()).await?;
+        changed_keys::read_back(Rows::new(self), recorder, self.verify_timeout).await?;
         if let Err(error) = self.drop_tables().await {
             tracing::warn!("table {} and its related tables could not be dropped: {error:#}", self.config.table);
         }
@@ -168,12 +176,12 @@ struct Writer {
     client: Arc<PostgresClient>,
     recorder: Arc<Recorder>,
     process: u32,
-    session: Session,
 }
 
 impl Writer {
-    async fn run(mut self, running: CancellationToken) -> Result<()> {
+    async fn run(self, running: CancellationToken) -> Result<()> {
         let group = OperationGroup::writes("postgres");
+        let mut session = Session::new(&self.client);
         let mut written = 0_u64;
         while !running.is_cancelled() {
             written += 1;
@@ -181,21 +189,21 @@ impl Writer {
             let value = format!("v:{key}");
             let op = Operation::Write { key: key.clone(), value: value.clone(), wait: None };
             let id = self.recorder.invoke(self.process, &group, op)?;
-            let completion = self.insert(&key, &value).await;
+            let completion = self.insert(&mut session, &key, &value).await;
             self.recorder.complete(id, completion)?;
             tokio::time::sleep(self.client.pause).await;
         }
         Ok(())
     }
 
-    async fn insert(&mut self, key: &str, value: &str) -> Completion {
-        let connection = match self.session.take().await {
+    async fn insert(&self, session: &mut Session<'_>, key: &str, value: &str) -> Completion {
+        let connection = match session.take().await {
             Ok(connection) => connection,
             Err(completion) => return completion,
         };
         // Key and value contain only letters, digits, `-` and `:`.
         let insert = format!("INSERT INTO {} (key, value) VALUES ('{key}', '{value}')", self.client.config.table);
         let answer = timeout(self.client.op_timeout, connection.batch_execute(&insert)).await;
-        self.session.finish(connection, answer.map(|answer| answer.map(|()| Reply::Committed))).await
+        session.finish(connection, answer.map(|answer| answer.map(|()| Reply::Committed))).await
     }
 }

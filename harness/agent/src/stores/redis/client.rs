@@ -1,7 +1,7 @@
 //! The Redis client: writes unique values to unique keys on every shard of a Redis Cluster, or on a single server.
 //!
 //! Each shard has its own workers, so that a failed shard does not block measuring the others. Plain writes and writes
-//! followed by `WAIT` use separate workers.
+//! followed by `WAIT` use separate workers. One more worker overwrites, deletes and reads keys on all shards.
 
 use async_trait::async_trait;
 use serde::Deserialize;
@@ -11,9 +11,10 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use gauntlet_histories::history::{Operation, OperationGroup, Outcome, Reply, SLOTS, slot_of};
 use redis::aio::{ConnectionLike, MultiplexedConnection};
-use redis::{ErrorKind, Pipeline, RedisError, RedisResult, ServerErrorKind, Value};
+use redis::{Pipeline, RedisResult, Value};
 use tokio_util::sync::CancellationToken;
 
+use super::attempt::{Attempt, REDIRECTS, refused};
 use super::keys::RedisKeys;
 use super::read_back;
 use super::router::Router;
@@ -24,16 +25,13 @@ use crate::lifecycle;
 use crate::settings::env;
 use crate::stores::redis::link::{RedisSettings, Timeouts};
 
-/// Maximum number of redirects per write.
-const REDIRECTS: u32 = 3;
-
 /// Sentinel asks a primary for its replicas every 10 s, and cannot promote one that it does not know yet.
 const DISCOVERED_WITHIN: Duration = Duration::from_secs(25);
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct RedisConfig {
-    /// Prefix of all keys.
+    /// Prefix of the keys that are written once.
     pub prefix: String,
     /// Workers per shard that write without `WAIT`.
     pub plain_workers: u32,
@@ -42,20 +40,11 @@ pub struct RedisConfig {
     /// The replica count and the timeout of `WAIT`.
     pub wait_replicas: u32,
     pub wait_ms: u64,
-    /// Whether a further worker overwrites, deletes and reads keys. Only for a single server.
-    pub changes_keys: bool,
 }
 
 impl Default for RedisConfig {
     fn default() -> Self {
-        Self {
-            prefix: "gauntlet".into(),
-            plain_workers: 1,
-            wait_workers: 1,
-            wait_replicas: 1,
-            wait_ms: 500,
-            changes_keys: false,
-        }
+        Self { prefix: "gauntlet".into(), plain_workers: 1, wait_workers: 1, wait_replicas: 1, wait_ms: 500 }
     }
 }
 
@@ -142,23 +131,17 @@ impl Client for RedisClient {
                 }
             }
         }
-        if self.config.changes_keys {
-            workers.spawn(async move {
-                let keys = RedisKeys::new(&self.router, &self.config.prefix);
-                changed_keys::work(keys, "redis", &recorder, self.pause, running).await
-            });
-        }
+        let pause = self.pause / (self.config.plain_workers + self.config.wait_workers).max(1);
+        workers.spawn(async move {
+            changed_keys::work(RedisKeys::new(&self.router), "redis", &recorder, pause, running).await
+        });
         Ok(workers)
     }
 
     /// Reads back every key that was ever written.
     async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
         read_back::dump(&self.router, &self.config.prefix, recorder, self.verify_timeout).await?;
-        if self.config.changes_keys {
-            let keys = RedisKeys::new(&self.router, &self.config.prefix);
-            changed_keys::read_back(keys, recorder, self.verify_timeout).await?;
-        }
-        Ok(())
+        changed_keys::read_back(RedisKeys::new(&self.router), recorder, self.verify_timeout).await
     }
 }
 
@@ -256,11 +239,6 @@ impl Writer {
     }
 }
 
-enum Attempt {
-    Done(Completion),
-    Moved(String),
-}
-
 /// Maps the replies to `SET` and the optional `WAIT` to an outcome.
 fn judge(values: Vec<Value>) -> Attempt {
     let mut values = values.into_iter().map(Value::extract_error);
@@ -274,15 +252,6 @@ fn judge(values: Vec<Value>) -> Attempt {
         }
         Some(Err(error)) => refused(&error),
         other => Attempt::Done(Completion::unknown(format!("redis answered {}", shape(other.as_ref())))),
-    }
-}
-
-fn refused(error: &RedisError) -> Attempt {
-    match (error.kind(), error.redirect_node()) {
-        (ErrorKind::Server(ServerErrorKind::Moved), Some((node, _))) => Attempt::Moved(node.to_owned()),
-        // The server rejected the write.
-        (ErrorKind::Server(_) | ErrorKind::Extension, _) => Attempt::Done(Completion::failed(error.to_string())),
-        _ => Attempt::Done(Completion::unknown(error.to_string())),
     }
 }
 

@@ -1,52 +1,74 @@
-//! The connection of the worker that overwrites, deletes and reads keys of a single Redis.
+//! The connections of the worker that overwrites, deletes and reads keys, each on the primary that owns it.
 
-use anyhow::{Context, Result};
+use std::collections::HashMap;
+
+use anyhow::Result;
 use async_trait::async_trait;
-use gauntlet_histories::history::{Reply, Step};
+use gauntlet_histories::history::{Outcome, Step, slot_of};
 use redis::aio::MultiplexedConnection;
 
+use super::attempt::{Attempt, REDIRECTS, refused};
 use super::router::Router;
-use crate::client::changed_keys::Keys;
+use crate::client::changed_keys::{self, Keys};
 use crate::client::recorder::Completion;
 
 pub struct RedisKeys<'a> {
     router: &'a Router,
-    prefix: &'a str,
-    kept: Option<MultiplexedConnection>,
+    /// By node.
+    kept: HashMap<String, MultiplexedConnection>,
 }
 
 impl<'a> RedisKeys<'a> {
-    pub fn new(router: &'a Router, prefix: &'a str) -> Self {
-        Self { router, prefix, kept: None }
+    pub fn new(router: &'a Router) -> Self {
+        Self { router, kept: HashMap::new() }
     }
 
-    async fn connection(&mut self) -> Result<MultiplexedConnection> {
-        match self.kept.take() {
-            Some(connection) => Ok(connection),
-            None => self.router.connect(&self.router.owner(0).context("no server is known")?).await,
+    async fn connection(&mut self, node: &str) -> Result<MultiplexedConnection> {
+        if let Some(connection) = self.kept.remove(node) {
+            return Ok(connection);
         }
+        // The connection to a former primary may be dead by the time at which it is one again.
+        let map = self.router.map();
+        self.kept.retain(|known, _| map.ranges.iter().any(|range| range.owner == *known));
+        self.router.connect(node).await
     }
-}
 
-#[async_trait]
-impl Keys for RedisKeys<'_> {
-    async fn apply(&mut self, key: &str, step: &Step) -> Completion {
-        let mut connection = match self.connection().await {
+    async fn attempt(&mut self, node: String, key: &str, step: &Step) -> Attempt {
+        let mut connection = match self.connection(&node).await {
             Ok(connection) => connection,
-            Err(error) => return Completion::failed(format!("{error:#}")),
+            Err(error) => return Attempt::Done(Completion::failed(format!("{error:#}"))),
         };
         let mut command = redis::cmd(match step {
             Step::Read => "GET",
             Step::Delete => "DEL",
             _ => "SET",
         });
-        command.arg(format!("{}:{key}", self.prefix)).arg(step.value());
-        let reply = match command.query_async::<Option<String>>(&mut connection).await {
-            Ok(found) if *step == Step::Read => Reply::Values { values: Vec::from_iter(found) },
-            Ok(_) => Reply::Committed,
-            Err(error) => return Completion::unknown(error.to_string()),
+        command.arg(key).arg(step.value());
+        let attempt = match command.query_async::<Option<String>>(&mut connection).await {
+            Ok(found) => Attempt::Done(Completion::ok(changed_keys::reply(step, Vec::from_iter(found)))),
+            Err(error) => refused(&error),
         };
-        self.kept = Some(connection);
-        Completion::ok(reply)
+        if !matches!(attempt, Attempt::Done(Completion { outcome: Outcome::Unknown, .. })) {
+            self.kept.insert(node, connection);
+        }
+        attempt
+    }
+}
+
+#[async_trait]
+impl Keys for RedisKeys<'_> {
+    async fn apply(&mut self, key: &str, step: &Step) -> Completion {
+        let slot = slot_of(key);
+        let Some(mut node) = self.router.owner(slot) else {
+            return Completion::failed(format!("no node owns slot {slot}"));
+        };
+        // The writers of each shard meet the same failures, and have the router refreshed.
+        for _ in 0..=REDIRECTS {
+            match self.attempt(node, key, step).await {
+                Attempt::Done(completion) => return completion,
+                Attempt::Moved(to) => node = to,
+            }
+        }
+        Completion::failed(format!("redirected more than {REDIRECTS} times"))
     }
 }

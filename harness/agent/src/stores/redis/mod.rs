@@ -1,5 +1,6 @@
 //! The client of a Redis or a Redis Cluster, and its test dataset.
 
+mod attempt;
 mod client;
 mod cluster_view;
 mod dataset;

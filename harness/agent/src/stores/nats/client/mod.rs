@@ -37,11 +37,13 @@ pub struct NatsConfig {
     /// A durable consumer, created if missing, that fetches and acknowledges every message. If unset, nothing is
     /// consumed.
     pub consumer: Option<String>,
+    /// The servers in the order in which they are tried. By default that of `NATS_URL`.
+    pub order: Vec<String>,
 }
 
 impl Default for NatsConfig {
     fn default() -> Self {
-        Self { stream: "GAUNTLET".into(), subject: "gauntlet.data".into(), workers: 4, consumer: None }
+        Self { stream: "GAUNTLET".into(), subject: "gauntlet.data".into(), workers: 4, consumer: None, order: vec![] }
     }
 }
 
@@ -61,8 +63,10 @@ impl NatsClient {
     /// The settings are invalid.
     pub fn new(config: &Config) -> Result<Self> {
         let own: NatsConfig = config.store()?;
+        let mut settings = NatsSettings::from_env(env)?;
+        settings.servers.sort_by_key(|server| own.order.iter().position(|it| it == server));
         Ok(Self {
-            settings: NatsSettings::from_env(env)?,
+            settings,
             config: own,
             pause: config.pause(),
             op_timeout: config.op_timeout(),

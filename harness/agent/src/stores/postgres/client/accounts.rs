@@ -31,7 +31,6 @@ pub struct AccountWorker {
     client: Arc<PostgresClient>,
     recorder: Arc<Recorder>,
     process: u32,
-    session: Session,
 }
 
 /// A transfer between two different accounts.
@@ -53,12 +52,12 @@ impl Transfer {
 
 impl AccountWorker {
     pub fn new(client: &Arc<PostgresClient>, recorder: &Arc<Recorder>, process: u32) -> Self {
-        let session = Session::new(client.clone());
-        Self { client: client.clone(), recorder: recorder.clone(), process, session }
+        Self { client: client.clone(), recorder: recorder.clone(), process }
     }
 
-    pub async fn run(mut self, running: CancellationToken) -> Result<()> {
+    pub async fn run(self, running: CancellationToken) -> Result<()> {
         let transactions = OperationGroup::transactions("postgres");
+        let mut session = Session::new(&self.client);
         let mut count = 0_u32;
         let expected = i64::from(ACCOUNTS) * BALANCE;
         while !running.is_cancelled() {
@@ -67,36 +66,36 @@ impl AccountWorker {
             let Transfer { from, to, amount } = transfer;
             let op = Operation::Transfer { from, to, amount };
             let id = self.recorder.invoke(self.process, &transactions, op)?;
-            let completion = self.transfer(transfer).await;
+            let completion = self.transfer(&mut session, transfer).await;
             self.recorder.complete(id, completion)?;
 
             let id = self.recorder.invoke(self.process, &transactions, Operation::Total { expected })?;
-            let completion = self.total().await;
+            let completion = self.total(&mut session).await;
             self.recorder.complete(id, completion)?;
             tokio::time::sleep(self.client.pause).await;
         }
         Ok(())
     }
 
-    async fn transfer(&mut self, transfer: Transfer) -> Completion {
-        let connection = match self.session.take().await {
+    async fn transfer(&self, session: &mut Session<'_>, transfer: Transfer) -> Completion {
+        let connection = match session.take().await {
             Ok(connection) => connection,
             Err(completion) => return completion,
         };
         let table = format!("{}_accounts", self.client.config.table);
         let answer = timeout(self.client.op_timeout, carry_out(&connection, &table, transfer)).await;
-        self.session.finish(connection, answer.map(|answer| answer.map(|()| Reply::Committed))).await
+        session.finish(connection, answer.map(|answer| answer.map(|()| Reply::Committed))).await
     }
 
-    async fn total(&mut self) -> Completion {
-        let connection = match self.session.take().await {
+    async fn total(&self, session: &mut Session<'_>) -> Completion {
+        let connection = match session.take().await {
             Ok(connection) => connection,
             Err(completion) => return completion,
         };
         let sum = format!("SELECT coalesce(sum(balance), 0) FROM {}_accounts", self.client.config.table);
         let answer = timeout(self.client.op_timeout, number(&connection, &sum)).await;
         let reply = |total: Option<i64>| Reply::Total { total: total.unwrap_or_default() };
-        self.session.finish(connection, answer.map(|answer| answer.map(reply))).await
+        session.finish(connection, answer.map(|answer| answer.map(reply))).await
     }
 }
 

@@ -38,7 +38,7 @@ impl RegisterWorker {
 
     async fn write_on(&self, process: u32, running: &CancellationToken) -> Result<()> {
         let group = OperationGroup::writes("postgres");
-        let mut session = Session::new(self.client.clone());
+        let mut session = Session::new(&self.client);
         let mut version = 0_u64;
         while !running.is_cancelled() {
             version += 1;
@@ -53,7 +53,7 @@ impl RegisterWorker {
 
     async fn read_on(&self, process: u32, running: &CancellationToken) -> Result<()> {
         let group = OperationGroup::reads("postgres");
-        let mut session = Session::new(self.client.clone());
+        let mut session = Session::new(&self.client);
         let mut reads = 0_u64;
         while !running.is_cancelled() {
             reads += 1;
@@ -69,7 +69,7 @@ impl RegisterWorker {
         Ok(())
     }
 
-    async fn write(&self, session: &mut Session, version: u64) -> Completion {
+    async fn write(&self, session: &mut Session<'_>, version: u64) -> Completion {
         let connection = match session.take().await {
             Ok(connection) => connection,
             Err(completion) => return completion,
@@ -85,7 +85,7 @@ impl RegisterWorker {
         session.finish(connection, answer.map(|answer| answer.map(|()| Reply::Committed))).await
     }
 
-    async fn read(&self, session: &mut Session) -> Completion {
+    async fn read(&self, session: &mut Session<'_>) -> Completion {
         let connection = match session.take().await {
             Ok(connection) => connection,
             Err(completion) => return completion,

@@ -1,7 +1,5 @@
 //! One worker's connection, reopened when it is lost or reaches a replica. Also maps responses to operation outcomes.
 
-use std::sync::Arc;
-
 use gauntlet_histories::history::Reply;
 use tokio::time::error::Elapsed;
 use tokio::time::timeout;
@@ -12,14 +10,14 @@ use super::PostgresClient;
 use crate::client::recorder::Completion;
 use crate::stores::postgres::link::with_cause;
 
-pub struct Session {
-    client: Arc<PostgresClient>,
+pub struct Session<'a> {
+    client: &'a PostgresClient,
     connection: Option<Connection>,
     has_logged_in: bool,
 }
 
-impl Session {
-    pub fn new(client: Arc<PostgresClient>) -> Self {
+impl<'a> Session<'a> {
+    pub fn new(client: &'a PostgresClient) -> Self {
         Self { client, connection: None, has_logged_in: false }
     }
 

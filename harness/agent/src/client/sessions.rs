@@ -1,0 +1,111 @@
+//! The sessions of a client. Each has its own configuration, connections and history.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use anyhow::{Context, Result};
+
+use super::Client;
+use super::config::Config;
+use super::recorder::Recorder;
+use super::runner::Runner;
+
+/// Makes the client of a session.
+pub type Factory = Box<dyn Fn(&Config) -> Result<Arc<dyn Client>> + Send + Sync>;
+
+/// The open sessions, by name.
+pub struct Sessions {
+    factory: Factory,
+    open: Mutex<BTreeMap<String, Arc<Runner>>>,
+}
+
+impl Sessions {
+    pub fn new(factory: Factory) -> Self {
+        Self { factory, open: Mutex::default() }
+    }
+
+    /// Opens an idle session, in place of one with the same name.
+    ///
+    /// # Errors
+    /// The configuration is invalid, or the history cannot be written.
+    pub async fn open(&self, name: &str, config: &Config) -> Result<Arc<Runner>> {
+        self.close(name).await?;
+        let recorder = Recorder::create(&config.history_dir, &config.client, config.stream)?;
+        let runner = Arc::new(Runner::new((self.factory)(config)?, Arc::new(recorder), config));
+        self.all().insert(name.to_owned(), runner.clone());
+        Ok(runner)
+    }
+
+    /// # Errors
+    /// It is not open.
+    pub fn get(&self, name: &str) -> Result<Arc<Runner>> {
+        let runner = self.all().get(name).cloned();
+        runner.with_context(|| format!("no session {name:?} is open: the client may have been restarted"))
+    }
+
+    /// Stops a session, if it is open, and deletes its history.
+    ///
+    /// # Errors
+    /// The history cannot be deleted.
+    pub async fn close(&self, name: &str) -> Result<()> {
+        let Some(runner) = self.all().remove(name) else { return Ok(()) };
+        runner.stop().await;
+        runner.delete_history()
+    }
+
+    /// The store's view of its peers. Without a name, no session has to be open.
+    ///
+    /// # Errors
+    /// The store does not respond, or has no voting peers.
+    pub async fn peers(&self, name: &str) -> Result<serde_json::Value> {
+        match self.get(name) {
+            Err(_) if name.is_empty() => (self.factory)(&Config::default())?.peers().await,
+            runner => runner?.peers().await,
+        }
+    }
+
+    pub fn runners(&self) -> Vec<Arc<Runner>> {
+        self.all().values().cloned().collect()
+    }
+
+    fn all(&self) -> MutexGuard<'_, BTreeMap<String, Arc<Runner>>> {
+        self.open.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::client::Workers;
+    use gauntlet_histories::history::{Operation, OperationGroup};
+    use std::time::Duration;
+    use tokio_util::sync::CancellationToken;
+
+    struct OneOperation;
+
+    #[async_trait::async_trait]
+    impl Client for OneOperation {
+        async fn start(self: Arc<Self>, recorder: Arc<Recorder>, _: CancellationToken, _: Duration) -> Result<Workers> {
+            recorder.invoke(0, &OperationGroup::Service("web".into()), Operation::JobSubmit { name: "a".into() })?;
+            Ok(Workers::new())
+        }
+
+        async fn verify(&self, _: &Arc<Recorder>) -> Result<()> {
+            Ok(())
+        }
+    }
+
+    #[tokio::test]
+    async fn a_session_has_only_its_own_operations_and_leaves_none_behind() {
+        let folder = tempfile::tempdir().unwrap();
+        let sessions = Sessions::new(Box::new(|_| Ok(Arc::new(OneOperation))));
+        for name in ["a", "b", "a"] {
+            let config = Config { history_dir: folder.path().join(name), stream: false, ..Config::default() };
+            sessions.open(name, &config).await.unwrap().start().await.unwrap();
+        }
+        sessions.close("b").await.unwrap();
+        assert_eq!(sessions.get("a").unwrap().history().unwrap().lines().count(), 1);
+        assert!(sessions.get("b").is_err());
+        assert_eq!(std::fs::read_dir(folder.path().join("b")).unwrap().count(), 0);
+    }
+}

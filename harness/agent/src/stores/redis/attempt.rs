@@ -1,0 +1,24 @@
+//! What became of a command that was sent to one node.
+
+use redis::{ErrorKind, RedisError, ServerErrorKind};
+
+use crate::client::recorder::Completion;
+
+/// Maximum number of redirects per operation.
+pub const REDIRECTS: u32 = 3;
+
+pub enum Attempt {
+    Done(Completion),
+    /// With the node that owns the key.
+    Moved(String),
+}
+
+/// The attempt that has ended in this error.
+pub fn refused(error: &RedisError) -> Attempt {
+    match (error.kind(), error.redirect_node()) {
+        (ErrorKind::Server(ServerErrorKind::Moved), Some((node, _))) => Attempt::Moved(node.to_owned()),
+        // The server rejected the command.
+        (ErrorKind::Server(_) | ErrorKind::Extension, _) => Attempt::Done(Completion::failed(error.to_string())),
+        _ => Attempt::Done(Completion::unknown(error.to_string())),
+    }
+}
