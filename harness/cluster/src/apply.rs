@@ -375,9 +375,15 @@ fn passes_within(why: &str) -> Option<Duration> {
 /// The cluster's kinds cannot be listed.
 pub async fn api_of(access: &Access, object: &Value) -> Result<Option<Api<DynamicObject>>, Error> {
     let kinds = access.kinds().await.with_context(|| "cannot list the kinds of the cluster")?;
-    let Ok((resource, capabilities)) = resolve(&kinds, object) else { return Ok(None) };
-    let namespace = object["metadata"]["namespace"].as_str();
-    Ok(Some(api_for(access, &resource, namespace, capabilities.scope == Scope::Namespaced)))
+    Ok(api_among(access, &kinds, object))
+}
+
+/// As [`api_of`], for a caller that has listed the kinds.
+pub fn api_among(access: &Access, kinds: &Discovery, object: &Value) -> Option<Api<DynamicObject>> {
+    let (resource, capabilities) = resolve(kinds, object).ok()?;
+    let is_namespaced = capabilities.scope == Scope::Namespaced;
+    let namespace = object["metadata"]["namespace"].as_str().filter(|_| is_namespaced);
+    Some(api_for(access, &resource, namespace, is_namespaced))
 }
 
 pub(crate) fn api_for(

@@ -68,6 +68,22 @@ pub async fn exec_read_only(
     within(deadline, place, command, asking).await
 }
 
+/// As [`exec`], with one line of input.
+///
+/// # Errors
+/// As [`exec`].
+pub async fn exec_with_line(
+    access: &Access,
+    place: ContainerRef<'_>,
+    command: &[&str],
+    line: &str,
+    deadline: Duration,
+) -> Result<Output, Error> {
+    let input = format!("{line}\n");
+    let once = async { run(access, place, command, Some(&input)).await.map_err(Interrupted::why) };
+    within(deadline, place, command, once).await
+}
+
 /// As [`exec`], with a secret in a variable of the command. The secret is sent as input,
 /// which no audit log or list of processes shows. The container needs a shell.
 ///

@@ -32,6 +32,17 @@ impl<E> TimedOut<E> {
             message: waiting.timeout_message(),
         }
     }
+
+    /// The same for a wait in several parts, which took this time in all.
+    #[must_use]
+    pub fn in_all(self, time: Duration) -> Self
+    where
+        E: Display,
+    {
+        let mut waiting = Waiting::start(&self.awaited, time, &crate::progress::Quiet);
+        waiting.seen(&self.last_seen.to_string());
+        Self::new(&waiting, self.last_seen)
+    }
 }
 
 impl<E: Display> TimedOut<E> {

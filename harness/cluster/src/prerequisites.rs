@@ -61,6 +61,21 @@ pub fn crds_and_claims(deployment: Deployment<'_>, folder: &Path) -> Result<Vec<
     Ok(objects)
 }
 
+/// What decides the prerequisites, without the values that are generated. It has the literal values of Secrets.
+///
+/// # Errors
+/// A file that cannot be read.
+pub fn described(deployment: Deployment<'_>, folder: &Path) -> Result<Vec<Value>, Error> {
+    let mut all = [crds_and_claims(deployment, folder)?, namespaces(deployment)].concat();
+    all.extend(deployment.contract.prerequisites.authorities.iter().map(|it| json!([*it.name, it.common_name])));
+    all.extend(deployment.secrets().map(|it| json!([*it.namespace, *it.name, format!("{:?}", it.values)])));
+    all.extend(deployment.certificates().map(|it| {
+        let contents = format!("{:?}", (&it.common_name, &it.dns_names, &it.usage, &it.keys));
+        json!([*it.namespace, *it.secret, *it.authority, contents])
+    }));
+    Ok(all)
+}
+
 fn definitions(deployment: Deployment<'_>, folder: &Path) -> Result<Vec<Value>, Error> {
     let mut all = Vec::new();
     for file in &deployment.contract.prerequisites.crds {

@@ -4,6 +4,7 @@
 //! `{"ok":…}` with what was asked for, or `{"error":"…"}`. A connection may send several requests, one after the other.
 //! [`Client`] speaks it.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -11,6 +12,7 @@ use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
 use embedded_apimachinery::delays::Delay;
+use embedded_images::Image;
 use embedded_node::agent::load::Load;
 use embedded_node::image::{Catalogue, LateImages};
 use embedded_node::runtime::written::WrittenFile;
@@ -48,7 +50,7 @@ pub struct Kill {
 }
 
 /// A request to a cluster's server.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "op", rename_all = "kebab-case")]
 pub enum Request {
     /// How the cluster is reached; the reply is a [`ClusterInfo`].
@@ -75,6 +77,8 @@ pub enum Request {
     FillVolume { volume: String, is_full: bool },
     /// The reply is the number of bytes that can still be written to a PersistentVolume.
     VolumeRoom { volume: String },
+    /// Writes all data of PersistentVolumes to disk, so that a power cut does not lose it.
+    SyncDisks,
     /// Stops the scheduler: new pods wait for a node until the API server is started.
     StopScheduler,
     /// Stops the API server and the components that depend on it. This socket keeps responding.
@@ -103,6 +107,8 @@ pub enum Request {
     ForgetActivity,
     /// The images that were first asked for after the start; the reply is [`LateImages`].
     LateImages,
+    /// Replaces [`Config::pulled`](crate::Config::pulled). Running containers keep their images.
+    SetImages { images: BTreeMap<String, Option<Image>> },
     /// When the rules of Services were overdue; the reply is a list of time ranges.
     LateServiceRules,
     /// Makes DNS forget its cached answers.
@@ -192,6 +198,10 @@ impl Client {
         self.request(&Request::ReturnNode { node: node.to_owned() }).await
     }
 
+    pub async fn sync_disks(&self) -> Result<()> {
+        self.request(&Request::SyncDisks).await
+    }
+
     pub async fn stop_scheduler(&self) -> Result<()> {
         self.request(&Request::StopScheduler).await
     }
@@ -246,6 +256,10 @@ impl Client {
 
     pub async fn late_images(&self) -> Result<LateImages> {
         self.request(&Request::LateImages).await
+    }
+
+    pub async fn set_images(&self, images: BTreeMap<String, Option<Image>>) -> Result<()> {
+        self.request(&Request::SetImages { images }).await
     }
 
     pub async fn late_service_rules(&self) -> Result<Vec<Range<SystemTime>>> {
@@ -314,6 +328,9 @@ pub trait NodeFaults: Send + Sync {
 
     /// Leaves no room on a PersistentVolume, or gives it back. Idempotent.
     fn fill_volume(&self, volume: &str, is_full: bool) -> Result<(), String>;
+
+    /// Writes all data of PersistentVolumes to disk.
+    async fn sync_disks(&self);
 
     /// The bytes that can still be written to a PersistentVolume.
     fn volume_room(&self, volume: &str) -> Result<u64, String>;
@@ -406,6 +423,10 @@ impl Server {
             Request::ReturnNode { node } => self.nodes.return_node(&node).await.and_then(value),
             Request::FillVolume { volume, is_full } => self.nodes.fill_volume(&volume, is_full).and_then(value),
             Request::VolumeRoom { volume } => self.nodes.volume_room(&volume).and_then(value),
+            Request::SyncDisks => {
+                self.nodes.sync_disks().await;
+                value(())
+            }
             Request::StopScheduler => self.control_plane.stop_scheduler().await.and_then(value),
             Request::StopApi => self.control_plane.stop_api().await.and_then(value),
             Request::StartApi => self.control_plane.start_api().await.and_then(value),
@@ -426,6 +447,10 @@ impl Server {
             Request::Activity => self.network.activity().await.and_then(value),
             Request::ForgetActivity => self.network.forget_activity().await.and_then(value),
             Request::LateImages => value(self.images.late()),
+            Request::SetImages { images } => {
+                self.images.set(images);
+                Ok(Value::Null)
+            }
             Request::LateServiceRules => value(self.network.late_service_rules()),
             Request::FlushDnsCache => {
                 self.network.flush_dns_cache();
@@ -531,6 +556,8 @@ mod tests {
         async fn written(&self, _: &ContainerId) -> Result<Vec<WrittenFile>, String> {
             Ok(vec![])
         }
+
+        async fn sync_disks(&self) {}
 
         fn volume_room(&self, _: &str) -> Result<u64, String> {
             Ok(0)

@@ -12,7 +12,7 @@ use embedded_apimachinery::resource::{
     API_SERVICES, ENDPOINT_SLICES, NAMESPACES, NETWORK_POLICIES, SERVICE_ACCOUNTS, STORAGE_CLASSES,
 };
 use embedded_apimachinery::{GroupResource, Store, timestamp};
-use embedded_images::{Failure, service};
+use embedded_images::service;
 use embedded_network::address::CONTROL_PLANE;
 use embedded_network::outside::{HOSTS, Host};
 use embedded_network::{ClusterNetwork, Delays};
@@ -196,21 +196,25 @@ async fn always_ok(part: impl Future<Output = ()>) -> Result<()> {
 
 /// The images of the cluster, and the part that passes its requests for further ones to the user's process.
 fn catalogue(config: &Config) -> Result<(Arc<Catalogue>, impl Future<Output = std::io::Result<()>> + use<>)> {
-    let (sender, requests) = tokio::sync::mpsc::unbounded_channel();
+    let (sender, mut requests) = tokio::sync::mpsc::unbounded_channel();
     let service = config.pulls.is_some().then_some(sender);
     let catalogue = Arc::new(
         Catalogue::new(config.images.clone())
             .with_programs(&config.programs)
             .pulling(config.image_cache.clone(), service),
     );
-    for (name, image) in config.pulled.clone() {
-        catalogue.answered((name, image.ok_or_else(|| Failure::Unavailable("it has no packaged program".to_owned()))));
-    }
+    catalogue.set(config.pulled.clone());
     let socket = listen_to_user(config, &config.paths().pull_socket())?;
     let own = catalogue.clone();
     let pulls = async move {
-        service::forward_requests(socket.accept().await?.0, requests, |answer| own.answered(answer)).await;
-        Ok(())
+        let mut service = socket.accept().await?.0;
+        loop {
+            // The service of a later run takes the place of this one, which then ends.
+            service = tokio::select! {
+                () = service::forward_requests(service, &mut requests, |answer| own.answered(answer)) => return Ok(()),
+                next = socket.accept() => next?.0,
+            };
+        }
     };
     Ok((catalogue, pulls))
 }

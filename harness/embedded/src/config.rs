@@ -221,7 +221,7 @@ impl Config {
     }
 
     /// All ids that its containers need, with those that images bring.
-    pub(crate) fn wanted_ids(&self) -> BTreeSet<u32> {
+    pub fn wanted_ids(&self) -> BTreeSet<u32> {
         let of_pulled = self.pulled.values().flatten().flat_map(|image| &image.config.user);
         let users = self.images.iter().map(|image| &image.user).chain(of_pulled);
         let of_images = users.flat_map(|user| user.split(':')).filter_map(|id| id.parse().ok());

@@ -99,8 +99,9 @@ struct Service {
     layers: Vec<String>,
 }
 
-/// Starts the service of a cluster that is ready, if it pulls images. The service ends with the cluster.
-pub(crate) fn start_service(config: &Config) -> Result<()> {
+/// Starts the service of a cluster that is ready, if it pulls images. It ends with the cluster, or when the next
+/// one is started.
+pub fn start_service(config: &Config) -> Result<()> {
     let Some(settings) = config.pulls.clone() else { return Ok(()) };
     let doing = || "start the process that pulls images";
     let layers = config.pulled.values().flatten().flat_map(|image| image.layers.clone()).collect();

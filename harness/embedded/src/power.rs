@@ -93,6 +93,10 @@ impl NodeFaults for Faults {
         self.agent.written(&target.namespace, &target.pod, &target.container).await.map_err(|error| error.to_string())
     }
 
+    async fn sync_disks(&self) {
+        self.agent.sync_disks().await;
+    }
+
     fn volume_room(&self, volume: &str) -> Result<u64, String> {
         separate_volumes::room(&self.directory(volume)?).map_err(|error| error.to_string())
     }

@@ -138,6 +138,23 @@ pub trait Provider: Send + Sync {
     /// Why the launch failed, and what to do about it.
     async fn launch(&self, wanted: ClusterSpec) -> Result<Box<dyn Cluster>, Error>;
 
+    /// What cannot be changed of such a cluster once it runs, each with a name for messages.
+    ///
+    /// # Errors
+    /// As [`Provider::launch`].
+    async fn fixed_settings(&self, _wanted: &ClusterSpec) -> Result<Vec<(&'static str, Value)>, Error> {
+        Ok(vec![])
+    }
+
+    /// Lets new containers run this run's [supplies](Provider::supplies) on the cluster `wanted.id`,
+    /// which an earlier run has launched.
+    ///
+    /// # Errors
+    /// The provider cannot do that, or the cluster does not answer.
+    async fn renew_images(&self, _wanted: &ClusterSpec) -> Result<(), Error> {
+        Err(Error::harness(format!("the provider {} cannot renew the images of a cluster", self.name())))
+    }
+
     /// Ids of all clusters there are, dead ones too.
     ///
     /// # Errors
@@ -248,6 +265,14 @@ pub trait Cluster: Send + Sync {
     /// # Errors
     /// The cluster does not answer.
     async fn flush_dns_cache(&self) -> Result<(), Error> {
+        Ok(())
+    }
+
+    /// Writes all data of volumes to disk, where a node that is stopped would lose it.
+    ///
+    /// # Errors
+    /// The cluster does not answer.
+    async fn sync_disks(&self) -> Result<(), Error> {
         Ok(())
     }
 

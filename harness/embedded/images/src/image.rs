@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use oci_client::config::Config;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Image {
     /// That of its manifest or index. For an image of a local engine or of an archive without manifests, that of its
     /// configuration, which is its id.

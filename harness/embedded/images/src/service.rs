@@ -51,7 +51,7 @@ pub async fn serve(puller: &Puller, mut cluster: UnixStream) -> io::Result<()> {
 /// every image is unavailable.
 pub async fn forward_requests(
     mut service: UnixStream,
-    mut requests: mpsc::UnboundedReceiver<Request>,
+    requests: &mut mpsc::UnboundedReceiver<Request>,
     answered: impl Fn(Answer),
 ) {
     let (answers, mut to_service) = service.split();

@@ -74,7 +74,7 @@ impl Running {
 }
 
 /// Awaits a request to the cluster's server, with a timeout.
-async fn with_timeout<T>(
+pub async fn with_timeout<T>(
     doing: String,
     request: impl Future<Output = gauntlet_embedded::Result<T>>,
 ) -> Result<T, Error> {
@@ -306,6 +306,10 @@ impl Cluster for Running {
         let late = with_timeout(doing, self.admin().late_service_rules()).await.unwrap_or_default();
         let us = |time: SystemTime| micros(time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default());
         late.into_iter().map(|update| TimeWindow { from_us: us(update.start), to_us: us(update.end) }).collect()
+    }
+
+    async fn sync_disks(&self) -> Result<(), Error> {
+        with_timeout("cannot sync the disks".to_owned(), self.admin().sync_disks()).await
     }
 
     async fn flush_dns_cache(&self) -> Result<(), Error> {

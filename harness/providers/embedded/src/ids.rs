@@ -9,7 +9,7 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// Ids above this must be requested, see [`Config::ids`].
-const USUAL: u32 = 65_535;
+pub const USUAL: u32 = 65_535;
 
 /// Keywords of lines that name a user or group, such as `chown 100000 /data`, `PUID=100000` and `setpriv --reuid
 /// 100000`.

@@ -36,7 +36,7 @@ use gauntlet_core::{Contract, Error, Finding, Seed};
 use gauntlet_embedded::{ClusterInfo, ClusterStatus, Config};
 use pulls::Pulled;
 use room::Amounts;
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
@@ -184,39 +184,8 @@ impl Provider for Embedded {
     }
 
     async fn launch(&self, wanted: ClusterSpec) -> Result<Box<dyn Cluster>, Error> {
-        let program = startable(std::env::current_exe())?;
-        let mut config = Config::new(&wanted.id, wanted.workers).with_control_plane();
-        let capacity = room::capacity(Amounts::requested(&wanted.objects));
-        config.nodes.iter_mut().for_each(|node| node.capacity.clone_from(&capacity));
-        config.state_dir.clone_from(&self.state_dir);
-        config.detached = wanted.detached;
-        config.kubernetes = self.control_plane.programs(wanted.kubernetes).await?;
-        let tools = gauntlet_programs::releases::tools().map(|release| release.programs[0]);
-        config.programs = tools.iter().filter_map(|name| Some(((*name).to_owned(), programs::find(name)?))).collect();
-        config.programs.retain(|_, path| !path.starts_with("/usr"));
-        config.port = wanted.port;
-        config.host_access = self.host_access;
-        if !self.ideal {
-            config.min_sync_period_seconds = MIN_SYNC_PERIOD_SECONDS;
-            config.sync_latency_milliseconds = SYNC_LATENCY_MILLISECONDS;
-            config.peer_delay_milliseconds = PEER_DELAY_MILLISECONDS;
-            config.image_pull_milliseconds = IMAGE_PULL_MILLISECONDS;
-            config.pod_start_milliseconds = POD_START_MILLISECONDS;
-            config.seed = wanted.seed.0;
-        }
-        let dns_cache_seconds = self.dns_cache_seconds(wanted.seed);
-        config.dns_cache_seconds = dns_cache_seconds;
-        config.zones = true;
-        config.separate_volumes = wanted.has_separate_volumes;
-        config.images = images::recipes(&wanted.images, &program);
-        if let Some(pulled) = self.pulled.0.get() {
-            (config.pulled, config.pulls) = (pulled.for_cluster(&wanted.images), pulled.settings.clone());
-        }
-        // Any image may come to a cluster without a deployment.
-        config.needs_layers = wanted.objects.is_empty() || config.pulled.values().any(Option::is_some);
-        config.allowed_hosts.clone_from(&self.allowed_hosts);
-        gauntlet_embedded::preflight::check(&config).map_err(convert_error)?;
-        ids::configure(&mut config, &wanted.objects)?;
+        let config = self.config(&wanted).await?;
+        let dns_cache_seconds = Some(config.dns_cache_seconds);
         let handle = gauntlet_embedded::launch(config, READY_WITHIN).await.map_err(convert_error)?;
         let info = handle.info().clone();
         let access = match Access::from_kubeconfig(&info.kubeconfig).await {
@@ -227,8 +196,30 @@ impl Provider for Embedded {
             }
         };
         let handle = Mutex::new(Some(handle));
-        let dns_cache_seconds = Some(dns_cache_seconds);
         Ok(Box::new(Running { handle, dns_cache_seconds, ..self.running(info, access) }))
+    }
+
+    async fn fixed_settings(&self, wanted: &ClusterSpec) -> Result<Vec<(&'static str, Value)>, Error> {
+        let config = self.config(wanted).await?;
+        let program = startable(std::env::current_exe())?;
+        let written = program.metadata().and_then(|it| it.modified());
+        let written = written.map_err(|error| Error::harness(format!("cannot read {}: {error}", program.display())))?;
+        let options = json!([self.host_access, self.ideal, self.dns_ttl, self.allowed_hosts, config.pulls.is_some()]);
+        Ok(vec![
+            ("the program gauntlet", json!(format!("{program:?} {written:?}"))),
+            ("the version of Kubernetes", json!(config.kubernetes)),
+            ("the number or size of nodes", json!(config.nodes)),
+            ("an option of the cluster", options),
+            ("a stand-in or a tool", json!([config.images, config.programs])),
+            ("a user id above 65535", json!(config.wanted_ids().split_off(&(ids::USUAL + 1)))),
+        ])
+    }
+
+    async fn renew_images(&self, wanted: &ClusterSpec) -> Result<(), Error> {
+        let config = self.config(wanted).await?;
+        gauntlet_embedded::images::start_service(&config).map_err(convert_error)?;
+        let admin = gauntlet_embedded::admin::Client::new(config.paths().admin_socket());
+        cluster::with_timeout("cannot renew the images".to_owned(), admin.set_images(config.pulled)).await
     }
 
     fn ids(&self) -> Result<Vec<String>, Error> {
@@ -342,6 +333,42 @@ impl Embedded {
         (cleaned, errors.into_iter().map(convert_error).collect())
     }
 
+    async fn config(&self, wanted: &ClusterSpec) -> Result<Config, Error> {
+        let program = startable(std::env::current_exe())?;
+        let mut config = Config::new(&wanted.id, wanted.workers).with_control_plane();
+        let capacity = room::capacity(Amounts::requested(&wanted.objects));
+        config.nodes.iter_mut().for_each(|node| node.capacity.clone_from(&capacity));
+        config.state_dir.clone_from(&self.state_dir);
+        config.detached = wanted.detached;
+        config.kubernetes = self.control_plane.programs(wanted.kubernetes).await?;
+        let tools = gauntlet_programs::releases::tools().map(|release| release.programs[0]);
+        config.programs = tools.iter().filter_map(|name| Some(((*name).to_owned(), programs::find(name)?))).collect();
+        config.programs.retain(|_, path| !path.starts_with("/usr"));
+        config.port = wanted.port;
+        config.host_access = self.host_access;
+        if !self.ideal {
+            config.min_sync_period_seconds = MIN_SYNC_PERIOD_SECONDS;
+            config.sync_latency_milliseconds = SYNC_LATENCY_MILLISECONDS;
+            config.peer_delay_milliseconds = PEER_DELAY_MILLISECONDS;
+            config.image_pull_milliseconds = IMAGE_PULL_MILLISECONDS;
+            config.pod_start_milliseconds = POD_START_MILLISECONDS;
+            config.seed = wanted.seed.0;
+        }
+        config.dns_cache_seconds = self.dns_cache_seconds(wanted.seed);
+        config.zones = true;
+        config.separate_volumes = wanted.has_separate_volumes;
+        config.images = images::recipes(&wanted.images, &program);
+        if let Some(pulled) = self.pulled.0.get() {
+            (config.pulled, config.pulls) = (pulled.for_cluster(&wanted.images), pulled.settings.clone());
+        }
+        // Any image may come to a cluster without a deployment.
+        config.needs_layers = wanted.objects.is_empty() || config.pulled.values().any(Option::is_some);
+        config.allowed_hosts.clone_from(&self.allowed_hosts);
+        gauntlet_embedded::preflight::check(&config).map_err(convert_error)?;
+        ids::configure(&mut config, &wanted.objects)?;
+        Ok(config)
+    }
+
     fn dns_cache_seconds(&self, seed: Seed) -> u32 {
         self.dns_ttl.unwrap_or_else(|| if self.ideal { 0 } else { seed.within("DNS cache", DNS_CACHE_SECONDS) })
     }
@@ -404,7 +431,6 @@ fn startable(program: std::io::Result<PathBuf>) -> Result<PathBuf, Error> {
 mod tests {
     use super::*;
     use gauntlet_cluster::images::PROGRAM;
-    use serde_json::json;
 
     #[test]
     fn a_missing_program_is_invalid_input_with_a_hint() {

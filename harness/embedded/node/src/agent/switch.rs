@@ -54,8 +54,13 @@ impl NodeAgent {
         let mut ticks = tokio::time::interval(WRITE_BACK);
         loop {
             ticks.tick().await;
-            self.with_synced(SyncedFiles::write_back).await;
+            self.sync_disks().await;
         }
+    }
+
+    /// Writes everything back to the disks of all nodes.
+    pub async fn sync_disks(&self) {
+        self.with_synced(SyncedFiles::write_back).await;
     }
 
     /// Runs blocking work on the synced files.

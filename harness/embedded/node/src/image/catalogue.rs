@@ -119,6 +119,16 @@ impl Catalogue {
         }
     }
 
+    /// Sets what new containers run for these names: the image, or with `None` its packaged program.
+    /// Other images are pulled again when they are needed.
+    pub fn set(&self, images: BTreeMap<String, Option<Image>>) {
+        self.known.lock().retain(|name, _| images.contains_key(name));
+        for (name, image) in images {
+            self.answered((name, image.ok_or_else(|| Failure::Unavailable("it has no packaged program".to_owned()))));
+        }
+        self.late.lock().clear();
+    }
+
     /// What has run for the images that were not known when the cluster started.
     pub fn late(&self) -> LateImages {
         self.late.lock().clone()
