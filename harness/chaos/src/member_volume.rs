@@ -8,11 +8,13 @@ use crate::replace::{KillPods, NothingToHeal, PodId};
 use crate::volumes::{NewVolumes, SHOWS_WITHIN, own_claims};
 use async_trait::async_trait;
 use gauntlet_cluster::poll::poll_until;
+use gauntlet_cluster::progress::Logged;
 use gauntlet_cluster::{Cluster, volumes};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::interval::Impact;
 use gauntlet_core::{Capability, Error, Proof, findings};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use kube::api::ListParams;
 use kube::{Api, ResourceExt};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -66,7 +68,7 @@ impl LoseMemberVolume {
 async fn claims(cluster: &dyn Cluster, id: &PodId) -> Result<Vec<PersistentVolumeClaim>, Error> {
     let doing = || format!("cannot get the claims of {}", id.name);
     let client = &cluster.access().client;
-    let pod = Api::<Pod>::namespaced(client.clone(), &id.namespace).get_opt(&id.name).await.with_context(doing)?;
+    let pod = id.namesake(cluster).await?;
     let names = pod.filter(|pod| PodId::from_pod(pod) == *id).as_ref().map(own_claims).unwrap_or_default();
     let api: Api<PersistentVolumeClaim> = Api::namespaced(client.clone(), &id.namespace);
     let mut claims = Vec::new();
@@ -125,6 +127,27 @@ pub struct MemberVolumeLost {
     pub pod: PodId,
 }
 
+impl MemberVolumeLost {
+    /// Deletes the pod while it keeps a deleted claim, and then a successor that came too early for a new one.
+    /// Fails while a deleted claim exists.
+    async fn complete(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        let PodId { namespace, name, .. } = &self.pod;
+        let api: Api<PersistentVolumeClaim> = Api::namespaced(cluster.access().client.clone(), namespace);
+        let all = api.list(&ListParams::default()).await.with_context(|| format!("cannot get the claims of {name}"))?;
+        let mut deleted = all.iter().filter(|it| it.metadata.deletion_timestamp.is_some()).map(ResourceExt::name_any);
+        if let Some(claim) = deleted.find(|claim| claim.ends_with(&format!("-{name}"))) {
+            self.pod.delete(cluster, Some(0)).await?;
+            return Err(Error::harness(format!("{claim} is still there")));
+        }
+        let Some(pod) = self.pod.namesake(cluster).await? else { return Ok(()) };
+        let successor = PodId::from_pod(&pod);
+        if claims(cluster, &successor).await?.len() < own_claims(&pod).len() {
+            successor.delete(cluster, None).await?;
+        }
+        Ok(())
+    }
+}
+
 #[async_trait]
 impl Disturbance for MemberVolumeLost {
     fn name() -> &'static str {
@@ -145,10 +168,9 @@ impl Disturbance for MemberVolumeLost {
 
     /// The deletion of a claim cannot be taken back. It is completed, or the pod would lose its data at a later time.
     async fn heal_abandoned(&self, cluster: &dyn Cluster) -> Result<(), Error> {
-        if claims(cluster, &self.pod).await?.iter().any(|claim| claim.metadata.deletion_timestamp.is_some()) {
-            self.pod.delete(cluster, Some(0)).await?;
-        }
-        Ok(())
+        let what = format!("the deleted claims of {} to be gone", self.pod.name);
+        let completed = poll_until(&Logged, &what, SHOWS_WITHIN, || self.complete(cluster)).await;
+        completed.map_err(|late| Error::harness(late.to_string()))
     }
 
     fn may_lose_logs(&self, pod: &Pod) -> bool {

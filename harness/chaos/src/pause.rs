@@ -135,9 +135,8 @@ impl Disturbance for ProcessPaused {
         "pause-process"
     }
 
-    /// As on a frozen node, the process answers nobody, and afterwards goes on with what it had received.
     fn impact(&self, pod: &Pod) -> Option<Impact> {
-        self.may_end(pod).then_some(Impact::Unreachable)
+        self.may_end(pod).then_some(Impact::Paused)
     }
 
     fn description(&self) -> String {

@@ -8,8 +8,10 @@ use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::poll::TimedOut;
+use gauntlet_cluster::ready::{is_running, statuses};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::error::WithContext;
 use gauntlet_core::interval::Impact;
 use gauntlet_core::words::{is, plural};
 use gauntlet_core::{Error, Proof, findings};
@@ -165,10 +167,26 @@ impl PodId {
         self.find(snapshot).is_some_and(|pod| pod.metadata.deletion_timestamp.is_none())
     }
 
-    /// Kills the pod's containers and returns their number; `None` without access to its node.
-    async fn kill(&self, cluster: &dyn Cluster) -> Option<usize> {
-        let killing = cluster.containers().ok()?.kill(&self.namespace, &self.name, &self.uid, DOWN_FOR);
-        tokio::time::timeout(KILLS_WITHIN, killing).await.ok()?.ok()
+    /// The pod that has its name now. Read from the API, since the watch cache lags.
+    pub(crate) async fn namesake(&self, cluster: &dyn Cluster) -> Result<Option<Pod>, Error> {
+        let api: Api<Pod> = Api::namespaced(cluster.access().client.clone(), &self.namespace);
+        api.get_opt(&self.name).await.with_context(|| format!("cannot get pod {}/{}", self.namespace, self.name))
+    }
+
+    /// Kills the pod's containers and returns their number; `None` if it is gone, or the run has no access to nodes.
+    async fn kill(&self, cluster: &dyn Cluster) -> Result<Option<usize>, Error> {
+        let Ok(containers) = cluster.containers() else { return Ok(None) };
+        let killing = containers.kill(&self.namespace, &self.name, &self.uid, DOWN_FOR);
+        let error = match tokio::time::timeout(KILLS_WITHIN, killing).await {
+            Ok(Ok(killed)) => return Ok(Some(killed)),
+            Ok(Err(error)) => error,
+            Err(_) => Error::harness(format!("its node did not answer within {} s", KILLS_WITHIN.as_secs())),
+        };
+        match self.namesake(cluster).await?.filter(|pod| Self::from_pod(pod) == *self) {
+            None => Ok(None),
+            Some(pod) if !statuses(&pod).any(is_running) => Ok(Some(0)),
+            Some(_) => Err(error.doing(format!("cannot kill the containers of {}", self.name))),
+        }
     }
 
     /// Deletes the pod with this grace period, or else with its own. Returns whether it still existed.
@@ -187,7 +205,7 @@ impl PodId {
 }
 
 /// Kills all containers of some pods at once (SIGKILL), and then deletes the pods without a grace period. Without
-/// access to a pod's node only the deletion is left, with which the kubelet may still send the stop signal.
+/// access to nodes only the deletion is left, with which the kubelet may still send the stop signal.
 pub struct KillPods {
     pods: Vec<PodId>,
     /// The pods that still existed, each with the number of killed containers if its node was reached.
@@ -231,7 +249,7 @@ impl Fault for KillPods {
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
         let cluster = fault_context.cluster.as_ref();
         let ended = join_all(self.pods.iter().map(async |pod| {
-            let killed = pod.kill(cluster).await;
+            let killed = pod.kill(cluster).await?;
             let existed = pod.delete(cluster, Some(0)).await?;
             Ok::<_, Error>((existed || killed.is_some()).then(|| (pod.name.clone(), killed)))
         }));

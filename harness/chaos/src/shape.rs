@@ -18,7 +18,9 @@ use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::progress::Logged;
 use gauntlet_cluster::traffic::{Counters, Effect};
 use gauntlet_core::duration::micros;
+use gauntlet_core::interval::Impact;
 use gauntlet_core::{Capability, Error, Finding, Proof, findings};
+use k8s_openapi::api::core::v1::Pod;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -160,6 +162,10 @@ pub struct NodeShaped {
 impl Disturbance for NodeShaped {
     fn name() -> &'static str {
         "shape-node"
+    }
+
+    fn impact(&self, pod: &Pod) -> Option<Impact> {
+        (*pod.spec.as_ref()?.node_name.as_ref()? == self.node).then_some(Impact::Impaired)
     }
 
     fn description(&self) -> String {
