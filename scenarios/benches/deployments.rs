@@ -72,8 +72,7 @@ async fn bench(name: &str) -> Result<()> {
     let folder = directory.path().to_owned();
     let bounds = Bounds::from_total_bytes(1 << 20);
     let secrets = Redactor::default();
-    let run = CLUSTER.to_owned();
-    let collector = Collector::new(emitter.clone(), secrets, system.clone(), run, folder, bounds);
+    let collector = Collector::new(emitter.clone(), secrets, system.clone(), folder, bounds);
     let deployer = Deployer {
         has_given_size: false,
         scenario: CLUSTER,

@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 pub enum ClusterNeed {
     /// A cluster shared with other scenarios; each leaves it healed.
     Shared,
-    /// A fresh cluster.
-    Own,
+    /// A deployment that has just started: what its set-up wrote may not be on disk yet.
+    JustStarted,
     /// A cluster of its own, whose zones have several nodes each.
     Zones,
     /// A cluster of its own, with the release on it that is to be upgraded.
@@ -42,8 +42,6 @@ pub struct Info {
     /// How long it usually takes for each subject, without the start of a cluster.
     /// Shards and the time that is left follow from it.
     pub expected: HumanDuration,
-    /// It finds many of the defects in the track record, and so runs early.
-    pub fails_often: bool,
     /// Other scenarios also run on plain manifests.
     pub needs_contract: bool,
     /// It is quick, and most broken deployments fail it.
@@ -78,7 +76,6 @@ impl Info {
         cluster: ClusterNeed::Shared,
         deadline: HumanDuration::from_secs(1200),
         expected: HumanDuration::from_secs(60),
-        fails_often: false,
         needs_contract: true,
         is_smoke_test: false,
         takes_long: false,

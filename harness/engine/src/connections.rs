@@ -42,7 +42,7 @@ impl Connections {
         self.graph.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    fn add(&self, edges: Vec<Edge>) {
+    pub fn add(&self, edges: Vec<Edge>) {
         let mut graph = self.graph.lock().unwrap_or_else(PoisonError::into_inner);
         let before = graph.clone();
         graph.add(edges);

@@ -8,6 +8,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::diagnostics::{self, Bounds, Missing, Scope};
+use gauntlet_cluster::provider::run_of;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::{Error, Redactor};
@@ -43,8 +44,6 @@ pub struct Collector {
     emitter: Emitter,
     redactor: Redactor,
     system: System,
-    /// The run's id.
-    run: String,
     /// The run's folder.
     folder: PathBuf,
     bounds: Bounds,
@@ -63,15 +62,8 @@ pub struct Target<'a> {
 
 impl Collector {
     /// A collector that writes to a run's folder.
-    pub fn new(
-        emitter: Emitter,
-        redactor: Redactor,
-        system: System,
-        run: String,
-        folder: PathBuf,
-        bounds: Bounds,
-    ) -> Self {
-        Self { emitter, redactor, system, run, folder, bounds, reported: Arc::default(), versions: BTreeMap::new() }
+    pub fn new(emitter: Emitter, redactor: Redactor, system: System, folder: PathBuf, bounds: Bounds) -> Self {
+        Self { emitter, redactor, system, folder, bounds, reported: Arc::default(), versions: BTreeMap::new() }
     }
 
     /// Sets the program versions to include in diagnostics.
@@ -110,7 +102,7 @@ impl Collector {
             let began = Instant::now();
             let within = LIST_TIMEOUT.min(bounds.within / 2);
             let run_namespaces =
-                tokio::time::timeout(within, diagnostics::namespaces_of(cluster.access(), &self.run)).await;
+                tokio::time::timeout(within, diagnostics::namespaces_of(cluster.access(), run_of(cluster.id()))).await;
             let bounds = Bounds { within: bounds.within.saturating_sub(began.elapsed()), ..bounds };
             let run_namespaces = run_namespaces.unwrap_or_else(|_| Err("timed out".to_owned()));
             let unlisted = run_namespaces.as_ref().err().map(|why| Missing::new("cannot list namespaces", why));
@@ -119,7 +111,7 @@ impl Collector {
             let scope = Scope {
                 cluster,
                 deployment,
-                run: &self.run,
+                run: run_of(cluster.id()),
                 namespaces: &namespaces,
                 redactor: &self.redactor,
                 versions: &self.versions,

@@ -172,7 +172,7 @@ impl ScenarioContext {
         let description = disturbance.description();
         let snapshot = self.view().snapshot();
         let (index, id) = self.observe(|observations| {
-            self.intervals().begin(disturbance.as_ref(), &self.workloads, &snapshot, now_us());
+            self.intervals().begin(disturbance.as_ref(), &self.current_workloads(), &snapshot, now_us());
             let index = observations.faults.len();
             let id = FaultId::new(disturbance.kind(), index + 1);
             observations

@@ -9,7 +9,7 @@
 //! - [`bus`]: events to disk and to their consumers, in one order
 //! - [`diagnostics_session`]: when a scenario's diagnostics are collected
 //! - [`diagnostics`]: collecting them; [`excerpt`]: excerpts of their files for events
-//! - [`retained`]: why a cluster is retained
+//! - [`retained`]: why a cluster is retained; `reuse`: one cluster for run after run
 //! - [`folder`]: the run's folder of reports, and its record for `gauntlet clean`
 //! - [`plan`]: which scenarios run, and which are skipped and why
 //! - [`release`]: the deployed release of a system, and the one to upgrade to
@@ -19,7 +19,7 @@
 //! - [`histories`]: client histories and check inputs, as files
 //! - [`listing`]: the files of a system, by digest
 //! - [`header`]: the run header
-//! - [`worker`]: scenarios one after the other on clusters; `replicas`: whether one has room for the next
+//! - [`worker`]: scenarios one after the other on clusters; `replicas`, `spread`: whether one fits the next
 //! - `queue`: which scenario runs next; `capacity`: how many clusters the machine has room for
 //! - [`failure`]: what is known when a scenario has failed; `pause`: stopping at a failure
 //! - [`recorder`]: records pod changes and Kubernetes Events while a scenario runs
@@ -67,11 +67,13 @@ mod replicas;
 pub mod rerun;
 mod results;
 pub mod retained;
+mod reuse;
 mod rollout;
 pub mod run;
 pub mod scenario;
 pub mod setup;
 mod shared;
+mod spread;
 mod stages;
 pub mod startup;
 mod subjects;

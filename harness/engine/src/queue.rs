@@ -1,6 +1,6 @@
 //! Which scenario a worker runs next. Pure.
 //!
-//! The scenarios that are most likely to fail come first. A worker then goes on in the order of the plan, in which no
+//! Earlier failures and the smoke tests come first. A worker then goes on in the order of the plan, in which no
 //! scenario needs another cluster because of the ones before, and returns to those that it has passed over.
 
 use std::time::Duration;
@@ -15,7 +15,7 @@ pub(crate) struct Queued {
     pub rank: usize,
     pub expected: Duration,
     /// No scenario can follow it on its cluster.
-    pub uninstalls: bool,
+    pub is_last: bool,
 }
 
 /// Removes the next scenario for a worker whose cluster was last disturbed by the one at `position`. If the rest can be
@@ -24,7 +24,7 @@ pub(crate) fn take(queue: &mut Vec<Queued>, position: Option<usize>, workers: u3
     let all: Duration = queue.iter().map(|it| it.expected).sum();
     let longest = (0..queue.len()).rev().max_by_key(|at| queue[*at].expected);
     let critical = longest.filter(|at| workers > 1 && queue[*at].expected * workers >= all);
-    let order = |it: Queued| (it.repetition, it.rank, it.uninstalls, Some(it.position) < position, it.position);
+    let order = |it: Queued| (it.repetition, it.rank, it.is_last, Some(it.position) < position, it.position);
     let next = critical.or_else(|| (0..queue.len()).min_by_key(|at| order(queue[*at])))?;
     Some(queue.remove(next))
 }
@@ -40,7 +40,7 @@ mod tests {
             repetition: 1,
             rank: *rank,
             expected: Duration::from_secs(*seconds),
-            uninstalls: false,
+            is_last: false,
         };
         let mut queue: Vec<Queued> = scenarios.iter().enumerate().map(queued).collect();
         let mut taken: Vec<usize> = vec![];
@@ -57,8 +57,8 @@ mod tests {
 
     #[test]
     fn the_deployment_is_uninstalled_after_the_scenarios_that_were_passed_over() {
-        let earlier = Queued { position: 0, repetition: 1, rank: 0, expected: Duration::ZERO, uninstalls: false };
-        let mut queue = vec![earlier, Queued { position: 2, uninstalls: true, ..earlier }];
+        let earlier = Queued { position: 0, repetition: 1, rank: 0, expected: Duration::ZERO, is_last: false };
+        let mut queue = vec![earlier, Queued { position: 2, is_last: true, ..earlier }];
         assert_eq!(take(&mut queue, Some(1), 1), Some(earlier));
     }
 

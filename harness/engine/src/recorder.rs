@@ -85,7 +85,7 @@ async fn follow_pods(ctx: ScenarioContext) {
         let at_us = now_us();
         ctx.serving_pods.lock().unwrap_or_else(PoisonError::into_inner).observe(&ctx.endpoints, &snapshot, at_us);
         ctx.pod_addresses.lock().unwrap_or_else(PoisonError::into_inner).observe(&snapshot, at_us);
-        ctx.intervals().observe(&ctx.workloads, &snapshot, at_us);
+        ctx.intervals().observe(&ctx.current_workloads(), &snapshot, at_us);
         if changes.changed().await.is_err() {
             return;
         }

@@ -64,6 +64,13 @@ impl Release {
         Self { workloads, endpoints, deployed, unserved: created.unserved.into(), ..self.clone() }
     }
 
+    /// The release after its rollout over the `previous` one. What operators have created for that stays.
+    pub(crate) fn over(&self, previous: &Self) -> Self {
+        let applied: Vec<String> = self.objects.iter().chain(&previous.objects).map(name_of).collect();
+        let objects = previous.deployed.iter().filter(|it| !applied.contains(&name_of(it))).cloned().collect();
+        self.with_created(Created { objects, unserved: previous.unserved.to_vec() })
+    }
+
     /// The release for a smoke test, which waits only for the Jobs that a contract's steady state names.
     pub(crate) fn without_end_of_jobs(self) -> Self {
         let named = self.system.contract.steady_state.completed_jobs.iter();

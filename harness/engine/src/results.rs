@@ -140,8 +140,8 @@ impl ScenarioContext {
             }
             if what.is_empty() { Ok(()) } else { Err(what) }
         };
-        let met = self.view().until(what, within, self.progress(), condition).await;
-        let limit_us = micros(within);
+        let met = self.await_recovery(what, within, condition).await;
+        let limit_us = micros(met.as_ref().err().map_or(within, |late| late.after));
         self.check_input(CheckInput::SteadyState(SteadyState { check, from_us, limit_us, seen }));
         met.is_ok()
     }

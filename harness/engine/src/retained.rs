@@ -12,13 +12,15 @@ pub enum Keep {
     /// Clusters on which a scenario did not pass.
     Failed,
     Always,
+    /// One cluster, which the next such run of the deployment takes over.
+    Reuse,
 }
 
 impl Keep {
-    /// Whether to retain a cluster; `clean` is whether everything on it went as expected.
+    /// Whether to retain a cluster for inspection; `clean` is whether everything on it went as expected.
     pub fn keeps(self, clean: bool) -> bool {
         match self {
-            Self::Never => false,
+            Self::Never | Self::Reuse => false,
             Self::Failed => !clean,
             Self::Always => true,
         }

@@ -10,6 +10,7 @@ use crate::options::Options;
 use crate::plan;
 use crate::release::{Release, adapted};
 use crate::retained::Keep;
+use crate::reuse::Reuse;
 use crate::shared::{GivenUp, Shared};
 use crate::stages::{Stages, elapsed_ms};
 use crate::system::used_supplies;
@@ -186,11 +187,9 @@ async fn execute(
     if setup_error.is_none() {
         emitter.emit(Event::Contents(contents(&options, &rendered)));
     }
-    let run = options.run.to_string();
     let folder = options.folder.path().to_owned();
     let bounds = options.diagnostics.bounds;
-    let collector =
-        Collector::new(emitter.clone(), options.redactor.clone(), options.system.clone(), run, folder, bounds);
+    let collector = Collector::new(emitter.clone(), options.redactor.clone(), options.system.clone(), folder, bounds);
     let collector = collector.with_versions(options.versions.clone());
     collector.system(&objects, listing.as_deref().unwrap_or_default());
     let deployment = options.system.deployment();
@@ -213,6 +212,7 @@ async fn execute(
     let release = Arc::new(if options.is_smoke_test { release.without_end_of_jobs() } else { release });
     let shared = Arc::new(Shared {
         capacity: Capacity::new(&options.schedule),
+        reuse: Reuse::from_options(&options, emitter),
         stopped: CancellationToken::new(),
         options,
         origin,

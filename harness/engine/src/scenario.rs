@@ -42,6 +42,12 @@ pub trait Scenario: Send + Sync {
         self.info().cluster == ClusterNeed::PreviousRelease
     }
 
+    /// What the healed faults of earlier scenarios may have left that would decide its result, such as the roles of
+    /// members. The system is then deployed again. Nothing that is recorded in the context counts.
+    fn leftover<'a>(&'a self, _ctx: &'a ScenarioContext) -> BoxFuture<'a, Option<String>> {
+        Box::pin(async { None })
+    }
+
     /// Whether it expects pods to move to another worker node. It is skipped on a cluster with only one.
     fn needs_second_node(&self, _deployment: Deployment<'_>) -> bool {
         false

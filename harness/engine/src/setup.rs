@@ -1,4 +1,4 @@
-//! Deploys an overlay on a new cluster and waits for its steady state.
+//! Deploys an overlay on a new cluster, or its changes on a reused one, and waits for its steady state.
 
 use crate::bus::Emitter;
 use crate::confirmed::Confirmed;
@@ -9,6 +9,8 @@ use crate::pause::Pause;
 use crate::phases;
 use crate::release::Release;
 use crate::replicas::Replicas;
+use crate::reuse::{Reused, rollout};
+use crate::spread::Spread;
 use crate::stages::{EventProgress, Stages};
 use crate::startup::{self, HelmRun, Start, StartupFailure};
 use futures::TryFutureExt;
@@ -16,7 +18,7 @@ use gauntlet_cluster::apply::{ApiWarnings, NotApplied};
 use gauntlet_cluster::chart::command::Step;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::progress::Progress;
-use gauntlet_cluster::provider::ClusterSpec;
+use gauntlet_cluster::provider::{ClusterSpec, run_of};
 use gauntlet_cluster::self_test::{self, Volume};
 use gauntlet_cluster::startup::{Created, Operators, WorkloadRef, workloads};
 use gauntlet_cluster::view::View;
@@ -55,10 +57,15 @@ pub struct Deployed {
     pub(crate) release: Arc<Release>,
     /// A scenario has run on it.
     pub used: bool,
+    /// How many runs have used it before this one.
+    pub(crate) earlier_runs: u32,
     /// The highest position in the plan of the scenarios that have disturbed it.
     pub(crate) disturbed_by: Option<usize>,
+    /// A scenario with an accepted failure under a fault, which may have left damage like any other failure.
+    pub(crate) damaged_by: Option<String>,
     /// As they were right after the deployment.
     pub(crate) replicas: Replicas,
+    pub(crate) spread: Spread,
     pub(crate) connections: Arc<Connections>,
     /// The contract once its inferred stores are confirmed on this cluster.
     pub(crate) confirmed: Arc<OnceCell<Confirmed>>,
@@ -116,13 +123,28 @@ impl Deployer<'_> {
         let detail = format!("{} {}", self.provider.name(), wanted.id);
         let launched = stages.stage(Stage::Cluster, detail, self.provider.launch(wanted)).await?;
         drop(launch);
-        let cluster: Arc<dyn Cluster> = Arc::from(launched);
+        self.set_up(Arc::from(launched), keep, None).await
+    }
+
+    /// Rolls out what has changed on the cluster of an earlier run.
+    ///
+    /// # Errors
+    /// As [`Self::deploy`].
+    pub(crate) async fn update(&self, reused: &Reused) -> Result<Deployed, Failed> {
+        let deployer = Deployer { run: run_of(reused.cluster.id()), ..*self };
+        let deployed = deployer.set_up(reused.cluster.clone(), true, Some(reused)).await?;
+        deployed.connections.add(reused.calls.clone());
+        Ok(Deployed { used: true, disturbed_by: Some(0), earlier_runs: reused.earlier_runs, ..deployed })
+    }
+
+    async fn set_up(&self, cluster: Arc<dyn Cluster>, keep: bool, reused: Option<&Reused>) -> Result<Deployed, Failed> {
+        let stages = Stages { emitter: self.emitter };
         self.emitter.emit(Event::ClusterReady {
             cluster: cluster.id().to_owned(),
             provider: self.provider.name().to_owned(),
             kubernetes: cluster.access().version().await.unwrap_or_else(|_| "unknown".to_owned()),
             nodes: cluster.workers().to_vec(),
-            found: cluster.found(),
+            found: reused.map_or_else(|| cluster.found(), |reused| reused.found.clone()),
         });
         for text in cluster.remarks().await {
             self.emitter.emit(Event::Note { scenario: None, text });
@@ -130,7 +152,7 @@ impl Deployer<'_> {
         let view = Arc::new(View::watch(cluster.access()));
         let progress = EventProgress { emitter: self.emitter.clone(), scenario: None };
         let installed = tokio::select! {
-            installed = self.install(&stages, cluster.as_ref(), &view) => installed,
+            installed = self.install(&stages, cluster.as_ref(), &view, reused) => installed,
             () = self.interrupted.cancelled() => Err(StartupFailure::Error(Error::harness("interrupted"))),
             () = self.abandoned.cancelled() => {
                 tear_down(&stages, cluster.as_ref()).await;
@@ -153,10 +175,13 @@ impl Deployer<'_> {
             Ok(release) => {
                 let replicas = Replicas::new(&release.objects, &release.workloads, &view.snapshot());
                 return Ok(Deployed {
+                    damaged_by: None,
+                    spread: Spread::new(&release.workloads, &view.snapshot()),
                     cluster,
                     view,
                     release: Arc::new(release),
                     used: false,
+                    earlier_runs: 0,
                     disturbed_by: None,
                     confirmed: Arc::default(),
                     replicas,
@@ -199,19 +224,20 @@ impl Deployer<'_> {
         }
     }
 
-    async fn install(
+    /// Tests a new cluster, and creates the prerequisites.
+    async fn prepare(
         &self,
         stages: &Stages<'_>,
         cluster: &dyn Cluster,
         view: &View,
-    ) -> Result<Release, StartupFailure> {
+        progress: &EventProgress,
+    ) -> Result<(), Error> {
         let system = &self.release.system;
         let deployment = system.known_deployment()?;
-        let progress = EventProgress { emitter: stages.emitter.clone(), scenario: None };
         let access = cluster.access();
         // A shared cluster already runs the pods of others, and the run may create none outside of its namespaces.
         if !access.is_shared {
-            let test = self_test::run(cluster, view, Volume::needed_by(&self.release.objects), &progress);
+            let test = self_test::run(cluster, view, Volume::needed_by(&self.release.objects), progress);
             let test = test.map_err(|error| error.hint("nothing was deployed; `gauntlet doctor` checks this machine"));
             stages.stage(Stage::SelfTest, "with a pod of Gauntlet", test).await?;
         }
@@ -220,7 +246,22 @@ impl Deployer<'_> {
             node_loss::group_into_zones(access, cluster.workers()).await?;
         }
         let first = prerequisites::create(access, self.run, deployment, &system.folder);
-        stages.stage(Stage::Prerequisites, "namespaces, kinds, certificates, secrets", first).await?;
+        stages.stage(Stage::Prerequisites, "namespaces, kinds, certificates, secrets", first).await
+    }
+
+    async fn install(
+        &self,
+        stages: &Stages<'_>,
+        cluster: &dyn Cluster,
+        view: &View,
+        reused: Option<&Reused>,
+    ) -> Result<Release, StartupFailure> {
+        let system = &self.release.system;
+        let progress = EventProgress { emitter: stages.emitter.clone(), scenario: None };
+        let access = cluster.access();
+        if reused.is_none() {
+            self.prepare(stages, cluster, view, &progress).await?;
+        }
         let namespaces = diagnostics::namespaces(system);
         // Register secrets with the redactor before the system can log them.
         learn_secrets(access, self.collector.redactor(), &namespaces).await.map_err(Error::harness)?;
@@ -234,7 +275,10 @@ impl Deployer<'_> {
             view,
             redactor: self.collector.redactor(),
         };
-        let installed = self.install_phases(stages, start, &progress).await?;
+        let installed = match reused {
+            Some(reused) => self.install_changes(reused, stages, start, &progress).await?,
+            None => self.install_phases(stages, start, &progress).await?,
+        };
         let created = self.await_operators(&installed, stages, start, &progress).await?;
         learn_secrets(access, self.collector.redactor(), &namespaces).await.map_err(Error::harness)?;
         let release = installed.with_created(created);
@@ -250,6 +294,25 @@ impl Deployer<'_> {
             self.emitter.emit(Event::Remark { remark: Finding::from(ResourcesNotTested { resources }) });
         }
         Ok(if self.is_upgraded { Release { deployed: installed.deployed, ..release } } else { release })
+    }
+
+    /// Replaces the pods of a workload all at once: old ones must not stay because new ones do not start.
+    async fn install_changes(
+        &self,
+        Reused { changes, .. }: &Reused,
+        stages: &Stages<'_>,
+        start: Start<'_>,
+        progress: &EventProgress,
+    ) -> Result<Release, StartupFailure> {
+        let access = start.cluster.access();
+        start.view.complete().await;
+        stages.stage(Stage::Apply, "deleting old objects", rollout::delete(start, &changes.deleted, progress)).await?;
+        self.apply(stages, access, changes.applied.clone()).await?;
+        stages.stage(Stage::Apply, "deleting old pods", rollout::restart(start, &changes.restarted, progress)).await?;
+        steady(stages, start, progress).await?;
+        start.cluster.flush_dns_cache().await?;
+        rollout::check_images(start)?;
+        Ok(self.release.clone())
     }
 
     /// Applies objects and installs charts, each phase when the one before is up.

@@ -9,6 +9,7 @@ use crate::options::{OnFailure, Options};
 use crate::plan::{self, Planned};
 use crate::queue::{self, Queued};
 use crate::release::Release;
+use crate::reuse::Reuse;
 use gauntlet_chaos::Journal;
 use gauntlet_cluster::Kubernetes;
 use gauntlet_core::baseline::{Baseline, Measurement, Origin};
@@ -44,6 +45,8 @@ pub(crate) struct Shared {
     /// Cancelled at the first failure, if the run is to stop there.
     pub stopped: CancellationToken,
     pub capacity: Capacity,
+    /// Set if the run has the cluster that is retained for its deployment to itself.
+    pub reuse: Option<Reuse>,
     pub state: Mutex<State>,
 }
 
@@ -157,14 +160,8 @@ impl Shared {
             // One that does not apply is skipped at once.
             let rank =
                 expected.map_or(0, |_| 1 + first.iter().position(|group| group.contains(name)).unwrap_or(first.len()));
-            let uninstalls = planned.scenario.info().uninstalls;
-            Queued {
-                position,
-                repetition: planned.repetition,
-                rank,
-                expected: expected.unwrap_or_default(),
-                uninstalls,
-            }
+            let is_last = planned.scenario.info().uninstalls || planned.cluster(&self.options.system).is_particular();
+            Queued { position, repetition: planned.repetition, rank, expected: expected.unwrap_or_default(), is_last }
         };
         let mut state = self.state();
         state.queue = positions.map(queued).collect();

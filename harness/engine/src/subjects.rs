@@ -8,6 +8,7 @@ use crate::{coverage, startup};
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::coverage::is_untested;
 use gauntlet_core::event::Phase;
+use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Subject, findings};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -112,6 +113,11 @@ async fn run_plans(scenario: &dyn Scenario, first: &ScenarioContext) -> Result<(
     for number in 0..count {
         let mut ctx = first.for_subject(number);
         let is_ready = prepare(&mut ctx).await?;
+        if !ctx.info.disturbs_nothing
+            && scenario.cluster(ctx.deployment(), ctx.next.is_some()) != ClusterNeed::JustStarted
+        {
+            ctx.sync_set_up().await?;
+        }
         let plans = scenario.plan(ctx.deployment()).map_err(|why| Error::harness(why.message))?;
         let Some(Plan { subject, promises, work, is_untestable }) = plans.into_iter().nth(number) else { break };
         let obstacle = match work {

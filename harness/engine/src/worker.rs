@@ -12,7 +12,8 @@ use crate::plan::{Planned, skip_reason, too_few_nodes};
 use crate::queue::Queued;
 use crate::recorder::Recorder;
 use crate::release::{self, Release};
-use crate::retained::{self, Keep};
+use crate::retained;
+use crate::reuse::Reuse;
 use crate::setup::{self, Deployed, Deployer, Failed};
 use crate::shared::{GivenUp, Shared, StartFailure};
 use crate::stages::{EventProgress, Stages, elapsed_ms};
@@ -23,7 +24,7 @@ use crate::{coverage, untested};
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::open_faults::{heal_all, still_open};
 use gauntlet_cluster::node_loss::NODES_PER_ZONE;
-use gauntlet_cluster::provider::ClusterSpec;
+use gauntlet_cluster::provider::{ClusterSpec, run_of};
 use gauntlet_cluster::{Cluster, prerequisites, ready, runtime_error};
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::duration::HumanDuration;
@@ -31,7 +32,7 @@ use gauntlet_core::event::Event;
 use gauntlet_core::manifests::apart::nodes_needed;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::{Reason, SkipReason};
-use gauntlet_core::{Capability, CheckResult, Error, Info, Observations, Outcome, Verdict, findings};
+use gauntlet_core::{Capability, CheckResult, Error, Observations, Outcome, Verdict, findings};
 use k8s_openapi::api::core::v1::Pod;
 use std::num::NonZeroU8;
 use std::path::{Path, PathBuf};
@@ -106,17 +107,11 @@ impl Worker<'_> {
         let shared = self.shared;
         let planned = &self.shared.options.scenarios[queued.position];
         let need = planned.cluster(&shared.options.system);
-        let is_in_the_way = |deployed: &mut Deployed| match need {
-            // A deployment that is kept would be in the way of the next one on an existing cluster.
-            ClusterNeed::Shared if !deployed.used || shared.options.keep.keeps(true) => false,
-            ClusterNeed::Shared => {
-                let is_out_of_order = deployed.disturbed_by > Some(queued.position);
-                (is_out_of_order && sees_healed_faults(planned.scenario.info())) || is_scaled_up(shared, deployed)
-            }
-            ClusterNeed::Own => deployed.used,
-            ClusterNeed::Zones | ClusterNeed::PreviousRelease | ClusterNeed::SeparateVolumes => true,
+        let is_in_the_way = match &self.current {
+            Some(deployed) => !fits(shared, queued, deployed).await,
+            None => false,
         };
-        match self.current.take_if(is_in_the_way) {
+        match self.current.take_if(|_| is_in_the_way) {
             Some(other) => retire(shared, &other, None).await,
             None if self.current.is_some() => return self.current.take(),
             None => {}
@@ -193,17 +188,44 @@ fn left_open(verdict: &Verdict, observations: &Observations) -> Option<String> {
     open.filter(|_| !observations.checks.iter().any(CheckResult::is_broken))
 }
 
-/// Whether a scenario judges what even a healed fault leaves behind: the history of pods, or their spread over nodes.
-fn sees_healed_faults(info: Info) -> bool {
-    info.disturbs_nothing || info.needs.iter().any(|need| matches!(need, Capability::DrainNodes | Capability::StopNode))
+/// Whether a scenario would have the same result on this cluster as on a new one. A leftover is noted.
+async fn fits(shared: &Shared, queued: Queued, deployed: &Deployed) -> bool {
+    match shared.options.scenarios[queued.position].cluster(&shared.options.system) {
+        // A deployment that is kept would be in the way of the next one on an existing cluster.
+        ClusterNeed::Shared if shared.options.keep.keeps(true) && deployed.cluster.access().is_shared => true,
+        ClusterNeed::Shared if !deployed.used => true,
+        ClusterNeed::Shared => {
+            let found = shared.interrupted.run_until_cancelled(leftover(shared, queued, deployed)).await;
+            let Some(found) = found.flatten() else { return true };
+            shared.emitter.emit(Event::Note { scenario: None, text: format!("{found}: the system is deployed again") });
+            false
+        }
+        ClusterNeed::JustStarted => !deployed.used,
+        ClusterNeed::Zones | ClusterNeed::PreviousRelease | ClusterNeed::SeparateVolumes => false,
+    }
 }
 
-/// Whether an earlier scenario has left a workload with more replicas, which is then noted.
-fn is_scaled_up(shared: &Shared, deployed: &Deployed) -> bool {
-    let Some(workload) = deployed.replicas.scaled_up(&deployed.view.snapshot()) else { return false };
-    let text = format!("{workload} was scaled up and uses more of its quota: the system is deployed again");
-    shared.emitter.emit(Event::Note { scenario: None, text });
-    true
+/// What earlier scenarios have left that healing does not undo, and that this one would see.
+async fn leftover(shared: &Shared, queued: Queued, deployed: &Deployed) -> Option<String> {
+    let planned = &shared.options.scenarios[queued.position];
+    let info = planned.scenario.info();
+    let snapshot = deployed.view.snapshot();
+    if let Some(scenario) = &deployed.damaged_by {
+        return Some(format!("{scenario} had an accepted failure"));
+    }
+    if let Some(workload) = deployed.replicas.scaled_up(&snapshot) {
+        return Some(format!("{workload} was scaled up and uses more of its quota"));
+    }
+    if deployed.disturbed_by? > queued.position && info.disturbs_nothing {
+        return Some(format!("{} looks at pods that no fault has met", info.name));
+    }
+    let needs = [info.needs, &planned.scenario.further_needs(shared.options.system.deployment()?)].concat();
+    let takes_nodes = needs.iter().any(|need| matches!(need, Capability::DrainNodes | Capability::StopNode));
+    if let Some(workload) = deployed.spread.gathered(&snapshot).filter(|_| takes_nodes) {
+        return Some(format!("earlier faults have gathered the pods of {workload} on one node"));
+    }
+    let ctx = ScenarioContext { pause: None, ..context(shared, planned, deployed).muted() };
+    planned.scenario.leftover(&ctx).await
 }
 
 /// Handles a failed setup: gives the current scenario its verdict and aborts the remaining ones.
@@ -296,6 +318,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
     let nodes_per_zone = if has_zones { u8::try_from(NODES_PER_ZONE).unwrap_or(u8::MAX) } else { 1 };
     let of_overlay = options.system.deployment().and_then(|deployment| deployment.overlay.nodes);
     let given_size = options.workers.or(of_overlay.map(NonZeroU8::get));
+    let reuse = shared.reuse.as_ref().filter(|_| !planned.cluster(&options.system).is_particular());
     let mut wanted = ClusterSpec {
         id,
         run: options.run.to_string(),
@@ -307,7 +330,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         has_separate_volumes: planned.cluster(&shared.options.system) == ClusterNeed::SeparateVolumes,
         kubernetes: planned.kubernetes,
         images: vec![],
-        detached: options.keep != Keep::Never,
+        detached: reuse.is_some() || options.keep.keeps(false),
         port: 0,
         seed: options.seed,
         interrupted: shared.interrupted.clone(),
@@ -344,12 +367,40 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         abandoned: &shared.abandoned(),
         pauses: options.on_failure == OnFailure::Pause,
     };
-    deployer.deploy(wanted, shared.capacity.launch().await).await.inspect_err(|failed| {
+    let deployed = match reuse {
+        Some(reuse) => Box::pin(reuse_or_deploy(shared, reuse, &deployer, wanted, planned)).await,
+        None => deployer.deploy(wanted, shared.capacity.launch().await).await,
+    };
+    deployed.inspect_err(|failed| {
         if let Some(cluster) = &failed.kept {
             let why = format!("kept by run {}: the system could not be set up on it", options.run);
             kept(shared, cluster.as_ref(), &why);
         }
     })
+}
+
+/// Updates the retained cluster, or deploys on a new one that takes its place.
+async fn reuse_or_deploy(
+    shared: &Shared,
+    reuse: &Reuse,
+    deployer: &Deployer<'_>,
+    wanted: ClusterSpec,
+    planned: &Planned,
+) -> Result<Deployed, Failed> {
+    // A run gets the retained cluster only once.
+    let deployed = loop {
+        let Some(reused) = reuse.take(&shared.options, planned, deployer.release, &wanted).await? else {
+            break deployer.deploy(wanted, shared.capacity.launch().await).await?;
+        };
+        let deployed = deployer.update(&reused).await?;
+        let ctx = ScenarioContext { pause: None, ..context(shared, planned, &deployed).muted() };
+        match planned.scenario.leftover(&ctx).await {
+            Some(text) => shared.emitter.emit(Event::Note { scenario: None, text }),
+            None => break deployed,
+        }
+    };
+    reuse.deployed(deployed.cluster.as_ref(), &deployed.release).await;
+    Ok(deployed)
 }
 
 /// The release to deploy for a scenario, and the release to upgrade to, if any.
@@ -370,10 +421,14 @@ async fn retire(shared: &Shared, deployed: &Deployed, found: Option<&str>) {
         Ok(images) => shared.emitter.emit(Event::Images { images }),
         Err(error) => shared.emitter.emit(Event::Note { scenario: None, text: error.to_string() }),
     }
-    if shared.options.keep.keeps(found.is_none()) {
+    if shared.reuse.as_ref().is_some_and(|reuse| reuse.retain(cluster.id(), &deployed.connections.graph())) {
+        kept(shared, cluster, "kept for the next run of this deployment with --reuse");
+    } else if shared.options.keep.keeps(found.is_none()) {
         let why = format!("kept by run {}: {}", shared.options.run, found.unwrap_or("--keep was given"));
         kept(shared, cluster, &why);
-    } else if !setup::tear_down(&Stages { emitter: &shared.emitter }, cluster).await {
+    } else if setup::tear_down(&Stages { emitter: &shared.emitter }, cluster).await {
+        retained::forget(&shared.options.state_dir, cluster.id());
+    } else {
         shared.mark_leftovers();
     }
 }
@@ -435,6 +490,9 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     }
     let mut observations = ctx.observations.lock().unwrap_or_else(PoisonError::into_inner).clone();
     observations.errors = result.err().iter().chain(&unhealed).map(|error| error.message.clone()).collect();
+    if let Some(reuse) = &shared.reuse {
+        reuse.used(deployed.cluster.id(), info, observations.errors.is_empty());
+    }
     let verdict = match check_surroundings(shared, &ctx, &observations).await {
         Ok(()) => observations.judge(),
         Err(error) => voided(error, &mut observations),
@@ -459,6 +517,9 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     let took_ms = elapsed_ms(started);
     if let Some(pause) = ctx.pause.as_ref().filter(|_| !clean) {
         shared.interrupted.run_until_cancelled(pause.take(&name, &[], ctx.cluster(), &shared.emitter)).await;
+    }
+    if !observations.faults.is_empty() && observations.checks.iter().any(|it| it.outcome == Outcome::Accepted) {
+        deployed.damaged_by = Some(name.clone());
     }
     let word = verdict.word();
     finish(shared, (&name, planned), verdict, observations, took_ms, diagnostics);
@@ -534,6 +595,9 @@ async fn cluster_ended(shared: &Shared, planned: &Planned, deployed: &Deployed, 
     }
     finish_without_running(shared, planned, Verdict::error(error.to_string()));
     shared.give_up(GivenUp::ClusterEnded(error));
+    if let Some(reuse) = &shared.reuse {
+        reuse.used(deployed.cluster.id(), planned.scenario.info(), false);
+    }
     retire(shared, deployed, Some("it terminated unexpectedly")).await;
 }
 
@@ -564,6 +628,7 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         release: release.clone(),
         next: next.cloned(),
         connections: deployed.connections.clone(),
+        upgraded: Arc::default(),
         rolled_out: Arc::default(),
         provider: shared.options.provider.clone(),
         begun: ready::now(),
@@ -598,7 +663,8 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         testing: Arc::default(),
         seed: planned.seed(shared.options.seed),
         folder: shared.options.folder.scenario(&name),
-        run: shared.options.run.to_string(),
+        run: run_of(deployed.cluster.id()).to_owned(),
+        earlier_runs: deployed.earlier_runs,
         name,
     }
 }
@@ -686,13 +752,6 @@ mod tests {
         let reasons = ["no runtime", "late"].map(|message| Reason::Error { message: message.into() });
         assert_eq!(voided(Error::harness("no runtime"), &mut seen).errors(), reasons);
         assert!(seen.errors.is_empty());
-    }
-
-    #[test]
-    fn only_inspections_and_scenarios_of_nodes_see_healed_faults() {
-        assert!(!sees_healed_faults(Info { needs: &[Capability::ShapeNetwork], ..Info::USUAL }));
-        assert!(sees_healed_faults(Info { needs: &[Capability::DrainNodes], ..Info::USUAL }));
-        assert!(sees_healed_faults(Info { disturbs_nothing: true, ..Info::USUAL }));
     }
 
     #[test]

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 /// A mistake in one object: strategic merge patches without directives, as `kubectl patch` takes them.
-#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Cause {
     /// The kind of the object that gets the mistake.
@@ -15,21 +15,21 @@ pub struct Cause {
     /// The namespace of the object.
     pub namespace: Ref,
     /// What is wrong in its `spec`.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Value::is_null")]
     pub spec: Value,
     /// What is wrong in its labels and annotations.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Value::is_null")]
     pub metadata: Value,
     /// What is wrong in the `data` of a ConfigMap or a Secret; that of a Secret is in Base64.
     /// `null` stands for a key that is missing.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Value::is_null")]
     pub data: Value,
     /// Objects that are part of the mistake: they are created before it, and deleted once it is corrected.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub creates: Vec<Value>,
     /// A workload that must restart to pick up the mistake: pods of a Deployment or DaemonSet are replaced, and a Job
     /// is rerun. It restarts again once the mistake is corrected.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restarts: Option<Ref>,
 }
 

@@ -27,6 +27,13 @@ pub(super) fn problems(
     validation.problems
 }
 
+/// What one validator finds wrong.
+pub(super) fn problems_of(file: &str, contract: &Contract, validate: fn(&mut Validation<'_>)) -> Vec<Problem> {
+    let mut validation = Validation { file, contract, problems: vec![] };
+    validate(&mut validation);
+    validation.problems
+}
+
 /// Collects problems of one contract.
 pub struct Validation<'a> {
     file: &'a str,

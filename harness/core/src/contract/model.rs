@@ -145,6 +145,10 @@ pub struct Origin {
 #[derive(Debug, Clone)]
 pub enum ManifestName {
     Workload(Ref),
+    /// A workload that needs a second pod.
+    Replicated(Ref),
+    /// A workload whose pods need volume claims of their own.
+    WithClaims(Ref),
     /// A Service, or another endpoint that clients request.
     Endpoint(Ref),
 }

@@ -3,13 +3,13 @@
 //! The owner implements [`Entry`] for the type of the key's entries, and names it with [`Section::new`].
 
 use super::candidate::Candidate;
-use super::check::Validation;
+use super::check::{Validation, problems_of};
 use super::deployment::Deployment;
 use super::model::Contract;
 use super::model::ManifestName;
 use super::reference::{OverlayFilter, Ref, exists};
 use crate::manifests::container::Container;
-use crate::problem::Problem;
+use crate::problem::{Problem, Problems};
 use crate::yaml::Document;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::DeserializeOwned;
@@ -66,6 +66,23 @@ impl Contract {
     /// The entries of a section, in all overlays.
     pub fn entries<T: Entry>(&self) -> &[T] {
         self.sections.lists.iter().find_map(|list| list.downcast_ref::<Vec<T>>()).map_or(&[], Vec::as_slice)
+    }
+
+    /// The contract with the entries of another file in place of its own. That file has no other key.
+    /// [`Deployment::manifest_names`] then has only the names in that file.
+    ///
+    /// # Errors
+    /// The mistakes in that file.
+    pub fn with_entries<T: Entry>(mut self, file: &str, text: &str) -> Result<Self, Problems> {
+        let document = Document::parse(file, text).map_err(super::only)?;
+        if let Some(key) = document.keys().find(|key| key.value != T::KEY) {
+            return Err(Problems(vec![key.problem(file, format!("this file may have only the key `{}`", T::KEY))]));
+        }
+        self.sections.lists.retain(|list| !list.is::<Vec<T>>());
+        self.sections.names.clear();
+        read::<T>(&document, &mut self).map_err(super::only)?;
+        let problems = problems_of(file, &self, validate::<T>);
+        if problems.is_empty() { Ok(self) } else { Err(Problems(problems)) }
     }
 }
 
@@ -155,6 +172,16 @@ mod tests {
         assert_eq!([count("b"), count("c")], [1, 2]);
         assert_eq!(contract.prerequisites.namespaces.len(), 2);
         assert!(parse("").unwrap().entries::<Alarm>().is_empty());
+    }
+
+    #[test]
+    fn the_entries_of_another_file_replace_those_of_the_contract() {
+        let with = |text| parse("alarms: [{namespace: x, promise: p}]").unwrap().with_entries::<Alarm>("other", text);
+        let contract = with("alarms: [{namespace: z, promise: p}]").unwrap();
+        assert!(matches!(contract.entries::<Alarm>(), [only] if only.namespace.value == "z"));
+        for text in ["name: b", "alarms: [{namespace: z, promise: q}]"] {
+            assert!(with(text).unwrap_err().to_string().contains("other:1:"), "{text}");
+        }
     }
 
     #[test]

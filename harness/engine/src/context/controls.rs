@@ -1,43 +1,37 @@
-//! One clean control serves the later scenarios of a run that have the same load on the same release.
+//! The part of the control that the scenarios of a run share: a load without any fault, which is read back.
 
 use super::ScenarioContext;
-use gauntlet_core::{Control, Error, Finding, findings};
-use std::collections::BTreeMap;
+use gauntlet_core::{Control, Error};
+use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 use std::sync::{Mutex, PoisonError};
 
-findings! {
-    EarlierControl { scenario: String, control: Finding } = "earlier-control" => format!("{control}, in {scenario}");
-}
-
-/// The clean controls of one repetition on one version of Kubernetes, by their load.
+/// The clients whose load was read back whole, in one repetition on one version of Kubernetes.
 #[derive(Default)]
-pub(crate) struct Controls(Mutex<BTreeMap<String, Finding>>);
+pub(crate) struct Controls(Mutex<BTreeSet<String>>);
 
 impl ScenarioContext {
-    /// The clean control that an earlier scenario had for this `load`, or else the result of `run`.
-    /// The description of the load must name everything that the control depends on.
+    /// Runs `read_back`, unless it was clean for these `clients` in an earlier scenario.
+    /// Returns its result if that is not clean.
     ///
     /// # Errors
-    /// Those of `run`.
-    pub async fn control(
+    /// Those of `read_back`.
+    pub async fn read_back_once(
         &self,
-        load: String,
-        run: impl Future<Output = Result<Control, Error>>,
-    ) -> Result<Control, Error> {
+        clients: String,
+        read_back: impl Future<Output = Result<Control, Error>>,
+    ) -> Result<Option<Control>, Error> {
         // After a fault, the system may no longer be the one that the control has seen.
-        let Some(controls) = self.controls.as_ref().filter(|_| !self.is_disturbed.load(Ordering::Relaxed)) else {
-            return run.await;
-        };
-        let clean = || controls.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let earlier = clean().get(&load).cloned();
-        if let Some(finding) = earlier {
-            return Ok(Control::Clean { finding });
+        let shared = self.controls.clone().filter(|_| !self.is_disturbed.load(Ordering::Relaxed)).unwrap_or_default();
+        let clean = || shared.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if clean().contains(&clients) {
+            return Ok(None);
         }
-        let control = run.await?;
-        if let Control::Clean { finding } = &control {
-            clean().insert(load, EarlierControl { scenario: self.name.clone(), control: finding.clone() }.into());
+        let control = read_back.await?;
+        if !control.is_clean() {
+            return Ok(Some(control));
         }
-        Ok(control)
+        clean().insert(clients);
+        Ok(None)
     }
 }

@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{MutexGuard, PoisonError};
 
 /// The end of a window that has not ended.
-const OPEN: u64 = u64::MAX;
+pub(super) const OPEN: u64 = u64::MAX;
 
 /// The faults of a scenario, and what became of its workloads.
 #[derive(Debug, Default)]
@@ -129,6 +129,27 @@ impl Intervals {
             }
         }
         faults
+    }
+
+    /// The times in which faults explain that a container of this workload exits: while one is in place, and until
+    /// another workload that it has hit is back.
+    pub(super) fn hindrances(&self, key: &str) -> Vec<TimeWindow> {
+        let untargeted = self.faults.iter().filter(|fault| fault.targets.is_empty() && fault.window.to_us != OPEN);
+        let mut windows: Vec<TimeWindow> = untargeted.map(|fault| fault.window).collect();
+        let hits = self.faults.iter().flat_map(|fault| fault.targets.iter().map(|it| (it, fault.effective_us)));
+        for (target, effective_us) in hits.chain(self.stops.iter().map(|stop| (stop, stop.window.from_us))) {
+            let over_us = if target.impact.is_replacement() { effective_us } else { target.window.to_us };
+            let back_us = self.complete_again(&target.key(), over_us).filter(|_| target.key() != key);
+            windows.push(TimeWindow { to_us: back_us.unwrap_or(over_us), ..target.window });
+        }
+        windows
+    }
+
+    /// The first time from this one at which all pods of the workload were ready.
+    fn complete_again(&self, key: &str, from_us: u64) -> Option<u64> {
+        let current = self.shortages.iter().rposition(|(at_us, _)| *at_us <= from_us)?;
+        let (at_us, _) = self.shortages[current..].iter().find(|(_, shortage)| !shortage.workloads.contains(key))?;
+        Some(from_us.max(*at_us))
     }
 
     /// Whether a fault had ended the pod, so that its deletion was no orderly stop.

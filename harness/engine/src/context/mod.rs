@@ -4,9 +4,11 @@
 //! - `noticed`: background checks that run in every scenario
 //! - `user_tests`: the contract's `tests`, which run around faults
 //! - `intervals`: when faults were in place, and what they hit
+//! - `back_off`: waits that do not count the back-off that faults have caused
 //! - `controls`: the controls that scenarios share
 //! - `excuses`: causes of a failure that are not the system's
 
+mod back_off;
 pub(crate) mod controls;
 mod excuses;
 pub(crate) mod intervals;
@@ -47,7 +49,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 use tokio::sync::OnceCell;
 
@@ -76,6 +78,8 @@ pub struct ScenarioContext {
     /// The deployed release, and the one to upgrade to.
     pub(crate) release: Arc<Release>,
     pub(crate) next: Option<Arc<Release>>,
+    /// The next release, once it counts as the deployed one.
+    pub(crate) upgraded: Arc<OnceLock<Arc<Release>>>,
     /// How the last rollout has ended, until that is checked.
     pub(crate) rolled_out: Arc<Mutex<Option<Result<Release, StartupFailure>>>>,
     pub(crate) provider: Arc<dyn Provider>,
@@ -124,7 +128,10 @@ pub struct ScenarioContext {
     pub seed: Seed,
     /// The scenario's output folder, for histories and the like.
     pub folder: PathBuf,
+    /// The id of the run that has made the cluster, with which all objects on it are labelled.
     pub run: String,
+    /// How many runs have used the cluster before this one.
+    pub(crate) earlier_runs: u32,
 }
 
 impl ScenarioContext {
@@ -132,6 +139,8 @@ impl ScenarioContext {
     pub(crate) fn for_subject(&self, subject: usize) -> Self {
         Self {
             subject,
+            release: self.deployed_release().clone(),
+            workloads: self.current_workloads(),
             is_disturbed: Arc::default(),
             disturbances: Arc::default(),
             testing: Arc::default(),
@@ -156,7 +165,12 @@ impl ScenarioContext {
     /// is healed. A broken one makes the run pause; nothing is reported or counted.
     pub fn preview(&self) -> Option<Self> {
         self.pause.as_ref().filter(|pause| !pause.has_begun())?;
-        Some(Self { emitter: Emitter::muted(), observations: Arc::default(), is_preview: true, ..self.clone() })
+        Some(self.muted())
+    }
+
+    /// A copy of the context of which nothing is reported or counted.
+    pub(crate) fn muted(&self) -> Self {
+        Self { emitter: Emitter::muted(), observations: Arc::default(), is_preview: true, ..self.clone() }
     }
 
     /// The contract, resolved for the run's overlay.
@@ -172,9 +186,10 @@ impl ScenarioContext {
         self.confirmed.get().map_or(&[], |confirmed| &confirmed.unusable)
     }
 
-    /// The scenario's name in a form that is valid in object names. Unique within the run, also for each subject.
+    /// The scenario's name in a form that is valid in object names. Unique on the cluster, also for each subject.
     pub fn slug(&self) -> String {
         let slug = self.name.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+        let slug = if self.earlier_runs == 0 { slug } else { format!("{slug}-r{}", self.earlier_runs + 1) };
         if self.subject == 0 { slug } else { format!("{slug}-s{}", self.subject + 1) }
     }
 
@@ -200,7 +215,7 @@ impl ScenarioContext {
 
     /// The objects of the deployment that runs, as they were applied, and those that operators have created for them.
     pub fn deployed_objects(&self) -> &[Value] {
-        &self.release.deployed
+        &self.deployed_release().deployed
     }
 
     /// The deployed objects as rendered from the manifests, before stand-ins replace images and arguments.
@@ -308,6 +323,15 @@ impl ScenarioContext {
         poll_until(self.progress(), what, within, look).await
     }
 
+    /// Puts on disk what the set-up and earlier scenarios have written, so that no result depends on how long ago that
+    /// was. The engine does so before each subject, unless the scenario needs a deployment that has just started.
+    ///
+    /// # Errors
+    /// The cluster does not answer.
+    pub async fn sync_set_up(&self) -> Result<(), Error> {
+        self.cluster().sync_disks().await
+    }
+
     /// The scenario injects no fault by design, so its checks decide alone.
     pub fn without_fault(&self) {
         self.observe(|observations| observations.without_fault = true);
@@ -335,7 +359,7 @@ impl ScenarioContext {
                 None => Err(lacking.join("; ")),
             },
         };
-        Ok(match self.view().wait_for("the steady state", deadline, self.progress(), condition).await? {
+        Ok(match self.await_recovery("the steady state", deadline, condition).await? {
             None => Ok(()),
             Some(job) => Err(Error::harness(format!("there will be no steady state: the job {job} has failed"))),
         })
@@ -344,7 +368,7 @@ impl ScenarioContext {
     /// The workloads of the steady state. Excludes Jobs that may still be running: they finish eventually, and a fault
     /// may terminate them.
     pub fn long_running_workloads(&self) -> Vec<WorkloadRef> {
-        self.workloads.iter().filter(|workload| !workload.may_run_on).cloned().collect()
+        self.current_workloads().iter().filter(|workload| !workload.may_run_on).cloned().collect()
     }
 
     pub(crate) fn observe<T>(&self, change: impl FnOnce(&mut Observations) -> T) -> T {

@@ -12,6 +12,7 @@ use gauntlet_cluster::chart::Package;
 use gauntlet_cluster::chart::command::Step;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::prerequisites;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::undeclared::UndeclaredPort;
 use gauntlet_core::{Check, CheckResult, Error};
@@ -67,9 +68,24 @@ impl ScenarioContext {
         &self.release.unserved
     }
 
-    /// The release that was deployed.
+    /// The release that is deployed.
     pub fn deployed_release(&self) -> &Arc<Release> {
-        &self.release
+        self.upgraded.get().unwrap_or(&self.release)
+    }
+
+    /// Lets the next release count as the deployed one for the rest of the scenario, once it is applied.
+    ///
+    /// # Errors
+    /// As [`Self::next_release`].
+    pub fn adopt_next_release(&self) -> Result<(), Error> {
+        let next = self.next_release()?;
+        self.upgraded.get_or_init(|| Arc::new(next.over(&self.release)));
+        Ok(())
+    }
+
+    /// As [`Self::workloads`], also within the plan that has adopted the next release.
+    pub fn current_workloads(&self) -> Arc<[WorkloadRef]> {
+        self.upgraded.get().map_or_else(|| self.workloads.clone(), |release| release.workloads_of_scenarios())
     }
 
     /// The release that is to take the place of the deployed one.
@@ -109,7 +125,7 @@ impl ScenarioContext {
     }
 
     fn is_installed(&self, chart: &Package) -> bool {
-        self.release.charts().iter().any(|it| (&it.name, it.namespace()) == (&chart.name, chart.namespace()))
+        self.deployed_release().charts().iter().any(|it| (&it.name, it.namespace()) == (&chart.name, chart.namespace()))
     }
 
     /// The fault that rolls a release out, which may be the deployed one: charts by `helm upgrade`,

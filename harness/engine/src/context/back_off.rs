@@ -1,0 +1,151 @@
+//! Waits for a recovery without counting the back-off that faults have caused. A container that exits while its
+//! database is away may not start again for minutes after that is back, and no deployment can change this.
+
+use super::ScenarioContext;
+use super::intervals::{Intervals, OPEN};
+use crate::bus::now_us;
+use gauntlet_cluster::poll::TimedOut;
+use gauntlet_cluster::ready::{is_finished, statuses};
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::interval::workload_key;
+use gauntlet_core::words::seconds;
+use gauntlet_histories::checkers::TimeWindow;
+use k8s_openapi::api::core::v1::ContainerStatus;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use kube::ResourceExt;
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::time::Instant;
+
+const SECOND_US: u64 = 1_000_000;
+
+/// A kubelet's longest back-off.
+const LONGEST_US: u64 = 300 * SECOND_US;
+
+/// A run of a container, after which it waits for its next start.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Exit {
+    /// Its [`workload_key`].
+    workload: String,
+    pod: String,
+    started_us: u64,
+    ended_us: u64,
+}
+
+impl Exit {
+    /// How much of the time for which it `waited` was left over from faults that had hindered its run.
+    fn excused_us(&self, waited: TimeWindow, hindrances: &[TimeWindow]) -> u64 {
+        // The API has whole seconds.
+        let met = hindrances.iter().filter(|it| it.from_us < self.ended_us + SECOND_US && self.started_us <= it.to_us);
+        let Some(free_us) = met.map(|hindrance| hindrance.to_us).max() else { return 0 };
+        waited.to_us.saturating_sub(waited.from_us.max(free_us)).min(LONGEST_US)
+    }
+}
+
+/// The start and the end of the container's last run, if it waits for a restart.
+fn last_run(status: &ContainerStatus) -> Option<(u64, u64)> {
+    let state = status.state.as_ref()?;
+    let run = match state.waiting.as_ref().and_then(|waiting| waiting.reason.as_deref()) {
+        Some("CrashLoopBackOff") => status.last_state.as_ref()?.terminated.as_ref()?,
+        _ => state.terminated.as_ref().filter(|run| run.exit_code != 0)?,
+    };
+    // A container that could not be started has the year 1970 as its start.
+    let us = |time: Option<&Time>| u64::try_from(time?.0.as_microsecond()).ok().filter(|us| *us > 0);
+    let ended_us = us(run.finished_at.as_ref())?;
+    Some((us(run.started_at.as_ref()).unwrap_or(ended_us), ended_us))
+}
+
+fn exits(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Vec<Exit> {
+    let mut exits = Vec::new();
+    for workload in workloads.iter().filter(|workload| workload.is_serving()) {
+        for pod in workload.pods(snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none() && !is_finished(pod))
+        {
+            for (started_us, ended_us) in statuses(pod).filter_map(last_run) {
+                let workload = workload_key(&workload.namespace, &workload.name);
+                exits.push(Exit { workload, pod: pod.name_any(), started_us, ended_us });
+            }
+        }
+    }
+    exits
+}
+
+/// When containers were seen to wait. The windows of those that still do are open.
+#[derive(Default)]
+struct BackOffs(BTreeMap<Exit, TimeWindow>);
+
+impl BackOffs {
+    fn observe(&mut self, waiting: Vec<Exit>, at_us: u64) {
+        self.0.values_mut().for_each(|waited| waited.to_us = waited.to_us.min(at_us));
+        for exit in waiting {
+            self.0.entry(exit).or_insert(TimeWindow { from_us: at_us, to_us: OPEN }).to_us = OPEN;
+        }
+    }
+
+    /// The longest time that is excused so far, and its pod.
+    fn excused(&self, intervals: &Intervals, now_us: u64) -> Option<(u64, &str)> {
+        let each = self.0.iter().map(|(exit, waited)| {
+            let so_far = TimeWindow { to_us: waited.to_us.min(now_us), ..*waited };
+            (exit.excused_us(so_far, &intervals.hindrances(&exit.workload)), exit.pod.as_str())
+        });
+        each.max().filter(|(us, _)| *us >= SECOND_US)
+    }
+}
+
+impl ScenarioContext {
+    /// Waits until `condition` holds. The limit grows by the longest back-off that has outlasted the fault that
+    /// caused it.
+    ///
+    /// # Errors
+    /// That limit has passed.
+    pub async fn await_recovery<T: Send>(
+        &self,
+        what: &str,
+        within: Duration,
+        mut condition: impl FnMut(&Snapshot) -> Result<T, String> + Send,
+    ) -> Result<T, TimedOut<String>> {
+        let began = Instant::now();
+        let workloads = self.current_workloads();
+        let mut back_offs = BackOffs::default();
+        let mut limit = within;
+        loop {
+            let look = |snapshot: &Snapshot| {
+                back_offs.observe(exits(&workloads, snapshot), now_us());
+                condition(snapshot)
+            };
+            let waited = self.view().wait_for(what, limit.saturating_sub(began.elapsed()), self.progress(), look).await;
+            let (excused_us, pod) = back_offs.excused(&self.intervals(), now_us()).unwrap_or_default();
+            let extended = within + Duration::from_secs(excused_us.div_ceil(SECOND_US));
+            if waited.is_err() && extended > limit {
+                limit = extended;
+                continue;
+            }
+            if limit > within {
+                self.note(format!("not counted: {} of back-off that the fault caused in {pod}", seconds(excused_us)));
+            }
+            return waited.map_err(|late| late.in_all(limit));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_back_off_that_outlasts_the_fault_of_its_run_is_excused() {
+        let window = |from: u64, to: u64| TimeWindow { from_us: from * SECOND_US, to_us: to.saturating_mul(SECOND_US) };
+        for (case, run, waited, fault, expected) in [
+            ("exited under the fault", window(15, 16), window(20, 56), window(10, 20), 36),
+            ("gave up after it", window(19, 22), window(22, 32), window(10, 20), 10),
+            ("its database came back late", window(15, 16), window(20, 56), window(10, 50), 6),
+            ("started after the fault", window(21, 22), window(22, 62), window(10, 20), 0),
+            ("exited before it", window(1, 2), window(20, 42), window(10, 20), 0),
+            ("the fault lasts", window(15, 16), window(20, 56), window(10, OPEN), 0),
+            ("never restarted", window(15, 16), window(20, 900), window(10, 20), 300),
+        ] {
+            let exit = Exit { workload: "a".into(), pod: "a".into(), started_us: run.from_us, ended_us: run.to_us };
+            assert_eq!(exit.excused_us(waited, &[fault]), expected * SECOND_US, "{case}");
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! Checks that a retained cluster is as its record says, and that it can take the changes.
+
+use super::changes::{Changes, Contents};
+use super::record::Record;
+use super::rollout::workload;
+use crate::release::Release;
+use gauntlet_cluster::apply::{self, api_among};
+use gauntlet_cluster::provider::run_of;
+use gauntlet_cluster::startup::unmet_conditions;
+use gauntlet_cluster::view::View;
+use gauntlet_cluster::{Access, Cluster};
+use gauntlet_core::Error;
+use gauntlet_core::digest::hash_objects;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::supply::Supply;
+use k8s_openapi::jiff::Timestamp;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// # Errors
+/// Why it takes a new cluster.
+pub async fn check(cluster: &dyn Cluster, record: &Record, release: &Release, changes: &Changes) -> Result<(), Error> {
+    let access = cluster.access();
+    let late = cluster.late_images().await?;
+    if let Some((image, _)) = late.iter().find(|(_, supply)| matches!(supply, Supply::Real { .. })) {
+        return Err(Error::harness(format!(
+            "{image} has run, which no manifest names and which may have been rebuilt"
+        )));
+    }
+    let live = live_digests(access, &record.contents).await?;
+    if let Some(name) = record.live.keys().find(|name| live.get(*name) != record.live.get(*name)) {
+        return Err(Error::harness(format!("{name} was changed on the retained cluster")));
+    }
+    let in_place: Vec<Value> = changes.applied.iter().filter(|it| !changes.deleted.contains(it)).cloned().collect();
+    if let Some(refusal) = apply::refusals(access, run_of(cluster.id()), in_place).await?.first() {
+        return Err(Error::harness(format!("{} cannot be updated: {}", refusal.object, refusal.message)));
+    }
+    let mut staying = release.workloads.to_vec();
+    staying.retain(|it| it.is_serving() && changes.objects().all(|object| workload(object) != *it));
+    let view = View::watch(access);
+    view.complete().await;
+    // A container that has only just started is no obstacle: the steady state is awaited later.
+    let unready = unmet_conditions(&staying, &view.snapshot(), Timestamp::MAX).pop();
+    unready.map_or(Ok(()), |it| Err(Error::harness(format!("the retained cluster has not recovered: {it}"))))
+}
+
+/// The digests of the objects as the API has them, by name. Jobs may be deleted when they end.
+pub async fn live_digests(access: &Access, contents: &Contents) -> Result<BTreeMap<String, String>, Error> {
+    let kinds = access.kinds().await.with_context(|| "cannot discover the API's kinds")?;
+    let mut digests = BTreeMap::new();
+    for (name, entry) in &contents.objects {
+        let object = &entry.reference;
+        let Some(api) = api_among(access, &kinds, object).filter(|_| object["kind"] != "Job") else { continue };
+        let live = api.get_opt(&workload(object).name).await.with_context(|| format!("cannot get {name}"))?;
+        digests.insert(name.clone(), digest(json!(live)));
+    }
+    Ok(digests)
+}
+
+/// Leaves out what controllers and restarts change.
+fn digest(mut object: Value) -> String {
+    object["status"] = Value::Null;
+    object["metadata"] = object["metadata"]["labels"].take();
+    if let Some(Value::Object(metadata)) = object.pointer_mut("/spec/template/metadata") {
+        metadata.remove("annotations");
+    }
+    hash_objects(&[object])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_edit_changes_the_digest_and_a_restart_does_not() {
+        let deployed = json!({"metadata": {}, "spec": {"replicas": 2, "template": {"metadata": {}}}, "status": {}});
+        for (pointer, value, is_same) in [
+            ("/status", json!({"replicas": 1}), true),
+            ("/metadata", json!({"generation": 2}), true),
+            ("/spec/template/metadata", json!({"annotations": {"restartedAt": "now"}}), true),
+            ("/spec/replicas", json!(3), false),
+            ("", Value::Null, false),
+        ] {
+            let mut live = deployed.clone();
+            *live.pointer_mut(pointer).unwrap() = value;
+            assert_eq!(digest(live) == digest(deployed.clone()), is_same, "{pointer}");
+        }
+    }
+}

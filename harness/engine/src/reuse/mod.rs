@@ -1,0 +1,231 @@
+//! `--reuse`: one cluster is retained for each deployment, and the next run rolls out only what has changed.
+//! In every doubt, that run says why and deploys on a new cluster, which takes the place of the old one.
+//!
+//! - `record`: what is on the cluster; `inspection`: whether that is still true
+//! - `changes`: what has to be rolled out; [`rollout`]: removing the old version
+
+mod changes;
+mod inspection;
+mod record;
+pub mod rollout;
+
+use crate::bus::Emitter;
+use crate::options::Options;
+use crate::plan::Planned;
+use crate::release::Release;
+use crate::retained::{self, Keep};
+use changes::{Changes, Contents, Entry};
+use gauntlet_cluster::apply::name_of;
+use gauntlet_cluster::provider::ClusterSpec;
+use gauntlet_cluster::{Cluster, Provider, prerequisites};
+use gauntlet_core::connections::{Edge, Graph, Peer};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::digest::hash_objects;
+use gauntlet_core::event::Event;
+use gauntlet_core::manifests::pod_template::spec_path;
+use gauntlet_core::scenario::ClusterNeed;
+use gauntlet_core::supply::Supply;
+use gauntlet_core::{Capability, Error, Finding, Info, findings};
+use record::{Record, RecordFile};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+findings! {
+    ClusterReused { cluster: String, rolled_out: Vec<String> } = "cluster-reused" => {
+        let objects = if rolled_out.is_empty() { "nothing".to_owned() } else { rolled_out.join(", ") };
+        format!("reused cluster {cluster}, which holds the data of earlier runs; rolled out: {objects}")
+    };
+    ClusterNotReused { why: String } = "cluster-not-reused" => format!("deployed on a new cluster: {why}");
+}
+
+/// How long a retained cluster may take to show that it can be used.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
+
+/// A run's hold on the cluster that is retained for its deployment.
+pub(crate) struct Reuse {
+    file: RecordFile,
+    emitter: Emitter,
+    /// That of the cluster which this run has taken or launched last.
+    record: Mutex<Option<Record>>,
+}
+
+/// The cluster of an earlier run, which has the images of this one.
+pub(crate) struct Reused {
+    pub cluster: Arc<dyn Cluster>,
+    pub changes: Changes,
+    pub earlier_runs: u32,
+    /// See [`Cluster::found`].
+    pub found: BTreeMap<String, String>,
+    /// The calls of the pods that stay. Their connections are open, so that they are not observed again.
+    pub calls: Vec<Edge>,
+}
+
+impl Reuse {
+    /// `None` if the run is not to reuse a cluster, or cannot.
+    pub fn from_options(options: &Options, emitter: &Emitter) -> Option<Self> {
+        if options.keep != Keep::Reuse {
+            return None;
+        }
+        let folder = std::env::current_dir().unwrap_or_default();
+        let deployment = format!("{folder:?} {} {}", options.system.contract.name.value, options.system.overlay);
+        let file = RecordFile::lock(&options.state_dir, &deployment)
+            .inspect_err(|error| remark(emitter, ClusterNotReused { why: error.message.clone() }));
+        Some(Self { file: file.ok()?, emitter: emitter.clone(), record: Mutex::default() })
+    }
+
+    /// Takes the retained cluster, or else deletes it to make way for the one that is `wanted`.
+    ///
+    /// # Errors
+    /// The record cannot be written, or the old cluster cannot be deleted.
+    pub async fn take(
+        &self,
+        options: &Options,
+        planned: &Planned,
+        release: &Release,
+        wanted: &ClusterSpec,
+    ) -> Result<Option<Reused>, Error> {
+        let provider = options.provider.as_ref();
+        let contents = contents(provider, release, wanted).await?;
+        if let Some(old) = self.file.read() {
+            self.file.write(&Record { is_intact: false, ..old.clone() })?;
+            let taken = match self.obstacle(&old, options, planned) {
+                Some(why) => Err(Error::harness(why)),
+                None => tokio::time::timeout(ANSWERS_WITHIN, take_over(&old, &contents, provider, release, wanted))
+                    .await
+                    .unwrap_or_else(|_| Err(Error::harness("the retained cluster does not answer"))),
+            };
+            match taken {
+                Ok(reused) => {
+                    let rolled_out = Vec::from_iter(reused.changes.names());
+                    remark(&self.emitter, ClusterReused { cluster: old.cluster.clone(), rolled_out });
+                    *self.record() = Some(Record { contents, runs: old.runs + 1, is_intact: false, ..old });
+                    return Ok(Some(reused));
+                }
+                Err(error) => remark(&self.emitter, ClusterNotReused { why: error.message }),
+            }
+            provider.discard(&old.cluster).await?;
+            retained::forget(&options.state_dir, &old.cluster);
+        }
+        let new = Record { cluster: wanted.id.clone(), contents, runs: 1, ..Record::default() };
+        self.file.write(&new)?;
+        *self.record() = Some(new);
+        Ok(None)
+    }
+
+    /// Why the history of a cluster keeps this run from using it.
+    fn obstacle(&self, old: &Record, options: &Options, planned: &Planned) -> Option<String> {
+        let mut applying = options.scenarios.iter().filter(|it| it.applies(&options.system).is_ok());
+        if self.record().is_some() || planned.cluster(&options.system) != ClusterNeed::Shared {
+            Some(format!("{} cannot follow other scenarios on the retained one", planned.name()))
+        } else if !old.is_intact {
+            Some("the last run was broken off, or has left no running deployment".to_owned())
+        } else if old.has_operators {
+            Some("it is not known how changes affect what operators have created".to_owned())
+        } else {
+            let deployment = options.system.deployment()?;
+            let seeing = applying.find(|it| sees_history(it, deployment, old.has_had_faults))?;
+            Some(format!("{} would judge what earlier runs have done to the pods", seeing.name()))
+        }
+    }
+
+    /// Notes that the deployment is in its steady state.
+    pub async fn deployed(&self, cluster: &dyn Cluster, release: &Release) {
+        let Some(mut record) = self.record().clone() else { return };
+        let live = inspection::live_digests(cluster.access(), &record.contents).await;
+        let Ok(live) = live.inspect_err(|error| self.note_not_kept(&error.message)) else { return };
+        record.found.extend(cluster.found());
+        let has_operators = release.deployed.len() > release.objects.len();
+        *self.record() = Some(Record { live, has_operators, is_intact: true, ..record });
+    }
+
+    /// Notes that a scenario has run on a cluster. `is_complete` is whether it has ended and healed without an error.
+    pub fn used(&self, cluster: &str, scenario: Info, is_complete: bool) {
+        if let Some(record) = self.record().as_mut().filter(|record| record.cluster == cluster) {
+            record.has_had_faults |= !scenario.disturbs_nothing;
+            if !is_complete || scenario.uninstalls {
+                record.is_intact = false;
+                self.note_not_kept(&format!("{} may have left it in another state", scenario.name));
+            }
+        }
+    }
+
+    /// Leaves a cluster to the next run. Returns whether it is fit for that.
+    pub fn retain(&self, cluster: &str, calls: &Graph) -> bool {
+        let Some(record) = self.record().clone().filter(|it| it.cluster == cluster && it.is_intact) else {
+            return false;
+        };
+        let calls = calls.edges().iter().filter(|it| it.is_observed && it.obstacles.is_empty()).cloned().collect();
+        self.file.write(&Record { calls, ..record }).inspect_err(|error| self.note_not_kept(&error.message)).is_ok()
+    }
+
+    fn record(&self) -> MutexGuard<'_, Option<Record>> {
+        self.record.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn note_not_kept(&self, why: &str) {
+        self.emitter.emit(Event::Note { scenario: None, text: format!("the cluster is not kept for --reuse: {why}") });
+    }
+}
+
+fn remark(emitter: &Emitter, remark: impl Into<Finding>) {
+    emitter.emit(Event::Remark { remark: remark.into() });
+}
+
+/// Whether a scenario judges the restarts of pods, or their spread over nodes, which a rollout changes too.
+fn sees_history(planned: &Planned, deployment: Deployment<'_>, has_had_faults: bool) -> bool {
+    let info = planned.scenario.info();
+    let needs = [info.needs, &planned.scenario.further_needs(deployment)].concat();
+    let takes_nodes = needs.iter().any(|need| matches!(need, Capability::DrainNodes | Capability::StopNode));
+    takes_nodes || (has_had_faults && info.disturbs_nothing)
+}
+
+/// # Errors
+/// Why it takes a new cluster.
+async fn take_over(
+    old: &Record,
+    contents: &Contents,
+    provider: &dyn Provider,
+    release: &Release,
+    wanted: &ClusterSpec,
+) -> Result<Reused, Error> {
+    let cluster = provider.find(&old.cluster).await?.ok_or_else(|| Error::harness("the retained one has ended"))?;
+    let changes = Changes::between(&old.contents, contents, &release.objects).map_err(Error::harness)?;
+    inspection::check(cluster.as_ref(), old, release, &changes).await?;
+    provider.renew_images(&ClusterSpec { id: old.cluster.clone(), ..wanted.clone() }).await?;
+    rollout::delete_clients(cluster.access()).await?;
+    cluster.forget_activity().await?;
+    let mut calls = old.calls.clone();
+    for it in changes.objects().map(rollout::workload) {
+        let caller = Peer { kind: it.kind, namespace: it.namespace, name: it.name };
+        calls.retain(|call| call.from != caller);
+    }
+    Ok(Reused { cluster: cluster.into(), changes, earlier_runs: old.runs, found: old.found.clone(), calls })
+}
+
+/// What a new cluster would get.
+async fn contents(provider: &dyn Provider, release: &Release, wanted: &ClusterSpec) -> Result<Contents, Error> {
+    let system = &release.system;
+    let deployment = system.known_deployment()?;
+    let claims = Vec::from_iter(release.objects.iter().filter_map(|it| it.pointer("/spec/volumeClaimTemplates")));
+    let mut fixed = provider.fixed_settings(wanted).await?;
+    fixed.push(("a namespace or another prerequisite", json!(prerequisites::described(deployment, &system.folder)?)));
+    fixed.push(("a claim of a StatefulSet", json!(claims)));
+    fixed.push(("a hook of a chart", json!(system.later_hooks())));
+    let version = |supply: &Supply| match supply {
+        Supply::Real { digest, .. } => digest.clone(),
+        Supply::Packaged { version: Some(version), .. } => version.clone(),
+        _ => String::new(),
+    };
+    let entry = |object: &Value| {
+        let is_store = spec_path(object).is_some()
+            && deployment.stores().any(|store| object["metadata"]["name"] == store.workload.value);
+        (name_of(object), Entry::new(object, release.chart_of(object).is_some(), is_store))
+    };
+    Ok(Contents {
+        fixed: fixed.into_iter().map(|(name, value)| (name.to_owned(), hash_objects(&[value]))).collect(),
+        images: system.supplies.iter().map(|(name, supply)| (name.clone(), version(supply))).collect(),
+        objects: release.objects.iter().map(entry).collect(),
+    })
+}
