@@ -1,7 +1,6 @@
 //! The load clients of a deployment, derived from the contract alone.
 
 use crate::driver;
-use gauntlet_cluster::ownership;
 use gauntlet_core::Seed;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::contract::Deployment;
@@ -106,17 +105,11 @@ impl<'a> Client<'a> {
     }
 }
 
-/// The placement, name and settings of a fleet.
+/// The name and the settings that the clients of a fleet have in common.
 #[derive(Debug, Clone)]
-pub struct Placement {
-    /// The run id.
-    pub run: String,
-    /// The fleet's name, unique within the run.
+pub struct Session {
+    /// The fleet's name, unique on its cluster.
     pub fleet: String,
-    /// The reserved node.
-    pub node: Option<String>,
-    /// The image of the agent.
-    pub image: String,
     pub load: Load,
     /// Determines the order of a client's server list.
     pub seed: Seed,
@@ -176,14 +169,27 @@ impl Load {
     pub const SERVICES: Self = Self { services: true, ..Self::every_ms(100) };
 }
 
-impl Placement {
-    pub fn pod_name(&self, client: &Client<'_>) -> String {
-        format!("gauntlet-{}-{}", self.fleet, client.name())
+impl Session {
+    /// Without addresses and tokens.
+    pub fn new(fleet: &str, load: Load, seed: Seed) -> Self {
+        Self {
+            fleet: fleet.to_owned(),
+            load,
+            seed,
+            settled_within: None,
+            addresses: BTreeMap::new(),
+            tokens: BTreeMap::new(),
+        }
     }
 
-    /// The namespace of the fleet.
-    pub fn namespace(&self) -> String {
-        ownership::name(&self.run, &self.fleet)
+    /// What the names of keys begin with, for the fleets whose names begin like this.
+    pub fn prefix(fleet: &str) -> String {
+        format!("gauntlet-{fleet}-")
+    }
+
+    /// Names a client's history and its keys.
+    pub fn name(&self, client: &Client<'_>) -> String {
+        Self::prefix(&self.fleet) + client.name()
     }
 
     /// The stream that the fleet's NATS client publishes to.

@@ -1,7 +1,9 @@
-//! A client's configuration, as environment variables. Secrets are passed by reference only.
+//! A client's configuration: the variables of its pod, and the settings of a session.
+//! Secrets of the system are passed by reference only.
 
-use super::client::{Client, PATIENCE, Placement};
+use super::client::{Client, Load, PATIENCE, Session};
 use crate::driver::{self, client::Connection};
+use gauntlet_core::Seed;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::{CLIENTS_WAIT, Pipeline};
 use gauntlet_core::contract::records::Records;
@@ -25,21 +27,18 @@ pub fn variable_of(placeholder: &str) -> String {
     format!("SECRET_{placeholder}")
 }
 
-/// The variables of a client.
-pub fn environment(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placement) -> Vec<Value> {
+/// The variables of a client, which serve all its sessions.
+pub fn environment(deployment: Deployment<'_>, client: &Client<'_>) -> Vec<Value> {
     let value = |name: &str, value: String| json!({"name": name, "value": value});
     let from_secret = |variable: &str, secret: &str, key: &str| {
         let secret = client.secret(deployment, secret).copy_name();
         json!({"name": variable, "valueFrom": {"secretKeyRef": {"name": secret, "key": key}}})
     };
-    let mut settings = settings(client, placement);
     let mut variables = Vec::new();
     match client {
         Client::Store(store) | Client::Pinned(store, _) => {
-            let spec = driver::for_store(store).client(&connection(client, store, placement));
-            if let Some(own) = spec.settings {
-                settings["store"] = own;
-            }
+            let any = Session::new("", Load::LIGHT, Seed(0));
+            let spec = driver::for_store(store).client(&connection(client, store, &any));
             variables.extend(spec.variables.into_iter().map(|(name, text)| value(name, text)));
             if let Some((variable, password)) = spec.password.zip(store.password.as_ref()) {
                 variables.push(from_secret(variable, &password.secret.value, &password.key.value));
@@ -47,40 +46,40 @@ pub fn environment(deployment: Deployment<'_>, client: &Client<'_>, placement: &
             variables.extend(spec.tls.into_iter().flat_map(|prefix| tls(prefix, store)));
         }
         Client::Jobs(pipeline) => {
-            if let Some((_, token)) = token_of(placement, pipeline) {
-                variables.push(value("API_KEY", token));
-            }
             if let Some(key) = &pipeline.key {
                 variables.push(from_secret("API_KEY", &key.secret.value, &key.key.value));
             }
         }
         Client::Records(_) | Client::Services(_) => {}
     }
-    // Kubernetes would replace `$(NAME)` and `$$` in a template.
-    variables.insert(0, value("GAUNTLET_CLIENT_CONFIG", settings.to_string().replace('$', "\\u0024")));
     variables
 }
 
-fn connection<'a>(client: &Client<'a>, store: &'a Store, placement: &'a Placement) -> Connection<'a> {
+fn connection<'a>(client: &Client<'a>, store: &'a Store, session: &'a Session) -> Connection<'a> {
     let (endpoints, consumes) = match client {
         Client::Pinned(_, endpoint) => (vec![*endpoint], false),
-        _ => (store.endpoints.iter().map(|endpoint| endpoint.as_str()).collect(), placement.load.consume),
+        _ => (store.endpoints.iter().map(|endpoint| endpoint.as_str()).collect(), session.load.consume),
     };
-    let pod = placement.pod_name(client);
-    let identifier = placement.stream();
-    Connection { store, endpoints, pod, fleet: &placement.fleet, identifier, consumes, seed: placement.seed }
+    let fleet = &session.fleet;
+    let name = session.name(client);
+    Connection { store, endpoints, session: name, fleet, identifier: session.stream(), consumes, seed: session.seed }
 }
 
-fn settings(client: &Client<'_>, placement: &Placement) -> Value {
+/// The configuration of one session of a client.
+pub fn settings(client: &Client<'_>, session: &Session) -> Value {
     let mut settings = json!({
-        "client": placement.pod_name(client),
-        "history_dir": "/history",
+        "client": session.name(client),
+        "history_dir": format!("/history/{}", session.fleet),
         "stream": false,
-        "pause_ms": placement.load.pause_ms,
+        "pause_ms": session.load.pause_ms,
     });
-    let waits_ms = |usual: Duration| json!(if placement.load.is_patient { PATIENCE } else { usual }.as_millis() as u64);
+    let of_store = |store| driver::for_store(store).client(&connection(client, store, session)).settings;
+    if let Some(own) = client.store().and_then(of_store) {
+        settings["store"] = own;
+    }
+    let waits_ms = |usual: Duration| json!(if session.load.is_patient { PATIENCE } else { usual }.as_millis() as u64);
     match client {
-        Client::Store(store) if placement.load.looks_up => {
+        Client::Store(store) if session.load.looks_up => {
             settings["names"] = store.endpoints.iter().filter_map(|endpoint| endpoint.split(':').next()).collect();
         }
         Client::Store(_) | Client::Pinned(..) => {}
@@ -88,21 +87,23 @@ fn settings(client: &Client<'_>, placement: &Placement) -> Value {
             let Pipeline { submit, status, final_states, key, key_header, .. } = pipeline;
             settings["pipeline"] = json!({"submit": submit, "status": status, "final_states": final_states});
             let of_key = key.as_ref().map(|_| key_header.clone().unwrap_or_else(|| "X-API-Key".to_owned()));
-            if let Some(header) = token_of(placement, pipeline).map(|(header, _)| header).or(of_key) {
+            if let Some((header, token)) = token_of(session, pipeline) {
+                settings["api"] = json!({"headers": {header: "{key}"}, "tokens": {"key": token}});
+            } else if let Some(header) = of_key {
                 settings["api"] = json!({"headers": {header: "{key}"}, "secrets": {"key": "API_KEY"}});
             }
-            if let Some(HumanDuration(within)) = placement.settled_within {
+            if let Some(HumanDuration(within)) = session.settled_within {
                 settings["verify_timeout_ms"] = json!(u64::try_from(within.as_millis()).unwrap_or(u64::MAX));
             }
         }
         Client::Records(records) => {
-            (settings["api"], settings["records"]) = records_settings(records, placement);
+            (settings["api"], settings["records"]) = records_settings(records, session);
             settings["op_timeout_ms"] = waits_ms(RECORDS_WAIT);
             settings["verify_timeout_ms"] = json!(RECORDS_VERIFIED_WITHIN.as_millis() as u64);
         }
         Client::Services(endpoints) => {
             let service = |endpoint: &Endpoint| {
-                let address = placement.addresses.get(&endpoint.name);
+                let address = session.addresses.get(&endpoint.name);
                 // Two workers share the requests.
                 let pause_ms = endpoint.requests_per_second.map(|rate| 2000 / u64::from(rate.max(1)));
                 json!({
@@ -112,9 +113,9 @@ fn settings(client: &Client<'_>, placement: &Placement) -> Value {
                     "expect": endpoint.expect,
                     "fails_on_server_errors": endpoint.is_from_contract,
                     "pause_ms": pause_ms,
-                    "until_failure": placement.load.until_failure,
+                    "until_failure": session.load.until_failure,
                     "certificate": endpoint.certificate,
-                    "header": endpoint.token.as_ref().and_then(|name| placement.tokens.get(name)),
+                    "header": endpoint.token.as_ref().and_then(|name| session.tokens.get(name)),
                 })
             };
             settings["op_timeout_ms"] = waits_ms(CLIENTS_WAIT.0);
@@ -125,10 +126,10 @@ fn settings(client: &Client<'_>, placement: &Placement) -> Value {
 }
 
 /// The settings of the session, and those of the operations.
-fn records_settings(records: &Records, placement: &Placement) -> (Value, Value) {
+fn records_settings(records: &Records, session: &Session) -> (Value, Value) {
     let Records { name, write, read, list, prepare, headers, basic_auth, writes_per_second, .. } = records;
     let secrets: Value = records.secrets.keys().map(|name| (name.clone(), variable_of(name))).collect();
-    let addresses = &placement.addresses;
+    let addresses = &session.addresses;
     let visible_within_ms = records.visible_within.0.as_millis() as u64;
     (
         json!({
@@ -145,8 +146,8 @@ fn records_settings(records: &Records, placement: &Placement) -> (Value, Value) 
     )
 }
 
-fn token_of(placement: &Placement, pipeline: &Pipeline) -> Option<(String, String)> {
-    placement.tokens.get(pipeline.token.as_ref()?.as_str()).cloned()
+fn token_of(session: &Session, pipeline: &Pipeline) -> Option<(String, String)> {
+    session.tokens.get(pipeline.token.as_ref()?.as_str()).cloned()
 }
 
 fn tls(prefix: &str, store: &Store) -> Vec<Value> {
@@ -160,38 +161,52 @@ fn tls(prefix: &str, store: &Store) -> Vec<Value> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::clients::Load;
-    use gauntlet_core::Seed;
 
     #[test]
     fn job_client_is_configured_from_the_contract() {
-        let placement = Placement {
-            run: "run".into(),
-            fleet: "fault".into(),
-            node: None,
-            image: "agent".into(),
-            load: Load::every_ms(20),
-            seed: Seed(1),
-            settled_within: None,
-            addresses: Default::default(),
+        let session = Session {
             tokens: [("user".into(), ("Authorization".into(), "Bearer t".into()))].into(),
+            ..Session::new("fault", Load::LIGHT, Seed(1))
         };
         for (system, header, has_key) in [
             ("cordum", json!({"X-API-Key": "{key}"}), true),
-            ("volundr", json!({"Authorization": "{key}"}), true),
+            ("volundr", json!({"Authorization": "{key}"}), false),
             ("gorax", Value::Null, false),
         ] {
             let contract = crate::systems::load(system).unwrap().contract;
             let deployment = contract.deployment(None).unwrap();
             let pipeline = deployment.pipelines().next().unwrap();
             let client = Client::Jobs(pipeline);
-            let settings = settings(&client, &placement);
+            let settings = settings(&client, &session);
             let configured = &settings["pipeline"];
             assert_eq!(configured["status"], json!(pipeline.status), "{system}");
             assert_eq!(configured["final_states"], json!(pipeline.final_states), "{system}");
             assert_eq!(settings["api"]["headers"], header, "{system}");
-            let variables = environment(deployment, &client, &placement);
+            let variables = environment(deployment, &client);
             assert_eq!(variables.iter().any(|variable| variable["name"] == "API_KEY"), has_key, "{system}");
         }
+    }
+
+    #[test]
+    fn pinned_client_has_one_endpoint_and_no_consumer() {
+        let contract = crate::systems::load("cordum").unwrap().contract;
+        let deployment = contract.deployment(None).unwrap();
+        let pinned = Client::pinned(deployment);
+        let names: Vec<&str> = pinned.iter().map(Client::name).collect();
+        assert_eq!(names, ["cordum-nats-0", "cordum-nats-1", "cordum-nats-2"]);
+        let url = json!({"name": "NATS_URL", "value": "tls://cordum-nats-1.cordum-nats.cordum.svc:4222"});
+        assert!(environment(deployment, &pinned[1]).contains(&url));
+        let session = Session::new("fault", Load { consume: true, pinned: true, ..Load::LIGHT }, Seed(1));
+        assert_eq!(settings(&pinned[1], &session)["store"].get("consumer"), Some(&Value::Null));
+    }
+
+    #[test]
+    fn the_seed_decides_which_server_a_client_knows_first() {
+        let contract = crate::systems::load("cordum").unwrap().contract;
+        let nats = Client::all(contract.deployment(None).unwrap())[1];
+        let session = |seed| Session::new("fault", Load::LIGHT, Seed(seed));
+        let first = |seed| settings(&nats, &session(seed))["store"]["order"][0].to_string();
+        assert_eq!(first(7), first(7));
+        assert_eq!((0..20).map(first).collect::<std::collections::BTreeSet<String>>().len(), 3);
     }
 }

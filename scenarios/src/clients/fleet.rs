@@ -1,19 +1,15 @@
-//! Starts, monitors and stops a fleet of clients.
+//! Starts, monitors and stops a fleet: one session in each of several clients. Their pods outlive it.
 
-use super::client::{Client, Load, Placement, SecretRef};
+use super::client::{Client, Load, Session};
 use super::period::{Period, StatedLimits};
-use super::{inferred, pods, record_hosts};
+use super::tool::ToolPod;
+use super::{admission, environment, pods, record_hosts};
 use crate::driver::redundancy::Copies;
 use futures::future::try_join_all;
-use gauntlet_cluster::access::RUN_LABEL;
-use gauntlet_cluster::agent_pod::AGENT_LABEL;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::forward::{self, Port};
-use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::poll::TimedOut;
-use gauntlet_cluster::ready;
 use gauntlet_cluster::tokens::{Signer, TokenFlaw};
-use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::{CheckInput, Checked};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
@@ -22,22 +18,12 @@ use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::bus::now_us;
 use gauntlet_engine::histories::{self, ClientHistories};
 use gauntlet_histories::history::{Entry, History, OperationGroup};
-use k8s_openapi::api::core::v1::{Namespace, Pod, Secret, Service};
-use k8s_openapi::api::networking::v1::NetworkPolicy;
-use kube::ResourceExt;
-use kube::api::{Api, DeleteParams, ListParams};
-use kube::runtime::conditions::is_deleted;
-use kube::runtime::wait::await_condition;
+use k8s_openapi::api::core::v1::Service;
+use kube::api::Api;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 use std::time::Duration;
-
-/// Clients are harness pods, which start quickly unless something is wrong.
-const RUNNING_WITHIN: Duration = Duration::from_secs(60);
-
-/// After an outage of the API, a kubelet waits up to a minute before it watches its pods again and sees the deletion.
-const GONE_WITHIN: Duration = Duration::from_secs(120);
 
 /// Timeout of a control command, such as `start`, which waits for the system.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(200);
@@ -47,14 +33,14 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(200);
 const VERIFIED_WITHIN: Duration = Duration::from_secs(400);
 
 const STATUS_WITHIN: Duration = Duration::from_secs(10);
-/// Control commands without side effects.
-const READ_ONLY_COMMANDS: [&str; 3] = ["status", "history", "peers"];
 
 /// A set of running clients.
 pub struct Fleet<'a> {
     pub(super) ctx: &'a ScenarioContext,
     pub(super) clients: Vec<Client<'a>>,
-    placement: Placement,
+    /// By the names of the clients.
+    pods: BTreeMap<&'a str, ToolPod<'a>>,
+    session: Session,
     pub(super) part: String,
     /// When the load began and ended, in microseconds since 1970.
     pub(super) started_us: u64,
@@ -139,11 +125,6 @@ impl<'a> Fleet<'a> {
         load: Load,
         clients: Vec<Client<'a>>,
     ) -> Result<Self, Error> {
-        let node = ctx.cluster().reserved_node().map(str::to_owned);
-        let settled_within = ctx.deployment().contract.objectives.jobs.as_ref().map(|jobs| jobs.settled_within);
-        let image = ctx.cluster().agent_image().to_owned();
-        let run = ctx.run.clone();
-        let fleet = format!("{}-{part}", ctx.slug());
         let mut addresses = if load.services { addresses(ctx).await? } else { BTreeMap::new() };
         let mut asked = if load.services { ctx.endpoints.to_vec() } else { vec![] };
         for client in &clients {
@@ -152,12 +133,20 @@ impl<'a> Fleet<'a> {
             addresses.extend(hosts.iter().filter_map(|host| Some((host.name.clone(), host.address.clone()?))));
             asked.extend(hosts);
         }
-        let tokens = valid_tokens(ctx).await?;
-        let placement = Placement { run, fleet, node, image, load, seed: ctx.seed, settled_within, addresses, tokens };
+        admission::admit(ctx, &clients, asked).await?;
+        let starts: Vec<_> = clients.iter().map(|client| ToolPod::find_or_start(ctx, client)).collect();
+        let pods = try_join_all(starts).await?;
+        let session = Session {
+            settled_within: ctx.deployment().contract.objectives.jobs.as_ref().map(|jobs| jobs.settled_within),
+            addresses,
+            tokens: valid_tokens(ctx).await?,
+            ..Session::new(&format!("{}-{part}", ctx.slug()), load, ctx.seed)
+        };
         let fleet = Self {
             ctx,
+            pods: clients.iter().map(Client::name).zip(pods).collect(),
             clients,
-            placement,
+            session,
             part: part.to_owned(),
             started_us: now_us(),
             stopped_us: OnceLock::new(),
@@ -166,55 +155,39 @@ impl<'a> Fleet<'a> {
             periods: vec![],
             recovered: None,
         };
-        fleet.await_free_name().await?;
-        let mut objects = pods::policies(ctx.deployment(), &fleet.clients);
-        if !asked.is_empty() {
-            objects.extend(pods::policies_of_services(&asked, &policies(ctx).await?));
-        }
-        objects.push(pods::namespace(&fleet.placement));
-        objects.extend(prerequisites(ctx, &fleet.clients, &fleet.placement).await?);
-        objects.extend(fleet.clients.iter().map(|client| pods::pod(ctx.deployment(), client, &fleet.placement)));
-        let created =
-            own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, RUNNING_WITHIN, ctx.progress()).await;
-        created.map_err(|error| error.doing("cannot start the clients"))?;
-        fleet.running().await?;
         fleet.send_to_all("start").await?;
         Ok(fleet)
     }
 
-    async fn running(&self) -> Result<(), Error> {
-        let names: Vec<String> = self.clients.iter().map(|client| self.placement.pod_name(client)).collect();
-        let namespace = self.placement.namespace();
-        let condition = |snapshot: &Snapshot| {
-            let own_pods = || snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&namespace));
-            let is_up = |name: &String| {
-                let pod = own_pods().find(|pod| pod.name_any() == *name);
-                pod.is_some_and(|pod| ready::is_ready(pod))
-            };
-            let down: Vec<&str> = names.iter().filter(|name| !is_up(name)).map(String::as_str).collect();
-            let errors: Vec<String> = own_pods()
-                .filter(|pod| down.contains(&pod.name_any().as_str()))
-                .filter_map(|pod| ready::pod_problem(pod))
-                .collect();
-            if down.is_empty() { Ok(()) } else { Err(format!("{} ({})", down.join(", "), errors.join("; "))) }
-        };
-        self.ctx.view().until("the clients to run", RUNNING_WITHIN, self.ctx.progress(), condition).await
+    fn place(&self, name: &str) -> Result<ContainerRef<'_>, String> {
+        self.pods.get(name).map(ToolPod::place).ok_or_else(|| format!("{name} has no client"))
     }
 
     /// Sends a control command to a client. Read-only commands are retried if the exec stream breaks.
     async fn send_command(&self, client: &Client<'_>, word: &str) -> Result<Output, Error> {
-        let pod = self.placement.pod_name(client);
-        let namespace = self.placement.namespace();
-        let place = ContainerRef { namespace: &namespace, pod: &pod, container: "agent" };
+        let place = self.place(client.name()).map_err(Error::harness)?;
         let timeout = if word == "verify" { VERIFIED_WITHIN } else { ANSWERS_WITHIN };
         let seconds = timeout.as_secs().to_string();
-        let command = ["/gauntlet", "agent", "control", word, "--timeout", &seconds];
+        let command =
+            |word| ["/gauntlet", "agent", "control", word, "--session", &self.session.fleet, "--timeout", &seconds];
         // Longer than the agent's own timeout, whose error is more specific.
         let within = timeout + Duration::from_secs(10);
-        match READ_ONLY_COMMANDS.contains(&word) {
-            true => exec::exec_read_only(self.ctx.access(), place, &command, within).await,
-            false => exec::exec(self.ctx.access(), place, &command, within).await,
+        let access = self.ctx.access();
+        match word {
+            "start" => {
+                let settings = environment::settings(client, &self.session).to_string();
+                exec::exec_with_line(access, place, &command("open"), &settings, within).await
+            }
+            "status" | "history" | "peers" => exec::exec_read_only(access, place, &command(word), within).await,
+            _ => exec::exec(access, place, &command(word), within).await,
         }
+    }
+
+    /// As [`Fleet::send_command`], for a command that has to succeed. Returns its output.
+    async fn order(&self, client: &Client<'_>, word: &str) -> Result<String, Error> {
+        let answer = answer(self.send_command(client, word).await?);
+        let verb = if word == "history" { "send its history" } else { word };
+        answer.map_err(|message| Error::harness(format!("the client of {} could not {verb}: {message}", client.name())))
     }
 
     /// Names what the system goes through from now on. The results of that time have these words.
@@ -233,12 +206,12 @@ impl<'a> Fleet<'a> {
     /// Removes a client that can no longer do its work. The result says why its history is not judged.
     ///
     /// # Errors
-    /// Its pod could not be deleted.
+    /// It does not answer.
     pub async fn dismiss(&mut self, name: &str, why: CheckResult) -> Result<(), Error> {
-        for (_, pod, namespace) in self.pods().into_iter().filter(|(client, ..)| *client == name) {
-            let pods: Api<Pod> = Api::namespaced(self.ctx.access().client.clone(), &namespace);
-            pods.delete(&pod, &DeleteParams::default()).await.with_context(|| format!("cannot delete {pod}"))?;
+        if let Some(client) = self.clients.iter().find(|client| client.name() == name) {
+            self.order(client, "close").await?;
         }
+        self.pods.remove(name);
         self.clients.retain(|client| client.name() != name);
         self.surveys.remove(name);
         self.ctx.record(why);
@@ -261,7 +234,7 @@ impl<'a> Fleet<'a> {
     pub async fn peek(&self) -> Result<BTreeMap<&'a str, History>, Error> {
         let mut histories = BTreeMap::new();
         for client in &self.clients {
-            let history = History::parse(&self.send_command(client, "history").await?.stdout);
+            let history = History::parse(&self.order(client, "history").await?);
             histories.insert(
                 client.name(),
                 history.with_context(|| format!("the history of {} is damaged", client.name()))?,
@@ -272,41 +245,35 @@ impl<'a> Fleet<'a> {
 
     /// The name of the stream that the fleet publishes to.
     pub fn stream(&self) -> String {
-        self.placement.stream()
+        self.session.stream()
     }
 
     /// The name, pod and namespace of each client.
     pub fn pods(&self) -> Vec<(&'a str, String, String)> {
-        let pod = |client: &Client<'a>| (client.name(), self.placement.pod_name(client), self.placement.namespace());
-        self.clients.iter().map(pod).collect()
+        let places = self.pods.iter().map(|(name, pod)| (*name, pod.place()));
+        places.map(|(name, place)| (name, place.pod.to_owned(), place.namespace.to_owned())).collect()
     }
 
-    /// Sends a control command to the client of that store or pipeline, and returns its output.
+    /// Asks the client of that store or pipeline for its `status` or `peers`. These are polled, and a forwarded port
+    /// takes a fraction of the CPU time of a command. The command serves where ports cannot be forwarded.
     ///
     /// # Errors
     /// The client does not respond, or the command fails.
     pub async fn query_client(&self, name: &str, word: &str) -> Result<String, String> {
         let client = self.clients.iter().find(|client| client.name() == name);
         let client = client.ok_or_else(|| format!("{name} has no client"))?;
-        match self.send_command(client, word).await {
-            Ok(output) if output.success() => Ok(output.stdout),
-            Ok(output) => Err(format!("{}{}", output.stdout, output.stderr).trim().to_owned()),
-            Err(error) => Err(error.message),
+        let ContainerRef { namespace, pod, .. } = self.place(name)?;
+        let port = Port { namespace, pod, number: pods::CONTROL_PORT };
+        let path = format!("/{word}?session={}", self.session.fleet);
+        match forward::get(self.ctx.access(), port, &path, STATUS_WITHIN).await {
+            Ok(response) if response.status == 200 => Ok(response.body),
+            Ok(response) => Err(refusal(&response.body)),
+            Err(_) => answer(self.send_command(client, word).await.map_err(|error| error.message)?),
         }
     }
 
     async fn send_to_all(&self, word: &str) -> Result<(), Error> {
-        try_join_all(self.clients.iter().map(async |client| {
-            let output = self.send_command(client, word).await?;
-            if output.success() {
-                return Ok(());
-            }
-            let answer: Value = serde_json::from_str(&output.stdout).unwrap_or_default();
-            let message = answer["error"].as_str().map_or(format!("{}{}", output.stdout, output.stderr), str::to_owned);
-            Err(Error::harness(format!("the client of {} could not {word}: {}", client.name(), message.trim())))
-        }))
-        .await
-        .map(drop)
+        try_join_all(self.clients.iter().map(async |client| self.order(client, word).await)).await.map(drop)
     }
 
     /// Successful operations of each client, in total and by group, so that healthy groups do not mask one that is
@@ -407,16 +374,8 @@ impl<'a> Fleet<'a> {
         let _ = self.ctx.poll_until(&format!("publishes of the client of {name} to complete"), deadline, look).await;
     }
 
-    /// A status is polled, and a forwarded port takes a fraction of the CPU time of a command.
-    /// The command serves where ports cannot be forwarded, and has the better error.
     pub(super) async fn status(&self, name: &str) -> Result<Value, String> {
-        let (_, pod, namespace) =
-            self.pods().into_iter().find(|(of, ..)| *of == name).ok_or_else(|| format!("{name} has no client"))?;
-        let port = Port { namespace: &namespace, pod: &pod, number: pods::CONTROL_PORT };
-        let output = match forward::get(self.ctx.access(), port, "/status", STATUS_WITHIN).await {
-            Ok(response) if response.status == 200 => response.body,
-            _ => self.query_client(name, "status").await?,
-        };
+        let output = self.query_client(name, "status").await?;
         serde_json::from_str(&output).map_err(|error| format!("the client of {name} gave no status: {error}"))
     }
 
@@ -430,11 +389,11 @@ impl<'a> Fleet<'a> {
         try_join_all(verified).await?;
         let mut by_client = BTreeMap::new();
         for client in &self.clients {
-            let (file, history) = self.history(client, &self.placement.pod_name(client)).await?;
+            let (file, history) = self.history(client, &self.session.name(client)).await?;
             self.ctx.client_series(client.name(), &self.part, &history);
             by_client.insert(client.name().to_owned(), (file, history));
         }
-        Ok(Histories { stream: self.placement.stream(), load: self.placement.load, is_broken: false, by_client })
+        Ok(Histories { stream: self.session.stream(), load: self.session.load, is_broken: false, by_client })
     }
 
     /// Like [`Fleet::finish`], for clients that write nothing and whose last requests are meant to fail:
@@ -445,7 +404,7 @@ impl<'a> Fleet<'a> {
     pub async fn finish_without_series(self) -> Result<Histories, Error> {
         self.send_to_all("stop").await?;
         let histories = self.so_far("all").await?;
-        self.remove().await.map(|()| histories)
+        self.close().await.map(|()| histories)
     }
 
     /// The histories so far, while the clients keep running. They are saved in the scenario's folder under `part`.
@@ -455,17 +414,17 @@ impl<'a> Fleet<'a> {
     pub async fn so_far(&self, part: &str) -> Result<Histories, Error> {
         let mut by_client = BTreeMap::new();
         for client in &self.clients {
-            let name = format!("{}-{part}", self.placement.pod_name(client));
+            let name = format!("{}-{part}", self.session.name(client));
             by_client.insert(client.name().to_owned(), self.history(client, &name).await?);
         }
-        Ok(Histories { stream: self.placement.stream(), load: self.placement.load, is_broken: false, by_client })
+        Ok(Histories { stream: self.session.stream(), load: self.session.load, is_broken: false, by_client })
     }
 
     /// Fetches a client's history and returns it with its file name. The client's file is authoritative; a copy that
     /// was corrupted in transit is fetched once more.
     async fn history(&self, client: &Client<'_>, name: &str) -> Result<(String, History), Error> {
         for last in [false, true] {
-            let text = self.send_command(client, "history").await?.stdout;
+            let text = self.order(client, "history").await?;
             // Histories contain server responses, which may hold secrets.
             let redacted = self.ctx.redactor.lines(&text);
             let file = histories::write(&self.ctx.folder, name, &redacted)?;
@@ -481,90 +440,24 @@ impl<'a> Fleet<'a> {
         Err(Error::harness("no history was fetched"))
     }
 
-    /// Removes the clients and waits until they are gone. Their namespace follows some seconds later.
-    pub(super) async fn remove(&self) -> Result<(), Error> {
-        let client = &self.ctx.access().client;
-        let name = self.placement.namespace();
-        let doing = || format!("cannot remove the clients in namespace {name}");
-        let pods: Api<Pod> = Api::namespaced(client.clone(), &name);
-        for (_, pod, _) in self.pods() {
-            pods.delete(&pod, &DeleteParams::default()).await.with_context(doing)?;
-        }
-        Api::<Namespace>::all(client.clone()).delete(&name, &DeleteParams::default()).await.with_context(doing)?;
-        let are_gone =
-            |snapshot: &Snapshot| match snapshot.pods.iter().find(|pod| pod.namespace().as_ref() == Some(&name)) {
-                Some(pod) => Err(format!("{} is still there", pod.name_any())),
-                None => Ok(()),
-            };
-        self.ctx.view().until("the clients to be gone", GONE_WITHIN, self.ctx.progress(), are_gone).await
-    }
-
-    /// Waits until the namespace of an earlier fleet of the same name is gone.
-    async fn await_free_name(&self) -> Result<(), Error> {
-        let api: Api<Namespace> = Api::all(self.ctx.access().client.clone());
-        let name = self.placement.namespace();
-        let doing = || format!("cannot wait for the removal of namespace {name}");
-        let found = api.get_opt(&name).await.with_context(doing)?;
-        let Some(found) = found.filter(|it| it.metadata.deletion_timestamp.is_some()) else { return Ok(()) };
-        let uid = found.uid().unwrap_or_default();
-        let gone = await_condition(api, &name, is_deleted(&uid));
-        match tokio::time::timeout(GONE_WITHIN, gone).await {
-            Ok(gone) => gone.with_context(doing).map(drop),
-            Err(_) => Err(Error::harness(format!("namespace {name} of the clients is not gone after {GONE_WITHIN:?}"))),
-        }
+    /// Closes the sessions, with their connections.
+    pub(super) async fn close(&self) -> Result<(), Error> {
+        self.send_to_all("close").await
     }
 }
 
-/// The Secrets that the clients need in their namespace, and the policies that admit them to inferred stores.
-///
-/// # Errors
-/// A Secret or a policy could not be read.
-pub async fn prerequisites(
-    ctx: &ScenarioContext,
-    clients: &[Client<'_>],
-    placement: &Placement,
-) -> Result<Vec<Value>, Error> {
-    let mut objects = Vec::new();
-    for client in clients {
-        let variables = match client {
-            Client::Store(store) if store.is_inferred() => json!(inferred::login(ctx, store).await?),
-            Client::Records(records) => {
-                let hosts = record_hosts::hosts(ctx, records).await?;
-                json!(record_hosts::login(ctx, records, hosts.first().map_or("default", |it| &it.namespace)).await?)
-            }
-            _ => continue,
-        };
-        objects.push(pods::login(client, placement, variables));
-    }
-    if clients.iter().filter_map(Client::store).any(|store| store.is_inferred()) {
-        objects.extend(pods::policies_of_services(
-            &inferred::targets(ctx.deployment(), ctx.deployed_objects()),
-            &policies(ctx).await?,
-        ));
-    }
-    objects.extend(secret_copies(ctx, clients, placement).await?);
-    Ok(objects)
+fn answer(output: Output) -> Result<String, String> {
+    if output.success() { Ok(output.stdout) } else { Err(refusal(&(output.stdout + &output.stderr))) }
 }
 
-async fn secret_copies(
-    ctx: &ScenarioContext,
-    clients: &[Client<'_>],
-    placement: &Placement,
-) -> Result<Vec<Value>, Error> {
-    let deployment = ctx.deployment();
-    let needed: BTreeSet<SecretRef<'_>> = clients.iter().flat_map(|client| client.secrets(deployment)).collect();
-    try_join_all(needed.into_iter().map(async |secret| {
-        let api: Api<Secret> = Api::namespaced(ctx.access().client.clone(), secret.namespace);
-        let doing = || format!("cannot read secret {}/{}", secret.namespace, secret.name);
-        let found = api.get(secret.name).await.with_context(doing)?;
-        Ok(json!({"apiVersion": "v1", "kind": "Secret", "type": found.type_, "data": found.data,
-            "metadata": {"name": secret.copy_name(), "namespace": placement.namespace()}}))
-    }))
-    .await
+/// The message in the response of a client that has refused a command.
+fn refusal(response: &str) -> String {
+    let parsed: Value = serde_json::from_str(response).unwrap_or_default();
+    parsed["error"].as_str().unwrap_or(response).trim().to_owned()
 }
 
 /// The header with a valid token and its value, for each entry of the contract's `tokens`.
-pub(super) async fn valid_tokens(ctx: &ScenarioContext) -> Result<BTreeMap<String, (String, String)>, Error> {
+async fn valid_tokens(ctx: &ScenarioContext) -> Result<BTreeMap<String, (String, String)>, Error> {
     let mut tokens = BTreeMap::new();
     for check in ctx.deployment().tokens() {
         let value = Signer::load(ctx.access(), ctx.deployment(), check).await?.header_value(TokenFlaw::None)?;
@@ -587,31 +480,6 @@ async fn addresses(ctx: &ScenarioContext) -> Result<BTreeMap<String, String>, Er
         addresses.extend(found.spec.and_then(|spec| spec.cluster_ip).map(|address| (endpoint.name.clone(), address)));
     }
     Ok(addresses)
-}
-
-/// All NetworkPolicies of the cluster except Gauntlet's.
-async fn policies(ctx: &ScenarioContext) -> Result<Vec<Value>, Error> {
-    let api: Api<NetworkPolicy> = Api::all(ctx.access().client.clone());
-    let others = ListParams::default().labels(&format!("!{}", AGENT_LABEL));
-    let list = api.list(&others).await.with_context(|| "cannot list network policies")?;
-    list.items.into_iter().map(|policy| serde_json::to_value(policy).with_context(|| "cannot read a policy")).collect()
-}
-
-/// Deletes the NetworkPolicies that admit fleets' clients. They outlive a fleet, and must not be mistaken for the
-/// system's policies.
-///
-/// # Errors
-/// They could not be removed.
-pub async fn remove_policies(ctx: &ScenarioContext) -> Result<(), Error> {
-    let doing = || "cannot remove the policies of earlier clients";
-    let list = ListParams::default().labels(&format!("{}=clients,{RUN_LABEL}={}", AGENT_LABEL, ctx.run));
-    let api: Api<NetworkPolicy> = Api::all(ctx.access().client.clone());
-    for policy in api.list(&list).await.with_context(doing)?.items {
-        let namespace = policy.namespace().unwrap_or_default();
-        let api: Api<NetworkPolicy> = Api::namespaced(ctx.access().client.clone(), &namespace);
-        api.delete(&policy.name_any(), &DeleteParams::default()).await.with_context(doing)?;
-    }
-    Ok(())
 }
 
 /// Successful operations by client and group; those without a group are all of the client.

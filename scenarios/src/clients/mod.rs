@@ -1,18 +1,19 @@
-//! The agent's clients inside the cluster, started for one part of a scenario, and what they recorded.
+//! The agent's clients inside the cluster, their sessions, and what they recorded.
 //!
 //! - [`client`]: the clients of a deployment
 //! - [`environment`]: a client's configuration
 //! - [`inferred`]: the login and the pods of a store that no contract names
 //! - `record_hosts`: the Services and secrets of clients of records
-//! - [`pods`]: the Kubernetes objects of a fleet
+//! - [`pods`]: the Kubernetes objects of a client; [`admission`]: applies its policies
 //! - [`fleet`]: starts, monitors and stops a fleet
 //! - `judgement`: hands every history to the judge; `period`: the situations that a scenario names
 //! - [`checks`]: the control, and checks that scenarios add; [`allowance`]: how many requests may fail
 //! - [`recovery`]: checks that clients are served again after a fault; `sampler`: when they are
 //! - `redundancy`: checks that stores have all their members in sync again
 //! - [`component_pod`]: a harness pod in place of a cluster component
-//! - [`tool`]: a harness pod that runs one-off commands
+//! - [`tool`]: the pod of a client, which also runs one-off commands
 
+pub mod admission;
 pub mod allowance;
 pub mod checks;
 pub mod client;
@@ -44,6 +45,8 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 findings! {
+    CleanStretch { operations: u64 } = "clean-stretch"
+        => format!("{} operations of the same clients succeeded before the first fault", count(*operations));
     pub ClientsStalled { operations: u64, is_after_backup: bool } = "clients-stalled" => {
         let when = if *is_after_backup { "after the backup" } else { "without the fault" };
         format!("not every client succeeded {} times {when}", count(*operations))
@@ -61,8 +64,8 @@ const MIN_RESPONSES: u64 = 50;
 /// Enough for programs that listen 15 s after their pods are ready, even at five requests a second.
 const MIN_RESPONSES_WITHIN: Duration = Duration::from_secs(30);
 
-/// Runs the load without a fault as the control, unless an earlier scenario has done that.
-/// Then starts new clients with the same load for the fault.
+/// Starts the load. The stretch in which every client succeeds often enough is the control of the faults that follow.
+/// Once in a run, a load without any fault is also read back beforehand: a fault could excuse what that loses.
 ///
 /// # Errors
 /// Clients could not be started or stopped, or made no progress.
@@ -99,23 +102,21 @@ async fn start_parts<'a>(
     ctx.phase(Phase::Control);
     let clients: Vec<&str> =
         Client::for_load(ctx.deployment(), &ctx.endpoints, load).iter().map(Client::name).collect();
-    // Lookups happen only while a client is not served, which a clean control does not see.
-    let described = format!("{:?} of {clients:?}", Load { looks_up: false, ..load });
-    let control = ctx.control(described, Box::pin(run_control(ctx, control, load))).await?;
+    let described = format!("{clients:?}, consuming: {}", load.consume);
+    let objection = ctx.read_back_once(described, Box::pin(run_control(ctx, control, load))).await?;
     let mut fleet = Fleet::start(ctx, fault, load).await?;
-    // A control that is not clean already explains the problem, which an error would hide.
-    match fleet.await_progress(|_| true, MIN_SUCCESSES, progress_timeout(ctx)).await? {
-        Err(late) if control.is_clean() => {
-            let error = Error::harness(format!("the clients make no progress before the fault; {}", late.last_seen));
-            let has_records = ctx.deployment().records().next().is_some();
-            Err(if has_records { error.hint("a slow API needs a lower `writesPerSecond`") } else { error })
-        }
-        _ => {
-            fleet.survey().await?;
-            fleet.note_unreliable().await?;
-            Ok((control, fleet))
-        }
+    let stretch = fleet.await_progress(|_| true, MIN_SUCCESSES, progress_timeout(ctx)).await?;
+    // An objection already explains the problem, which an error would hide.
+    if let Some(late) = stretch.err().filter(|_| objection.is_none()) {
+        let error = Error::harness(format!("the clients make no progress before the fault; {}", late.last_seen));
+        let has_records = ctx.deployment().records().next().is_some();
+        return Err(if has_records { error.hint("a slow API needs a lower `writesPerSecond`") } else { error });
     }
+    fleet.survey().await?;
+    fleet.note_unreliable().await?;
+    let totals = fleet.successes().await?.into_iter().filter(|((_, group), _)| group.is_none());
+    let stretch = CleanStretch { operations: totals.map(|(_, successes)| successes).sum() };
+    Ok((objection.unwrap_or(Control::Clean { finding: stretch.into() }), fleet))
 }
 
 /// Records may be written slowly, and are read only after their delay.

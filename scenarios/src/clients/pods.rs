@@ -1,35 +1,48 @@
-//! The Kubernetes objects of a fleet: a namespace, pods, and NetworkPolicies that admit them.
+//! The Kubernetes objects of a client: a namespace, a pod, and NetworkPolicies that admit it.
 
-use super::client::{Client, Placement};
+use super::client::Client;
 use super::environment::{TLS, environment};
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
+use gauntlet_cluster::ownership;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::selector::selects;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use std::hash::{BuildHasher, RandomState};
+use std::sync::LazyLock;
 
 pub(super) const CONTROL_PORT: u16 = 7070;
 
-/// The fleet's own namespace. In the system's namespace its pods would be subject to quotas and defaults.
-pub fn namespace(placement: &Placement) -> Value {
-    let name = placement.namespace();
-    json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": {AGENT_LABEL: "clients"}}})
-}
-
 /// The Secret with the variables with which the client of an inferred store or of records logs in.
-pub fn login(client: &Client<'_>, placement: &Placement, variables: Value) -> Value {
-    json!({"apiVersion": "v1", "kind": "Secret", "stringData": variables,
-        "metadata": {"name": login_name(client), "namespace": placement.namespace()}})
+const LOGIN: &str = "login";
+
+/// Moves a client's objects into a namespace of their own, adds that, and returns its name. In the system's namespace
+/// the pod would be subject to quotas and defaults. Equal objects get the same name, so that a client is started once,
+/// and again if one of its Secrets has changed.
+pub fn add_namespace(run: &str, client: &Client<'_>, objects: &mut Vec<Value>) -> String {
+    // With a random key, the name tells nothing about the Secrets.
+    static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
+    let digest = KEY.hash_one(json!(objects).to_string()) as u32;
+    let name = ownership::name(run, &format!("{}-{digest:08x}", client.subcommand()));
+    for object in objects.iter_mut() {
+        object["metadata"]["namespace"] = json!(name);
+    }
+    let metadata = json!({"name": name, "labels": {AGENT_LABEL: "clients"}});
+    objects.insert(0, json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}));
+    name
 }
 
-fn login_name(client: &Client<'_>) -> String {
-    format!("login-{}", client.name())
+pub fn login(variables: Value) -> Value {
+    json!({"apiVersion": "v1", "kind": "Secret", "stringData": variables, "metadata": {"name": LOGIN}})
 }
 
-/// The pod of one client.
-pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placement) -> Value {
-    let name = placement.pod_name(client);
+pub fn name(client: &Client<'_>) -> String {
+    format!("gauntlet-{}", client.name())
+}
+
+/// The pod of one client, with the agent's `image`, on the reserved `node`.
+pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, image: &str, node: Option<&str>) -> Value {
     let mut volumes = vec![json!({"name": "history", "emptyDir": {}}), json!({"name": "tmp", "emptyDir": {}})];
     let mut mounts =
         vec![json!({"name": "history", "mountPath": "/history"}), json!({"name": "tmp", "mountPath": "/tmp"})];
@@ -38,11 +51,11 @@ pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placemen
         volumes.push(json!({"name": "tls", "secret": {"secretName": secret, "defaultMode": 0o440}}));
         mounts.push(json!({"name": "tls", "mountPath": TLS, "readOnly": true}));
     }
-    let mut container = agent_pod::container("agent", &placement.image);
+    let mut container = agent_pod::container("agent", image);
     container["args"] = json!(["client", client.subcommand()]);
-    container["env"] = environment(deployment, client, placement).into();
+    container["env"] = environment(deployment, client).into();
     if client.store().is_some_and(|store| store.is_inferred()) || matches!(client, Client::Records(_)) {
-        container["envFrom"] = json!([{"secretRef": {"name": login_name(client)}}]);
+        container["envFrom"] = json!([{"secretRef": {"name": LOGIN}}]);
     }
     container["resources"] =
         json!({"requests": {"cpu": "50m", "memory": "32Mi"}, "limits": {"cpu": "500m", "memory": "256Mi"}});
@@ -51,7 +64,8 @@ pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placemen
         container["resources"] = json!({"requests": {"cpu": "100m", "memory": "32Mi"}, "limits": {"memory": "256Mi"}});
     }
     container["ports"] = json!([{"name": "control", "containerPort": CONTROL_PORT}]);
-    container["readinessProbe"] = json!({"tcpSocket": {"port": CONTROL_PORT}, "periodSeconds": 1});
+    container["startupProbe"] =
+        json!({"tcpSocket": {"port": CONTROL_PORT}, "periodSeconds": 1, "failureThreshold": 90});
     container["volumeMounts"] = mounts.into();
     let mut spec = json!({
         "automountServiceAccountToken": false,
@@ -60,13 +74,13 @@ pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placemen
         "containers": [container],
         "volumes": volumes,
     });
-    if let Some(node) = &placement.node {
+    if let Some(node) = node {
         spec["affinity"] = agent_pod::on_node(node);
         spec["tolerations"] = json!([{"operator": "Exists", "effect": "NoSchedule"}]);
     }
     json!({
         "apiVersion": "v1", "kind": "Pod",
-        "metadata": {"name": name, "namespace": placement.namespace(), "labels": {AGENT_LABEL: CLIENT}},
+        "metadata": {"name": name(client), "labels": {AGENT_LABEL: CLIENT}},
         "spec": spec,
     })
 }
@@ -124,56 +138,18 @@ fn let_in(name: &str, namespace: &str, labels: &BTreeMap<String, String>) -> Val
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::clients::client::{Load, SecretRef};
-    use gauntlet_core::Seed;
-    use std::collections::BTreeSet;
+    use crate::clients::client::SecretRef;
 
     fn contract() -> gauntlet_core::Contract {
         crate::systems::load("cordum").unwrap().contract
     }
 
-    fn placement() -> Placement {
-        let load = Load::every_ms(20);
-        Placement {
-            run: "20260101-000000-4f78".into(),
-            fleet: "fault".into(),
-            node: Some("quiet".into()),
-            image: "agent".into(),
-            load,
-            seed: Seed(1),
-            settled_within: None,
-            addresses: BTreeMap::new(),
-            tokens: Default::default(),
-        }
-    }
-
     #[test]
-    fn pinned_client_has_one_endpoint_and_no_consumer() {
-        let contract = contract();
-        let deployment = contract.deployment(None).unwrap();
-        let pinned = Client::pinned(deployment);
-        let names: Vec<&str> = pinned.iter().map(Client::name).collect();
-        assert_eq!(names, ["cordum-nats-0", "cordum-nats-1", "cordum-nats-2"]);
-        let placement = Placement { load: Load { consume: true, pinned: true, ..placement().load }, ..placement() };
-        let variables = environment(deployment, &pinned[1], &placement);
-        let value = |name: &str| variables.iter().find(|v| v["name"] == name).unwrap()["value"].clone();
-        assert_eq!(value("NATS_URL"), "tls://cordum-nats-1.cordum-nats.cordum.svc:4222");
-        assert!(value("GAUNTLET_CLIENT_CONFIG").as_str().unwrap().contains(r#""consumer":null"#));
-    }
-
-    #[test]
-    fn the_seed_decides_which_server_a_client_knows_first() {
-        let contract = contract();
-        let deployment = contract.deployment(None).unwrap();
-        let nats = Client::all(deployment)[1];
-        let servers = |seed: u64| {
-            let variables = environment(deployment, &nats, &Placement { seed: Seed(seed), ..placement() });
-            let url = variables.iter().find(|v| v["name"] == "NATS_URL").unwrap()["value"].as_str().unwrap().to_owned();
-            url.split(',').map(str::to_owned).collect::<Vec<String>>()
-        };
-        assert_eq!(servers(7), servers(7));
-        let first: BTreeSet<String> = (0..20).map(|seed| servers(seed).remove(0)).collect();
-        assert_eq!(first.len(), 3, "{first:?}");
+    fn a_client_is_started_again_only_if_its_objects_have_changed() {
+        let namespace =
+            |password: &str| add_namespace("run", &Client::Services(&[]), &mut vec![login(json!({"KEY": password}))]);
+        assert_eq!(namespace("old"), namespace("old"));
+        assert_ne!(namespace("old"), namespace("new"));
     }
 
     #[test]
@@ -181,13 +157,12 @@ mod tests {
         let contract = contract();
         let deployment = contract.deployment(None).unwrap();
         let redis = Client::all(deployment)[0];
-        let pod = pod(deployment, &redis, &placement());
+        let pod = pod(deployment, &redis, "agent", Some("quiet"));
         let variables = pod["spec"]["containers"][0]["env"].as_array().unwrap();
         let password = variables.iter().find(|v| v["name"] == "REDIS_PASSWORD").unwrap();
         assert_eq!(password["valueFrom"]["secretKeyRef"]["name"], "cordum-cordum-redis-secret");
         assert_eq!(pod["spec"]["affinity"], agent_pod::on_node("quiet"));
         assert_eq!(pod["spec"]["securityContext"], agent_pod::security());
-        assert_eq!(pod["metadata"]["namespace"], "gauntlet-4f78-fault");
         let copies: Vec<String> = redis.secrets(deployment).iter().map(SecretRef::copy_name).collect();
         assert_eq!(copies, ["cordum-cordum-client-tls", "cordum-cordum-redis-secret"]);
     }

@@ -1,8 +1,7 @@
-//! A harness pod that reaches a store as its clients do, and runs one-off commands against it.
+//! A pod of the agent. That of a client stays on its cluster, for the sessions of fleets and for one-off commands.
 
-use super::client::{Client, Load, Placement};
-use super::fleet::prerequisites;
-use super::pods;
+use super::client::Client;
+use super::{admission, inferred, pods, record_hosts};
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::own_pods::{self, Namespaces};
@@ -11,16 +10,16 @@ use gauntlet_cluster::{ownership, ready};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_engine::ScenarioContext;
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 const RUNNING_WITHIN: Duration = Duration::from_secs(90);
 
-/// A harness pod for one-off commands.
+/// A running pod of the agent.
 pub struct ToolPod<'a> {
     ctx: &'a ScenarioContext,
     namespace: String,
@@ -28,40 +27,25 @@ pub struct ToolPod<'a> {
 }
 
 impl<'a> ToolPod<'a> {
-    /// Starts a pod that can reach the client's target.
+    /// The pod of a client, admitted to its target.
     ///
     /// # Errors
     /// The pod does not start.
     pub async fn client(ctx: &'a ScenarioContext, client: &Client<'a>) -> Result<Self, Error> {
-        Self::client_beside(ctx, client, "tool").await
+        admission::admit(ctx, std::slice::from_ref(client), vec![]).await?;
+        Self::find_or_start(ctx, client).await
     }
 
-    /// Like [`ToolPod::client`]; `part` distinguishes the pod from others of the scenario.
-    ///
-    /// # Errors
-    /// As [`ToolPod::client`].
-    pub async fn client_beside(ctx: &'a ScenarioContext, client: &Client<'a>, part: &str) -> Result<Self, Error> {
-        let node = ctx.cluster().reserved_node().map(str::to_owned);
-        let load = Load::every_ms(0);
-        let image = ctx.cluster().agent_image().to_owned();
-        let fleet = format!("{}-{part}", ctx.slug());
-        let run = ctx.run.clone();
-        let placement = Placement {
-            run,
-            fleet,
-            node,
-            image,
-            load,
-            seed: ctx.seed,
-            settled_within: None,
-            addresses: BTreeMap::new(),
-            tokens: super::fleet::valid_tokens(ctx).await?,
-        };
-        let mut objects = pods::policies(ctx.deployment(), std::slice::from_ref(client));
-        objects.push(pods::namespace(&placement));
-        objects.extend(prerequisites(ctx, std::slice::from_ref(client), &placement).await?);
-        objects.push(pods::pod(ctx.deployment(), client, &placement));
-        Self::start(ctx, placement.namespace(), placement.pod_name(client), objects).await
+    /// The pod of a client with the Secrets that the system has now.
+    pub(super) async fn find_or_start(ctx: &'a ScenarioContext, client: &Client<'a>) -> Result<Self, Error> {
+        let mut objects = secrets(ctx, client).await?;
+        objects.push(pods::pod(ctx.deployment(), client, ctx.cluster().agent_image(), ctx.cluster().reserved_node()));
+        let namespace = pods::add_namespace(&ctx.run, client, &mut objects);
+        let pod = Self { ctx, namespace, name: pods::name(client) };
+        if pod.is_up(&ctx.view().snapshot()).is_ok() {
+            return Ok(pod);
+        }
+        pod.start(objects).await
     }
 
     /// Starts a pod on this node that only exists, for connections that prove a fault.
@@ -80,7 +64,7 @@ impl<'a> ToolPod<'a> {
             json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}),
             json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}),
         ];
-        Self::start(ctx, namespace, name.to_owned(), objects).await
+        Self { ctx, namespace, name: name.to_owned() }.start(objects).await
     }
 
     /// Deletes the pod, which would otherwise keep its node from being drained.
@@ -93,22 +77,19 @@ impl<'a> ToolPod<'a> {
         deleted.map(drop).with_context(|| format!("cannot remove {}", self.name))
     }
 
-    async fn start(
-        ctx: &'a ScenarioContext,
-        namespace: String,
-        name: String,
-        objects: Vec<Value>,
-    ) -> Result<Self, Error> {
+    async fn start(self, objects: Vec<Value>) -> Result<Self, Error> {
+        let Self { ctx, name, .. } = &self;
         let created =
             own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, RUNNING_WITHIN, ctx.progress()).await;
         created.map_err(|error| error.doing(format!("cannot start {name}")))?;
-        let up = |snapshot: &Snapshot| {
-            let is_it = |pod: &Pod| pod.name_any() == name && pod.namespace().as_ref() == Some(&namespace);
-            let pod = snapshot.pods.iter().find(|pod| is_it(pod)).ok_or("it does not exist")?;
-            if ready::is_ready(pod) { Ok(()) } else { Err(ready::pod_problem(pod).unwrap_or_default()) }
-        };
-        ctx.view().until(&format!("{name} to run"), RUNNING_WITHIN, ctx.progress(), up).await?;
-        Ok(Self { ctx, namespace, name })
+        ctx.view().until(&format!("{name} to run"), RUNNING_WITHIN, ctx.progress(), |it| self.is_up(it)).await?;
+        Ok(self)
+    }
+
+    fn is_up(&self, snapshot: &Snapshot) -> Result<(), String> {
+        let is_it = |pod: &Pod| pod.name_any() == self.name && pod.namespace().as_ref() == Some(&self.namespace);
+        let pod = snapshot.pods.iter().find(|pod| is_it(pod)).ok_or("it does not exist")?;
+        if ready::is_ready(pod) { Ok(()) } else { Err(ready::pod_problem(pod).unwrap_or_default()) }
     }
 
     /// Runs an `agent` command once. Returns its stdout, or its stderr as the error.
@@ -127,9 +108,32 @@ impl<'a> ToolPod<'a> {
         printed(words, exec::exec_read_only(self.ctx.access(), self.place(), &command(words), within).await)
     }
 
-    fn place(&self) -> ContainerRef<'_> {
+    pub(super) fn place(&self) -> ContainerRef<'_> {
         ContainerRef { namespace: &self.namespace, pod: &self.name, container: "agent" }
     }
+}
+
+/// The Secrets that a client needs: its login, and copies of those of the system.
+async fn secrets(ctx: &ScenarioContext, client: &Client<'_>) -> Result<Vec<Value>, Error> {
+    let mut objects = match client {
+        Client::Store(store) | Client::Pinned(store, _) if store.is_inferred() => {
+            vec![pods::login(json!(inferred::login(ctx, store).await?))]
+        }
+        Client::Records(records) => {
+            let hosts = record_hosts::hosts(ctx, records).await?;
+            let namespace = hosts.first().map_or("default", |it| &it.namespace);
+            vec![pods::login(json!(record_hosts::login(ctx, records, namespace).await?))]
+        }
+        _ => vec![],
+    };
+    for secret in BTreeSet::from_iter(client.secrets(ctx.deployment())) {
+        let api: Api<Secret> = Api::namespaced(ctx.access().client.clone(), secret.namespace);
+        let doing = || format!("cannot read secret {}/{}", secret.namespace, secret.name);
+        let found = api.get(secret.name).await.with_context(doing)?;
+        objects.push(json!({"apiVersion": "v1", "kind": "Secret", "type": found.type_, "data": found.data,
+            "metadata": {"name": secret.copy_name()}}));
+    }
+    Ok(objects)
 }
 
 fn command<'a>(words: &[&'a str]) -> Vec<&'a str> {

@@ -12,8 +12,8 @@ pub struct Connection<'a> {
     pub store: &'a Store,
     /// `host:port` of the members that it may use; at least one.
     pub endpoints: Vec<&'a str>,
-    /// The name of its pod, unique within the run.
-    pub pod: String,
+    /// The name of its session, unique on its cluster.
+    pub session: String,
     /// The name of its fleet.
     pub fleet: &'a str,
     /// The fleet's name as an identifier in upper case, for its stream or table.
@@ -34,7 +34,7 @@ impl Connection<'_> {
 /// The configuration of a client.
 #[derive(Default)]
 pub struct ClientSpec {
-    /// Environment variables with their values.
+    /// Environment variables with their values, the same for every session.
     pub variables: Vec<(&'static str, String)>,
     /// The variable that gets the store's password.
     pub password: Option<&'static str>,

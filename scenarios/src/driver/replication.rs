@@ -61,3 +61,14 @@ pub async fn placements(ctx: &ScenarioContext) -> Result<Vec<Box<dyn Placement +
     }
     Ok(placements)
 }
+
+/// Names a node without which such a store cannot fail over. Earlier failovers may have gathered its primaries there.
+pub async fn why_node_is_needed(ctx: &ScenarioContext) -> Option<String> {
+    let stores = match placements(ctx).await {
+        Ok(stores) => stores,
+        Err(error) => return Some(error.message),
+    };
+    let is_needed = |node: &&String| stores.iter().any(|store| !store.can_fail_over(std::slice::from_ref(node)));
+    let node = ctx.cluster().workers().iter().find(is_needed)?;
+    Some(format!("a store cannot fail over without {node}, which earlier faults may have caused"))
+}

@@ -24,8 +24,8 @@ findings! {
     PodsNotWatched = "pods-not-watched" => "its pods were not watched";
 }
 
-/// Until the cluster detects a lost node, connections also go to dead pods, and some clients need several attempts.
-const LIMIT_WITHOUT_NODE: Duration = Duration::from_secs(10);
+/// Until a lost node or a pause is detected, connections also go there, and some clients need several attempts.
+const LIMIT_WITH_SILENT_PODS: Duration = Duration::from_secs(10);
 
 const UNNAMED: Situation = Situation::unplanned("fault", "during the fault", "after the fault");
 
@@ -75,8 +75,8 @@ impl Part<'_> {
 
     /// Only the default limit of unavailability, for a client of this name.
     fn usual(&self, ctx: &ScenarioContext, name: &str, promise: &str, excusable: Excusable) -> Demand {
-        let is_without_node = self.impacts().into_iter().any(Impact::is_of_node);
-        let limit = if is_without_node { LIMIT_WITHOUT_NODE } else { SHORTEST_LIMIT };
+        let is_silent = self.impacts().into_iter().any(|it| it.is_of_node() || it == Impact::Paused);
+        let limit = if is_silent { LIMIT_WITH_SILENT_PODS } else { SHORTEST_LIMIT };
         Demand {
             check: ctx.check(UNAVAILABILITY, promise).when(self.situation()).about(Subject::client(name)),
             client: name.to_owned(),

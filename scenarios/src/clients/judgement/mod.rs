@@ -29,7 +29,7 @@ impl Fleet<'_> {
     pub async fn finish(self) -> Result<Histories, Error> {
         let mut histories = self.collect().await?;
         histories.is_broken = self.judge(self.ctx, &histories).await.iter().any(CheckResult::is_broken);
-        self.remove().await.map(|()| histories)
+        self.close().await.map(|()| histories)
     }
 
     /// Judges the histories so far, on the context of a preview.

@@ -1,0 +1,57 @@
+//! The NetworkPolicies that admit clients, on a cluster.
+
+use super::client::Client;
+use super::{inferred, pods};
+use gauntlet_cluster::access::RUN_LABEL;
+use gauntlet_cluster::agent_pod::AGENT_LABEL;
+use gauntlet_cluster::own_pods::{self, Namespaces};
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use kube::ResourceExt;
+use kube::api::{Api, DeleteParams, ListParams};
+use serde_json::Value;
+use std::time::Duration;
+
+/// Admits clients to the targets of these, and to the endpoints that they ask.
+///
+/// # Errors
+/// Policies could not be read or created.
+pub async fn admit(ctx: &ScenarioContext, clients: &[Client<'_>], mut asked: Vec<Endpoint>) -> Result<(), Error> {
+    if clients.iter().filter_map(Client::store).any(|store| store.is_inferred()) {
+        asked.extend(inferred::targets(ctx.deployment(), ctx.deployed_objects()));
+    }
+    let mut objects = pods::policies(ctx.deployment(), clients);
+    if !asked.is_empty() {
+        objects.extend(pods::policies_of_services(&asked, &policies(ctx).await?));
+    }
+    let created = own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, Duration::ZERO, ctx.progress());
+    created.await.map_err(|error| error.doing("cannot admit the clients"))
+}
+
+/// All NetworkPolicies of the cluster except Gauntlet's.
+async fn policies(ctx: &ScenarioContext) -> Result<Vec<Value>, Error> {
+    let api: Api<NetworkPolicy> = Api::all(ctx.access().client.clone());
+    let others = ListParams::default().labels(&format!("!{}", AGENT_LABEL));
+    let list = api.list(&others).await.with_context(|| "cannot list network policies")?;
+    list.items.into_iter().map(|policy| serde_json::to_value(policy).with_context(|| "cannot read a policy")).collect()
+}
+
+/// Deletes the NetworkPolicies that admit fleets' clients. They outlive a fleet, and must not be mistaken for the
+/// system's policies.
+///
+/// # Errors
+/// They could not be removed.
+pub async fn remove_policies(ctx: &ScenarioContext) -> Result<(), Error> {
+    let doing = || "cannot remove the policies of earlier clients";
+    let list = ListParams::default().labels(&format!("{}=clients,{RUN_LABEL}={}", AGENT_LABEL, ctx.run));
+    let api: Api<NetworkPolicy> = Api::all(ctx.access().client.clone());
+    for policy in api.list(&list).await.with_context(doing)?.items {
+        let namespace = policy.namespace().unwrap_or_default();
+        let api: Api<NetworkPolicy> = Api::namespaced(ctx.access().client.clone(), &namespace);
+        api.delete(&policy.name_any(), &DeleteParams::default()).await.with_context(doing)?;
+    }
+    Ok(())
+}
