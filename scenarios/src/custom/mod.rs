@@ -3,7 +3,7 @@
 use crate::driver;
 use crate::experiment::faults;
 use crate::experiment::{Experiment, Observer, Stage, Terms};
-use crate::schedule::{Condition, Fault, Schedule, Target, without_namespace};
+use crate::schedule::{Condition, Fault, Schedule, SetUp, Target, without_namespace};
 use async_trait::async_trait;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
@@ -14,7 +14,7 @@ use gauntlet_core::{Error, Finding, Info, Situation, Subject, findings, suggest}
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 
 findings! {
-    NoExperiments = "no-experiments" => "the contract lists no `experiments`";
+    NoExperiments = "no-experiments" => "no contract or --schedule lists `experiments`";
     NothingToUpgrade = "nothing-to-upgrade" => "the experiment has an `upgrade`, and --from names no previous release";
     RolesUnknown { workload: String } = "roles-unknown"
         => format!("no driver can ask {workload} for its primary: list it under `stores`, or name a `pod`");
@@ -24,14 +24,17 @@ findings! {
     };
 }
 
+pub const NAME: &str = "experiment.custom";
+
 pub struct CustomExperiments;
 
 impl Scenario for CustomExperiments {
     fn info(&self) -> Info {
         Info {
-            name: "experiment.custom",
+            name: NAME,
             summary: "the contract's own experiments: their checks hold, and pods and clients recover after each step",
             deadline: HumanDuration::from_secs(3600),
+            needs_contract: false,
             ..Info::USUAL
         }
     }
@@ -42,8 +45,7 @@ impl Scenario for CustomExperiments {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let mut entries: Vec<&Schedule> = deployment.entries().collect();
-        // The others are about the release that the upgrade brings.
-        entries.sort_by_key(|entry| !upgrades(entry));
+        entries.sort_by_key(|entry| !entry.set_ups().any(SetUp::is_used_up));
         let plans = entries.into_iter().map(|entry| {
             let plan = match without_roles(deployment, entry) {
                 Some(workload) => Plan::untestable(RolesUnknown { workload: workload.to_owned() }),
@@ -55,12 +57,11 @@ impl Scenario for CustomExperiments {
     }
 
     fn cluster(&self, deployment: Deployment<'_>, has_previous: bool) -> ClusterNeed {
-        if has_previous && deployment.entries().any(upgrades) {
-            ClusterNeed::PreviousRelease
-        } else if deployment.entries().flat_map(all_faults).any(|fault| matches!(fault, Fault::FillVolumesOf(_))) {
-            ClusterNeed::SeparateVolumes
-        } else {
-            ClusterNeed::Shared
+        match deployment.entries().flat_map(Schedule::set_ups).next() {
+            Some(SetUp::JustStarted) => ClusterNeed::JustStarted,
+            Some(SetUp::SeparateVolumes) => ClusterNeed::SeparateVolumes,
+            Some(SetUp::PreviousRelease) if has_previous => ClusterNeed::PreviousRelease,
+            Some(SetUp::PreviousRelease) | None => ClusterNeed::Shared,
         }
     }
 
@@ -69,21 +70,13 @@ impl Scenario for CustomExperiments {
     }
 
     fn further_needs(&self, deployment: Deployment<'_>) -> Vec<gauntlet_core::Capability> {
-        deployment.entries::<Schedule>().flat_map(all_faults).filter_map(faults::needs).collect()
+        deployment.entries::<Schedule>().flat_map(Schedule::faults).filter_map(faults::needs).collect()
     }
-}
-
-fn all_faults(entry: &Schedule) -> impl Iterator<Item = &Fault> {
-    entry.steps.iter().flat_map(|step| &step.faults).map(|timed| &timed.fault)
-}
-
-fn upgrades(entry: &Schedule) -> bool {
-    all_faults(entry).any(|fault| matches!(fault, Fault::Upgrade))
 }
 
 /// A workload with several pods whose primary the schedule needs, and that cannot be asked for it.
 fn without_roles<'a>(deployment: Deployment<'_>, entry: &'a Schedule) -> Option<&'a str> {
-    let targets = all_faults(entry).flat_map(Fault::targets);
+    let targets = entry.faults().flat_map(Fault::targets);
     let roles = targets.filter(|target| matches!(target, Target::Primary(_) | Target::Replica(_)));
     let conditions = entry.steps.iter().flat_map(|step| &step.faults).flat_map(|timed| timed.conditions());
     let awaited = conditions.filter(|it| matches!(it, Condition::NewPrimary(_))).filter_map(Condition::workload);
@@ -97,19 +90,23 @@ fn without_roles<'a>(deployment: Deployment<'_>, entry: &'a Schedule) -> Option<
 
 async fn run(ctx: &ScenarioContext, entry: &Schedule) -> Result<(), Error> {
     let capabilities = ctx.cluster().capabilities();
-    if let Some(capability) = all_faults(entry).filter_map(faults::needs).find(|it| !capabilities.contains(it)) {
+    if let Some(capability) = entry.faults().filter_map(faults::needs).find(|it| !capabilities.contains(it)) {
         ctx.inapplicable(FaultNotSupported {
             lack: MissingCapability { capability, message: ctx.cluster().missing_reason(capability) },
         });
         return Ok(());
     }
-    if upgrades(entry) && ctx.next_release().is_err() {
+    if entry.set_ups().any(|it| it == SetUp::PreviousRelease) && ctx.next_release().is_err() {
         ctx.inapplicable(NothingToUpgrade);
         return Ok(());
     }
     check_services(ctx)?;
+    if !entry.at_start {
+        ctx.sync_set_up().await?;
+    }
     let mut steps = StepNames(&entry.name);
-    Experiment::new(&entry.promise, steps.situation(0), entry.steps.clone()).run(ctx, &mut steps).await
+    let experiment = Experiment::new(&entry.promise, steps.situation(0), entry.steps.clone());
+    experiment.at_start(entry.at_start).run(ctx, &mut steps).await
 }
 
 /// Checks those of all experiments, so that a mistake in the last does not wait for the others.

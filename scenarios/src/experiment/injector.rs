@@ -10,6 +10,7 @@ use crate::schedule::timeline::Injector;
 use crate::schedule::{Condition, Fault, Step, Target, Targets};
 use async_trait::async_trait;
 use futures::future::join_all;
+use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::{Check, Error, Subject, findings};
 use gauntlet_engine::experiment::Ongoing;
 use gauntlet_proposal::flow;
@@ -152,12 +153,17 @@ impl<'a> LiveInjector<'a> {
         !is_taken && has_process && (own.nodes().is_none() || is_on(self.stage.ctx.cluster().workers()))
     }
 
+    fn is_ready(&self, name: &str, snapshot: &Snapshot) -> Result<(), String> {
+        let workload = victims::workload(self.stage.ctx, name).map_err(|error| error.message)?;
+        lacking(&workload, None, snapshot).map_or(Ok(()), Err)
+    }
+
     async fn holds(&self, condition: &Condition) -> Result<(), String> {
         let ctx = self.stage.ctx;
         let Some(name) = condition.workload() else { return Ok(()) };
         let workload = victims::workload(ctx, name).map_err(|error| error.message)?;
         let Some(before) = self.primaries.get(name).filter(|_| matches!(condition, Condition::NewPrimary(_))) else {
-            return lacking(&workload, None, &ctx.view().snapshot()).map_or(Ok(()), Err);
+            return self.is_ready(name, &ctx.view().snapshot());
         };
         let now = victims::primaries(self.stage, &workload).await?;
         if now.iter().all(|pod| before.contains(pod)) { Err("no other member is a primary".to_owned()) } else { Ok(()) }
@@ -221,9 +227,14 @@ impl Injector for LiveInjector<'_> {
         let ctx = self.stage.ctx;
         let at_most = self.step.faults[index].timing.at_most;
         let within = at_most.unwrap_or(ctx.deployment().contract.steady_state.within).0;
-        let Err(late) = ctx.poll_until(&flow(&json!(condition)), within, || self.holds(condition)).await else {
-            return true;
+        let what = flow(&json!(condition));
+        let waited = match condition {
+            Condition::Ready(name) if at_most.is_none() => {
+                ctx.await_recovery(&what, within, |snapshot| self.is_ready(name, snapshot)).await
+            }
+            _ => ctx.poll_until(&what, within, || self.holds(condition)).await,
         };
+        let Err(late) = waited else { return true };
         // Pods that no fault keeps down have had the time of the steady state.
         let is_unhindered = at_most.is_none() && self.step.faults.iter().all(|timed| !timed.fault.lasts());
         match condition {

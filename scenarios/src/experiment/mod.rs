@@ -40,17 +40,30 @@ pub struct Experiment {
     /// The id of the promise that the system recovers.
     promise: String,
     situation: Situation,
+    is_at_start: bool,
 }
 
 impl Experiment {
     /// Under the usual load of all clients.
     pub fn new(promise: &str, situation: Situation, steps: impl IntoIterator<Item = Step>) -> Self {
-        Self { steps: steps.into_iter().collect(), clients: Clients::USUAL, promise: promise.to_owned(), situation }
+        Self {
+            steps: steps.into_iter().collect(),
+            clients: Clients::USUAL,
+            promise: promise.to_owned(),
+            situation,
+            is_at_start: false,
+        }
     }
 
     #[must_use]
     pub fn with_clients(self, clients: Clients) -> Self {
         Self { clients, ..self }
+    }
+
+    /// Says whether it aims at the start, so that its replay does too.
+    #[must_use]
+    pub fn at_start(self, is_at_start: bool) -> Self {
+        Self { is_at_start, ..self }
     }
 
     /// Runs the clients without a fault, and then through the steps. A step from which the system does not recover is
@@ -107,11 +120,12 @@ impl Experiment {
             if !taken.is_empty() {
                 stage.separate_steps().await?;
             }
+            let step = &terms.reduced.take().unwrap_or_else(|| step.clone());
             let run = StepRun { step, number, promise: &self.promise, terms };
             let Some(played) = run.play(stage, observer).boxed().await? else { return Ok(false) };
             taken.push(played.times);
             replay.push(played.replay(step));
-            save(stage.ctx, &replay)?;
+            save(stage.ctx, self.is_at_start, &replay)?;
             if !run.recover(stage, observer, &played).boxed().await? {
                 // That failure may be accepted.
                 if number + 1 < self.steps.len() {
@@ -125,8 +139,8 @@ impl Experiment {
 }
 
 /// Writes the steps that were taken into the scenario's folder.
-fn save(ctx: &ScenarioContext, steps: &[Step]) -> Result<(), Error> {
+fn save(ctx: &ScenarioContext, is_at_start: bool, steps: &[Step]) -> Result<(), Error> {
     let path = ctx.folder.join(format!("schedule-{}.yaml", ctx.slug()));
-    std::fs::write(&path, schedule::print(&ctx.slug(), steps))
+    std::fs::write(&path, schedule::print(&ctx.slug(), is_at_start, steps, &ctx.redactor))
         .with_context(|| format!("cannot write {}", path.display()))
 }

@@ -50,6 +50,8 @@ pub struct Terms {
     pub limits: Vec<StatedLimits>,
     /// By the index of a fault, the names of the pods that the observer has found in the role of its target.
     pub victims: BTreeMap<usize, Vec<String>>,
+    /// What is left of the step, if earlier results have made some of its faults pointless.
+    pub reduced: Option<Step>,
 }
 
 impl Terms {
@@ -65,6 +67,7 @@ impl Terms {
             recovers_from: None,
             limits: step.services.iter().map(stated).collect(),
             victims: BTreeMap::new(),
+            reduced: None,
         }
     }
 }

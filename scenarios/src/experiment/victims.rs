@@ -58,7 +58,8 @@ fn is_named(written: &str, namespace: &str, name: &str) -> bool {
 /// # Errors
 /// The overlay has none.
 pub fn workload(ctx: &ScenarioContext, name: &str) -> Result<WorkloadRef, Error> {
-    let deployed = ctx.workloads.iter().filter(|it| is_named(name, &it.namespace, &it.name));
+    let all = ctx.current_workloads();
+    let deployed = all.iter().filter(|it| is_named(name, &it.namespace, &it.name));
     let listed =
         || ctx.deployment().workload(name).map(|it| WorkloadRef::new(it.kind.as_str(), it.namespace.as_str(), name));
     let found = deployed.min_by_key(|it| !it.is_serving()).cloned().or_else(listed);
@@ -115,7 +116,8 @@ impl Search<'_> {
     pub async fn find(&self, target: &Target) -> Result<Vec<Victim>, String> {
         let ctx = self.stage.ctx;
         let workload = target.workload().map(|name| workload(ctx, name)).transpose().map_err(|error| error.message)?;
-        let workloads = workload.as_ref().map_or(&ctx.workloads[..], std::slice::from_ref);
+        let all = ctx.current_workloads();
+        let workloads = workload.as_ref().map_or(&all[..], std::slice::from_ref);
         let mut candidates: Vec<Victim> = workloads.iter().flat_map(|it| pods(ctx, it)).collect();
         let majority = candidates.len().div_ceil(2);
         match (target, &workload) {

@@ -2,6 +2,7 @@
 
 use super::target::{Target, Targets};
 use gauntlet_chaos::release::Defect;
+use gauntlet_core::contract::cause::Cause;
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::duration::HumanDuration;
 use schemars::JsonSchema;
@@ -29,6 +30,10 @@ pub enum Fault {
     FreezeNodeOf(Targets),
     /// Takes the nodes of these pods off the network.
     IsolateNodeOf(Targets),
+    /// Delays or drops the packets that the nodes of some pods send.
+    NodeTraffic(NodeTraffic),
+    /// The nodes of these pods take no new pods.
+    CordonNodeOf(Targets),
     /// Cordons the nodes of these pods, and checks that they can be drained.
     DrainNodeOf(Targets),
     /// Drops all packets between some pods and others.
@@ -45,6 +50,14 @@ pub enum Fault {
     ApiOutage,
     /// The same, right after these pods were killed, so that controllers have to catch up afterwards.
     ApiOutageAfterKill(Targets),
+    /// One of at least three nodes of the control plane is down. Nothing but `wait` can happen meanwhile.
+    ControlPlaneMemberOutage,
+    /// The autoscalers of these workloads see a high CPU usage, and add pods. Healing removes those.
+    CpuLoad(Targets),
+    /// Gives fields of one object wrong values. Healing restores them.
+    Mistake(Box<Cause>),
+    /// Replaces the certificate in this Secret, which the run has issued.
+    RenewCertificate(String),
     /// Begins a rolling restart of these workloads.
     Restart(Targets),
     /// Applies the deployed release again, and checks that it comes up.
@@ -83,6 +96,16 @@ pub struct Cut {
     pub of: Targets,
     /// The pods that they cannot reach. None is on both sides.
     pub from: Targets,
+}
+
+/// The packets that some nodes send.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NodeTraffic {
+    /// The nodes, or pods on them.
+    pub of: Targets,
+    /// `delayed` or `lossy`.
+    pub is: CallsAre,
 }
 
 /// A release that has to be rolled back.
@@ -142,6 +165,7 @@ impl Fault {
     pub fn nodes(&self) -> Option<&Targets> {
         match self {
             Self::StopNodeOf(of) | Self::FreezeNodeOf(of) | Self::IsolateNodeOf(of) | Self::DrainNodeOf(of) => Some(of),
+            Self::CordonNodeOf(of) | Self::NodeTraffic(NodeTraffic { of, .. }) => Some(of),
             _ => None,
         }
     }
@@ -149,7 +173,8 @@ impl Fault {
     /// The targets that it hits as whole workloads.
     pub fn whole_workloads(&self) -> Option<&Targets> {
         match self {
-            Self::Restart(of) | Self::FillVolumesOf(of) | Self::BadRelease(BadRelease { of, .. }) => Some(of),
+            Self::Restart(of) | Self::FillVolumesOf(of) | Self::CpuLoad(of) => Some(of),
+            Self::BadRelease(release) => Some(&release.of),
             _ => None,
         }
     }
@@ -164,6 +189,7 @@ impl Fault {
         match self {
             Self::Calls(Calls { from, to, .. }) => vec![from, to],
             Self::StartCronJob(name) => vec![name],
+            Self::Mistake(cause) => cause.restarts.iter().map(|name| name.as_str()).collect(),
             _ => self.targets().filter_map(Target::workload).collect(),
         }
     }
@@ -179,11 +205,13 @@ impl Fault {
                 | Self::Reapply
                 | Self::Upgrade
                 | Self::StartCronJob(_)
+                | Self::RenewCertificate(_)
         )
     }
 
+    /// Whether the API may not answer while it lasts.
     pub fn is_api_outage(&self) -> bool {
-        matches!(self, Self::ApiOutage | Self::ApiOutageAfterKill(_))
+        matches!(self, Self::ApiOutage | Self::ApiOutageAfterKill(_) | Self::ControlPlaneMemberOutage)
     }
 
     pub fn is_node_outage(&self) -> bool {

@@ -4,20 +4,23 @@
 //! - `fault`, `target`, `timing`: what is done, to whom, and when
 //! - `step`: faults that overlap, and what happens meanwhile
 //! - `order`: which moments of a step precede which; `validation`: what cannot be run
+//! - `set_up`: what an experiment needs of its cluster
 //! - `printing`: a schedule as YAML
 //! - [`timeline`]: begins and ends the faults of a step, on any cluster
 
 mod fault;
 mod order;
 mod printing;
+mod set_up;
 mod step;
 mod target;
 pub mod timeline;
 mod timing;
 mod validation;
 
-pub use fault::{BadRelease, Calls, CallsAre, Cut, Fault, Pause};
+pub use fault::{BadRelease, Calls, CallsAre, Cut, Fault, NodeTraffic, Pause};
 pub use printing::print;
+pub use set_up::SetUp;
 pub use step::{Action, Limits, Step};
 pub use target::{Target, Targets};
 pub use timing::{Condition, TimedFault, Timing};
@@ -37,6 +40,9 @@ use serde::Deserialize;
 pub struct Schedule {
     /// The name in reports.
     pub name: Located<String>,
+    /// It runs first, on a deployment that has just started and whose writes may not be on disk yet.
+    #[serde(default)]
+    pub at_start: bool,
     /// The steps, in order.
     pub steps: Vec<Step>,
     /// The id of the promise that this entry is checked for. Without it, it counts for a built-in expectation.
@@ -45,6 +51,13 @@ pub struct Schedule {
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: OverlayFilter,
+}
+
+impl Schedule {
+    /// The faults of all steps.
+    pub fn faults(&self) -> impl Iterator<Item = &Fault> {
+        self.steps.iter().flat_map(|step| &step.faults).map(|timed| &timed.fault)
+    }
 }
 
 impl Entry for Schedule {
@@ -64,6 +77,15 @@ impl Entry for Schedule {
         for step in &self.steps {
             for timed in &step.faults {
                 names.extend(timed.workloads().into_iter().map(|name| workload_name(name, timed)));
+                for target in timed.fault.targets() {
+                    let name = target.workload().map(|name| placed(name, timed));
+                    if matches!(target, Target::Replica(_)) {
+                        names.extend(name.clone().map(ManifestName::Replicated));
+                    }
+                    if matches!(timed.fault, Fault::LoseVolumeOf(_)) {
+                        names.extend(name.map(ManifestName::WithClaims));
+                    }
+                }
             }
             names.extend(step.meanwhile.iter().filter_map(Action::workload).map(|name| workload_name(name, name)));
             names.extend(step.services.iter().map(|limits| ManifestName::Endpoint(limits.name.clone())));
@@ -77,15 +99,16 @@ impl Entry for Schedule {
             validation.add(&self.name, "an experiment needs steps, each with a fault");
         }
         self.steps.iter().for_each(|step| validation::check(step, &self.name, validation));
+        set_up::check(self, validation);
     }
 }
 
 fn workload_name<T>(written: &str, place: &Located<T>) -> ManifestName {
-    ManifestName::Workload(Located {
-        value: without_namespace(written).to_owned(),
-        line: place.line,
-        column: place.column,
-    })
+    ManifestName::Workload(placed(written, place))
+}
+
+fn placed<T>(written: &str, place: &Located<T>) -> Ref {
+    Located { value: without_namespace(written).to_owned(), line: place.line, column: place.column }
 }
 
 /// The name in `NAME` or `NAMESPACE/NAME`.

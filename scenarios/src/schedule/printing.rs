@@ -1,20 +1,27 @@
 //! Writes a schedule as a contract has it, with one line for each fault.
 
 use super::step::Step;
+use gauntlet_core::Redactor;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_proposal::flow;
 use serde_json::{Value, json};
 
-/// The key `experiments` with one entry.
-pub fn print(name: &str, steps: &[Step]) -> String {
-    let mut lines =
-        vec!["experiments:".to_owned(), format!("  - name: {}", flow(&json!(name))), "    steps:".to_owned()];
+/// The key `experiments` with one entry. The secrets in a `mistake` are redacted.
+pub fn print(name: &str, is_at_start: bool, steps: &[Step], redactor: &Redactor) -> String {
+    let mut lines = vec!["experiments:".to_owned(), format!("  - name: {}", flow(&json!(name)))];
+    lines.extend(is_at_start.then(|| "    atStart: true".to_owned()));
+    lines.push("    steps:".to_owned());
     for step in steps {
         lines.push("      - faults:".to_owned());
         for timed in &step.faults {
             // The key of a fault without a target has no value, and must stay.
             let mut fault = json!(timed);
-            fault.as_object_mut().into_iter().flat_map(|keys| keys.values_mut()).for_each(shorten);
+            // In a patch, an empty value removes a field.
+            let keys = fault.as_object_mut().into_iter().flatten().filter(|(key, _)| *key != "mistake");
+            keys.for_each(|(_, value)| shorten(value));
+            if let Some(mistake) = fault.get_mut("mistake") {
+                redact(mistake, redactor);
+            }
             lines.push(format!("          - {}", flow(&fault)));
         }
         let mut keys = json!(step);
@@ -23,6 +30,14 @@ pub fn print(name: &str, steps: &[Step]) -> String {
         lines.extend(others.map(|(key, value)| format!("        {key}: {}", flow(value))));
     }
     lines.join("\n") + "\n"
+}
+
+/// A mistake has the fields of the object that it changes.
+fn redact(mistake: &mut Value, redactor: &Redactor) {
+    for object in mistake.get_mut("creates").and_then(Value::as_array_mut).into_iter().flatten() {
+        *object = redactor.object(object.take());
+    }
+    *mistake = redactor.object(mistake.take());
 }
 
 /// Removes empty values, and writes whole seconds as such.
@@ -53,6 +68,7 @@ mod tests {
     fn a_schedule_is_printed_as_it_was_read() {
         let text = r#"experiments:
   - name: bad-day
+    atStart: true
     steps:
       - faults:
           - {cut-from-peers: {primary: db}, id: a, until: {new-primary: db}, atMost: "60s"}
@@ -60,6 +76,7 @@ mod tests {
           - {dns-outage: null, for: "5s"}
           - {calls: {from: web, to: db, are: {lossy: "20%"}}}
           - {pause: {of: web}}
+          - {mistake: {kind: ConfigMap, name: web, namespace: shop, data: {url: null}}}
         meanwhile: [await-steady, {wait: "2s"}]
         services: [{name: web, errorsAtMost: "0.5%"}]
       - faults:
@@ -67,6 +84,14 @@ mod tests {
         recoversWithin: "120s"
 "#;
         let read: BTreeMap<String, Vec<Schedule>> = yaml::parse("schedule.yaml", text).unwrap();
-        assert_eq!(print("bad-day", &read["experiments"][0].steps), text);
+        assert_eq!(print("bad-day", true, &read["experiments"][0].steps, &Redactor::default()), text);
+    }
+
+    #[test]
+    fn a_mistake_loses_the_data_of_secrets() {
+        let secret = json!({"kind": "Secret", "data": {"a": "aGlkZGVu"}});
+        let mut mistake = json!({"kind": "Secret", "name": "db", "data": secret["data"], "creates": [secret]});
+        redact(&mut mistake, &Redactor::default());
+        assert!(!mistake.to_string().contains("aGlkZGVu") && mistake["name"] == "db", "{mistake}");
     }
 }

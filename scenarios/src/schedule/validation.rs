@@ -1,6 +1,6 @@
 //! Finds what cannot be run in a step, before a cluster starts.
 
-use super::fault::{Calls, CallsAre, Fault};
+use super::fault::{Calls, CallsAre, Fault, NodeTraffic};
 use super::order::Moment::{Began, Ended};
 use super::step::{Action, Step};
 use super::target::Target;
@@ -22,6 +22,9 @@ pub fn check(step: &Step, name: &Ref, validation: &mut Validation<'_>) {
         if let Some(problem) = problem.or_else(|| in_references(step, index)).or_else(|| conflict(step, index)) {
             validation.add(timed, problem);
         }
+        if let Fault::Mistake(cause) = &timed.fault {
+            crate::mistake::validate(validation, cause);
+        }
     }
     let tests: Vec<&str> = validation.contract.tests.iter().map(|test| test.name.as_str()).collect();
     for action in &step.meanwhile {
@@ -40,10 +43,14 @@ fn in_settings(fault: &Fault) -> Option<&'static str> {
     let has_role = fault.targets().any(|target| !matches!(target, Target::One(_) | Target::All(_)));
     let has_node = fault.targets().any(|target| matches!(target, Target::Node(_)));
     match fault {
-        Fault::Calls(Calls { are: CallsAre::Delayed(by), .. }) if by.0.is_zero() || by.0 > LONGEST_DELAY => {
-            Some("a delay is from 1ms to 10m")
+        Fault::NodeTraffic(traffic) if !matches!(traffic.is, CallsAre::Delayed(_) | CallsAre::Lossy(_)) => {
+            Some("the traffic of a node is `delayed` or `lossy`; `isolate-node-of` drops all of it")
         }
-        Fault::Calls(Calls { are: CallsAre::Lossy(share), .. }) if share.0 < 1.0 => Some("a loss is from 1% to 100%"),
+        Fault::Calls(Calls { are, .. }) | Fault::NodeTraffic(NodeTraffic { is: are, .. }) => match are {
+            CallsAre::Delayed(by) if by.0.is_zero() || by.0 > LONGEST_DELAY => Some("a delay is from 1ms to 10m"),
+            CallsAre::Lossy(share) if share.0 < 1.0 => Some("a loss is from 1% to 100%"),
+            _ => None,
+        },
         _ if has_role && fault.whole_workloads().is_some() => {
             Some("this fault hits whole workloads, so give only their names")
         }
@@ -91,7 +98,7 @@ fn in_references(step: &Step, index: usize) -> Option<String> {
     let has_hit_pods =
         |other: usize| step.faults[other].fault.pods().is_some() && step.precedes(Began(other), Began(index));
     let id = same_pods(&timed.fault).find(|id| !step.position(id).is_some_and(has_hit_pods))?;
-    Some(format!("`same-pod` needs a fault that hits pods and begins earlier, unlike `{id}`"))
+    Some(format!("`same-pod` needs a fault that hits pods and that this one waits for, unlike `{id}`"))
 }
 
 /// Why another fault of the step keeps this one from being injected.
@@ -99,8 +106,14 @@ fn conflict(step: &Step, index: usize) -> Option<String> {
     let fault = &step.faults[index].fault;
     if fault.is_api_outage() && needs_api(step, index) {
         return Some(
-            "nothing but `wait` can happen during `api-outage`: no other fault, condition or check".to_owned(),
+            "nothing but `wait` can happen while the API may be down: no other fault, condition or check".to_owned(),
         );
+    }
+    if (0..step.faults.len()).any(|other| undo_each_other(step, index, other)) {
+        return Some("a `pause` and a `freeze-node-of` that overlap must both end with the step".to_owned());
+    }
+    if awaits_held_pod(step, index) {
+        return Some("it waits until pods are ready that the fault before it holds; give that one a `for`".to_owned());
     }
     let is_in_place =
         |other: &usize| step.precedes(Began(*other), Began(index)) && !step.precedes(Ended(*other), Began(index));
@@ -111,6 +124,24 @@ fn conflict(step: &Step, index: usize) -> Option<String> {
     };
     let other = (0..step.faults.len()).filter(is_in_place).find(is_in_the_way)?;
     Some(format!("its target is still down by fault {} of the step; begin it `after` that has `ended`", other + 1))
+}
+
+fn awaits_held_pod(step: &Step, index: usize) -> bool {
+    let Some(Condition::Ready(workload)) = &step.faults[index].timing.after else { return false };
+    let Some(Began(before)) = step.trigger(index) else { return false };
+    let fault = &step.faults[before].fault;
+    matches!(fault, Fault::Hold(_))
+        && fault.targets().any(|target| target.workload() == Some(workload.as_str()))
+        && step.precedes(Began(index), Ended(before))
+}
+
+/// Nodes without control groups are frozen by the signal of a pause, so the end of one fault would end the other.
+/// Which pod runs on which node is not known beforehand.
+fn undo_each_other(step: &Step, pause: usize, freeze: usize) -> bool {
+    matches!((&step.faults[pause].fault, &step.faults[freeze].fault), (Fault::Pause(_), Fault::FreezeNodeOf(_)))
+        && (step.faults[pause].has_own_end() || step.faults[freeze].has_own_end())
+        && !step.precedes(Ended(pause), Began(freeze))
+        && !step.precedes(Ended(freeze), Began(pause))
 }
 
 /// Whether the later fault certainly hits pods of the earlier one.
@@ -160,6 +191,13 @@ mod tests {
             ("faults: [{for: 1s}]", "names no fault"),
             ("faults: [{restart: {primary: web}}]", "whole workloads"),
             ("faults: [{kill: {node: a}}]", "faults on nodes"),
+            ("faults: [{pause: {of: web}}, {freeze-node-of: web}]", ""),
+            ("faults: [{pause: {of: web}, id: a, for: 1s}, {freeze-node-of: web, after: {ended: a}}]", ""),
+            ("faults: [{pause: {of: web}}, {freeze-node-of: web, for: 1s}]", "both end with the step"),
+            ("faults: [{node-traffic: {of: web, is: reset}}]", "`delayed` or `lossy`"),
+            ("faults: [{mistake: {kind: Service, name: web, namespace: shop}}]", "no field that is wrong"),
+            ("faults: [{hold: web}, {kill: web, after: {ready: web}}]", "the fault before it holds"),
+            ("faults: [{hold: web, for: 1s}, {kill: web, after: {ready: web}}]", ""),
             ("faults: []", "each with a fault"),
             ("faults: [{calls: {from: web, to: web, are: {lossy: 0%}}}]", "from 1% to 100%"),
             ("faults: [{kill: web}], meanwhile: [{test: smoke}]", "no test is called"),

@@ -114,12 +114,28 @@ impl<'a> Names<'a> {
                 let known = self.deployment.workloads().map(|workload| workload.name.as_str());
                 self.deployment.workload(name).is_none().then(|| self.missing(name, "workload", name, known))
             }
+            ManifestName::Replicated(name) => {
+                let is_scaled = |it: &Workload<'_>| it.kind == "DaemonSet" || it.scaled_from.is_some();
+                self.check_property(name, "has one pod, and so no replica", |it| it.replicas() > 1 || is_scaled(it))
+            }
+            ManifestName::WithClaims(name) => {
+                let has_claims =
+                    |it: &Workload<'_>| list(&it.manifest.object["spec"], "volumeClaimTemplates").next().is_some();
+                self.check_property(name, "has no `volumeClaimTemplates`, and so no volume of one member", has_claims)
+            }
             ManifestName::Endpoint(name) => {
                 let known = || self.endpoints.iter().map(|endpoint| endpoint.name.as_str());
                 let exists = known().any(|it| it == name.value) || self.may_be_created("Service", None, name);
                 (!exists).then(|| self.missing(name, "Service with an address and pods", name, known()))
             }
         }
+    }
+
+    /// A workload that is not in the manifests may have any property.
+    fn check_property(&self, name: &Ref, lack: &str, has: impl Fn(&Workload<'a>) -> bool) -> Option<Problem> {
+        let mut named = self.manifests.workloads.iter().filter(|it| it.name == name.value).peekable();
+        named.peek()?;
+        (!named.any(has)).then(|| self.problem(name, format!("the workload `{}` {lack}", name.value), None))
     }
 
     /// Without a `namespace`, a Secret of any will do.

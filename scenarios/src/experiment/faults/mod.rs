@@ -1,8 +1,9 @@
 //! Turns a fault of a schedule and its victims into faults on the cluster.
 //!
-//! - `traffic`, [`dns`], [`releases`], [`volumes`]: those of one kind
+//! - `traffic`, [`certificates`], [`dns`], [`releases`], [`volumes`]: those of one kind
 //! - `work`: what a fault does after its injection
 
+pub mod certificates;
 pub mod dns;
 pub mod releases;
 mod traffic;
@@ -16,18 +17,24 @@ use super::victims::{self, Victim};
 use crate::clients::Client;
 use crate::clients::tool::ToolPod;
 use crate::schedule::{Calls, CallsAre, Fault, Pause, Target};
+use crate::{autoscaler, mistake};
 use gauntlet_chaos::api_outage::ApiOutage;
+use gauntlet_chaos::control_plane::ControlPlaneOutage;
 use gauntlet_chaos::cordon::Cordon;
 use gauntlet_chaos::cron_job::StartCronJob;
 use gauntlet_chaos::full_volume::VolumesFull;
 use gauntlet_chaos::hold::HoldContainer;
+use gauntlet_chaos::load::LoadPods;
 use gauntlet_chaos::member_volume::LoseMemberVolume;
+use gauntlet_chaos::mistake::Mistake;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_chaos::pause::PauseProcess;
 use gauntlet_chaos::replace::{KillPods, PodId, RollingRestart, StopPods};
+use gauntlet_chaos::shape::ShapeNode;
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::nodes;
 use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_core::contract::cause::Cause;
 use gauntlet_core::{Capability, Error};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_proposal::flow;
@@ -52,7 +59,11 @@ pub fn needs(fault: &Fault) -> Option<Capability> {
         Fault::LoseVolumeOf(_) => Some(LoseMemberVolume::NEEDS),
         Fault::FillVolumesOf(_) => Some(VolumesFull::NEEDS),
         Fault::StopNodeOf(_) | Fault::FreezeNodeOf(_) | Fault::IsolateNodeOf(_) => Some(NodeOutage::NEEDS),
-        Fault::DrainNodeOf(_) => Some(Capability::DrainNodes),
+        Fault::Mistake(_) | Fault::RenewCertificate(_) => None,
+        Fault::CpuLoad(_) => Some(LoadPods::NEEDS),
+        Fault::ControlPlaneMemberOutage => Some(ControlPlaneOutage::NEEDS),
+        Fault::NodeTraffic(_) => Some(ShapeNode::NEEDS),
+        Fault::CordonNodeOf(_) | Fault::DrainNodeOf(_) => Some(Capability::DrainNodes),
         Fault::Calls(Calls { are: CallsAre::Delayed(_), .. }) => Some(Capability::DelayTraffic),
         Fault::Calls(_) | Fault::DnsOutage => Some(DisturbTraffic::NEEDS),
         Fault::Cut(_) | Fault::CutFromPeers(_) | Fault::CutFromClients(_) => Some(DisturbTraffic::NEEDS),
@@ -66,7 +77,9 @@ pub(super) async fn start_witness<'a>(
     faults: &[&Fault],
 ) -> Result<Option<ToolPod<'a>>, Error> {
     // A client on another node has to see that a node stops responding.
-    if ctx.endpoints.is_empty() && faults.iter().any(|fault| fault.is_node_outage()) {
+    if ctx.endpoints.is_empty()
+        && faults.iter().any(|fault| fault.is_node_outage() || matches!(fault, Fault::NodeTraffic(_)))
+    {
         ToolPod::client(ctx, &Client::Services(&[])).await?;
     }
     if faults.iter().any(|fault| matches!(fault, Fault::DnsOutage)) {
@@ -126,6 +139,8 @@ pub(super) async fn build(stage: &Stage<'_>, fault: &Fault, aim: &Aim) -> Result
         Fault::StopNodeOf(_) => outage(Outage::Stop),
         Fault::FreezeNodeOf(_) => outage(Outage::Freeze),
         Fault::IsolateNodeOf(_) => outage(Outage::Disconnect),
+        Fault::NodeTraffic(it) => boxed(aim.nodes.iter().map(|node| ShapeNode::new(node, traffic::effect(it.is)))),
+        Fault::CordonNodeOf(_) => boxed(aim.nodes.iter().map(Cordon::new)),
         Fault::DrainNodeOf(_) => return drain(ctx, &aim.nodes).await,
         Fault::Cut(sides) => boxed([traffic::cut(ctx, sides, aim)?]),
         Fault::CutFromPeers(_) => boxed([traffic::cut_from_peers(ctx, &aim.victims).await?]),
@@ -133,9 +148,13 @@ pub(super) async fn build(stage: &Stage<'_>, fault: &Fault, aim: &Aim) -> Result
         Fault::Calls(calls) => boxed([traffic::disturbed(ctx, calls)?]),
         Fault::DnsOutage => boxed([dns::unresolved(ctx).await?]),
         Fault::ApiOutage | Fault::ApiOutageAfterKill(_) => boxed([ApiOutage::new(aim.pods())]),
+        Fault::ControlPlaneMemberOutage => boxed([control_plane_member(ctx)?]),
+        Fault::CpuLoad(_) => boxed(autoscaler::loads(ctx, &aim.workloads).await?),
+        Fault::Mistake(cause) => boxed([own_mistake(ctx, cause).await?]),
+        Fault::RenewCertificate(secret) => boxed(certificates::reissued(ctx, secret).await?),
         Fault::Restart(_) => boxed([RollingRestart::new(aim.workloads.clone())]),
         Fault::Reapply => return Ok((boxed([releases::reapplied(ctx)]), Some(Work::Release))),
-        Fault::Upgrade => return Ok((boxed([releases::upgrade(ctx).await?]), Some(Work::Release))),
+        Fault::Upgrade => return Ok((boxed([releases::upgrade(ctx).await?]), Some(Work::Upgrade))),
         Fault::BadRelease(release) => boxed(releases::failing(ctx, &aim.workloads, release.defect)),
         Fault::InterruptMigrations => boxed(releases::interrupted_migrations(ctx)),
         Fault::FailMigrations => boxed(releases::failing_migrations(ctx)),
@@ -152,6 +171,27 @@ async fn drain(ctx: &ScenarioContext, nodes: &[String]) -> Result<(Parts, Option
         nodes::check_drainable(ctx.access(), ctx.view(), node).await?;
     }
     Ok((boxed(nodes.iter().map(Cordon::new)), Some(Work::Evictions(nodes.to_vec()))))
+}
+
+/// Spares the node on which clients run.
+fn control_plane_member(ctx: &ScenarioContext) -> Result<ControlPlaneOutage, Error> {
+    let all = ctx.cluster().control_plane()?.nodes();
+    let node = all.iter().find(|node| Some(node.as_str()) != ctx.cluster().reserved_node()).filter(|_| all.len() >= 3);
+    let node = node.ok_or_else(|| {
+        Error::input("the control plane can spare no member").hint("use --kind-config three-control-planes")
+    })?;
+    Ok(ControlPlaneOutage::new(vec![node.clone()]))
+}
+
+/// Objects in other namespaces may belong to other users of the cluster.
+async fn own_mistake(ctx: &ScenarioContext, cause: &Cause) -> Result<Mistake, Error> {
+    let namespace = cause.namespace.as_str();
+    if ctx.current_workloads().iter().all(|workload| workload.namespace != namespace) {
+        return Err(Error::input(format!(
+            "a `mistake` names the namespace {namespace}, which is not the deployment's"
+        )));
+    }
+    mistake::fault(ctx, cause).await
 }
 
 fn start_cron_job(ctx: &ScenarioContext, name: &str) -> Result<(Parts, Option<Work>), Error> {

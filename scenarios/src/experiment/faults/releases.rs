@@ -12,11 +12,6 @@ use kube::ResourceExt;
 use serde_json::Value;
 use std::sync::Arc;
 
-/// The one that follows the previous release, or else the deployed one.
-pub(super) fn under_test(ctx: &ScenarioContext) -> &Arc<gauntlet_engine::release::Release> {
-    ctx.next_release().unwrap_or(ctx.deployed_release())
-}
-
 /// The rollout of the release under test over the previous one.
 ///
 /// # Errors
@@ -37,7 +32,7 @@ pub(super) async fn upgrade(ctx: &ScenarioContext) -> Result<Upgrade, Error> {
 }
 
 pub(super) fn reapplied(ctx: &ScenarioContext) -> Upgrade {
-    ctx.upgrade_to(under_test(ctx), vec![]).even_if_unchanged()
+    ctx.upgrade_to(ctx.deployed_release(), vec![]).even_if_unchanged()
 }
 
 fn deployment(ctx: &ScenarioContext, namespace: &str, name: &str) -> Option<Arc<v1::Deployment>> {

@@ -47,7 +47,7 @@ pub(super) async fn cut_from_peers(ctx: &ScenarioContext, victims: &[Victim]) ->
 pub(super) fn cut_from_clients(stage: &Stage<'_>, victims: &[Victim]) -> DisturbTraffic {
     let ctx = stage.ctx;
     let is_other = |it: &&WorkloadRef| it.is_serving() && victims.iter().all(|victim| victim.workload != **it);
-    let others: Vec<WorkloadRef> = ctx.workloads.iter().filter(is_other).cloned().collect();
+    let others: Vec<WorkloadRef> = ctx.current_workloads().iter().filter(is_other).cloned().collect();
     let own = std::iter::once(&stage.fleet).chain(&stage.writers).flat_map(|fleet| fleet.pods());
     let own = own.map(|(_, pod, namespace)| Party::pod(namespace, pod));
     let running = others.iter().flat_map(|workload| victims::pods(ctx, workload)).filter(Victim::is_running);
@@ -64,7 +64,7 @@ pub(super) fn disturbed(ctx: &ScenarioContext, calls: &Calls) -> Result<DisturbT
     Ok(calls::disturbed(ctx, &dependency, effect(calls.are)))
 }
 
-fn effect(are: CallsAre) -> Effect {
+pub(super) fn effect(are: CallsAre) -> Effect {
     match are {
         CallsAre::Refused => Effect::Refuse,
         CallsAre::Unanswered => Effect::Cut,

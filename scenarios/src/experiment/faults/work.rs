@@ -1,6 +1,5 @@
 //! What some faults do after their injection. Such a fault does not end before its work.
 
-use super::releases;
 use crate::eviction::{DRAIN_COMPLETES, empty_node};
 use crate::job_end::await_end;
 use gauntlet_core::{Check, Error};
@@ -13,8 +12,10 @@ const EMPTY_WITHIN: Duration = Duration::from_secs(120);
 pub enum Work {
     /// These cordoned nodes are emptied.
     Evictions(Vec<String>),
-    /// The release that was applied comes up.
+    /// The deployed release comes up again.
     Release,
+    /// The next release takes its place, and comes up.
+    Upgrade,
     /// A Job runs to its end. It may fail, since other faults may be in place.
     Job { namespace: String, name: String },
 }
@@ -30,7 +31,11 @@ impl Work {
                     }
                 }
             }
-            Self::Release => return ctx.check_release(releases::under_test(ctx), steady).await,
+            Self::Release => return ctx.check_release(ctx.deployed_release(), steady).await,
+            Self::Upgrade => {
+                ctx.adopt_next_release()?;
+                return ctx.check_release(ctx.next_release()?, steady).await;
+            }
             Self::Job { namespace, name } => {
                 let within = ctx.deployment().contract.steady_state.within.0;
                 ctx.note(match await_end(ctx, &namespace, &name, within).await {

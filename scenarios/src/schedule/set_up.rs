@@ -1,0 +1,90 @@
+//! How a cluster has to be set up for an experiment. All experiments of an overlay share one cluster.
+
+use super::{Fault, Schedule};
+use gauntlet_core::contract::check::Validation;
+
+/// A cluster has at most one of these.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SetUp {
+    JustStarted,
+    PreviousRelease,
+    SeparateVolumes,
+}
+
+impl SetUp {
+    /// Whether it is gone after its first use.
+    pub fn is_used_up(self) -> bool {
+        self != Self::SeparateVolumes
+    }
+
+    /// The key that asks for it.
+    fn key(self) -> &'static str {
+        match self {
+            Self::JustStarted => "atStart",
+            Self::PreviousRelease => "upgrade",
+            Self::SeparateVolumes => "fill-volumes-of",
+        }
+    }
+
+    fn conflict_with(self, earlier: Self) -> Option<String> {
+        if self == earlier {
+            self.is_used_up().then(|| format!("the experiments of an overlay can have only one `{}`", self.key()))
+        } else {
+            Some(format!("the experiments of an overlay cannot have both `{}` and `{}`", earlier.key(), self.key()))
+        }
+    }
+}
+
+impl Schedule {
+    /// One for each key that asks for one.
+    pub fn set_ups(&self) -> impl Iterator<Item = SetUp> {
+        let of_faults = self.faults().filter_map(|fault| match fault {
+            Fault::Upgrade => Some(SetUp::PreviousRelease),
+            Fault::FillVolumesOf(_) => Some(SetUp::SeparateVolumes),
+            _ => None,
+        });
+        self.at_start.then_some(SetUp::JustStarted).into_iter().chain(of_faults)
+    }
+}
+
+/// Reports an experiment that does not fit on one cluster with those before it.
+pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
+    let overlays = validation.overlay_names(&entry.overlays);
+    let earlier = validation.contract.entries::<Schedule>().iter().take_while(|other| !std::ptr::eq(*other, entry));
+    let beside = earlier.filter(|it| validation.overlay_names(&it.overlays).iter().any(|name| overlays.contains(name)));
+    let mut needed: Vec<SetUp> = beside.flat_map(Schedule::set_ups).collect();
+    for set_up in entry.set_ups() {
+        if let Some(conflict) = needed.iter().find_map(|earlier| set_up.conflict_with(*earlier)) {
+            let hint = "they share one cluster: move one to a file of its own, and run that with --schedule";
+            return validation.add_hinted(&entry.name, conflict, hint);
+        }
+        needed.push(set_up);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn experiments_of_one_overlay_must_fit_on_one_cluster() {
+        let upgrade = "steps: [{faults: [upgrade]}]";
+        let fill = "steps: [{faults: [{fill-volumes-of: db}]}]";
+        let start = "atStart: true, steps: [{faults: [{kill: db}]}]";
+        for (first, second, overlay, expected) in [
+            (fill, fill, "a", ""),
+            (upgrade, upgrade, "b", ""),
+            (upgrade, upgrade, "a", "only one `upgrade`"),
+            (fill, "steps: [{faults: [upgrade, upgrade]}]", "b", "only one `upgrade`"),
+            (start, start, "a", "only one `atStart`"),
+            (upgrade, fill, "a", "both `upgrade` and `fill-volumes-of`"),
+            (start, upgrade, "a", "both `atStart` and `upgrade`"),
+        ] {
+            let text = format!(
+                "name: a\noverlays: {{a: {{path: a, default: true}}, b: {{path: b}}}}\n\
+                 experiments: [{{name: one, overlays: [a], {first}}}, {{name: two, overlays: [{overlay}], {second}}}]"
+            );
+            let problems =
+                crate::registry::parse("system.yaml", &text).err().map(|it| it.to_string()).unwrap_or_default();
+            assert!(problems.contains(expected) && problems.is_empty() == expected.is_empty(), "{text}: {problems}");
+        }
+    }
+}
