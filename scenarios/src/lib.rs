@@ -28,7 +28,7 @@
 //! - [`procedures`]: documented commands, run verbatim
 //! - [`worker`]: losing the workers that process clients' jobs
 //! - [`backup`]: scheduled backups, and restores
-//! - `job_end`: waits for the end of a Job
+//! - `job_end`: waits for the end of a Job; `mistake`: wrong values in one object
 //!
 //! No scenario names a system: everything specific to one comes from the contract.
 
@@ -52,6 +52,7 @@ pub mod experiment;
 pub mod ingress;
 mod job_end;
 mod lasting_pods;
+mod mistake;
 pub mod monitoring;
 pub mod network;
 pub mod node;

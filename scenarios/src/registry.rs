@@ -6,7 +6,6 @@ use crate::{
 };
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::problem::Problems;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Contract};
 use gauntlet_engine::Scenario;
 
@@ -26,50 +25,49 @@ const INSPECTIONS: &[&dyn Scenario] = &[
     &network::NetworkMatrix,
 ];
 
-/// The scenarios that disturb the deployment, apart from those of one kind of store.
-const DISRUPTIONS: &[&dyn Scenario] = &[
+/// They judge where pods and primaries are, and so come before the faults that move those.
+const OF_PLACEMENT: &[&dyn Scenario] = &[&node::LOSS, &stores::StorePartition, &node::StorePowerLoss];
+
+/// They find many of the defects in the track record.
+const REPLACEMENTS: &[&dyn Scenario] =
+    &[&replacement::ReleaseReapply, &replacement::ReleaseRestart, &replacement::PodKill];
+
+/// They leave a node empty.
+const EVICTIONS: &[&dyn Scenario] = &[&node::FREEZE, &node::ISOLATION, &drain::DrainQuorum, &drain::DrainNodes];
+
+/// Those that need a particular cluster come last.
+const OTHERS: &[&dyn Scenario] = &[
     &backup::BackupFaulty,
-    &replacement::ReleaseReapply,
-    &replacement::ReleaseRestart,
+    &backup::BackupJobs,
+    &custom::CustomExperiments,
+    &worker::WorkerLoss,
     &replacement::ReleaseRollback,
     &replacement::ReleaseMigration,
     &replacement::ReleaseCanary,
-    &replacement::PodKill,
     &dependency::DependencyOutage,
     &dependency::DependencySlow,
     &dependency::DnsOutage,
-    &custom::CustomExperiments,
-    &backup::BackupJobs,
+    &api::ApiServerOutage,
     &procedures::ProceduresPrinted,
     &troubleshooting::TroubleshootingSymptoms,
+    &certificate::CertificateRenewal,
     &autoscaler::AutoscalerLoad,
     &autoscaler::AutoscalerScaleDown,
-    &drain::DrainNodes,
-    &stores::StorePartition,
-    &certificate::CertificateRenewal,
-    &disk::DiskFull,
-    &node::LOSS,
-    &node::FREEZE,
-    &node::ISOLATION,
-    &node::ZoneLoss,
-    &node::StorePowerLoss,
-    &api::ApiServerOutage,
     &control_plane::ControlPlaneMemberLoss,
     &control_plane::ControlPlaneRestore,
     &replacement::ReleaseHelm,
+    &disk::DiskFull,
+    &node::ZoneLoss,
     &replacement::ReleaseUpgrade,
     &replacement::ReleaseMigrate,
 ];
 
-/// All scenarios, in the order in which they run. Those that can share the first cluster come before those that replace
-/// it or stop one of its nodes.
+/// All scenarios, in the order in which they can follow each other on one deployment.
 pub fn all() -> Vec<&'static dyn Scenario> {
-    let (mut gentle, mut harsh): (Vec<_>, Vec<_>) = stores::scenarios().into_iter().partition(|scenario| {
-        scenario.info().cluster == ClusterNeed::Shared && !scenario.info().needs.contains(&Capability::StopNode)
-    });
-    gentle.extend([&drain::DrainQuorum as &dyn Scenario, &worker::WorkerLoss]);
-    harsh.sort_by_key(|scenario| scenario.info().cluster != ClusterNeed::Shared);
-    [INSPECTIONS, &gentle, &harsh, DISRUPTIONS].concat()
+    let (backups, of_stores): (Vec<_>, Vec<_>) =
+        stores::scenarios().into_iter().partition(|scenario| scenario.info().needs.contains(&Capability::RestoreData));
+    let (inspections, of_stores): (Vec<_>, Vec<_>) = of_stores.into_iter().partition(|it| it.info().disturbs_nothing);
+    [INSPECTIONS, &inspections, OF_PLACEMENT, REPLACEMENTS, &of_stores, EVICTIONS, &backups, OTHERS].concat()
 }
 
 /// The sections of the contract beside its kernel.

@@ -8,7 +8,7 @@ use super::{pace, thresholds};
 use futures::future::{join_all, select_all};
 use gauntlet_chaos::load::LoadPods;
 use gauntlet_cluster::ready;
-use gauntlet_cluster::startup::{Existing, Problem, problems};
+use gauntlet_cluster::startup::{Existing, Problem, WorkloadRef, problems};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
@@ -111,7 +111,7 @@ impl AutoscalerLoad {
         }
         let autoscalers = busy.iter().map(|target| target.autoscaler.clone()).collect();
         let control: Control = Proof::Shown(AutoscalersActive { autoscalers }.into()).into();
-        let faults = busy.iter().map(|it| LoadPods::new(it.scaled.clone(), &it.autoscaler, it.aim * TIMES)).collect();
+        let faults = busy.iter().map(Target::load).collect();
         // Histories begin before the load, since an autoscaler has added pods by the time that the load is proven.
         let watched: Vec<_> = busy.iter().map(|target| (target, ReplicaHistory::begin(target.workload()))).collect();
         let follow = watched.iter().map(|(_, history)| Box::pin(history.follow(ctx.view())));
@@ -132,6 +132,20 @@ impl AutoscalerLoad {
     }
 }
 
+/// The load under which each of these workloads is scaled up. Waits until their autoscalers have metrics.
+pub(crate) async fn loads(ctx: &ScenarioContext, workloads: &[WorkloadRef]) -> Result<Vec<LoadPods>, Error> {
+    let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
+    let mut loads = Vec::new();
+    for WorkloadRef { namespace, name, .. } in workloads {
+        let target = targets.iter().find(|it| it.scaled.namespace == *namespace && it.scaled.name == *name);
+        let target = target.ok_or_else(|| Error::input(format!("no autoscaler can scale {name} up on CPU usage")))?;
+        let measured = target.is_measured(ctx).await;
+        measured.map_err(|why| Error::harness(format!("the autoscaler of {name} has no metrics: {why}")))?;
+        loads.push(target.load());
+    }
+    Ok(loads)
+}
+
 /// Reports promised autoscalers that are not among the `targets`, since they may share a promise with one that is.
 fn record_untested(ctx: &ScenarioContext, targets: &[Target]) {
     for scaler in ctx.deployment().autoscalers() {
@@ -145,6 +159,10 @@ fn record_untested(ctx: &ScenarioContext, targets: &[Target]) {
 }
 
 impl Target {
+    fn load(&self) -> LoadPods {
+        LoadPods::new(self.scaled.clone(), &self.autoscaler, self.aim * TIMES)
+    }
+
     /// Records whether the autoscaler scales up, at what rate, and whether its maximum number of pods becomes ready.
     async fn watch(&self, ctx: &ScenarioContext, history: &ReplicaHistory) {
         let name = &self.scaled.name;

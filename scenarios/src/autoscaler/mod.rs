@@ -15,6 +15,7 @@ mod target;
 mod thresholds;
 
 pub use load::AutoscalerLoad;
+pub(crate) use load::loads;
 pub use scale_down::AutoscalerScaleDown;
 
 use gauntlet_core::contract::Deployment;

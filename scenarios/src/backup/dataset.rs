@@ -1,6 +1,7 @@
 //! The test dataset in a store of any kind.
 
 use crate::clients::Client;
+use crate::clients::client::Session;
 use crate::clients::tool::ToolPod;
 use crate::driver::test_data::{Agent, TestData};
 use crate::driver::{self, Members};
@@ -25,13 +26,11 @@ pub struct TestDataset<'a> {
 }
 
 impl<'a> TestDataset<'a> {
-    /// `part` distinguishes the pod from others of the scenario.
-    ///
     /// # Errors
     /// The store has no workload, or the pod does not start.
-    pub async fn open(ctx: &'a ScenarioContext, store: &'a Store, part: &str) -> Result<Self, Error> {
+    pub async fn open(ctx: &'a ScenarioContext, store: &'a Store) -> Result<Self, Error> {
         let members = Members::new(ctx, store)?;
-        let tool = ToolPod::client_beside(ctx, &Client::Store(store), part).await?;
+        let tool = ToolPod::client(ctx, &Client::Store(store)).await?;
         Ok(Self { members, tool, data: driver::for_store(store).test_data(), reads_everything: false })
     }
 
@@ -52,7 +51,7 @@ impl<'a> TestDataset<'a> {
         let words = ["store", driver::for_store(self.members.store).protocol(), command]
             .into_iter()
             .chain(more.iter().copied());
-        let load = format!("gauntlet-{}-load-", self.members.ctx.slug());
+        let load = Session::prefix(&format!("{}-load", self.members.ctx.slug()));
         words.map(str::to_owned).chain(self.data.arguments(command, &load)).collect()
     }
 

@@ -16,7 +16,6 @@ use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Error, Finding, Info, Subject, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 
@@ -47,8 +46,6 @@ impl Scenario for BackupScenario {
             name: self.name,
             summary: self.summary,
             needs: &[Capability::RestoreData],
-            // A failed restore leaves the store broken.
-            cluster: ClusterNeed::Own,
             deadline: HumanDuration::from_secs(1800),
             expected: HumanDuration::from_secs(100),
             ..Info::USUAL
@@ -84,7 +81,7 @@ impl BackupScenario {
         if driver::for_store(target.store).test_data().recovers_to_moment() && !target.backup.is_to_moment() {
             ctx.note("recovery to a point in time is not applicable: the contract has no `{until}` in a restore");
         }
-        let dataset = TestDataset::open(ctx, target.store, "tool").await?;
+        let dataset = TestDataset::open(ctx, target.store).await?;
         if !backup_and_restore(ctx, target, &dataset).await?
             || (self.tries_outage && !back_up_without_servers(ctx, target).await?)
         {

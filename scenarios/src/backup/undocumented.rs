@@ -42,7 +42,7 @@ const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(60);
 /// # Errors
 /// A harness error.
 pub async fn run(ctx: &ScenarioContext, store: &Store, own: DumpPrograms<'_>) -> Result<(), Error> {
-    let dataset = TestDataset::open(ctx, store, "tool").await?.with_everything();
+    let dataset = TestDataset::open(ctx, store).await?.with_everything();
     let programs = ServerPrograms::find(Members::new(ctx, store)?, own).await?;
     let tried = DatabaseTrial { ctx, store, dataset, programs: &programs, refuses: own.refuses }.run().await;
     programs.clean_up().await;

@@ -10,6 +10,7 @@ mod servers;
 use crate::clients::Load;
 use crate::clients::StatedLimits;
 use crate::clients::checks::SHORTEST_LIMIT;
+use crate::experiment::faults::certificates::File;
 use crate::experiment::{Clients, Stage};
 use futures::future::join_all;
 use gauntlet_chaos::renewal::RenewCertificate;
@@ -23,12 +24,11 @@ use gauntlet_core::contract::section::Section;
 use gauntlet_core::duration::micros;
 use gauntlet_core::expectation::RENEWS_CERTIFICATES;
 use gauntlet_core::manifests::certificate::first_in;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::words::{list, seconds};
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use section::Renewal;
-use servers::{File, Server};
+use servers::Server;
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
@@ -64,7 +64,6 @@ impl Scenario for CertificateRenewal {
             name: "certificate.renewal",
             summary: "certificates in Secrets are replaced under load: servers present the new ones, \
                       without an interruption",
-            cluster: ClusterNeed::Own,
             needs_contract: false,
             takes_long: true,
             is_optional: true,

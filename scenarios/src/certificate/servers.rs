@@ -1,34 +1,19 @@
 //! Finds the ports that present a certificate from a Secret, by connecting to them.
 
+use crate::experiment::faults::certificates::{File, files};
 use futures::{StreamExt, TryStreamExt, stream};
 use gauntlet_cluster::forward::Port;
-use gauntlet_cluster::presented::{self, Chain, TlsPreamble, chain_in, host_of};
+use gauntlet_cluster::presented::{self, Chain, TlsPreamble};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_engine::ScenarioContext;
-use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt;
-use kube::api::{Api, ListParams};
 use std::collections::BTreeSet;
 
 const CONCURRENCY: usize = 8;
-
-/// A file of a Secret that has certificates.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct File {
-    pub namespace: String,
-    pub secret: String,
-    pub key: String,
-    pub pem: String,
-    /// Not empty.
-    pub chain: Chain,
-    /// A name for which its first certificate is served.
-    pub host: String,
-    pub is_immutable: bool,
-}
 
 /// A port of a workload's pods that presents the first certificate of a file.
 pub struct Server {
@@ -102,31 +87,4 @@ fn ports(ctx: &ScenarioContext) -> Vec<(&WorkloadRef, u16)> {
         ports.extend(own.flat_map(|it| manifests.ports(it)).map(|(_, port)| (workload, port)));
     }
     ports
-}
-
-async fn files(ctx: &ScenarioContext) -> Result<Vec<File>, Error> {
-    let mut files = Vec::new();
-    let without_releases = ListParams::default().fields("type!=helm.sh/release.v1");
-    for namespace in ctx.workloads.iter().map(|workload| &workload.namespace).collect::<BTreeSet<_>>() {
-        let secrets = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace).list(&without_releases).await;
-        files.extend(
-            secrets.with_context(|| format!("cannot list the Secrets of {namespace}"))?.iter().flat_map(files_of),
-        );
-    }
-    Ok(files)
-}
-
-fn files_of(secret: &Secret) -> impl Iterator<Item = File> {
-    secret.data.iter().flatten().filter_map(|(key, content)| {
-        let chain = chain_in(&content.0);
-        Some(File {
-            namespace: secret.namespace()?,
-            secret: secret.name_any(),
-            key: key.clone(),
-            pem: String::from_utf8(content.0.clone()).ok()?,
-            host: host_of(chain.first()?).unwrap_or_else(|| "localhost".to_owned()),
-            chain,
-            is_immutable: secret.immutable == Some(true),
-        })
-    })
 }

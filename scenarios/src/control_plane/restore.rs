@@ -21,7 +21,6 @@ use gauntlet_core::dataset::Compared;
 use gauntlet_core::dataset::revisions::{RevisedKey, RevisionsDump};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation, digest, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::collections::BTreeMap;
@@ -54,8 +53,6 @@ impl Scenario for ControlPlaneRestore {
             summary: "the cluster's etcd is lost and restored from a snapshot: objects are as they were, \
                       and the deployment works",
             needs: &[ControlPlaneOutage::NEEDS],
-            // A restore that fails leaves no cluster.
-            cluster: ClusterNeed::Own,
             deadline: HumanDuration::from_secs(1500),
             expected: HumanDuration::from_secs(240),
             ..Info::USUAL

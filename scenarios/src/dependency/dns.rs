@@ -46,7 +46,6 @@ impl Scenario for DnsOutage {
                       and no store has two primaries",
             needs: &[DisturbTraffic::NEEDS],
             needs_contract: false,
-            takes_long: true,
             is_optional: true,
             expected: HumanDuration::from_secs(80),
             ..Info::USUAL
@@ -54,6 +53,7 @@ impl Scenario for DnsOutage {
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        crate::lasting_pods::has_lasting_pods(deployment)?;
         Ok(vec![Plan::new(run).judges(calls::promises(deployment, OUTLASTS_DNS))])
     }
 }
@@ -65,9 +65,7 @@ async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.remark(NoPodStarts);
     }
     let kill = (!targets.is_empty()).then_some(Fault::Kill(Targets(targets)));
-    // The back-off of a pod that exits grows with the outage.
-    let within = ctx.deployment().contract.steady_state.within.0 + AWAY_FOR;
-    let step = Step::new([Fault::DnsOutage].into_iter().chain(kill)).lasting(AWAY_FOR).recovering_within(within);
+    let step = Step::new([Fault::DnsOutage].into_iter().chain(kill)).lasting(AWAY_FOR);
     Experiment::new(OUTLASTS_DNS.id, DNS_AWAY, [step]).run(ctx, &mut observer).await
 }
 

@@ -127,9 +127,7 @@ impl Outage {
     }
 
     fn step(&self, ctx: &ScenarioContext) -> Step {
-        // The back-off of a caller that exits grows with the outage.
-        let within = ctx.deployment().contract.steady_state.within.0 + self.length();
-        disturbing(ctx, &self.group, self.are).lasting(self.length()).recovering_within(within)
+        disturbing(ctx, &self.group, self.are).lasting(self.length())
     }
 }
 
@@ -181,10 +179,13 @@ fn situation(group: &[Dependency], word: &str) -> Situation {
 #[async_trait]
 impl Observer for Outages {
     async fn before(&mut self, stage: &Stage<'_>, step: usize, terms: &mut Terms) -> Result<bool, Error> {
-        let outage = &self.steps[step];
-        if outage.group.iter().all(|dependency| self.failed.contains(dependency)) {
+        let outage = &mut self.steps[step];
+        outage.group.retain(|dependency| !self.failed.contains(dependency));
+        if outage.group.is_empty() {
             return Ok(false);
         }
+        *outage = Outage::new(stage.ctx, &outage.group, outage.are, outage.word);
+        terms.reduced = Some(outage.step(stage.ctx));
         self.restarts.clear();
         for dependency in &outage.group {
             self.restarts.push(restarts::history(stage.ctx, &dependency.caller).await?);

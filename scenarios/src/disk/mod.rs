@@ -78,10 +78,8 @@ async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.inapplicable(NothingWrites);
         return Ok(());
     }
-    // The back-off of a server that exits grows with the fault.
-    let within = ctx.deployment().contract.steady_state.within.0 + FAIL_WITHIN;
     let fill = |workload: &WorkloadRef| Fault::FillVolumesOf(Target::All(name_of(ctx, workload)).into());
-    let steps: Vec<Step> = workloads.iter().map(|it| Step::new([fill(it)]).recovering_within(within)).collect();
+    let steps: Vec<Step> = workloads.iter().map(|it| Step::new([fill(it)])).collect();
     let experiment = Experiment::new(OUTLASTS_FULL_VOLUME.id, situation(&workloads[0]), steps);
     experiment.with_clients(Clients::All(Load::every_ms(20))).run(ctx, &mut Full { workloads }).await
 }

@@ -1,6 +1,6 @@
 //! Counts the writes that have failed, with an error or without an answer. Pure.
 
-use gauntlet_histories::history::{Attempt, History, Operation};
+use gauntlet_histories::history::History;
 
 /// A write that fails later than this has met a timeout: those of the clients are longer. In microseconds.
 const ERROR_WITHIN_US: u64 = 1_400_000;
@@ -16,11 +16,9 @@ pub struct Failures {
 impl Failures {
     /// Those of the writes that began since this time.
     pub fn from_histories<'a>(histories: impl Iterator<Item = &'a History>, since_us: u64) -> Self {
-        let is_write = |it: &Attempt| {
-            matches!(it.op, Operation::Write { .. } | Operation::Publish { .. } | Operation::WriteRecord { .. })
-        };
-        let attempts =
-            histories.flat_map(|history| &history.attempts).filter(|it| is_write(it) && it.invoked.wall_us >= since_us);
+        let attempts = histories
+            .flat_map(|history| &history.attempts)
+            .filter(|it| it.op.is_write() && it.invoked.wall_us >= since_us);
         let failed =
             attempts.filter(|it| !it.is_ok()).filter_map(|it| Some((it.completed?.mono_us - it.invoked.mono_us, it)));
         let (errors, timeouts): (Vec<_>, Vec<_>) = failed.partition(|(took_us, _)| *took_us < ERROR_WITHIN_US);
@@ -36,7 +34,7 @@ impl Failures {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_histories::history::{Outcome, Stamp};
+    use gauntlet_histories::history::{Attempt, Operation, Outcome, Stamp};
 
     #[test]
     fn a_failed_write_got_an_error_if_it_ended_before_any_timeout() {

@@ -24,7 +24,6 @@ impl Scenario for DrainNodes {
             deadline: HumanDuration::from_secs(1800),
             needs_contract: false,
             expected: HumanDuration::from_secs(55),
-            fails_often: true,
             ..Info::USUAL
         }
     }

@@ -9,7 +9,7 @@ use super::prober::Member;
 use super::probes::{MatrixProbePlan, must_listen};
 use super::sweeps::{self, ProbeRequests, Sweep};
 use super::targets;
-use crate::clients::fleet;
+use crate::clients::admission;
 use crate::driver::replication;
 use gauntlet_chaos::deny::{Canary, DenyIngress};
 use gauntlet_cluster::probe::Target;
@@ -86,7 +86,7 @@ impl NetworkMatrix {
         // Connections between a store's members can fail even though policies allow them.
         replication::check(ctx).await?;
         // Policies that admit other scenarios' clients would also admit other pods, or isolate pods that are open.
-        fleet::remove_policies(ctx).await?;
+        admission::remove_policies(ctx).await?;
         let plan = Plan::new(ctx.deployment(), network, &targets::external_hosts(ctx));
         ctx.phase(Phase::Control);
         let members = Members::place(ctx, network, &plan).await?;

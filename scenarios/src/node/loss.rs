@@ -4,11 +4,11 @@
 use super::choice::most_disruptive_with;
 use super::outage::lose;
 use crate::driver::replication;
+use futures::future::BoxFuture;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 
@@ -54,9 +54,6 @@ impl Scenario for NodeLoss {
             name: self.name,
             summary: self.summary,
             needs: &[NodeOutage::NEEDS],
-            // After drains and failovers pods are not where they were deployed:
-            // most members of a store may be on one node.
-            cluster: ClusterNeed::Own,
             deadline: HumanDuration::from_secs(1500),
             needs_contract: false,
             // `node.loss` alone covers most of what the three find.
@@ -71,6 +68,10 @@ impl Scenario for NodeLoss {
         let promises =
             if self.outage == Outage::Stop { deployment.promises_of(&[expectation::KEEPS_DATA]) } else { vec![] };
         Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(promises)])
+    }
+
+    fn leftover<'a>(&'a self, ctx: &'a ScenarioContext) -> BoxFuture<'a, Option<String>> {
+        Box::pin(replication::why_node_is_needed(ctx))
     }
 
     fn needs_second_node(&self, _: Deployment<'_>) -> bool {

@@ -1,6 +1,7 @@
 //! `pod.kill`: the workloads that do the work of clients crash repeatedly, one at a time.
-//! Then one pod of each workload is killed, all at once.
+//! Then one pod of each workload is killed, as many at once as the machine can start.
 
+use super::batches;
 use super::claims::Claims;
 use crate::clients::Client;
 use crate::experiment::victims::name_of;
@@ -35,7 +36,6 @@ impl Scenario for PodKill {
             needs_contract: false,
             deadline: HumanDuration::from_secs(3600),
             expected: HumanDuration::from_secs(30),
-            fails_often: true,
             ..Info::USUAL
         }
     }
@@ -62,8 +62,10 @@ impl PodKill {
         let crashing: Vec<String> =
             workloads.iter().filter(|it| does_work(ctx, it)).map(|it| name_of(ctx, it)).collect();
         let mut steps: Vec<Step> = crashing.iter().map(|name| crashes(ctx, name)).collect();
-        let kill = Fault::Kill(workloads.iter().map(|workload| Target::One(name_of(ctx, workload))).collect());
-        steps.push(Step::new([kill]).meanwhile(Action::AwaitSteady));
+        for batch in batches::split(ctx, workloads.into_iter().cloned().collect(), |_| 1) {
+            let kill = Fault::Kill(batch.iter().map(|workload| Target::One(name_of(ctx, workload))).collect());
+            steps.push(Step::new([kill]).meanwhile(Action::AwaitSteady));
+        }
         let mut claims = Claims::default();
         claims.look(ctx).await;
         Experiment::new(expectation::REPLACES.id, Situation::PodsKilled, steps)

@@ -6,6 +6,7 @@
 //! `release.helm` runs Helm's commands on a chart.
 //! `release.reapply` applies the same release again, and needs no contract.
 
+mod batches;
 mod canary;
 mod changes;
 mod claims;

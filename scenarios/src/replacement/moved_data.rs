@@ -32,7 +32,7 @@ impl<'a> MovedData<'a> {
     pub async fn fill(ctx: &'a ScenarioContext, after: Deployment<'a>) -> Result<Self, Error> {
         let mut stores = Vec::new();
         for (old, new) in pairs(ctx.deployment(), after) {
-            let dataset = TestDataset::open(ctx, old, "before").await?;
+            let dataset = TestDataset::open(ctx, old).await?;
             dataset.fill(1).await?;
             let mut before = dataset.read().await?;
             driver::for_store(new).test_data().after_migration(&mut before);
@@ -47,7 +47,7 @@ impl<'a> MovedData<'a> {
     /// A client of a new store does not run.
     pub async fn check(&self, ctx: &ScenarioContext, check: &Check) -> Result<(), Error> {
         for store in &self.0 {
-            let dataset = TestDataset::open(ctx, store.new, "after").await?.moved_from(store.old);
+            let dataset = TestDataset::open(ctx, store.new).await?.moved_from(store.old);
             check_dataset(ctx, check, store.new, &dataset, &store.before).await;
         }
         Ok(())

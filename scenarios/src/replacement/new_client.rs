@@ -37,9 +37,8 @@ pub(super) fn has_own_dataset(store: &Store) -> bool {
 pub(super) async fn connect<'a>(
     ctx: &'a ScenarioContext,
     store: &'a Store,
-    part: &str,
 ) -> Result<Result<TestDataset<'a>, String>, Error> {
-    let client = TestDataset::open(ctx, store, part).await?;
+    let client = TestDataset::open(ctx, store).await?;
     let look = async || if has_own_dataset(store) { client.dump().await.map(drop) } else { client.takes_data().await };
     let served = ctx.poll_until(&format!("{} to serve a new client", store.name.value), SERVES_WITHIN, look).await;
     Ok(served.map(|()| client).map_err(|late| late.last_seen))
@@ -54,7 +53,7 @@ pub(super) async fn check_access<'a>(
     changed: &[String],
 ) -> Result<Option<TestDataset<'a>>, Error> {
     let check = check.clone().about(Subject::store(&store.name.value));
-    let client = connect(ctx, store, "after").await?;
+    let client = connect(ctx, store).await?;
     let result = match &client {
         Ok(_) => check.held(AsExpected),
         Err(message) => check.broken(AccessLost { changed: changed.to_vec(), message: message.clone() }),

@@ -51,7 +51,6 @@ impl Scenario for ReleaseReapply {
             summary: "the same release is applied again and restarted: clients keep their access and their data",
             needs_contract: false,
             expected: HumanDuration::from_secs(40),
-            fails_often: true,
             ..Info::USUAL
         }
     }
@@ -83,7 +82,7 @@ async fn fill(ctx: &ScenarioContext) -> Result<Vec<(&Store, Option<Snapshot>)>, 
         let driver = driver::for_store(store);
         let keeps_data =
             has_own_dataset(store) && driver.tolerance(ctx.deployment(), store).persistence != Persistence::Never;
-        match connect(ctx, store, "before").await? {
+        match connect(ctx, store).await? {
             Ok(client) if keeps_data => {
                 client.fill(1).await?;
                 stores.push((store, Some(client.read().await?)));

@@ -2,7 +2,7 @@
 //! rollouts must stay ready.
 
 use super::termination::GONE_WITHIN;
-use super::{keeping_quorums, termination};
+use super::{batches, keeping_quorums, termination};
 use crate::clients::Client;
 use crate::experiment::victims::name_of;
 use crate::experiment::{Experiment, Observer, Stage, Terms};
@@ -26,7 +26,6 @@ impl Scenario for ReleaseRestart {
             summary: "all workloads are restarted: the restart completes, Services with several replicas answer",
             needs_contract: false,
             expected: HumanDuration::from_secs(40),
-            fails_often: true,
             ..Info::USUAL
         }
     }
@@ -56,9 +55,13 @@ impl ReleaseRestart {
             return Err(Error::harness("no workload restarts by itself"));
         }
         let restarted: Vec<String> = workloads.iter().map(|workload| workload.name.clone()).collect();
-        let groups = in_order(ctx, workloads, &snapshot).into_iter().filter(|group| !group.is_empty());
+        // By default a Deployment surges by a quarter. Other kinds replace one pod at a time.
+        let starts =
+            |it: &WorkloadRef| if it.kind == "Deployment" { it.pods(&snapshot).count().div_ceil(4) } else { 1 };
+        let groups = in_order(ctx, workloads, &snapshot).map(|group| batches::split(ctx, group, starts)).concat();
         let restart = |group: Vec<WorkloadRef>| Step::new([restart_of(ctx, &group)]).meanwhile(Action::AwaitSteady);
-        let experiment = Experiment::new(expectation::RESTARTS.id, Situation::Restarted, groups.map(restart));
+        let experiment =
+            Experiment::new(expectation::RESTARTS.id, Situation::Restarted, groups.into_iter().map(restart));
         termination::observed(ctx, Box::pin(keeping_quorums(ctx, &restarted, experiment.run(ctx, &mut OldPods)))).await
     }
 }

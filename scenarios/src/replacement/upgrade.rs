@@ -53,7 +53,6 @@ impl Scenario for ReleaseUpgrade {
             cluster: ClusterNeed::PreviousRelease,
             deadline: HumanDuration::from_secs(1500),
             needs_contract: false,
-            fails_often: true,
             ..Info::USUAL
         }
     }

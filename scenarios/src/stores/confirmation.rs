@@ -45,7 +45,7 @@ pub fn confirm(ctx: &ScenarioContext) -> BoxFuture<'_, Result<Confirmed, Error>>
     Box::pin(async move {
         let mut contract = ctx.deployment().contract.clone();
         let planned = std::mem::take(&mut contract.stores);
-        let asked: Vec<_> = planned.iter().enumerate().map(|(number, store)| confirmed(ctx, store, number)).collect();
+        let asked: Vec<_> = planned.iter().map(|store| confirmed(ctx, store)).collect();
         let answers = try_join_all(asked).await?;
         contract.stores.extend(answers.iter().flatten().cloned());
         let refused = planned.iter().zip(answers).filter_map(|(store, answer)| Some((store, answer.err()?)));
@@ -76,7 +76,7 @@ fn refusal(protocol: &'static str, signs: &Inferred, error: &str) -> Finding {
 }
 
 /// The store as it runs, or why clients cannot use it.
-async fn confirmed(ctx: &ScenarioContext, planned: &Store, number: usize) -> Result<Result<Store, Unusable>, Error> {
+async fn confirmed(ctx: &ScenarioContext, planned: &Store) -> Result<Result<Store, Unusable>, Error> {
     let Some(signs) = &planned.inferred else { return Ok(Ok(planned.clone())) };
     if is_replaced(ctx, planned).await? {
         return Ok(Err(Unusable::Absent(StoreReplaced.into())));
@@ -95,7 +95,7 @@ async fn confirmed(ctx: &ScenarioContext, planned: &Store, number: usize) -> Res
     }
     let asked = store.clone();
     let driver = driver::for_store(&asked);
-    let tool = ToolPod::client_beside(ctx, &Client::Store(&asked), &format!("store{number}")).await?;
+    let tool = ToolPod::client(ctx, &Client::Store(&asked)).await?;
     let mut words = vec!["store", driver.protocol(), "probe"];
     let addresses = addresses(&pods, store.port.value);
     if driver.follows_addresses() {

@@ -2,21 +2,21 @@
 //! resumes. The store must return to one primary, and lose no more than its settings allow.
 
 use crate::clients::Load;
-use crate::driver::Members;
 use crate::driver::checks::{NoFailover, ONE_PRIMARY, Primaries};
 use crate::driver::leadership::{self, Leadership, check_one_primary};
+use crate::driver::{Members, replication};
 use crate::experiment::victims::name_of_store;
 use crate::experiment::{Clients, Experiment, Observer, Stage, Terms, Times};
 use crate::schedule::{Fault, Step, Target};
 use async_trait::async_trait;
+use futures::future::BoxFuture;
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_chaos::traffic::CutTraffic;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::HAS_ONE_PRIMARY;
-use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, Error, Finding, Info, Situation, Subject, findings};
-use gauntlet_engine::{Plan, Scenario, any_of};
+use gauntlet_core::{Capability, Check, Error, Finding, Info, Situation, Subject, findings};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 use std::time::Duration;
 
 findings! {
@@ -45,14 +45,19 @@ impl Scenario for StorePartition {
             summary: "a primary is cut off from its peers, then one is frozen: one primary remains, \
                       with no more losses than allowed",
             needs: &[CutTraffic::NEEDS],
-            // After other faults, most members may be on the node that is frozen.
-            cluster: ClusterNeed::Own,
             needs_contract: false,
-            takes_long: true,
             is_optional: true,
             expected: HumanDuration::from_secs(90),
             ..Info::USUAL
         }
+    }
+
+    fn further_needs(&self, _: Deployment<'_>) -> Vec<Capability> {
+        vec![NodeOutage::NEEDS]
+    }
+
+    fn leftover<'a>(&'a self, ctx: &'a ScenarioContext) -> BoxFuture<'a, Option<String>> {
+        Box::pin(replication::why_node_is_needed(ctx))
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {

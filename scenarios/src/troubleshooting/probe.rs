@@ -4,6 +4,7 @@ use super::controller::{Controller, SilentRoute, error_status};
 use super::cpu;
 use super::section::{LogLine, Sign, Symptom};
 use super::sign::{Restarts, not_scaled, pending_claim, ready_endpoints, restarts, shows_on_pods};
+use crate::mistake::restarted;
 use crate::monitoring::targets::{Live, targets};
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::exec::{self, ContainerRef};
@@ -11,7 +12,6 @@ use gauntlet_cluster::ready::{self, pod_problem};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::{jobs, nodes};
 use gauntlet_core::Error;
-use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::cause::Cause;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_engine::ScenarioContext;
@@ -40,12 +40,6 @@ pub struct SymptomProbe<'a> {
     pub symptom: &'a Symptom,
     /// Restart counts before the mistake.
     restarts: Restarts,
-}
-
-/// The workload that is restarted to pick up a cause.
-pub fn restarted(deployment: Deployment<'_>, cause: &Cause) -> Option<WorkloadRef> {
-    let workload = deployment.workload(cause.restarts.as_ref()?.as_str())?;
-    Some(WorkloadRef::new(workload.kind.as_str(), cause.namespace.as_str(), workload.name.as_str()))
 }
 
 impl<'a> SymptomProbe<'a> {

@@ -2,13 +2,12 @@
 
 use super::controller::Controller;
 use super::groups::groups;
-use super::probe::{SymptomProbe, restarted};
+use super::probe::SymptomProbe;
 use super::section::{Sign, Symptom};
 use crate::node::most_disruptive;
 use crate::procedures::follow::NodesStay;
 use futures::future::join_all;
 use gauntlet_chaos::Fault;
-use gauntlet_chaos::mistake::{Mistake, Restarted};
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_core::contract::Deployment;
@@ -130,11 +129,7 @@ async fn try_group(
     let mut nodes = Vec::new();
     for probe in &probes {
         match &probe.symptom.cause {
-            Some(cause) => {
-                let restarts = restarted(ctx.deployment(), cause);
-                let restarts = restarts.map(|workload| Restarted::new(workload.kind, workload.name));
-                mistakes.push(Mistake::new(ctx.access(), &ctx.run, cause, restarts).await?);
-            }
+            Some(cause) => mistakes.push(crate::mistake::fault(ctx, cause).await?),
             None if ctx.cluster().node_lifecycle().is_err() => {
                 let why = Finding::from(NodesStay);
                 ctx.record(check(ctx, SYMPTOM_SHOWS, probe.symptom).not_judged(why));

@@ -1457,11 +1457,21 @@ procedures:
     promise: settings.reload
     overlays: [production]
 
-# Symptoms from both tables. The slowest come first, since three are reproduced at a time; together their pods fit in the quota.
-# Where the guide names a symptom that never appears, a second row has the real one, so that its fix is judged too.
+experiments:
+  # A replica must know its role after a power cut, also if it has only just got it (finding 55).
+  - name: power-cut-after-init
+    atStart: true
+    steps:
+      - faults: [{stop-node-of: {replica: cordum-redis}}]
+        recoversWithin: 2m
+    promise: redis.init
+    overlays: [production]
+
 renewals:
   - {commands: [kubectl rollout restart deployment -n cordum], promise: certificates.rotation, overlays: [production]}
 
+# Symptoms from both tables. The slowest come first, since three are reproduced at a time; together their pods fit in the quota.
+# Where the guide names a symptom that never appears, a second row has the real one, so that its fix is judged too.
 troubleshooting:
   - symptom: CrashLoopBackOff on gateway
     cause: {kind: Secret, name: cordum-api-key, namespace: cordum, data: {API_KEY: null}, restarts: cordum-api-gateway}

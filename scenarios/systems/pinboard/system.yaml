@@ -113,6 +113,12 @@ experiments:
           - {id: crash, hold: {same-pod: loss}, for: 1s}
     promise: replacement
     overlays: [notes]
+  - name: early-power-cut
+    atStart: true
+    steps:
+      - faults: [{stop-node-of: {replica: board}}]
+    promise: primary
+    overlays: [sentinel]
 
 renewals:
   - commands: [kubectl rollout restart statefulset/bus -n pinboard]

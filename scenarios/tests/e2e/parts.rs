@@ -60,7 +60,10 @@ const ALL: &[Part] = &[
     part("catalog", "database", &["mysql.restart", "store.power-loss", "backup.mysql"]),
     Part { overlay: Some("unlisted-backup"), ..part("catalog", "dump", &["backup.jobs"]) },
     part("pinboard", "dependencies", &["dependency.outage", "dependency.slow", "dns.outage", "disk.full"]),
-    Part { overlay: Some("sentinel"), ..part("pinboard", "primaries", &["dns.outage", "store.partition"]) },
+    Part {
+        overlay: Some("sentinel"),
+        ..part("pinboard", "primaries", &["dns.outage", "store.partition", "experiment.custom"])
+    },
     Part { overlay: Some("reloading"), ..part("pinboard", "reload", &["certificate.renewal"]) },
     Part { overlay: Some("restarting"), ..part("pinboard", "restart", &["certificate.renewal"]) },
     part("guestbook", "drains", &["drain.nodes"]),

@@ -19,7 +19,6 @@ use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Error, Finding, Info, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use trial::BackupTrial;
@@ -37,8 +36,6 @@ impl Scenario for BackupFaulty {
             name: "backup.faulty",
             summary: "members down, a full volume, a truncated file: nothing incomplete reports success",
             needs: &[HoldContainer::NEEDS, Capability::RestoreData],
-            // Stores are emptied, and a restore that goes wrong leaves them so.
-            cluster: ClusterNeed::Own,
             deadline: HumanDuration::from_secs(1500),
             expected: HumanDuration::from_secs(120),
             ..Info::USUAL
@@ -57,7 +54,7 @@ impl BackupFaulty {
         let side_by_side = ctx.without_phases(&[Phase::Inject, Phase::Observe, Phase::Heal, Phase::Recovery]);
         let mut trials = Vec::new();
         for (target, outages) in targets(ctx.deployment()) {
-            let dataset = TestDataset::open(&side_by_side, target.store, "tool").await?;
+            let dataset = TestDataset::open(&side_by_side, target.store).await?;
             let outages = outages.choose(Members::new(&side_by_side, target.store)?).await?;
             trials.push(BackupTrial::new(&side_by_side, target, dataset, outages));
         }

@@ -46,8 +46,8 @@ findings! {
         => format!("the job succeeded without any fault and took {} bytes", count(*size));
 }
 
-/// A volume size that holds any backup of the test dataset.
-const PLENTY: VolumeSize = VolumeSize { bytes: 64 << 20, tried: 1 << 20 };
+/// A volume size that holds any backup of the test dataset and of the load of earlier scenarios.
+const PLENTY: VolumeSize = VolumeSize { bytes: 256 << 20, tried: 1 << 20 };
 
 /// How long stopped members may still be considered alive: a leader without a quorum notices within about twenty
 /// seconds, and each attempt to read takes up to the client timeout.

@@ -54,14 +54,18 @@ impl Driver for JetStream {
         let scheme = if connection.store.client_tls.is_some() { "tls" } else { "nats" };
         let mut endpoints = connection.endpoints.clone();
         endpoints.sort_by_key(|endpoint| connection.seed.derive(endpoint).0);
-        let servers: Vec<String> = endpoints.iter().map(|endpoint| format!("{scheme}://{endpoint}")).collect();
+        let url = |endpoint: &&str| format!("{scheme}://{endpoint}");
+        let order: Vec<String> = endpoints.iter().map(url).collect();
+        let servers: Vec<String> = connection.endpoints.iter().map(url).collect();
         let subject = format!("gauntlet.{}.data", connection.fleet);
         let consumer = connection.consumes.then_some(CONSUMER);
         ClientSpec {
             variables: vec![("NATS_URL", servers.join(",")), ("NATS_JS_REPLICAS", self.stream_replicas.to_string())],
             password: None,
             tls: Some("NATS"),
-            settings: Some(json!({"stream": connection.identifier, "subject": subject, "consumer": consumer})),
+            settings: Some(
+                json!({"stream": connection.identifier, "subject": subject, "consumer": consumer, "order": order}),
+            ),
         }
     }
 

@@ -178,7 +178,7 @@ impl Driver for Single {
     }
 
     fn client(&self, connection: &Connection<'_>) -> ClientSpec {
-        ClientSpec { settings: Some(json!({"prefix": connection.pod, "changes_keys": true})), ..client(connection) }
+        client(connection)
     }
 
     fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
@@ -242,7 +242,7 @@ impl Driver for Sentinel {
     fn client(&self, connection: &Connection<'_>) -> ClientSpec {
         let mut spec = client(connection);
         spec.variables.push(("REDIS_SENTINEL_ADDRESSES", connection.endpoints.join(",")));
-        ClientSpec { settings: Some(json!({"prefix": connection.pod, "wait_replicas": self.replicas})), ..spec }
+        ClientSpec { settings: Some(json!({"prefix": connection.session, "wait_replicas": self.replicas})), ..spec }
     }
 
     fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
@@ -309,6 +309,6 @@ fn client(connection: &Connection<'_>) -> ClientSpec {
         variables: vec![("REDIS_URL", format!("{scheme}://{host}:{port}"))],
         password: Some("REDIS_PASSWORD"),
         tls: Some("REDIS"),
-        settings: Some(json!({"prefix": connection.pod})),
+        settings: Some(json!({"prefix": connection.session})),
     }
 }

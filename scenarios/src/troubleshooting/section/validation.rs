@@ -5,7 +5,6 @@ use gauntlet_core::contract::cause::{Cause, CauseKind};
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::workload::{WorkloadEntry, WorkloadKind};
-use serde_json::{Map, Value};
 
 pub(super) fn symptom(validation: &mut Validation<'_>, entry: &Symptom) {
     validation.not_empty(&entry.symptom);
@@ -15,8 +14,8 @@ pub(super) fn symptom(validation: &mut Validation<'_>, entry: &Symptom) {
     match (&entry.cause, &entry.seen) {
         (Some(cause), _) => {
             object(validation, cause);
-            restarted(validation, cause);
-            patch(validation, cause);
+            cause.restarts.iter().for_each(|name| validation.workload(name));
+            crate::mistake::validate(validation, cause);
             sign(validation, entry, cause);
         }
         (None, Sign::NodeNotReady) => {}
@@ -53,47 +52,6 @@ fn object(validation: &mut Validation<'_>, cause: &Cause) {
     } else if cause.kind == CauseKind::Ingress {
         let ingresses: Vec<&str> = contract.ingresses.iter().map(|ingress| ingress.name.as_str()).collect();
         validation.require_known("Ingress", &cause.name, &ingresses);
-    }
-}
-
-fn restarted(validation: &mut Validation<'_>, cause: &Cause) {
-    let Some(restarts) = &cause.restarts else { return };
-    let names: Vec<&str> = validation.contract.workloads.iter().map(|workload| workload.name.as_str()).collect();
-    validation.require_known("workload", restarts, &names);
-    let hint = "name a Deployment, a DaemonSet or a Job";
-    let started = workload(validation, restarts);
-    if started.is_some_and(|workload| workload.namespace.value != cause.namespace.value) {
-        validation.add(restarts, format!("{} is in another namespace than the cause", restarts.value));
-    }
-    match started.map(|workload| workload.kind) {
-        Some(WorkloadKind::StatefulSet) => validation.add_hinted(restarts, KEEPS_ITS_POD, hint),
-        Some(WorkloadKind::CronJob) => validation.add_hinted(restarts, "a CronJob starts by its schedule", hint),
-        _ => {}
-    }
-}
-
-/// Why a StatefulSet cannot be restarted or patched by a cause.
-const KEEPS_ITS_POD: &str = "a StatefulSet keeps a pod that never became ready, also once the mistake is corrected";
-
-fn patch(validation: &mut Validation<'_>, cause: &Cause) {
-    let patch = cause.patch();
-    let is_empty = |part: &Value| part.as_object().is_none_or(Map::is_empty);
-    if is_empty(&patch) || patch.as_object().into_iter().flatten().any(|(_, part)| is_empty(part)) {
-        validation.add(&cause.name, "`spec`, `metadata` and `data` name no field that is wrong");
-    } else if has_directive(&patch) {
-        validation.add(&cause.name, "the patch has a directive, such as `$patch`, which cannot be reverted");
-    }
-    let only_scales =
-        || cause.metadata.is_null() && cause.spec.as_object().is_some_and(|it| it.keys().eq(["replicas"]));
-    if cause.kind == CauseKind::StatefulSet && !only_scales() {
-        validation.add_hinted(
-            &cause.name,
-            KEEPS_ITS_POD,
-            "change only its `replicas`, or name a Deployment or a DaemonSet",
-        );
-    }
-    if cause.kind == CauseKind::Job && !(cause.metadata.is_null() && cause.data.is_null()) {
-        validation.add(&cause.name, "only the `spec` of a Job can be changed");
     }
 }
 
@@ -150,14 +108,6 @@ fn named(validation: &mut Validation<'_>, seen: &Sign) {
             }
         }
         _ => {}
-    }
-}
-
-fn has_directive(patch: &Value) -> bool {
-    match patch {
-        Value::Object(fields) => fields.iter().any(|(key, value)| key.starts_with('$') || has_directive(value)),
-        Value::Array(items) => items.iter().any(has_directive),
-        _ => false,
     }
 }
 

@@ -144,6 +144,7 @@ tests:
 
 experiments:
   - name: bad-day
+    atStart: false
     steps:
       - faults: [{hold: db}, {restart: web}, dns-outage]
         meanwhile: [{await-ready: {workload: web, pods: 1, within: 30s}}]
@@ -158,8 +159,16 @@ experiments:
           - {lose-volume-of: {pod: db-0}, after: {ready: db}}
       - faults: [{cut: {of: {majority: db}, from: {all: web}}}, {cut-from-clients: {one: db}}]
       - faults: [{drain-node-of: {node: node-1}}, {start-cron-job: backup}, {fill-volumes-of: db}]
-      - faults: [{dns-outage, for: 5s}, {upgrade, plus: 1s}, {reapply, after: {ready: web}}]
+      - faults: [{cordon-node-of: web}, {cpu-load: web}, {renew-certificate: web-tls}]
+      - faults: [{node-traffic: {of: db, is: {delayed: 200ms}}}]
+      - faults: [{mistake: {kind: ConfigMap, name: settings, namespace: shop, data: {DATABASE_URL: null}, restarts: web}}]
+      - faults: [{control-plane-member-outage, for: 30s}]
       - faults: [{bad-release: {of: web, defect: image}}]
       - faults: [{interrupt-migrations, id: a, for: 30s}, {fail-migrations, after: {ended: a}}]
       - faults: [{api-outage, id: a, for: 30s}, {api-outage-after-kill: web, after: {ended: a}}]
     promise: availability
+    overlays: [production]
+  - name: bad-upgrade
+    steps:
+      - faults: [{dns-outage, for: 5s}, {upgrade, plus: 1s}, {reapply, after: {ready: web}}]
+    overlays: [development]

@@ -1,0 +1,56 @@
+//! How many workloads lose their pods at the same time. Nodes that share this machine's CPUs cannot start as many pods
+//! at once as a real cluster, and clients would measure that.
+
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_core::{Capability, findings};
+use gauntlet_engine::ScenarioContext;
+use std::num::NonZeroUsize;
+
+findings! {
+    InBatches { workloads: usize, batches: usize } = "in-batches" => format!(
+        "not tested: new pods for {workloads} workloads at once. This machine has CPUs for {batches} batches in turn, \
+         and a share of failed requests is that of all batches"
+    );
+}
+
+const STARTS_PER_CPU: usize = 5;
+
+/// Splits workloads into batches, given the number of pods that each starts at once.
+pub(super) fn split(
+    ctx: &ScenarioContext,
+    workloads: Vec<WorkloadRef>,
+    starts: impl Fn(&WorkloadRef) -> usize,
+) -> Vec<Vec<WorkloadRef>> {
+    let room = match ctx.cluster().capabilities().contains(&Capability::MeasureProcessors) {
+        true => STARTS_PER_CPU * std::thread::available_parallelism().map_or(1, NonZeroUsize::get),
+        false => usize::MAX,
+    };
+    let count = workloads.len();
+    let batches = packed(workloads, starts, room);
+    if batches.len() > 1 {
+        ctx.remark(InBatches { workloads: count, batches: batches.len() });
+    }
+    batches
+}
+
+fn packed<T>(items: Vec<T>, size: impl Fn(&T) -> usize, room: usize) -> Vec<Vec<T>> {
+    let mut batches: Vec<Vec<T>> = Vec::new();
+    for item in items {
+        match batches.last_mut().filter(|batch| batch.iter().chain([&item]).map(&size).sum::<usize>() <= room) {
+            Some(batch) => batch.push(item),
+            None => batches.push(vec![item]),
+        }
+    }
+    batches
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn batches_keep_the_order_and_what_is_too_large_is_alone() {
+        assert_eq!(packed(vec![1, 2, 1, 9, 1], |size| *size, 3), [vec![1, 2], vec![1], vec![9], vec![1]]);
+        assert!(packed(vec![], |size| *size, 3).is_empty());
+    }
+}
