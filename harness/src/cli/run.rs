@@ -53,9 +53,16 @@ pub struct RunArgs {
         long,
         value_name = "FILTER",
         value_delimiter = ',',
-        value_parser = clap::builder::NonEmptyStringValueParser::new()
+        value_parser = clap::builder::NonEmptyStringValueParser::new(),
+        default_value_if("schedule", clap::builder::ArgPredicate::IsPresent, scenarios::custom::NAME)
     )]
     pub only: Vec<String>,
+
+    /// Run only the experiments in FILE, such as a schedule-*.yaml of a report
+    ///
+    /// They take the place of the contract's `experiments`. The deployment needs no contract.
+    #[arg(long, value_name = "FILE", conflicts_with = "smoke", hide_short_help = true)]
+    pub schedule: Option<PathBuf>,
 
     /// Skip scenarios whose name contains FILTER
     ///
@@ -227,6 +234,13 @@ pub struct RunArgs {
         help_heading = CLUSTER
     )]
     pub keep: Option<KeepClusters>,
+
+    /// Use the cluster that the last run with --reuse has left, and roll out only what has changed
+    ///
+    /// One cluster stays running for each deployment and working directory, with the data of earlier runs. If it cannot
+    /// be used, the run says why and replaces it.
+    #[arg(long, conflicts_with_all = ["keep", "parallel"], hide_short_help = true, help_heading = EMBEDDED)]
+    pub reuse: bool,
 
     /// Allow cordoning and draining nodes, including nodes that run pods of other users
     #[arg(long, hide_short_help = true, help_heading = EXISTING)]

@@ -86,6 +86,9 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
     if arguments.exact && arguments.only.is_empty() && arguments.skip.is_empty() {
         return Err(Error::input("--exact requires --only or --skip"));
     }
+    if arguments.schedule.is_some() && planned.iter().any(|it| it.scenario.info().name != scenarios::custom::NAME) {
+        return Err(Error::input("--schedule runs only the experiments in its file").hint("leave out --only"));
+    }
     if arguments.from.is_some() && !planned.iter().any(|it| it.scenario.may_upgrade()) {
         return Err(Error::input("--from has no effect: no selected scenario starts from a previous release")
             .hint("leave it out, or select release.upgrade"));

@@ -43,6 +43,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.options("--load-restrictor", &arguments.render.load_restrictor);
     words.options("--namespace", &arguments.namespace);
     words.options("--overlay", overlay);
+    words.options("--schedule", arguments.schedule.as_deref().map(Path::display));
     words.options("--get", &arguments.get);
     words.options("--accept", &arguments.accept);
     words.options("--disable", &arguments.disable);
@@ -97,6 +98,7 @@ fn scenarios(arguments: &RunArgs) -> String {
     words.flag("--allow-empty", arguments.allow_empty);
     words.flag("--keep", arguments.keep == Some(KeepClusters::All));
     words.flag("--keep=failed", arguments.keep == Some(KeepClusters::Failed));
+    words.flag("--reuse", arguments.reuse);
     words.options("--baseline", arguments.baseline.as_deref().map(Path::display));
     words.options("--level", arguments.baseline.as_ref().map(|_| arguments.level.0));
     words.flag("--fail-on-regression", arguments.fail_on_regression);

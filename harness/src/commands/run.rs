@@ -55,6 +55,7 @@ async fn checked_run(mut arguments: RunArgs, verbose: bool) -> Result<ExitCode, 
         nodes: arguments.nodes,
         images: Some(&arguments.images),
         stand_ins: arguments.stand_ins,
+        reuse: arguments.reuse,
         no_install: arguments.no_install,
     };
     let provider = providers::choose(&arguments.cluster, &details)?;
@@ -172,6 +173,7 @@ fn on_failure(arguments: &RunArgs) -> OnFailure {
 
 fn keep(arguments: &RunArgs) -> Keep {
     match arguments.keep {
+        None if arguments.reuse => Keep::Reuse,
         None => Keep::Never,
         Some(KeepClusters::Failed) => Keep::Failed,
         Some(KeepClusters::All) => Keep::Always,

@@ -33,7 +33,7 @@ pub fn schedule(
     system: &System,
 ) -> Result<Schedule, Error> {
     // Clusters that are kept would never make room for others.
-    let is_serial = arguments.pause_on_failure || arguments.keep == Some(KeepClusters::All);
+    let is_serial = arguments.pause_on_failure || arguments.reuse || arguments.keep == Some(KeepClusters::All);
     let parallel = provider.parallelism(arguments.parallel.map(usize::from).or(is_serial.then_some(1)))?;
     let named = |is_meant: fn(gauntlet_core::Info) -> bool| {
         planned
@@ -44,7 +44,7 @@ pub fn schedule(
             .collect()
     };
     let failed = if planned.len() > 1 { failed_last_time(&arguments.report, system) } else { BTreeSet::new() };
-    let first = vec![failed, named(|info| info.is_smoke_test), named(|info| info.fails_often)];
+    let first = vec![failed, named(|info| info.is_smoke_test)];
     Ok(Schedule { parallel, adapts: arguments.parallel.is_none() && parallel > 1, first })
 }
 

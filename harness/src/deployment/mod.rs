@@ -8,6 +8,7 @@
 //! - `previous`: manifests from before an upgrade, deployed by the contract of the new ones
 //! - `requests`: the URLs of `--get`
 //! - [`revision`]: the files of a git revision
+//! - `schedule`: the experiments of `--schedule`
 //! - `sources`: the files that manifests are rendered from; [`kustomization`]: those of a kustomization
 
 pub mod images;
@@ -19,6 +20,7 @@ pub mod overlays;
 mod previous;
 mod requests;
 pub mod revision;
+mod schedule;
 mod sources;
 
 use crate::cli::RunArgs;
@@ -60,6 +62,9 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     if let Some(from) = &arguments.from {
         let previous = previous::load(from, &system, arguments).await?;
         system.previous = Some(as_previous(previous, arguments, pulls_images).await?);
+    }
+    if let Some(file) = &arguments.schedule {
+        system.contract = Arc::new(schedule::contract_with(&system, file).await?);
     }
     requests::check(&system, &arguments.get).await?;
     let system = requests::with_urls(system, &arguments.get)?;

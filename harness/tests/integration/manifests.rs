@@ -123,8 +123,25 @@ experiments: [{name: crash, steps: [{faults: [{kill: web}]}]}]";
     assert!(!listed.contains("release.upgrade") && !listed.contains("api.outage"), "{listed}");
 }
 
+fn a_schedule_runs_alone_and_needs_no_contract() {
+    let schedule = "experiments: [{name: crash, steps: [{faults: [{kill: web}]}]}]";
+    let place = place(&[("web.yaml", WEB), ("good.yaml", schedule), ("bad.yaml", &schedule.replace("web", "wb"))]);
+    let listed = ends(&place, "run web.yaml --schedule good.yaml --list", 0, "experiment.custom");
+    assert!(!listed.contains("pod.kill"), "{listed}");
+    ends(&place, "run web.yaml --schedule bad.yaml", 2, "bad.yaml:1:");
+    ends(&place, "run web.yaml --schedule good.yaml --only pod.kill", 2, "leave out --only");
+}
+
+fn a_fault_on_something_that_its_workload_lacks_is_bad_input() {
+    let schedule = "experiments: [{name: loss, steps: [{faults: [{lose-volume-of: web}]}]}]";
+    let place = place(&[("web.yaml", WEB), ("loss.yaml", schedule)]);
+    ends(&place, "run web.yaml --schedule loss.yaml --list", 2, "volumeClaimTemplates");
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
+        a_schedule_runs_alone_and_needs_no_contract,
+        a_fault_on_something_that_its_workload_lacks_is_bad_input,
         a_contract_needs_only_an_overlay_and_takes_the_options_of_its_manifests,
         lint_does_not_take_a_contract_for_a_manifest,
         a_kustomization_reads_outside_of_its_folder_only_where_that_is_allowed,

@@ -60,6 +60,8 @@ pub struct Details<'a> {
     pub images: Option<&'a ImageArgs>,
     /// Listeners run for the images that an embedded cluster cannot have.
     pub stand_ins: bool,
+    /// The cluster of an earlier run is used again.
+    pub reuse: bool,
     /// Missing programs are not fetched.
     pub no_install: bool,
 }
@@ -107,7 +109,7 @@ fn check_options(arguments: &ClusterArgs, details: &Details<'_>) -> Result<(), E
     let kind = details.kind.unwrap_or(&none);
     let no_images = ImageArgs::default();
     let images = details.images.unwrap_or(&no_images);
-    let options: [(&str, bool, &[&str]); 20] = [
+    let options: [(&str, bool, &[&str]); 21] = [
         ("--context", arguments.context.is_some(), &["kubeconfig"]),
         ("--kubeconfig", arguments.kubeconfig.is_some(), &["kubeconfig"]),
         ("--allow-node-faults", details.node_faults, &["kubeconfig"]),
@@ -127,6 +129,7 @@ fn check_options(arguments: &ClusterArgs, details: &Details<'_>) -> Result<(), E
         ("--insecure-registry", !images.insecure_registry.is_empty(), &["embedded"]),
         ("--allow-host", !images.allow_host.is_empty(), &["embedded"]),
         ("--stand-ins", details.stand_ins, &["embedded"]),
+        ("--reuse", details.reuse, &["embedded"]),
         ("--ready-within", kind.ready_within.is_some(), &["kind"]),
     ];
     let chosen = arguments.cluster.as_str();

@@ -60,7 +60,7 @@ fn needs_contract(info: &Info) -> &'static str {
 fn reference_page(Page { info, path, summary, body }: &Page) -> String {
     let cluster = match info.cluster {
         ClusterNeed::Shared => "shared with other scenarios",
-        ClusterNeed::Own => "its own",
+        ClusterNeed::JustStarted => "a new one",
         ClusterNeed::Zones => "its own, with several nodes in each zone",
         ClusterNeed::SeparateVolumes => "its own, whose volumes can be filled",
         ClusterNeed::PreviousRelease => "its own, with the previous release",

@@ -2,7 +2,7 @@
 //!
 //! - `build`: images and their archives; `servers`: Debian's registry, and a front for it that misbehaves
 //! - [`containers`]: what a container of an image gets; [`verdicts`]: what follows when one does not run
-//! - [`machines`]: unusual callers, and faults of the machine
+//! - [`machines`]: unusual callers, and faults of the machine; [`reuse`]: rebuilt images on a retained cluster
 //! - [`registries`]: pulls; [`cache`]: what is kept of them; [`hostile`]: layers that attack
 //! - [`unusual`]: layers of rare builders; [`environments`]: behind a proxy, and without apt
 
@@ -13,6 +13,7 @@ mod environments;
 mod hostile;
 mod machines;
 mod registries;
+mod reuse;
 mod servers;
 mod unusual;
 mod verdicts;
@@ -74,6 +75,7 @@ pub fn tests() -> Vec<live_test::Test> {
         containers::tests(),
         registries::tests(),
         cache::tests(),
+        reuse::tests(),
         hostile::tests(),
         unusual::tests(),
         environments::tests(),
