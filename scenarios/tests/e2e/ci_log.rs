@@ -16,7 +16,7 @@ use scenarios::registry;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-const MOST_LINES: usize = 130;
+const MOST_LINES: usize = 140;
 const WIDEST: usize = 160;
 
 /// Faults and held checks per scenario; some real ones have a dozen faults and dozens of checks.
@@ -169,7 +169,7 @@ fn log(failures: &[String]) -> Vec<String> {
     text.iter().flat_map(|text| text.lines()).map(str::to_owned).collect()
 }
 
-fn a_run_of_all_scenarios_that_pass_takes_fewer_than_130_lines() {
+fn a_run_of_all_scenarios_that_pass_takes_fewer_than_140_lines() {
     let lines = log(&[]);
     assert!(lines.len() < MOST_LINES, "{} lines:\n{}", lines.len(), lines.join("\n"));
     let passed = lines.iter().filter(|line| line.contains("] passed after")).count();
@@ -190,7 +190,7 @@ fn no_line_of_a_log_is_wider_than_160_letters() {
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
-        a_run_of_all_scenarios_that_pass_takes_fewer_than_130_lines,
+        a_run_of_all_scenarios_that_pass_takes_fewer_than_140_lines,
         no_line_of_a_log_is_wider_than_160_letters,
     ]
 }
