@@ -897,6 +897,13 @@ accepted:
     overlays: [production]
     reason: a master that is cut off acknowledges writes for five seconds, which its successor lacks (finding 57)
     link: FINDINGS.md#finding-57
+  - &no-room-for-replacements
+    promise: kubernetes.replaces-pods
+    check: node.isolation/replaced-elsewhere
+    overlays: [production]
+    reason: the pods of an unreachable node still use the quota, which may then have no room for new ones (finding 58)
+    link: FINDINGS.md#finding-58
+  - {<<: *no-room-for-replacements, check: node.freeze/replaced-elsewhere}
   - promise: scaling
     check: autoscaler.load/maximum-starts
     cause: quota
