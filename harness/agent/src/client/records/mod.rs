@@ -47,6 +47,8 @@ pub struct RecordsClient {
     verify_timeout: Duration,
     /// How often the list mentions the value of one record, as the trial has shown.
     mentions: OnceLock<u32>,
+    /// Whether an update cannot create a deleted record again, as the trial has shown.
+    update_needs_record: OnceLock<bool>,
     /// The records that have to be visible, and that nobody changes.
     visible: Mutex<Vec<Record>>,
     pool: Mutex<shared::Pool>,
@@ -63,6 +65,7 @@ impl RecordsClient {
             config: records,
             verify_timeout: config.verify_timeout(),
             mentions: OnceLock::new(),
+            update_needs_record: OnceLock::new(),
             visible: Mutex::default(),
             pool: Mutex::default(),
         })

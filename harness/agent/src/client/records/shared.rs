@@ -152,7 +152,9 @@ impl RecordsClient {
         let Some(update) = &self.config.update else { return Vec::from_iter(delete) };
         let (updates, deletes) = RACES[if delete.is_some() { race % RACES.len() } else { 0 }];
         let is_condition = |name: &String| name == "previous" || self.config.read.save.contains_key(name);
-        let step = |value| match update.placeholders().iter().any(is_condition) {
+        // The only update of a race finds the first value or nothing.
+        let needs_first_value = deletes && self.update_needs_record.get() == Some(&true);
+        let step = |value| match needs_first_value || update.placeholders().iter().any(is_condition) {
             _ if self.config.update_appends => Step::Append { value },
             true => Step::Replace { previous: record.value.clone(), value },
             false => Step::Overwrite { value },

@@ -68,6 +68,16 @@ async fn change(State(notes): State<Shared>, Path((id, how)): Path<(usize, Strin
     StatusCode::OK
 }
 
+/// Reads a note, and writes it once it has waited. An `upsert` does not need it to exist.
+async fn save(State(notes): State<Shared>, Path((id, how)): Path<(usize, String)>, body: String) -> StatusCode {
+    if how != "upsert" && notes.lock().unwrap().texts[id - 1].is_none() {
+        return StatusCode::NOT_FOUND;
+    }
+    tokio::time::sleep(Duration::from_millis(100)).await;
+    notes.lock().unwrap().texts[id - 1] = Some(body);
+    StatusCode::OK
+}
+
 /// Each note has its text twice, and a search is repeated in the response.
 async fn list(State(notes): State<Shared>, Query(query): Query<HashMap<String, String>>) -> Json<Value> {
     let notes = notes.lock().unwrap();
@@ -89,8 +99,10 @@ async fn history(changes: Value, meanwhile: fn(&mut Notes), until: usize) -> any
     let notes = Shared::default();
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
     let router = Router::new().route("/login", post(log_in)).route("/notes", post(write).get(list));
-    let router =
-        router.route("/notes/{id}", get(read)).route("/notes/{id}/{how}", post(change)).with_state(notes.clone());
+    let router = router
+        .route("/notes/{id}", get(read))
+        .route("/notes/{id}/{how}", post(change).put(save))
+        .with_state(notes.clone());
     let site = format!("http://web:{}/", listener.local_addr()?.port());
     let _server = tokio_util::task::AbortOnDropHandle::new(tokio::spawn(async { axum::serve(listener, router).await }));
     let mut templates = json!({"name": "notes", "writes_per_second": 200, "visible_within_ms": 0,
@@ -139,6 +151,17 @@ async fn races_fail_no_request_and_show_stale_reads_lost_updates_and_deleted_rec
         let found = [&report.stale, &report.lost_updates, &report.undeleted].map(|it| !it.anomalies.is_empty());
         assert_eq!((found, report.anomalies().is_empty()), (expected, expected == [false; 3]), "{update}: {report:?}");
         assert!(history.attempts.iter().all(Attempt::is_ok) && report.deleted > 0 && report.insufficient.is_empty());
+    }
+}
+
+#[tokio::test]
+async fn an_update_beside_a_delete_may_create_the_record_again_only_if_one_after_a_delete_does() {
+    for (update, is_correct) in [("upsert", true), ("existing", false)] {
+        let changes = json!({"list": null, "delete": {"post": "SITEnotes/{id}/delete"},
+            "update": {"put": format!("SITEnotes/{{id}}/{update}"), "body": "{value}"}});
+        let report = shared::check(&history(changes, |_| {}, 300).await.unwrap(), Consistency::Current);
+        assert_eq!(report.anomalies(), report.undeleted.anomalies, "{update}");
+        assert_eq!(report.anomalies().is_empty(), is_correct, "{update}");
     }
 }
 

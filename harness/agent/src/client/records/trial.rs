@@ -26,16 +26,32 @@ impl RecordsClient {
         if self.config.list.is_some() {
             self.try_list(&record, within, running).await.context("`list` does not work")?;
         }
-        for (key, request) in [("update", &self.config.update), ("delete", &self.config.delete)] {
-            let Some(request) = request else { continue };
-            let changed = retry_during_startup(within, running, || self.try_change(request)).await;
-            changed.with_context(|| format!("`{key}` does not work"))?;
+        if let Some(update) = &self.config.update {
+            retry_during_startup(within, running, || self.try_change(update))
+                .await
+                .context("`update` does not work")?;
+        }
+        if let Some(delete) = &self.config.delete {
+            let deleted = retry_during_startup(within, running, || self.try_change(delete)).await;
+            let is_refused = self.refuses_update(&deleted.context("`delete` does not work")?).await;
+            self.update_needs_record.get_or_init(|| is_refused);
         }
         Ok(())
     }
 
+    /// Whether an update misses a deleted record. Where deletes take time to spread, a concurrent one may still win.
+    async fn refuses_update(&self, deleted: &Shared) -> bool {
+        let Some(update) = self.config.update.as_ref().filter(|_| self.visible_within.is_zero()) else { return false };
+        let sent = self.change(update, deleted, deleted.record.versions().nth(1).as_ref()).await;
+        sent.is_err_and(|failure| self.is_missing(&failure))
+    }
+
+    fn is_missing(&self, failure: &Failure) -> bool {
+        failure.status.is_some_and(|status| self.config.read.is_missing(status))
+    }
+
     /// Changes a new record. If the change is acknowledged and has no effect, that is a defect which the control finds.
-    async fn try_change(&self, request: &Request) -> Result<(), Failure> {
+    async fn try_change(&self, request: &Request) -> Result<Shared, Failure> {
         let mut shared = Shared::new(self.write(&Record::new()).await?);
         let value = shared.record.versions().nth(1);
         let deadline = Instant::now() + self.visible_within + LAGS_AT_MOST;
@@ -45,8 +61,8 @@ impl RecordsClient {
             if saved.is_some() || is_late {
                 shared.saved = saved.unwrap_or_default();
                 match self.change(request, &shared, value.as_ref()).await {
-                    Err(failure) if !is_late && failure.status.is_some_and(|it| self.config.read.is_missing(it)) => {}
-                    ended => return ended,
+                    Err(failure) if !is_late && self.is_missing(&failure) => {}
+                    ended => return ended.map(|()| shared),
                 }
             }
             sleep(PAUSE).await;

@@ -37,6 +37,11 @@ impl Event<'_> {
         change.step.value().is_some_and(|value| self.found.contains(value))
     }
 
+    /// Whether this change cannot have taken effect after the delete.
+    fn is_erased_by(&self, delete: &Self) -> bool {
+        self.precedes(delete) || matches!(self.step, Step::Replace { .. })
+    }
+
     pub fn evidence(&self, origin_us: u64) -> Evidence {
         let since = |at_us: u64| (!self.is_final()).then(|| at_us.saturating_sub(origin_us));
         Evidence {
@@ -102,6 +107,10 @@ impl<'a> Life<'a> {
         self.changes.iter().any(|change| change.ended_us.is_some() && is_wanted(change.step))
     }
 
+    pub fn may_be_deleted(&self) -> bool {
+        self.changes.iter().any(|change| *change.step == Step::Delete)
+    }
+
     pub fn final_read(&self) -> Option<&Event<'a>> {
         self.reads.last().filter(|read| read.is_final())
     }
@@ -120,11 +129,12 @@ impl<'a> Life<'a> {
     }
 
     /// Whether the read shows the change, or another one that may have followed and undone it.
-    /// An update beside a delete may create the record again, without its earlier values.
+    /// An unconditional update beside a delete may create the record again, without its earlier values.
     fn reflects(&self, read: &Event<'a>, change: &Event<'a>) -> bool {
         let may_undo = |other: &Event<'a>| match other.step {
-            Step::Delete => !self.changes.iter().any(|source| read.shows(source) && source.precedes(other)),
+            Step::Delete => !self.changes.iter().any(|source| read.shows(source) && source.is_erased_by(other)),
             Step::Append { .. } | Step::Read => false,
+            Step::Replace { .. } if *change.step == Step::Delete => false,
             Step::Create { .. } | Step::Overwrite { .. } | Step::Replace { .. } => read.shows(other),
         };
         let mut between = self.changes.iter().filter(|other| !other.precedes(change) && !read.precedes(other));

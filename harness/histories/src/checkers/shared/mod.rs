@@ -33,7 +33,7 @@ pub enum Consistency {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     pub created: u64,
-    /// With an acknowledged append or conditional write.
+    /// With an acknowledged append or conditional write, and no delete.
     pub updated: u64,
     pub deleted: u64,
     pub lost: Found,
@@ -56,7 +56,7 @@ pub fn check_outside(history: &History, consistency: Consistency, excused: &[Tim
     let mut unread = 0;
     for (name, life) in lives(history, excused).iter().filter(|(_, life)| is_created(life)) {
         report.created += 1;
-        report.updated += u64::from(life.has_acknowledged(Step::is_cumulative));
+        report.updated += u64::from(life.has_acknowledged(Step::is_cumulative) && !life.may_be_deleted());
         report.deleted += u64::from(life.has_acknowledged(|step| *step == Step::Delete));
         unread += u64::from(life.final_read().is_none());
         report.judge(&Item::Record { id: life.id.unwrap_or(name).to_owned() }, life, consistency);
@@ -83,7 +83,7 @@ pub fn unsettled(history: &History) -> Vec<Unsettled> {
         record: name.to_owned(),
         id: life.id.unwrap_or(name).to_owned(),
         is_read: life.final_read().is_some(),
-        may_be_deleted: life.changes.iter().any(|change| *change.step == Step::Delete),
+        may_be_deleted: life.may_be_deleted(),
     });
     described.collect()
 }
@@ -129,8 +129,8 @@ impl Report {
             (_, Some((_, read)))
                 if !read.found.is_empty() && life.changes.iter().any(|it| deletes_before(it, &read)) =>
             {
-                let deletes = life.changes.iter().copied().filter(|it| deletes_before(it, &read));
-                contradict(&mut self.undeleted, what, AnomalyKind::Undeleted, deletes.chain([read]).collect());
+                let race = life.changes.iter().copied().filter(|it| !matches!(it.step, Step::Create { .. }));
+                contradict(&mut self.undeleted, what, AnomalyKind::Undeleted, race.chain([read]).collect());
             }
             (Some((change, read)), _) if life.changes.iter().any(|it| it.step.is_cumulative()) => {
                 contradict(&mut self.lost_updates, what, AnomalyKind::LostUpdate, vec![change, read]);

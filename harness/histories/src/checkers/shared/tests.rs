@@ -70,6 +70,10 @@ fn each_anomaly_has_its_name_and_a_delay_excuses_only_what_the_final_state_mends
         ("add:b delete:", "b", None, None),
         ("delete:?, read:a", "", None, None),
         ("add:b delete:", "ab", Some(Undeleted), Some(Undeleted)),
+        ("swap:b delete: read:b", "", None, None),
+        ("swap:b delete:?", "b", None, None),
+        ("swap:b delete:", "b", Some(Undeleted), Some(Undeleted)),
+        ("swap:b? delete:, read:b", "", Some(Undeleted), None),
         ("delete:, read:", "a", Some(Undeleted), Some(Undeleted)),
         ("delete:, read:a", "", Some(Undeleted), None),
     ] {
