@@ -46,10 +46,10 @@ impl<'a> Broken<'a> {
             Some(Subject::Workload(name)) => workload.name == name,
             Some(Subject::Pod(name)) => pods_of(workload, &facts.before).any(|pod| pod.name_any() == *name),
             Some(Subject::Client(name) | Subject::Store(name)) => {
-                let pipeline = || deployment.pipelines().find(|it| it.name.value == *name).map(|it| &it.workload);
-                match deployment.store(name).map(|store| &store.workload).or_else(pipeline) {
-                    Some(own) => own.value == workload.name,
-                    None => self
+                match (deployment.store(name), deployment.pipelines().find(|it| it.name.value == *name)) {
+                    (Some(store), _) => store.workload.value == workload.name,
+                    (None, Some(pipeline)) => pipeline.involves(workload.name),
+                    (None, None) => self
                         .manifests
                         .services(workload)
                         .any(|it| self.service.is_some_and(|own| std::ptr::eq(own, it))),

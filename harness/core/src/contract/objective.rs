@@ -67,6 +67,13 @@ pub struct Pipeline {
     pub overlays: OverlayFilter,
 }
 
+impl Pipeline {
+    /// Whether this workload accepts its jobs or does them.
+    pub fn involves(&self, workload: &str) -> bool {
+        self.workers.iter().chain([&self.workload]).any(|name| name.value == workload)
+    }
+}
+
 /// A stream of server-sent events on each pod that accepts jobs. An event contains the id of its job.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
