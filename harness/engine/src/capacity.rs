@@ -6,7 +6,7 @@
 //! there is one worker less for the rest of the run.
 
 use crate::options::Schedule;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -48,6 +48,8 @@ struct Sample {
 pub(crate) struct Capacity {
     adapts: bool,
     processors: usize,
+    /// Whether clients will write whose load no sample has yet.
+    is_load_unknown: AtomicBool,
     free_bytes_before: Option<u64>,
     workers: AtomicUsize,
     most_workers: AtomicUsize,
@@ -66,13 +68,14 @@ impl Drop for Admission<'_> {
 }
 
 impl Capacity {
-    pub fn new(schedule: &Schedule) -> Self {
+    pub fn new(schedule: &Schedule, has_writers: bool) -> Self {
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
         let most_launches =
             if schedule.adapts { processors.div_ceil(PROCESSORS_PER_LAUNCH) } else { schedule.parallel.max(1) };
         Self {
             adapts: schedule.adapts,
             processors,
+            is_load_unknown: AtomicBool::new(has_writers),
             free_bytes_before: free_bytes(),
             workers: AtomicUsize::new(0),
             most_workers: AtomicUsize::new(usize::MAX),
@@ -105,7 +108,7 @@ impl Capacity {
     pub async fn admit(&self, is_first: bool, needed: impl Fn() -> bool) -> Option<Admission<'_>> {
         while needed() {
             let workers = self.workers.load(Ordering::Relaxed);
-            let fits = || has_room(&self.samples(), workers) && self.has_memory(workers);
+            let fits = || has_room(&self.samples(), workers) && self.has_memory(workers) && self.has_reserve(workers);
             if workers < self.most_workers.load(Ordering::Relaxed) && (is_first || !self.adapts || fits()) {
                 self.workers.fetch_add(1, Ordering::Relaxed);
                 return Some(Admission(self));
@@ -113,6 +116,16 @@ impl Capacity {
             tokio::time::sleep(EVERY / 4).await;
         }
         None
+    }
+
+    /// An idle deployment says little of its needs under load, so each worker has a processor until those are known.
+    fn has_reserve(&self, workers: usize) -> bool {
+        workers < self.processors || !self.is_load_unknown.load(Ordering::Relaxed)
+    }
+
+    /// Notes that the samples now include a scenario with its clients.
+    pub fn load_was_seen(&self) {
+        self.is_load_unknown.store(false, Ordering::Relaxed);
     }
 
     /// Whether twice of what each worker has taken so far is free.
@@ -249,9 +262,17 @@ mod tests {
         assert!(!is_crowded(&samples(&[(30, 0.99, 1), (30, 0.8, 2)])));
     }
 
+    #[test]
+    fn workers_outnumber_the_processors_only_once_the_load_of_writers_was_seen() {
+        let capacity = Capacity::new(&Schedule { parallel: 8, adapts: true, first: vec![] }, true);
+        assert!(capacity.has_reserve(capacity.processors - 1) && !capacity.has_reserve(capacity.processors));
+        capacity.load_was_seen();
+        assert!(capacity.has_reserve(capacity.processors));
+    }
+
     #[tokio::test]
     async fn after_a_shrink_even_the_first_worker_leaves_until_there_is_room() {
-        let capacity = Capacity::new(&Schedule { parallel: 2, adapts: false, first: vec![] });
+        let capacity = Capacity::new(&Schedule { parallel: 2, adapts: false, first: vec![] }, false);
         let first = capacity.admit(true, || true).await;
         let second = capacity.admit(false, || true).await;
         capacity.shrink();

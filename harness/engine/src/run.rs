@@ -210,8 +210,10 @@ async fn execute(
     }
     let release = Release::new(options.system.clone(), objects);
     let release = Arc::new(if options.is_smoke_test { release.without_end_of_jobs() } else { release });
+    let writers =
+        options.system.deployment().map(|it| it.stores().count() + it.records().count() + it.pipelines().count());
     let shared = Arc::new(Shared {
-        capacity: Capacity::new(&options.schedule),
+        capacity: Capacity::new(&options.schedule, writers.is_some_and(|count| count > 0)),
         reuse: Reuse::from_options(&options, emitter),
         stopped: CancellationToken::new(),
         options,

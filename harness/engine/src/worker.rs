@@ -479,6 +479,9 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
             return None;
         }
     };
+    if !ctx.fault_intervals().is_empty() {
+        shared.capacity.load_was_seen();
+    }
     let is_stopped = result.is_err() && shared.stopped.is_cancelled();
     if result.is_err() && !is_stopped && !shared.interrupted.is_cancelled() && has_open_faults(shared, &deployed) {
         ctx.diagnostics.collect_on_abort(deployed.cluster.as_ref()).await;
