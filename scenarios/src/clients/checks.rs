@@ -10,6 +10,7 @@ use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::checks::input::{self, LoadClient, LoadControl, NeedsQuorum, Refusals};
 use gauntlet_core::checks::judge::JOBS_DONE;
+use gauntlet_core::contract::objective::CLIENTS_WAIT;
 use gauntlet_core::duration::micros;
 use gauntlet_core::finding::{AsExpected, RequestFailed};
 use gauntlet_core::manifests::endpoint::Endpoint;
@@ -276,7 +277,7 @@ const MIN_REQUESTS: usize = 10;
 
 /// Maximum ratio of a client's actual request interval to the configured one. Beyond it, results only reflect machine
 /// load.
-const SLOWER_AT_MOST: f64 = 2.0;
+const SLOWER_AT_MOST: u64 = 2;
 
 /// A busy machine can explain responses later than this, and timeouts, but not refused connections.
 const LATE_US: u64 = 1_000_000;
@@ -284,24 +285,30 @@ const LATE_US: u64 = 1_000_000;
 /// An inconclusive finding if all failed requests were only delayed by a busy machine.
 pub fn why_late(attempts: Vec<&Attempt>, endpoint: &Endpoint) -> Option<Finding> {
     let took = |attempt: &Attempt| Some(attempt.completed?.mono_us.saturating_sub(attempt.invoked.mono_us));
-    let mut failed = attempts.iter().filter(|attempt| !attempt.is_ok()).peekable();
-    failed.peek()?;
-    let all_waited = failed.all(|attempt| took(attempt).is_none_or(|us| us >= LATE_US));
-    slowness(attempts.iter().map(|attempt| attempt.invoked.mono_us), endpoint).filter(|_| all_waited)
+    let failed: Vec<&Attempt> = attempts.iter().copied().filter(|attempt| !attempt.is_ok()).collect();
+    let all_waited = failed.iter().all(|attempt| took(attempt).is_none_or(|us| us >= LATE_US));
+    let begun_us: Vec<u64> = attempts.iter().map(|attempt| attempt.invoked.mono_us).collect();
+    let failed_us = failed.iter().map(|attempt| attempt.invoked.mono_us);
+    all_waited.then(|| slowness(&begun_us, failed_us, endpoint))?
 }
 
-/// An inconclusive finding if the client fell behind its request rate: it was starved of CPU, and so were the servers.
-fn slowness(begun_us: impl Iterator<Item = u64>, endpoint: &Endpoint) -> Option<Finding> {
-    let times: Vec<u64> = begun_us.collect();
-    let first = times.iter().min()?;
-    let last = times.iter().max()?;
+/// An inconclusive finding if the client fell behind its request rate, overall or after each failed request:
+/// it was starved of CPU, and so were the servers.
+fn slowness(begun_us: &[u64], failed_us: impl Iterator<Item = u64>, endpoint: &Endpoint) -> Option<Finding> {
     // Two workers share the requests. Without responses, too many are in flight to exceed the default rate.
-    let usual = Load::SERVICES.pause_ms as f64 / 2.0;
-    let configured = endpoint.requests_per_second.map_or(usual, |rate| (1000.0 / f64::from(rate)).max(usual));
-    let ms = (last - first) as f64 / 1000.0 / (times.len().max(2) - 1) as f64;
-    let us = |ms: f64| (ms * 1000.0) as u64;
-    let reason = Finding::from(BusyMachine { every_us: us(ms), intended_us: us(configured) });
-    (times.len() >= MIN_REQUESTS && ms > configured * SLOWER_AT_MOST).then_some(reason)
+    let usual_us = Load::SERVICES.pause_ms * 1000 / 2;
+    let asked_us = endpoint.requests_per_second.and_then(|rate| 1_000_000_u64.checked_div(rate.into()));
+    let intended_us = asked_us.unwrap_or(usual_us).max(usual_us);
+    let last_us = *begun_us.iter().max()?;
+    let interval_us = |from_us: u64, to_us: u64| {
+        let requests = begun_us.iter().filter(|at_us| (from_us..to_us).contains(at_us)).count();
+        (to_us - from_us) / requests.max(1) as u64
+    };
+    let overall_us = interval_us(*begun_us.iter().min()?, last_us);
+    let in_flight_us = failed_us.map(|at_us| interval_us(at_us, last_us.min(at_us + micros(CLIENTS_WAIT.0)))).min()?;
+    let every_us = overall_us.max(in_flight_us);
+    let is_slow = begun_us.len() >= MIN_REQUESTS && every_us > intended_us * SLOWER_AT_MOST;
+    is_slow.then(|| BusyMachine { every_us, intended_us }.into())
 }
 
 /// Selects the requests to an endpoint.
@@ -329,8 +336,19 @@ mod tests {
             (&rare, 600, 50, true),
             (&often, 50, 50, false),
         ] {
-            let times = (0..requests).map(|request| request * every_ms * 1000);
-            assert_eq!(slowness(times, endpoint).is_some(), is_slow, "{every_ms} ms, {requests} requests");
+            let times: Vec<u64> = (0..requests).map(|request| request * every_ms * 1000).collect();
+            let found = slowness(&times, [0].into_iter(), endpoint);
+            assert_eq!(found.is_some(), is_slow, "{every_ms} ms, {requests} requests");
+        }
+    }
+
+    #[test]
+    fn a_stall_of_the_client_explains_only_the_requests_that_were_in_flight() {
+        let is_sent = |ms: &u64| !(10_000..16_000).contains(ms) || ms.is_multiple_of(500);
+        let times: Vec<u64> = (0..40_000).step_by(50).filter(is_sent).map(|ms| ms * 1000).collect();
+        for (failed_ms, is_explained) in [([9_900, 12_000], true), ([12_000, 30_000], false), ([39_950; 2], false)] {
+            let found = slowness(&times, failed_ms.into_iter().map(|ms| ms * 1000), &Endpoint::default());
+            assert_eq!(found.is_some(), is_explained, "{failed_ms:?}");
         }
     }
 

@@ -42,8 +42,11 @@ impl<'a> ToolPod<'a> {
         objects.push(pods::pod(ctx.deployment(), client, ctx.cluster().agent_image(), ctx.cluster().reserved_node()));
         let namespace = pods::add_namespace(&ctx.run, client, &mut objects);
         let pod = Self { ctx, namespace, name: pods::name(client) };
-        if pod.is_up(&ctx.view().snapshot()).is_ok() {
-            return Ok(pod);
+        match pod.find(&ctx.view().snapshot()) {
+            Some(found) if ready::is_ready(found) => return Ok(pod),
+            // No controller replaces it after an eviction.
+            Some(found) if ready::is_finished(found) => pod.remove().await?,
+            _ => {}
         }
         pod.start(objects).await
     }
@@ -71,7 +74,7 @@ impl<'a> ToolPod<'a> {
     ///
     /// # Errors
     /// The API refuses.
-    pub async fn remove(self) -> Result<(), Error> {
+    pub async fn remove(&self) -> Result<(), Error> {
         let pods = Api::<Pod>::namespaced(self.ctx.access().client.clone(), &self.namespace);
         let deleted = pods.delete(&self.name, &DeleteParams::default().grace_period(0)).await;
         deleted.map(drop).with_context(|| format!("cannot remove {}", self.name))
@@ -86,9 +89,13 @@ impl<'a> ToolPod<'a> {
         Ok(self)
     }
 
-    fn is_up(&self, snapshot: &Snapshot) -> Result<(), String> {
+    fn find<'s>(&self, snapshot: &'s Snapshot) -> Option<&'s Pod> {
         let is_it = |pod: &Pod| pod.name_any() == self.name && pod.namespace().as_ref() == Some(&self.namespace);
-        let pod = snapshot.pods.iter().find(|pod| is_it(pod)).ok_or("it does not exist")?;
+        snapshot.pods.iter().map(AsRef::as_ref).find(|pod| is_it(pod))
+    }
+
+    fn is_up(&self, snapshot: &Snapshot) -> Result<(), String> {
+        let pod = self.find(snapshot).ok_or("it does not exist")?;
         if ready::is_ready(pod) { Ok(()) } else { Err(ready::pod_problem(pod).unwrap_or_default()) }
     }
 
