@@ -88,15 +88,16 @@ pub(crate) fn counts(kind: &str, place: NamespacedName<'_>, snapshot: &Snapshot)
 
 /// Whether the workload of that kind and name runs the pod, by the pod's owners.
 pub(crate) fn is_run_by(pod: &Pod, kind: &str, (namespace, name): NamespacedName<'_>) -> bool {
-    if pod.namespace().as_deref() != Some(namespace) {
+    if pod.metadata.namespace.as_deref() != Some(namespace) {
         return false;
     }
     match kind {
         "Pod" => pod.name_any() == name,
-        "Deployment" => {
-            let set = pod.labels().get("pod-template-hash").map(|hash| format!("{name}-{hash}"));
-            pod.owner_references().iter().any(|owner| owner.kind == "ReplicaSet" && Some(&owner.name) == set.as_ref())
-        }
+        "Deployment" => pod.owner_references().iter().any(|owner| {
+            let Some(ending) = owner.name.strip_prefix(name) else { return false };
+            let hash = pod.labels().get("pod-template-hash");
+            owner.kind == "ReplicaSet" && hash.is_some_and(|hash| ending.strip_prefix('-') == Some(hash))
+        }),
         kind => pod.owner_references().iter().any(|owner| owner.kind == kind && owner.name == name),
     }
 }

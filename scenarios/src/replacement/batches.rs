@@ -15,6 +15,9 @@ findings! {
 
 const STARTS_PER_CPU: usize = 5;
 
+/// The requests to more endpoints than this take CPU time that starts would need.
+const ENDPOINTS_PER_CPU: usize = 5;
+
 /// Splits workloads into batches, given the number of pods that each starts at once.
 pub(super) fn split(
     ctx: &ScenarioContext,
@@ -22,7 +25,7 @@ pub(super) fn split(
     starts: impl Fn(&WorkloadRef) -> usize,
 ) -> Vec<Vec<WorkloadRef>> {
     let room = match ctx.cluster().capabilities().contains(&Capability::MeasureProcessors) {
-        true => STARTS_PER_CPU * std::thread::available_parallelism().map_or(1, NonZeroUsize::get),
+        true => room(std::thread::available_parallelism().map_or(1, NonZeroUsize::get), ctx.endpoints.len()),
         false => usize::MAX,
     };
     let count = workloads.len();
@@ -31,6 +34,12 @@ pub(super) fn split(
         ctx.remark(InBatches { workloads: count, batches: batches.len() });
     }
     batches
+}
+
+/// How many pods may start at once.
+fn room(cpus: usize, endpoints: usize) -> usize {
+    let borne = ENDPOINTS_PER_CPU * cpus;
+    STARTS_PER_CPU * cpus * borne / endpoints.max(borne)
 }
 
 fn packed<T>(items: Vec<T>, size: impl Fn(&T) -> usize, room: usize) -> Vec<Vec<T>> {
@@ -47,6 +56,11 @@ fn packed<T>(items: Vec<T>, size: impl Fn(&T) -> usize, room: usize) -> Vec<Vec<
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn many_endpoints_leave_room_for_fewer_starts() {
+        assert_eq!([room(2, 0), room(2, 10), room(2, 25), room(8, 25)], [10, 10, 4, 40]);
+    }
 
     #[test]
     fn batches_keep_the_order_and_what_is_too_large_is_alone() {
