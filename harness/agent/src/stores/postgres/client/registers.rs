@@ -1,6 +1,7 @@
 //! A register: a value that is overwritten repeatedly and read concurrently over another connection.
 
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use gauntlet_histories::history::{Operation, OperationGroup, Reply};
@@ -12,9 +13,9 @@ use super::PostgresClient;
 use super::session::Session;
 use crate::client::recorder::{Completion, Recorder};
 
-/// The reader reconnects after this many reads, like a newly started client, since the Service may route it to another
-/// server.
-const READS_OF_A_CONNECTION: u64 = 5;
+/// The reader reconnects this often, like a newly started client, since the Service may route it to another server.
+/// A login costs the server a new process.
+const RECONNECTS_EVERY: Duration = Duration::from_secs(1);
 
 /// A register with an independent writer and reader: one continues while the other is blocked.
 pub struct RegisterWorker {
@@ -54,11 +55,11 @@ impl RegisterWorker {
     async fn read_on(&self, process: u32, running: &CancellationToken) -> Result<()> {
         let group = OperationGroup::reads("postgres");
         let mut session = Session::new(&self.client);
-        let mut reads = 0_u64;
+        let mut renewed = Instant::now();
         while !running.is_cancelled() {
-            reads += 1;
-            if reads.is_multiple_of(READS_OF_A_CONNECTION) {
+            if renewed.elapsed() >= RECONNECTS_EVERY {
                 session.renew();
+                renewed = Instant::now();
             }
             let id =
                 self.recorder.invoke(process, &group, Operation::ReadRegister { register: self.register.clone() })?;
