@@ -98,6 +98,14 @@ pub struct Cut {
     pub from: Targets,
 }
 
+impl Cut {
+    /// The workload that has all pods of both sides, and so needs more than one.
+    pub(super) fn only_workload(&self) -> Option<&str> {
+        let targets = || self.of.0.iter().chain(&self.from.0);
+        targets().find_map(Target::workload).filter(|name| targets().all(|target| target.is_within(name)))
+    }
+}
+
 /// The packets that some nodes send.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

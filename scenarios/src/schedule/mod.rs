@@ -77,6 +77,9 @@ impl Entry for Schedule {
         for step in &self.steps {
             for timed in &step.faults {
                 names.extend(timed.workloads().into_iter().map(|name| workload_name(name, timed)));
+                if let Fault::Cut(cut) = &timed.fault {
+                    names.extend(cut.only_workload().map(|name| ManifestName::Replicated(placed(name, timed))));
+                }
                 for target in timed.fault.targets() {
                     let name = target.workload().map(|name| placed(name, timed));
                     if matches!(target, Target::Replica(_)) {

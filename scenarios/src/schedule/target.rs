@@ -31,6 +31,16 @@ pub enum Target {
 }
 
 impl Target {
+    /// Whether its pods belong to this workload, as far as names tell.
+    pub(super) fn is_within(&self, workload: &str) -> bool {
+        match self {
+            Self::Pod(pod) => {
+                pod.rsplit_once('-').is_some_and(|(set, ordinal)| set == workload && ordinal.parse::<u32>().is_ok())
+            }
+            _ => self.workload() == Some(workload),
+        }
+    }
+
     /// `NAME`, or `NAMESPACE/NAME`.
     pub fn workload(&self) -> Option<&str> {
         match self {

@@ -128,7 +128,10 @@ impl<'de> Visitor<'de> for TimedFaultVisitor {
                 "until" => timing.until = map.next_value()?,
                 "atMost" => timing.at_most = map.next_value()?,
                 _ if fault.is_some() => {
-                    return Err(Error::unknown_field(&key, &["id", "after", "plus", "for", "until", "atMost"]));
+                    return Err(Error::custom(format!(
+                        "unexpected key `{key}`: an entry has one fault, and may have id, after, plus, for, until \
+                         and atMost"
+                    )));
                 }
                 _ => {
                     let entry = OneEntry { key: Some(key), map: &mut map };

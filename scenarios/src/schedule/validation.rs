@@ -42,6 +42,7 @@ pub fn check(step: &Step, name: &Ref, validation: &mut Validation<'_>) {
 fn in_settings(fault: &Fault) -> Option<&'static str> {
     let has_role = fault.targets().any(|target| !matches!(target, Target::One(_) | Target::All(_)));
     let has_node = fault.targets().any(|target| matches!(target, Target::Node(_)));
+    let is_fixed = |target: &Target| matches!(target, Target::All(_) | Target::Pod(_) | Target::SamePod(_));
     match fault {
         Fault::NodeTraffic(traffic) if !matches!(traffic.is, CallsAre::Delayed(_) | CallsAre::Lossy(_)) => {
             Some("the traffic of a node is `delayed` or `lossy`; `isolate-node-of` drops all of it")
@@ -51,6 +52,9 @@ fn in_settings(fault: &Fault) -> Option<&'static str> {
             CallsAre::Lossy(share) if share.0 < 1.0 => Some("a loss is from 1% to 100%"),
             _ => None,
         },
+        Fault::Cut(cut) if cut.from.0.iter().all(|it| is_fixed(it) && cut.of.0.contains(it)) => {
+            Some("both sides of the cut have the same pods")
+        }
         _ if has_role && fault.whole_workloads().is_some() => {
             Some("this fault hits whole workloads, so give only their names")
         }
@@ -98,7 +102,9 @@ fn in_references(step: &Step, index: usize) -> Option<String> {
     let has_hit_pods =
         |other: usize| step.faults[other].fault.pods().is_some() && step.precedes(Began(other), Began(index));
     let id = same_pods(&timed.fault).find(|id| !step.position(id).is_some_and(has_hit_pods))?;
-    Some(format!("`same-pod` needs a fault that hits pods and that this one waits for, unlike `{id}`"))
+    Some(format!(
+        "`same-pod` needs `{id}` to be a fault that hits pods, and to come first: use `after: {{began: {id}}}`"
+    ))
 }
 
 /// Why another fault of the step keeps this one from being injected.
@@ -188,6 +194,8 @@ mod tests {
             ("faults: [{dns-outage, id: a}, {kill: {same-pod: a}}]", "hits pods"),
             ("faults: [{kill: web, for: 1s}]", "nothing to heal"),
             ("faults: [{kill: web, aftr: {ready: web}}]", "aftr"),
+            ("faults: [{kill: web, hold: web}]", "one fault"),
+            ("faults: [{cut: {of: {all: web}, from: {all: web}}}]", "the same pods"),
             ("faults: [{for: 1s}]", "names no fault"),
             ("faults: [{restart: {primary: web}}]", "whole workloads"),
             ("faults: [{kill: {node: a}}]", "faults on nodes"),
