@@ -5,7 +5,7 @@ use crate::calls;
 use crate::driver::{Members, leadership};
 use crate::experiment::faults::dns::owns_nodes;
 use crate::experiment::victims::name_of;
-use crate::experiment::{Experiment, Observer, Stage, Terms};
+use crate::experiment::{Experiment, Observer, Stage, Terms, Times};
 use crate::schedule::{Fault, Step, Target, Targets};
 use async_trait::async_trait;
 use gauntlet_chaos::traffic::DisturbTraffic;
@@ -20,7 +20,7 @@ use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::collections::BTreeSet;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 const DNS_AWAY: Situation =
     Situation::unplanned("dns-away", "while names do not resolve", "after names did not resolve");
@@ -75,6 +75,7 @@ struct DnsAway {
     losing: Vec<WorkloadRef>,
     victims: Vec<String>,
     old: BTreeSet<String>,
+    healed: Option<Instant>,
 }
 
 impl DnsAway {
@@ -139,12 +140,20 @@ impl Observer for DnsAway {
         Ok(true)
     }
 
+    async fn healed(&mut self, _: &Stage<'_>, _: usize, _: Times) -> Result<bool, Error> {
+        self.healed = Some(Instant::now());
+        Ok(true)
+    }
+
+    /// A store that has not recovered has had its time already.
     async fn after(&mut self, stage: &Stage<'_>, _: usize, has_recovered: bool) -> Result<bool, Error> {
         let ctx = stage.ctx;
         let mut is_whole = has_recovered;
         for (store, leadership) in leadership::stores(ctx.deployment()) {
             let check = ctx.check("dns", HAS_ONE_PRIMARY.id).when(DNS_AWAY);
-            is_whole &= leadership::check_one_primary(Members::new(ctx, store)?, leadership, &check).await.is_some();
+            let since = self.healed.filter(|_| !has_recovered).unwrap_or_else(Instant::now);
+            is_whole &=
+                leadership::check_one_primary(Members::new(ctx, store)?, leadership, &check, since).await.is_some();
         }
         Ok(is_whole)
     }

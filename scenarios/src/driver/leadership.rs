@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::{Check, Subject};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// Longer than Sentinel or Patroni need to turn a second primary into a replica.
 const ONE_WITHIN: Duration = Duration::from_secs(60);
@@ -29,11 +29,12 @@ pub fn stores(deployment: Deployment<'_>) -> impl Iterator<Item = (&Store, &dyn 
 }
 
 /// Waits until no shard has several primaries, and records a result with the promise and situation of `check`.
-/// Returns the primaries if it holds.
+/// Returns the primaries if it holds. The time for that counts from `since`.
 pub async fn check_one_primary(
     members: Members<'_>,
     leadership: &dyn Leadership,
     check: &Check,
+    since: Instant,
 ) -> Option<Vec<String>> {
     let ctx = members.ctx;
     let name = members.store.name.as_str();
@@ -44,7 +45,8 @@ pub async fn check_one_primary(
             several => Err(ObservedPrimaries(several.cloned().unwrap_or_default())),
         }
     };
-    let found = ctx.poll_until(&format!("{name} to have one primary"), ONE_WITHIN, look).await;
+    let within = ONE_WITHIN.saturating_sub(since.elapsed());
+    let found = ctx.poll_until(&format!("{name} to have one primary"), within, look).await;
     let check = check.named(ONE_PRIMARY).about(Subject::store(name));
     ctx.record(match &found {
         Ok(primaries) => check.held(OnePrimaryEach { primaries: primaries.clone() }),

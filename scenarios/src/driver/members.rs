@@ -45,9 +45,12 @@ impl<'a> Members<'a> {
 
     /// Whether the node of the member with this name may be disturbed.
     pub fn is_on_worker(&self, name: &str) -> bool {
-        let pod = self.pods().into_iter().find(|pod| pod.name_any() == name);
-        let node = pod.and_then(|pod| pod.spec.as_ref()?.node_name.clone());
-        node.is_some_and(|node| self.ctx.cluster().workers().contains(&node))
+        self.node_of(name).is_some_and(|node| self.ctx.cluster().workers().contains(&node))
+    }
+
+    pub fn node_of(&self, name: &str) -> Option<String> {
+        let pod = self.pods().into_iter().find(|pod| pod.name_any() == name)?;
+        pod.spec.as_ref()?.node_name.clone()
     }
 
     /// The server's container in a pod.

@@ -17,7 +17,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::HAS_ONE_PRIMARY;
 use gauntlet_core::{Capability, Check, Error, Finding, Info, Situation, Subject, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 findings! {
     NotFrozen { store: String } = "not-frozen"
@@ -113,10 +113,19 @@ impl Partition<'_> {
             && self.members.ctx.cluster().capabilities().contains(&NodeOutage::NEEDS)
     }
 
+    /// Those without whose node the store can fail over, or else all. The first step may have put a majority of
+    /// them on one node.
+    async fn replaceable_primaries(&self) -> Result<Vec<String>, Error> {
+        let stores = replication::placements(self.members.ctx).await?;
+        let mut primaries = self.primaries.clone();
+        primaries.retain(|pod| stores.iter().all(|store| store.can_fail_over(self.members.node_of(pod).as_slice())));
+        Ok(if primaries.is_empty() { self.primaries.clone() } else { primaries })
+    }
+
     /// Checks that each shard has one primary, and returns whether it has.
     async fn find_primaries(&mut self, situation: Situation) -> bool {
-        self.primaries =
-            check_one_primary(self.members, self.leadership, &self.check(situation)).await.unwrap_or_default();
+        let found = check_one_primary(self.members, self.leadership, &self.check(situation), Instant::now()).await;
+        self.primaries = found.unwrap_or_default();
         !self.primaries.is_empty()
     }
 }
@@ -127,7 +136,8 @@ impl Observer for Partition<'_> {
         if step == CUT_OFF {
             self.find_primaries(Situation::NoFault).await;
         }
-        let Some(victim) = stage.ctx.choose("victim", &self.primaries, String::clone) else { return Ok(false) };
+        let candidates = if step == FROZEN { self.replaceable_primaries().await? } else { self.primaries.clone() };
+        let Some(victim) = stage.ctx.choose("victim", &candidates, String::clone) else { return Ok(false) };
         self.victim = victim.clone();
         if step == FROZEN && !self.can_freeze() {
             stage.ctx.remark(NotFrozen { store: self.members.store.name.value.clone() });
