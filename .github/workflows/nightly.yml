@@ -32,6 +32,15 @@ jobs:
       - run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
           cargo test -p scenarios --test e2e -- --include-ignored 'parts::'
+  # The default run passes an ordinary application, and names each of its planted defects.
+  planted-defects:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - run: sudo apt-get update && sudo apt-get install --yes python3-psycopg2 python3-redis
+      - run: cargo build -p gauntlet
+      - run: sudo scenarios/tests/deployments/notes/verify target/debug/gauntlet
   # The five experiments on kind, with a node image from packages: four must end as on embedded clusters.
   # No package enforces NetworkPolicies, so network.matrix must be inconclusive.
   kind-experiments:

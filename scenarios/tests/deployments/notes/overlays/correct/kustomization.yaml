@@ -1,0 +1,2 @@
+namespace: notes
+resources: [namespace.yaml, postgres.yaml, redis.yaml, web.yaml, worker.yaml]
