@@ -260,9 +260,10 @@ pub(super) fn changed_keys(
     check: &crate::check::Check,
     client: &str,
     history: &History,
+    consistency: Consistency,
     excused: &[TimeWindow],
 ) -> Option<CheckResult> {
-    let report = shared::check_outside(history, Consistency::Current, excused);
+    let report = shared::check_outside(history, consistency, excused);
     let conclusion = Conclusion::new(&report.anomalies(), &report.insufficient);
     let keys = (report.created, "changed records of {subject}");
     let result = concluded(&check.named(READS_CURRENT), (history, client), conclusion, keys);

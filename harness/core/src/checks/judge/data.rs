@@ -8,6 +8,7 @@ use crate::duration::micros;
 use crate::interval::{FaultInterval, Impact, Target};
 use crate::{Check, CheckResult, Outcome, check_kinds};
 use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::checkers::shared::Consistency;
 use gauntlet_histories::history::History;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -142,7 +143,10 @@ impl StoreData {
         let mut results = writes.check(history);
         // A loss of writes that is already reported also takes overwrites and deletes back.
         let without_loss = history.filter(|_| !results.iter().any(CheckResult::is_broken));
-        let of_changes = without_loss.and_then(|history| changed_keys(&check, &client, history, &excused));
+        // A store with revisions promises one order of all operations (etcd, "API guarantees").
+        let is_ordered = matches!(self.model, Model::Revisions) && !may_lose;
+        let consistency = if is_ordered { Consistency::Linearizable } else { Consistency::Current };
+        let of_changes = without_loss.and_then(|history| changed_keys(&check, &client, history, consistency, &excused));
         match self.model {
             Model::Revisions => results.push(Revisions { check: check.named(REVISIONS_KEPT), client }.check(history)),
             Model::Transactions => results.extend(Transactions { check, client, may_lose }.check(history)),

@@ -5,7 +5,7 @@ use crate::checks::input::{Allowance, Model};
 use crate::interval::Impact::{self, *};
 use crate::{Check, Outcome, names};
 use gauntlet_histories::checkers::TimeWindow;
-use gauntlet_histories::history::{Observation, Operation, Step};
+use gauntlet_histories::history::{Observation, Operation, Reply, Step};
 use serde_json::{Value, json};
 use std::ops::Range;
 use std::time::Duration;
@@ -162,6 +162,28 @@ fn a_deleted_key_may_return_only_if_a_write_of_that_time_may_be_lost() {
         let faults = vec![fault("db", KeptDown, 1, 3)];
         let found = outcomes("reads-current", model, replicated(alone_for, None), faults, &history);
         assert_eq!(found, Vec::from_iter(expected), "{model:?} {alone_for:?} {deleted_at}");
+    }
+}
+
+#[test]
+fn only_a_store_with_revisions_must_keep_an_unacknowledged_value_that_was_read() {
+    for (model, expected) in [(Model::Writes, HELD), (Model::Revisions, BROKEN)] {
+        let mut history = history(0..0, 0..0);
+        let steps = [Step::Create { value: "old".into() }, Step::Overwrite { value: "new".into() }, Step::Read];
+        for (step, at) in steps.into_iter().zip([10, 20, 30]) {
+            let mut attempt = history.attempts[at].clone();
+            match step {
+                Step::Overwrite { .. } => attempt.outcome = gauntlet_histories::history::Outcome::Unknown,
+                Step::Read => attempt.reply = Some(Reply::Values { values: vec!["new".into()] }),
+                _ => {}
+            }
+            attempt.op = Operation::Shared { record: "k".into(), step };
+            history.attempts.push(attempt);
+        }
+        history.observations.push(Observation::Shared { record: "k".into(), values: vec!["old".into()] });
+        let faults = vec![fault("db", KeptDown, 1, 3)];
+        let found = outcomes("reads-current", model, replicated(Some(0), None), faults, &history);
+        assert_eq!(found, Vec::from_iter(expected), "{model:?}");
     }
 }
 
