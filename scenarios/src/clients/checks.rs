@@ -80,11 +80,13 @@ pub fn jobs_done(ctx: &ScenarioContext, histories: &Histories, situation: &Situa
         let Some(history) = histories.get(&pipeline.name.value) else { continue };
         let url = pipeline.submit.target().1.to_owned();
         let refused = refusal(history).map(|answer| Finding::from(RequestFailed { url, message: answer.to_owned() }));
+        let is_refused = refused.is_some();
         let found = refused.or_else(|| not_done(history, &pipeline.done_state, pipeline.done_within.0));
         let Some(finding) = found.filter(|finding| !is_tolerated(finding, tolerated_percent)) else { continue };
         let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
         let check = ctx.check(JOBS_DONE, promise).when(situation.clone());
-        ctx.record(check.about(Subject::client(&pipeline.name.value)).broken(finding).at(now_us() / 1000));
+        let result = check.about(Subject::client(&pipeline.name.value)).broken(finding).at(now_us() / 1000);
+        ctx.record(if is_refused { ctx.unless_starved(result) } else { result });
     }
 }
 
