@@ -82,4 +82,8 @@ impl Disturbance for NodeCordoned {
     fn may_end(&self, _: &Pod) -> bool {
         false
     }
+
+    fn may_stop(&self, _: &str, pod: &Pod) -> bool {
+        pod.spec.as_ref().and_then(|spec| spec.node_name.as_ref()) == Some(&self.node)
+    }
 }

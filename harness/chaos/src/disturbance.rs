@@ -44,6 +44,11 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
         None
     }
 
+    /// Whether an orderly stop of this pod of the workload is its doing, also if another fault has begun since.
+    fn may_stop(&self, _workload: &str, _pod: &Pod) -> bool {
+        false
+    }
+
     /// Whether the pod's logs may be lost with the disturbance, without a termination during which they could be saved.
     fn may_lose_logs(&self, _pod: &Pod) -> bool {
         false

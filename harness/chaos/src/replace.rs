@@ -341,6 +341,10 @@ impl Disturbance for WorkloadsRestarted {
     fn may_end(&self, _: &Pod) -> bool {
         false
     }
+
+    fn may_stop(&self, workload: &str, _: &Pod) -> bool {
+        self.workloads.iter().any(|name| name == workload)
+    }
 }
 
 /// These pods were killed and deleted. There is nothing to heal.
@@ -399,6 +403,10 @@ impl Disturbance for PodsStopped {
 
     fn may_end(&self, pod: &Pod) -> bool {
         self.pods.contains(&pod.name_any())
+    }
+
+    fn may_stop(&self, _: &str, pod: &Pod) -> bool {
+        self.may_end(pod)
     }
 }
 

@@ -12,6 +12,7 @@ use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::{Error, Proof, findings};
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
+use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::core::PartialObjectMeta;
 use serde::{Deserialize, Serialize};
@@ -137,5 +138,9 @@ impl Disturbance for WorkloadsUpgraded {
 
     async fn heal(&self, _: &dyn Cluster) -> Result<(), Error> {
         Ok(())
+    }
+
+    fn may_stop(&self, _: &str, _: &Pod) -> bool {
+        true
     }
 }

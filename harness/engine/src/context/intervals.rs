@@ -22,6 +22,8 @@ pub(super) const OPEN: u64 = u64::MAX;
 pub(crate) struct Intervals {
     /// In the order of the scenario's fault records. The windows of targets end once the fault is healed.
     faults: Vec<FaultInterval>,
+    /// For each fault, the names of the pods that it may stop in order.
+    stoppable: Vec<BTreeSet<String>>,
     /// The names of the pods that have been ready and are not terminating, by workload and uid.
     members: BTreeMap<String, BTreeMap<String, String>>,
     /// Each such pod that began to terminate.
@@ -87,9 +89,11 @@ impl Intervals {
     /// Adds a fault that is about to be injected.
     pub fn begin(&mut self, fault: &dyn Disturbance, workloads: &[WorkloadRef], snapshot: &Snapshot, at_us: u64) {
         let mut targets = Vec::new();
+        let mut stoppable = BTreeSet::new();
         for workload in workloads.iter().filter(|workload| workload.is_serving()) {
             let mut hit: BTreeMap<Impact, Vec<String>> = BTreeMap::new();
             for pod in workload.pods(snapshot).filter(|pod| is_staying(pod)) {
+                stoppable.extend(fault.may_stop(&workload.name, pod).then(|| pod.name_any()));
                 if let Some(impact) = fault.impact(pod) {
                     hit.entry(impact).or_default().push(pod.name_any());
                 }
@@ -97,6 +101,7 @@ impl Intervals {
             targets.extend(hit.into_iter().map(|(impact, pods)| target(workload, snapshot, pods, impact, at_us)));
         }
         let window = TimeWindow { from_us: at_us, to_us: OPEN };
+        self.stoppable.push(stoppable);
         self.faults.push(FaultInterval { kind: fault.kind().to_owned(), window, effective_us: at_us, targets });
     }
 
@@ -112,7 +117,17 @@ impl Intervals {
         fault.targets.iter_mut().for_each(|target| target.window.to_us = healing.to_us);
     }
 
-    /// The intervals as they are known now. A stop belongs to the last fault before it, or else to the first.
+    /// The index of the fault that a stop belongs to: the last one before it, or one beside that which stops this pod.
+    fn cause_of(&self, stop: &Target) -> Option<usize> {
+        let last = self.faults.iter().rposition(|fault| fault.window.from_us <= stop.window.from_us)?;
+        let is_cause = |index: &usize| {
+            self.faults[*index].window.to_us > self.faults[last].window.from_us
+                && stop.pods.iter().all(|pod| self.stoppable[*index].contains(pod))
+        };
+        (0..=last).rfind(is_cause).or(Some(last))
+    }
+
+    /// The intervals as they are known now. A stop before any fault belongs to the first.
     fn until(&self, now_us: u64) -> Vec<FaultInterval> {
         let mut faults = self.faults.clone();
         for fault in &mut faults {
@@ -123,8 +138,7 @@ impl Intervals {
         }
         for stop in self.stops.iter().filter(|stop| !self.is_forced(stop)) {
             let window = TimeWindow { to_us: self.first_return(stop).min(now_us), ..stop.window };
-            let index = faults.iter().rposition(|fault| fault.window.from_us <= window.from_us).unwrap_or(0);
-            if let Some(fault) = faults.get_mut(index) {
+            if let Some(fault) = faults.get_mut(self.cause_of(stop).unwrap_or(0)) {
                 fault.targets.push(Target { window, ..stop.clone() });
             }
         }
@@ -218,7 +232,7 @@ mod tests {
     use gauntlet_chaos::Fault;
     use gauntlet_chaos::cordon::Cordon;
     use gauntlet_chaos::hold::HoldContainer;
-    use gauntlet_chaos::replace::{KillPods, PodId};
+    use gauntlet_chaos::replace::{KillPods, PodId, RollingRestart};
     use serde_json::json;
     use std::sync::Arc;
 
@@ -252,6 +266,21 @@ mod tests {
         assert_eq!(targets(Cordon::new("a"), &[]), []);
         assert_eq!(targets(Cordon::new("a"), &[(20, "new", false), (30, "new", true)]), [(Impact::Stopped, 20, 30)]);
         assert_eq!(targets(Cordon::new("a"), &[(20, "new", false)]), [(Impact::Stopped, 20, 100)]);
+    }
+
+    #[test]
+    fn a_stop_belongs_to_its_rollout_and_not_to_a_fault_beside_it() {
+        for (healed_us, expected) in [(50, [1, 0]), (15, [0, 1])] {
+            let before = snapshot("old", true);
+            let mut intervals = Intervals::default();
+            intervals.observe(&workloads(), &before, 0);
+            intervals.begin(RollingRestart::new(workloads().into()).disturbance().as_ref(), &workloads(), &before, 10);
+            intervals.begin(Cordon::new("other").disturbance().as_ref(), &workloads(), &before, 20);
+            intervals.set_healed(0, TimeWindow { from_us: healed_us, to_us: healed_us });
+            intervals.observe(&workloads(), &snapshot("new", true), 30);
+            let targets: Vec<usize> = intervals.until(100).iter().map(|fault| fault.targets.len()).collect();
+            assert_eq!(targets, expected, "{healed_us}");
+        }
     }
 
     #[test]
