@@ -127,7 +127,7 @@ impl<'a> Scene<'a> {
                 && deployment.workload(name).is_some_and(|it| it.namespace.value == workload.namespace)
         };
         let stores = deployment.stores().filter(|it| is_it(&it.workload.value) && !(self.is_absent)(&it.name.value));
-        let pipelines = deployment.pipelines().filter(|it| it.involves(workload.name) && is_it(workload.name));
+        let pipelines = deployment.pipelines().filter(|it| is_it(&it.workload.value));
         let records =
             deployment.records().filter(|it| it.requests().any(|request| self.serves(workload, request.host())));
         stores
