@@ -11,7 +11,6 @@ use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::{Pod, Secret};
-use kube::ResourceExt;
 use kube::api::{Api, DeleteParams};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -42,7 +41,7 @@ impl<'a> ToolPod<'a> {
         objects.push(pods::pod(ctx.deployment(), client, ctx.cluster().agent_image(), ctx.cluster().reserved_node()));
         let namespace = pods::add_namespace(&ctx.run, client, &mut objects);
         let pod = Self { ctx, namespace, name: pods::name(client) };
-        match pod.find(&ctx.view().snapshot()) {
+        match ctx.view().snapshot().pod(&pod.namespace, &pod.name) {
             Some(found) if ready::is_ready(found) => return Ok(pod),
             // No controller replaces it after an eviction.
             Some(found) if ready::is_finished(found) => pod.remove().await?,
@@ -89,13 +88,8 @@ impl<'a> ToolPod<'a> {
         Ok(self)
     }
 
-    fn find<'s>(&self, snapshot: &'s Snapshot) -> Option<&'s Pod> {
-        let is_it = |pod: &Pod| pod.name_any() == self.name && pod.namespace().as_ref() == Some(&self.namespace);
-        snapshot.pods.iter().map(AsRef::as_ref).find(|pod| is_it(pod))
-    }
-
     fn is_up(&self, snapshot: &Snapshot) -> Result<(), String> {
-        let pod = self.find(snapshot).ok_or("it does not exist")?;
+        let pod = snapshot.pod(&self.namespace, &self.name).ok_or("it does not exist")?;
         if ready::is_ready(pod) { Ok(()) } else { Err(ready::pod_problem(pod).unwrap_or_default()) }
     }
 
