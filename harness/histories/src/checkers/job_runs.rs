@@ -10,6 +10,10 @@ use gauntlet_findings::Outcome;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
+/// A worker reads the clock before it stores the end of a run. Other workers may learn of that end this much later, if
+/// the store is coming back from a fault.
+const STORED_WITHIN_US: u64 = 2_000_000;
+
 /// One anomaly per job that was rerun unnecessarily. Empty for systems that do not report runs.
 ///
 /// `faults` are the wall-clock windows in which faults may have interrupted runs. If it is `None` (unknown), only runs
@@ -35,7 +39,7 @@ fn first_rerun(runs: &[JobRun], faults: Option<&[TimeWindow]>) -> Option<(u64, b
     let rerun = |(place, later): (usize, &JobRun)| {
         let at_us = later.began_us;
         let earlier = &runs[..place];
-        if earlier.iter().any(|run| run.ended_us.is_some_and(|ended_us| ended_us < at_us)) {
+        if earlier.iter().any(|run| is_confirmed_before(run, later, faults.unwrap_or_default())) {
             return Some((at_us, true));
         }
         let goes_on = |run: &JobRun| run.given_back_us.is_none_or(|given_back_us| given_back_us > at_us);
@@ -45,6 +49,15 @@ fn first_rerun(runs: &[JobRun], faults: Option<&[TimeWindow]>) -> Option<(u64, b
         earlier.iter().any(|run| goes_on(run) && !was_cut_off(run)).then_some((at_us, false))
     };
     runs.iter().enumerate().find_map(rerun)
+}
+
+/// Whether the end of a run must have been known when a `later` one began. A job that a fault has delayed is delivered
+/// again, and the new run may begin while the old one stores its end. It must not end too.
+fn is_confirmed_before(run: &JobRun, later: &JobRun, faults: &[TimeWindow]) -> bool {
+    let Some(ended_us) = run.ended_us else { return false };
+    let met_fault = faults.iter().any(|fault| fault.from_us <= ended_us && run.began_us <= fault.to_us);
+    let delay_us = if met_fault && later.ended_us.is_none() { STORED_WITHIN_US } else { 0 };
+    ended_us.saturating_add(delay_us) < later.began_us
 }
 
 /// The jobs of which a fault interrupted a run, by what became of them.
@@ -172,7 +185,12 @@ mod tests {
             (vec![given_back(10, 20), ended(15, 30)], Some((15, false))),
             // Delayed by the fault, so another worker took the job, but it still completed.
             (vec![ended(90, 400), cut_off(300)], None),
+            // The same, but the other worker began while the end was on its way to the store.
+            (vec![ended(90, 400), cut_off(350_000)], None),
             // A fault does not excuse a run after completion.
+            (vec![ended(90, 400), cut_off(3_000_000)], Some((3_000_000, true))),
+            (vec![ended(90, 400), ended(500, 600)], Some((500, true))),
+            (vec![ended(210, 220), cut_off(221)], Some((221, true))),
             (vec![ended(90, 95), cut_off(300)], Some((300, true))),
         ] {
             assert_eq!(judge(&runs, true), expected, "{runs:?}");

@@ -52,14 +52,19 @@ fn a_job_runs_only_while_it_is_not_done_and_no_other_run_holds_it() {
         let runs: Vec<JobRun> = (0..dice.below(5)).map(|_| run(dice)).collect();
         let mut holder: Option<&JobRun> = None;
         let mut is_done = false;
+        // The end of a run that met the fault is not stored within the few microseconds of the model.
+        let mut is_stored = false;
         let mut is_correct = true;
         for now in 0..20 {
             holder = holder.filter(|run| run.given_back_us != Some(now) && !fault.contains(now));
             for run in runs.iter().filter(|run| run.began_us == now) {
-                is_correct &= holder.is_none() && !is_done;
+                is_correct &= holder.is_none() && !is_stored && (!is_done || run.ended_us.is_none());
                 holder = Some(run).filter(|_| !fault.contains(now));
             }
-            is_done |= runs.iter().any(|run| run.ended_us == Some(now));
+            for run in runs.iter().filter(|run| run.ended_us == Some(now)) {
+                is_done = true;
+                is_stored |= !(run.began_us..=now).any(|moment| fault.contains(moment));
+            }
         }
         let seen = Observation::JobState { job: "1".into(), state: None, terminal: true, ends: 1, runs };
         let history = history(vec![], vec![seen], Dump::Jobs);
