@@ -42,6 +42,8 @@ pub enum Capability {
     MakeVolumes,
     /// Leave no room on a volume, without affecting any other.
     FillVolumes,
+    /// Keep pods from reaching hosts outside of the cluster, and let a pod answer for such hosts.
+    DivertHosts,
 }
 
 impl fmt::Display for Capability {
@@ -64,6 +66,7 @@ impl fmt::Display for Capability {
             Self::MakeVolumes => "make-volumes",
             Self::DelayTraffic => "delay-traffic",
             Self::FillVolumes => "fill-volumes",
+            Self::DivertHosts => "divert-hosts",
         })
     }
 }

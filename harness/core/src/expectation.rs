@@ -88,6 +88,22 @@ pub const INGRESS_SETTINGS: Expectation = Expectation {
     page: "concepts/services-networking/ingress/#tls",
 };
 
+pub const ADMITS: Expectation = Expectation {
+    id: "kubernetes.policies-hold",
+    says: "NetworkPolicies block what they deny, and none of the deployment's own connections",
+    reason: "A blocked connection only times out, and one that is seldom used is first missed during a failure",
+    reference: "Kubernetes documentation, Network Policies",
+    page: "concepts/services-networking/network-policies/",
+};
+
+pub const PROTECTS: Expectation = Expectation {
+    id: "kubernetes.policies-protect",
+    says: "Where there are NetworkPolicies, their restrictions have an effect and stores are closed to strangers",
+    reason: "Policies add up, and a pod that none selects is open, so one mistake silently lifts a restriction",
+    reference: "Kubernetes documentation, Network Policies, The two sorts of pod isolation",
+    page: "concepts/services-networking/network-policies/#the-two-sorts-of-pod-isolation",
+};
+
 pub const RESTARTS: Expectation = Expectation {
     id: "kubernetes.rolling-restart",
     says: "A rolling restart of every workload completes",
@@ -155,7 +171,7 @@ pub const BACKS_UP: Expectation = Expectation {
 
 pub const DUMPS: Expectation = Expectation {
     id: "kubernetes.backup-jobs",
-    says: "A CronJob that dumps a store leaves a dump, and fails when it cannot take one",
+    says: "A CronJob that dumps a store leaves a dump that restores its data, and fails when it cannot take one",
     reason: "Kubernetes knows only the exit code of a Job, so a hidden failure is neither retried nor reported",
     reference: "Kubernetes documentation, Jobs, Handling Pod and container failures",
     page: "concepts/workloads/controllers/job/#handling-pod-and-container-failures",
@@ -301,7 +317,7 @@ pub const COMPLETE: Expectation = Expectation {
 };
 
 /// All expectations.
-pub const ALL: [Expectation; 35] = [
+pub const ALL: [Expectation; 37] = [
     ACCEPTED,
     REFERS,
     STARTS,
@@ -311,6 +327,8 @@ pub const ALL: [Expectation; 35] = [
     ANSWERS,
     INGRESS_ROUTES,
     INGRESS_SETTINGS,
+    ADMITS,
+    PROTECTS,
     RESTARTS,
     ROLLS_BACK,
     UPGRADES,

@@ -21,6 +21,7 @@
 //! - [`address`], [`connections`]: addresses in settings, and the graph of who calls whom
 //! - [`matrix`]: expected and observed network connectivity
 //! - [`event`]: the events of a run, the only input of reports
+//! - [`login`]: how a client logs in to a store
 //! - [`node_agent`]: requests and responses of the node agent
 //! - [`database_migration`]: requests and responses of the stand-in that migrates a database schema
 //! - [`seed`]: random choices that a run can repeat
@@ -61,6 +62,7 @@ pub mod error;
 pub mod event;
 pub mod expectation;
 pub mod interval;
+pub mod login;
 pub mod manifests;
 pub mod matrix;
 pub mod names;

@@ -118,16 +118,16 @@ impl Evictions {
             (None, Some(at_ms)) => check.broken(finding()).at(at_ms).labelled(ONE_TOO_MANY),
             (None, None) => check.unknown(too_few()),
         });
-        let check = self.check.named(EVICTED_PODS_RETURN);
-        let returns = match &self.not_back {
-            None => check.held(AsExpected),
-            Some(Late { at_us, after_us, last_seen }) => {
-                let last_seen = Some(last_seen.clone());
-                check.broken(TimedOut { after_us: *after_us, limit_us: None, last_seen }).at(at_us / 1000)
-            }
-        };
-        [grants, refuses, Some(returns)].into_iter().flatten().collect()
+        [grants, refuses, Some(check_return(&self.check, self.not_back.as_ref()))].into_iter().flatten().collect()
     }
+}
+
+/// Whether the evicted pods of the subject of `check` became ready again.
+pub fn check_return(check: &Check, not_back: Option<&Late>) -> CheckResult {
+    let check = check.named(EVICTED_PODS_RETURN);
+    let Some(Late { at_us, after_us, last_seen }) = not_back else { return check.held(AsExpected) };
+    let last_seen = Some(last_seen.clone());
+    check.broken(TimedOut { after_us: *after_us, limit_us: None, last_seen }).at(at_us / 1000)
 }
 
 /// Checks that every eviction left a quorum ready.

@@ -126,6 +126,7 @@ impl Contract {
             file: Some(file.to_owned()),
             lists_prerequisites: document.has(&["prerequisites"]),
             limits_startup: document.has(&["steadyState", "within"]),
+            has_operators: false,
         };
         Ok(Self { origin, ..document.read().map_err(only)? })
     }

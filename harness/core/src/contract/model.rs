@@ -122,6 +122,12 @@ pub struct Contract {
     pub accepted: Vec<AcceptedFailure>,
     #[serde(skip)]
     pub(super) sections: Sections,
+    /// Whether the manifests have a NetworkPolicy. Only a model knows.
+    #[serde(skip)]
+    pub has_policies: bool,
+    /// Whether the manifests have a PodDisruptionBudget. Only a model knows.
+    #[serde(skip)]
+    pub has_budgets: bool,
     #[serde(skip)]
     pub origin: Origin,
 }
@@ -139,6 +145,8 @@ pub struct Origin {
     pub lists_prerequisites: bool,
     /// It sets `steadyState.within`.
     pub limits_startup: bool,
+    /// The manifests have custom resources, so that only a cluster shows all workloads.
+    pub has_operators: bool,
 }
 
 /// A name in a section that stands for something in the manifests.

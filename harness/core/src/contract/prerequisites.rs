@@ -74,6 +74,9 @@ pub struct Certificate {
     /// The keys that the Secret gets. One for an Ingress usually has no `ca.crt`.
     #[serde(default = "all_tls_keys")]
     pub keys: Vec<TlsKey>,
+    /// For an invented Secret: further keys under which pods expect the same values.
+    #[serde(skip)]
+    pub aliases: BTreeMap<String, TlsKey>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: OverlayFilter,

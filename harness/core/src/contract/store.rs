@@ -2,6 +2,7 @@
 
 use super::reference::{OverlayFilter, Ref};
 use crate::duration::HumanDuration;
+use crate::login::{self, Granted};
 use crate::yaml::Located;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::IgnoredAny;
@@ -32,7 +33,7 @@ pub struct Store {
     /// `clientTls`.
     #[serde(default)]
     pub certificate_days: Option<u32>,
-    /// The Secret key that holds the password.
+    /// The Secret key that holds the password: for etcd that of `root`, for NATS a token. `logins` names other users.
     #[serde(default)]
     pub password: Option<SecretKey>,
     /// The command that queries the store from a member's container; the query's arguments are appended. For PostgreSQL
@@ -56,7 +57,7 @@ pub struct Store {
     pub inferred: Option<Inferred>,
 }
 
-/// What the manifests show of a store that was recognised in them.
+/// What the manifests show of a store that was recognised in them, and where its servers have said that it runs.
 #[derive(Debug, Clone, Default)]
 pub struct Inferred {
     /// The container of its server.
@@ -67,13 +68,63 @@ pub struct Inferred {
     pub is_named: bool,
     /// Whether it has no volume claim for its data.
     pub is_cache: bool,
-    /// Whether its settings mention TLS.
-    pub has_tls: bool,
+    /// What its servers have accepted.
+    pub login: Option<Arc<Granted>>,
     /// Why clients cannot use it, if the manifests show that.
     pub obstacle: Option<String>,
+    /// Whether the candidate has no data, and only chooses the primary among other servers.
+    pub is_manager: bool,
+    /// Its members beyond those of [`Store::workload`], in the same namespace.
+    pub others: Vec<Part>,
+    /// The servers that choose its primary. They may share their pods with members.
+    pub managers: Vec<Part>,
+    /// The Services of its namespace, as the cluster has them.
+    pub services: Vec<serde_json::Value>,
+}
+
+/// The servers of a store in one container of a workload.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Part {
+    pub workload: String,
+    pub container: String,
+    pub port: u16,
+    /// As [`Store::cli`].
+    pub cli: Vec<String>,
+    /// As [`Inferred::login`].
+    pub login: Option<Arc<Granted>>,
 }
 
 impl Store {
+    /// The names of the workloads whose pods have its data, [`Self::workload`] first.
+    pub fn workloads(&self) -> impl Iterator<Item = &str> {
+        let others = self.inferred.iter().flat_map(|inferred| &inferred.others);
+        std::iter::once(self.workload.as_str()).chain(others.map(|part| part.workload.as_str()))
+    }
+
+    /// Whether the pods of this workload have its data.
+    pub fn runs_in(&self, workload: &str) -> bool {
+        self.workloads().any(|own| own == workload)
+    }
+
+    /// The managers that have named its members. A listed store has none.
+    pub fn managers(&self) -> &[Part] {
+        self.inferred.as_ref().map_or(&[], |inferred| &inferred.managers)
+    }
+
+    /// Whether members or managers run in this workload.
+    pub fn involves(&self, workload: &str) -> bool {
+        self.runs_in(workload) || self.managers().iter().any(|part| part.workload == workload)
+    }
+
+    /// The variable and its secret value that a command needs, if it begins with a `cli` of this store.
+    pub fn secret_for(&self, command: &[&str]) -> Option<(&'static str, &str)> {
+        let inferred = self.inferred.as_ref()?;
+        let parts = inferred.others.iter().chain(&inferred.managers).map(|part| (&part.cli, &part.login));
+        let mut all = std::iter::once((&self.cli, &inferred.login)).chain(parts);
+        let (_, granted) = all.find(|(cli, _)| cli.iter().eq(command.iter().take(cli.len())))?;
+        Some((login::VARIABLE, granted.as_ref()?.cli_input.as_deref()?))
+    }
+
     pub fn is_inferred(&self) -> bool {
         self.inferred.is_some()
     }

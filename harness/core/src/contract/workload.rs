@@ -79,6 +79,9 @@ pub enum WorkloadKind {
     DaemonSet,
     Job,
     CronJob,
+    // A pod that an operator keeps. Not written in contracts: found on a cluster.
+    #[serde(skip)]
+    Pod,
 }
 
 impl WorkloadKind {
@@ -89,12 +92,13 @@ impl WorkloadKind {
             Self::DaemonSet => "DaemonSet",
             Self::Job => "Job",
             Self::CronJob => "CronJob",
+            Self::Pod => "Pod",
         }
     }
 
     /// Whether its pods are long-running.
     pub fn is_serving(self) -> bool {
-        matches!(self, Self::Deployment | Self::StatefulSet | Self::DaemonSet)
+        matches!(self, Self::Deployment | Self::StatefulSet | Self::DaemonSet | Self::Pod)
     }
 }
 

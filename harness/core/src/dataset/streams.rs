@@ -5,6 +5,9 @@ use gauntlet_histories::item::Item;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
+/// The stream that has the test dataset beside those of the system.
+pub const OWN: &str = "GAUNTLET_KEPT";
+
 /// Streams by name.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StreamsDump {

@@ -6,7 +6,6 @@ use super::selector::selects;
 use super::workload::Workload;
 use super::{Manifest, Manifests, list};
 use serde_json::Value;
-use std::collections::BTreeMap;
 
 /// Enough nodes for most deployments, and a quorum of three can lose one.
 pub const MIN_NODES: u64 = 3;
@@ -14,37 +13,73 @@ pub const MIN_NODES: u64 = 3;
 /// Upper bound: anything larger is the size of a whole production cluster.
 const MAX_NODES: u64 = 16;
 
+pub const HOSTNAME: &str = "kubernetes.io/hostname";
+pub const ZONE: &str = "topology.kubernetes.io/zone";
+
+/// A workload of which a further pod fits only on the spare node of [`nodes_needed`].
+#[derive(Clone, Copy)]
+pub struct Cramped<'a> {
+    pub workload: Workload<'a>,
+    /// The number of nodes or zones that are taken.
+    pub places: u64,
+    pub is_by_zone: bool,
+    /// Whether a pod of the next revision does not fit either.
+    pub excludes_next_revision: bool,
+}
+
 /// The number of nodes on which all pods can be scheduled, even while one node is drained.
 pub fn nodes_needed(objects: &[Value]) -> u8 {
     let manifests = Manifest::rendered(objects);
-    let manifests = Manifests::new(&manifests);
-    // A DaemonSet has one pod on each node, however many there are.
-    let stay = || manifests.workloads.iter().filter(|workload| workload.is_serving() && workload.kind != "DaemonSet");
-    let mut by_port = BTreeMap::<u64, u64>::new();
-    for (workload, port) in stay().flat_map(|workload| host_ports(workload).map(move |port| (workload, port))) {
-        *by_port.entry(port).or_default() += workload.initial_replicas();
-    }
-    let apart = stay().filter(|workload| requires_separate_nodes(workload)).map(Workload::initial_replicas);
+    let taken = nodes_taken(&Manifests::new(&manifests));
+    u8::try_from(taken.saturating_add(1).clamp(MIN_NODES, MAX_NODES)).unwrap_or(u8::MAX)
+}
+
+/// The workloads whose pods take every node but the spare one, or at least as many zones as a region usually has.
+pub fn cramped<'a>(manifests: &Manifests<'a>) -> Vec<Cramped<'a>> {
+    let nodes = nodes_taken(manifests).max(MIN_NODES);
+    let fills = |it: &Cramped<'a>| it.places >= if it.is_by_zone { MIN_NODES } else { nodes };
+    let strictest = |it| exclusions(manifests, it).into_iter().filter(fills).max_by_key(|it| it.excludes_next_revision);
+    movable(manifests).filter_map(strictest).collect()
+}
+
+fn nodes_taken(manifests: &Manifests<'_>) -> u64 {
+    let apart = movable(manifests).flat_map(|workload| exclusions(manifests, workload)).map(|it| it.places);
     // A deployment that fits on the default nodes is tested there, even if a drain then finds no capacity.
-    let filled = Some(room::nodes_filled(stay())).filter(|filled| *filled > MIN_NODES);
-    let most = apart.chain(by_port.into_values()).chain(filled).max().unwrap_or_default();
-    u8::try_from(most.saturating_add(1).clamp(MIN_NODES, MAX_NODES)).unwrap_or(u8::MAX)
+    let filled = Some(room::nodes_filled(movable(manifests))).filter(|filled| *filled > MIN_NODES);
+    apart.chain(filled).max().unwrap_or_default()
+}
+
+/// A DaemonSet has one pod on each node, however many there are.
+fn movable<'m, 'a>(manifests: &'m Manifests<'a>) -> impl Iterator<Item = &'m Workload<'a>> {
+    manifests.workloads.iter().filter(|workload| workload.is_serving() && workload.kind != "DaemonSet")
+}
+
+/// One entry for each rule and each host port by which no two of a workload's pods may share a node.
+/// On clusters created for a run, each node is a zone.
+pub fn exclusions<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Vec<Cramped<'a>> {
+    let rules = &workload.spec()["affinity"]["podAntiAffinity"];
+    let rules = list(rules, "requiredDuringSchedulingIgnoredDuringExecution").filter(|rule| {
+        let topology = rule["topologyKey"].as_str().unwrap_or_default();
+        [HOSTNAME, ZONE].contains(&topology) && selects(&rule["labelSelector"], &workload.labels())
+    });
+    let by_rules = rules.map(|rule| Cramped {
+        workload: *workload,
+        places: workload.initial_replicas(),
+        is_by_zone: rule["topologyKey"] == ZONE,
+        excludes_next_revision: !list(rule, "matchLabelKeys").any(|key| key == "pod-template-hash"),
+    });
+    let by_ports = host_ports(workload).map(|port| {
+        let users = movable(manifests).filter(|other| host_ports(other).any(|used| used == port));
+        let places = users.map(Workload::initial_replicas).fold(0, u64::saturating_add);
+        Cramped { workload: *workload, places, is_by_zone: false, excludes_next_revision: true }
+    });
+    by_rules.chain(by_ports).collect()
 }
 
 /// The host ports of a workload's pods. Two pods with the same host port cannot share a node.
 fn host_ports<'a>(workload: &Workload<'a>) -> impl Iterator<Item = u64> + use<'a> {
     let key = if workload.spec()["hostNetwork"] == true { "containerPort" } else { "hostPort" };
     workload.containers().flat_map(|container| list(container, "ports")).filter_map(move |port| port[key].as_u64())
-}
-
-/// Whether no two of a workload's pods may share a node. On clusters created for a run, each node is a zone.
-fn requires_separate_nodes(workload: &Workload<'_>) -> bool {
-    let rules = &workload.spec()["affinity"]["podAntiAffinity"];
-    list(rules, "requiredDuringSchedulingIgnoredDuringExecution").any(|rule| {
-        let topology = rule["topologyKey"].as_str().unwrap_or_default();
-        ["kubernetes.io/hostname", "topology.kubernetes.io/zone"].contains(&topology)
-            && selects(&rule["labelSelector"], &workload.labels())
-    })
 }
 
 #[cfg(test)]

@@ -75,6 +75,22 @@ impl<'a> Container<'a> {
         names.iter().find_map(|name| self.set(name).filter(has_value).or_else(|| of_file(name).filter(has_value)))
     }
 
+    /// The variables whose values are known, in the order in which they are set. References in them are not followed.
+    pub fn variables(&self) -> Vec<(String, String)> {
+        let mut all = Vec::new();
+        for source in list(self.spec, "envFrom") {
+            let prefix = source["prefix"].as_str().unwrap_or_default();
+            for [kind, _, field, _] in SOURCES {
+                let name = source[field]["name"].as_str().unwrap_or_default();
+                let keys = self.object(kind, name).into_iter().flat_map(keys);
+                all.extend(keys.filter_map(|key| Some((format!("{prefix}{key}"), self.entry(kind, name, key).text?))));
+            }
+        }
+        let own = list(self.spec, "env");
+        all.extend(own.filter_map(|it| Some((it["name"].as_str()?.to_owned(), self.value_of(it)?.text?))));
+        all
+    }
+
     /// The value of an option on the command line, or else in a variable or a mounted file.
     /// The last one in each counts, and a reference to a variable or a file is followed.
     pub fn option(&self, name: &str) -> Option<ConfigValue> {
@@ -182,7 +198,7 @@ impl<'a> Container<'a> {
     }
 
     /// The mounted files by their paths.
-    fn files(&self) -> Vec<(String, ConfigValue)> {
+    pub fn files(&self) -> Vec<(String, ConfigValue)> {
         let mut files = Vec::new();
         for mount in list(self.spec, "volumeMounts") {
             let at = mount["mountPath"].as_str().unwrap_or_default().trim_end_matches('/');
@@ -208,8 +224,7 @@ impl<'a> Container<'a> {
             let Some(name) = source["secretName"].as_str().or(source["name"].as_str()) else { continue };
             let items = list(source, "items").filter_map(|it| Some((it["path"].as_str()?, it["key"].as_str()?)));
             let whole = self.object(kind, name).filter(|_| source["items"][0].is_null());
-            let maps = whole.into_iter().flat_map(|it| [&it.object["data"], &it.object["stringData"]]);
-            let keys = maps.filter_map(Value::as_object).flatten().map(|(key, _)| (key.as_str(), key.as_str()));
+            let keys = whole.into_iter().flat_map(keys).map(|key| (key, key));
             files.extend(items.chain(keys).map(|(path, key)| (path, self.entry(kind, name, key))));
         }
         files
@@ -231,6 +246,12 @@ impl<'a> Container<'a> {
             shell: String::new(),
         }
     }
+}
+
+/// The keys of a Secret or a ConfigMap.
+fn keys(source: &Manifest) -> impl Iterator<Item = &str> {
+    let maps = [&source.object["data"], &source.object["stringData"]];
+    maps.into_iter().filter_map(Value::as_object).flatten().map(|(key, _)| key.as_str())
 }
 
 fn plain(text: &str) -> ConfigValue {

@@ -41,20 +41,37 @@ fn owners(object: &Value) -> impl Iterator<Item = &Value> {
     list(&object["metadata"], "ownerReferences")
 }
 
+/// Whether a custom resource owns the object.
+pub fn has_custom_owner(object: &Value) -> bool {
+    let mut versions = owners(object).filter_map(|owner| owner["apiVersion"].as_str()?.split_once('/'));
+    versions.any(|(group, _)| !is_of_kubernetes(group))
+}
+
+/// Whether it is a pod that its operator is expected to bring back under the same name, as a StatefulSet would: it is
+/// always restarted, and its name ends with an ordinal. Such a pod is a workload of its own.
+pub fn is_kept_pod(object: &Value) -> bool {
+    let ending = object["metadata"]["name"].as_str().and_then(|name| name.rsplit('-').next());
+    object["kind"] == "Pod"
+        && object["spec"]["restartPolicy"] == "Always"
+        && ending.is_some_and(|ordinal| ordinal.parse::<u8>().is_ok())
+        && has_custom_owner(object)
+}
+
+/// Whether a created object comes and goes under a name of its operator's choice.
+pub fn is_transient(object: &Value) -> bool {
+    object["kind"] == "Job" || (object["kind"] == "Pod" && !is_kept_pod(object))
+}
+
 /// Whether an operator has created a live object: it is in no manifest, and no object of Kubernetes' own kinds owns it.
 /// Not every operator sets owners, so one without any counts if it is in one of the deployment's `namespaces`.
 pub fn is_created(live: &Manifest, manifests: &[Manifest], namespaces: &[&str]) -> bool {
-    let is_custom = |owner: &Value| {
-        let version = owner["apiVersion"].as_str().and_then(|version| version.split_once('/'));
-        version.is_some_and(|(group, _)| !is_of_kubernetes(group))
-    };
     let is_applied =
         |it: &Manifest| (it.kind(), it.namespace(), it.name()) == (live.kind(), live.namespace(), live.name());
     let is_ownerless = owners(&live.object).next().is_none()
         && namespaces.contains(&live.namespace())
         && !live.namespace().starts_with("kube-")
         && !["kubernetes", "kube-root-ca.crt"].contains(&live.name());
-    (is_ownerless || owners(&live.object).any(is_custom)) && !manifests.iter().any(is_applied)
+    (is_ownerless || has_custom_owner(&live.object)) && !manifests.iter().any(is_applied)
 }
 
 /// Whether a created object belongs to a custom resource: by its owner, or else by its name, since the owner may be
@@ -93,6 +110,21 @@ mod tests {
             (object("v1", "ConfigMap", "kube-root-ca.crt", None), ["shop"], false),
         ] {
             assert_eq!(is_created(&live, &manifests, &namespaces), expected, "{}", live.object);
+        }
+    }
+
+    #[test]
+    fn only_a_lasting_pod_with_an_ordinal_is_expected_back() {
+        let custom = Some(["example.com/v1", "Db", "db"]);
+        for (name, owner, policy, expected) in [
+            ("db-1", custom, "Always", true),
+            ("db-1", custom, "Never", false),
+            ("db-24567", custom, "Always", false),
+            ("db-1", None, "Always", false),
+        ] {
+            let mut pod = object("v1", "Pod", name, owner).object;
+            pod["spec"] = json!({"restartPolicy": policy});
+            assert_eq!(is_kept_pod(&pod), expected, "{pod}");
         }
     }
 

@@ -4,9 +4,10 @@ use super::image::short_name;
 use crate::suggest;
 
 /// Images built into embedded clusters, without the Docker Hub registry and `library/` prefix.
-const BUILT_IN: [&str; 15] = [
+const BUILT_IN: [&str; 21] = [
     "postgres",
     "redis",
+    "valkey/valkey",
     "nats",
     "natsio/nats-box",
     "oliver006/redis_exporter",
@@ -15,6 +16,11 @@ const BUILT_IN: [&str; 15] = [
     "gcr.io/etcd-development/etcd",
     "registry.k8s.io/etcd",
     "edoburu/pgbouncer",
+    "amazon/aws-cli",
+    "public.ecr.aws/aws-cli/aws-cli",
+    "rclone/rclone",
+    "minio/mc",
+    "quay.io/minio/mc",
     "alpine",
     "busybox",
     "debian",

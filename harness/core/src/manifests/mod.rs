@@ -152,8 +152,11 @@ impl<'a> Manifests<'a> {
     pub fn new(all: &'a [Manifest]) -> Self {
         let (nameless, all): (Vec<&Manifest>, Vec<&Manifest>) = all.iter().partition(|m| m.name().is_empty());
         let mut manifests = Self { all, nameless, workloads: vec![], unusable: vec![] };
-        let workloads: Vec<Workload<'a>> =
-            manifests.all.iter().filter_map(|manifest| Workload::from_manifest(manifest)).collect();
+        let workload = |manifest: &'a Manifest| match custom::is_kept_pod(&manifest.object) {
+            true => Workload::from_pod(manifest),
+            false => Workload::from_manifest(manifest),
+        };
+        let workloads: Vec<Workload<'a>> = manifests.all.iter().copied().filter_map(workload).collect();
         for workload in workloads {
             let workload = workload.scaled_by(manifests.by_kind("HorizontalPodAutoscaler"));
             match manifests.obstacle(&workload) {
@@ -271,6 +274,18 @@ impl<'a> Manifests<'a> {
         let scalers = self.by_kind("HorizontalPodAutoscaler").filter(|it| workload.is_scaled_by(it));
         let most = scalers.filter_map(|it| count(&it.object["spec"]["maxReplicas"]));
         most.chain(workload.scaled_from).chain([workload.replicas()]).collect()
+    }
+
+    /// The labels that a workload's pods keep. Those in which the pods of one custom resource differ may be roles.
+    pub fn lasting_labels(&self, workload: &Workload<'a>) -> selector::Labels {
+        let owners = |it: &Workload<'a>| &it.manifest.object["metadata"]["ownerReferences"];
+        let is_sibling = |it: &&Workload<'a>| [it.kind, workload.kind] == ["Pod"; 2] && owners(it) == owners(workload);
+        let mut common = workload.labels();
+        for sibling in self.workloads.iter().filter(is_sibling) {
+            common.retain(|key, value| sibling.labels().get(key) == Some(&*value));
+        }
+        let labels = if common.is_empty() { workload.labels() } else { common };
+        labels.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
     }
 
     /// The Services in front of a workload.

@@ -1,5 +1,7 @@
-//! How well-known stores replicate, by their images and settings: their quorums, also for kinds that have no driver.
+//! How well-known stores replicate, by their images, ports, commands and settings: their quorums, also for kinds that
+//! have no driver.
 
+use super::container::Container;
 use super::settings::Settings;
 use super::workload::{Workload, container_ports};
 use super::{Manifests, image, list};
@@ -55,6 +57,19 @@ const POSTGRES: [&str; 6] = ["postgres", "postgresql", "postgresql-repmgr", "pat
 /// Options that configure the peers of a Raft group.
 const RAFT_OPTIONS: [&str; 4] = ["initial.cluster", "bootstrap.expect", "raft.addr", "raft.path"];
 
+/// Sets of ports on which only voters listen: those of ZooKeeper, ClickHouse Keeper, Consul, Galera and RabbitMQ.
+const VOTING_PORTS: [[u16; 2]; 5] = [[2888, 3888], [9181, 9234], [8300, 8301], [4567, 4568], [4369, 25672]];
+
+/// Programs that start a voter.
+const VOTING_PROGRAMS: [&str; 6] = [
+    "zkServer.sh",
+    "zookeeper-server-start",
+    "zookeeper-server-start.sh",
+    "start-zookeeper",
+    "clickhouse-keeper",
+    "rabbitmq-server",
+];
+
 /// The program of a container, whatever the registry and the vendor.
 pub fn program(container: &Value) -> &str {
     image::program(container["image"].as_str().unwrap_or_default())
@@ -80,8 +95,26 @@ pub fn recognise<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Opti
     first.or_else(|| {
         let container = workload.containers().next()?;
         let votes = RAFT_OPTIONS.iter().any(|option| settings.has(option));
-        votes.then_some(Found { known: Known::Voting, container })
+        let container = voter(manifests, workload).or(votes.then_some(container))?;
+        Some(Found { known: Known::Voting, container })
     })
+}
+
+/// The container that votes by its command or its ports, whatever its image is called.
+fn voter<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<&'a Value> {
+    let votes_on = |ports: Vec<(String, u16)>| {
+        VOTING_PORTS.iter().any(|set| set.iter().all(|wanted| ports.iter().any(|(_, port)| port == wanted)))
+    };
+    let votes = |spec: &&Value| {
+        let container = Container { manifests, workload, spec };
+        let has = |option: &str| container.arguments().any(|it| it.contains(option));
+        container.starts(&VOTING_PROGRAMS)
+            || has("--replSet")
+            || (container.starts(&["cockroach"]) && has("--join"))
+            || votes_on(container_ports(spec).collect())
+    };
+    let by_services = || workload.containers().next().filter(|_| votes_on(manifests.ports(workload)));
+    workload.containers().find(votes).or_else(by_services)
 }
 
 /// A workload's main container: its store, or else the first.

@@ -159,7 +159,7 @@ impl PolicyEffect {
 impl Cell {
     /// Whether the cell was probed and is not as expected.
     pub fn differs(&self) -> bool {
-        matches!(self.outcome, Some(Outcome::Broken | Outcome::Unknown | Outcome::Unconfirmed))
+        matches!(self.outcome, Some(Outcome::Broken | Outcome::Unknown | Outcome::Warning | Outcome::Unconfirmed))
     }
 }
 
@@ -176,6 +176,7 @@ pub struct Tally {
     pub held: usize,
     pub broken: usize,
     pub unknown: usize,
+    pub warnings: usize,
     /// Cells that differ from an unconfirmed table.
     pub unconfirmed: usize,
     pub open: usize,
@@ -200,6 +201,7 @@ impl Matrix {
             held: count(Some(Outcome::Held)),
             broken: count(Some(Outcome::Broken)),
             unknown: count(Some(Outcome::Unknown)),
+            warnings: count(Some(Outcome::Warning)),
             unconfirmed: count(Some(Outcome::Unconfirmed)),
             open: count(None),
         }

@@ -24,9 +24,10 @@ pub fn connection(cell: &Cell) -> String {
 
 /// How many cells are of each kind.
 pub fn tally(tally: &Tally) -> String {
-    let Tally { held, broken, unknown, open, unconfirmed } = tally;
-    let cells = held + broken + unknown + open + unconfirmed;
+    let Tally { held, broken, unknown, warnings, open, unconfirmed } = tally;
+    let cells = held + broken + unknown + warnings + open + unconfirmed;
     let text = format!("{cells} cells: {held} as expected, {broken} broken, {unknown} unknown, {open} not judged");
+    let text = if *warnings > 0 { format!("{text}, {warnings} with a warning") } else { text };
     match unconfirmed {
         0 => text,
         n => format!("{text}, {n} different from an unconfirmed table"),
@@ -101,8 +102,8 @@ pub(super) fn reached(first: &Cell, others: usize) -> String {
     let to = &first.to;
     let port = port(first);
     let more = if others > 0 { format!("; {others} more of its connections went wrong") } else { String::new() };
-    match first.expected {
-        Expected::Allowed(_) => format!("{from} got no answer from {to} on {port}, which a rule allows{more}"),
+    match &first.expected {
+        Expected::Allowed(why) => format!("{from} got no answer from {to} on {port} ({why}){more}"),
         Expected::Denied(_) | Expected::Open(_) => {
             format!("{from} reached {to} on {port}, which no rule allows{more}")
         }

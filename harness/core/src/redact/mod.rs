@@ -97,6 +97,12 @@ impl Redactor {
         self.add(Learned { candidates: requests::credentials(contract), ..Learned::default() });
     }
 
+    /// Adds passwords and keys that were found in settings to the known values.
+    pub fn learn_values(&self, values: impl IntoIterator<Item = String>) {
+        let candidates = values.into_iter().map(|value| learned::Candidate { value, is_sure: true });
+        self.add(Learned { candidates: candidates.collect(), ..Learned::default() });
+    }
+
     fn add(&self, learned: Learned) {
         // Hold the write lock throughout, or a concurrent update would be lost.
         let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);

@@ -11,6 +11,7 @@ use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::checkers::shared::Consistency;
 use gauntlet_histories::history::History;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 check_kinds! {
@@ -48,6 +49,9 @@ pub enum Data {
 pub struct StoreData {
     /// The key of the store's workload.
     pub workload: String,
+    /// The keys of all its workloads, if it has several.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub members: BTreeSet<String>,
     pub model: Model,
     pub tolerance: Tolerance,
     /// Whether the client asks replicas to confirm some of its writes.
@@ -72,7 +76,7 @@ impl Writer {
         let check = self.check.clone();
         let client = self.client.clone();
         match &self.data {
-            Data::Store(store) => store.check(self, &hits(&judgement.faults, &store.workload), history),
+            Data::Store(store) => store.check(self, &hits(&judgement.faults, &store.workload, &store.members), history),
             Data::Jobs => Jobs { check, client, faults: interruptions(judgement) }.check(history),
             &Data::Records { has_list, is_delayed, is_linearizable } => {
                 let only_final_state = is_delayed && !judgement.faults.is_empty();
@@ -107,7 +111,7 @@ fn add_reads(results: &mut Vec<CheckResult>, new: CheckResult) {
 impl StoreData {
     /// Whether these faults may cost the store all its data, so that its durability is not judged.
     pub fn may_lose_all(&self, faults: &[FaultInterval]) -> bool {
-        self.tolerance.loss_windows(&hits(faults, &self.workload)).is_none()
+        self.tolerance.loss_windows(&hits(faults, &self.workload, &self.members)).is_none()
     }
 
     fn check(&self, writer: &Writer, hits: &[Hit<'_>], history: Option<&History>) -> Vec<CheckResult> {

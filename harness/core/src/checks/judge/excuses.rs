@@ -19,6 +19,9 @@ pub struct Role {
     pub calls: BTreeSet<String>,
     /// Set if its pods are not interchangeable, as those of a store.
     pub failover: Option<Failover>,
+    /// The keys of all workloads of its store, if that has several.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub members: BTreeSet<String>,
 }
 
 /// What excuses requests that are not served. Each includes those before it.
@@ -55,18 +58,28 @@ impl Excuse<'_> {
 impl Judgement {
     /// The excuses of requests to these workloads.
     pub(super) fn excuses(&self, servers: &BTreeSet<String>, excusable: Excusable) -> Vec<Excuse<'_>> {
-        let callees = self.callees(servers);
+        let answering = self.with_members(servers);
+        let callees = self.with_members(&self.callees(servers));
+        let unknown = Role::default();
         let mut excuses = Vec::new();
-        for workload in servers.union(&callees) {
-            let is_callee = !servers.contains(workload);
+        for workload in answering.union(&callees) {
+            let is_callee = !answering.contains(workload);
             let excusable = if is_callee && excusable >= Excusable::Downtime { Excusable::Failover } else { excusable };
-            let failover = self.workloads.get(workload).and_then(|role| role.failover);
-            for hit in hits(&self.faults, workload) {
-                let windows = downtimes(&hit, excusable, failover, is_callee).into_iter();
+            let Role { failover, members, .. } = self.workloads.get(workload).unwrap_or(&unknown);
+            let has_others = excusable == Excusable::Failover && !members.is_empty() && members.is_subset(servers);
+            for hit in hits(&self.faults, workload, members).into_iter().filter(|hit| hit.target.key() == *workload) {
+                let is_last = !has_others && leaves_no_replica(&hit);
+                let windows = downtimes(&hit, excusable, *failover, is_callee, is_last).into_iter();
                 excuses.extend(windows.map(|window| Excuse { window, fault: hit.fault, target: hit.target }));
             }
         }
         excuses
+    }
+
+    /// These workloads, and the others of their stores.
+    fn with_members(&self, workloads: &BTreeSet<String>) -> BTreeSet<String> {
+        let roles = workloads.iter().filter_map(|workload| self.workloads.get(workload));
+        roles.flat_map(|role| &role.members).chain(workloads).cloned().collect()
     }
 
     /// The workloads that these call, directly or through others.
@@ -82,11 +95,18 @@ impl Judgement {
 }
 
 /// When the workload need not answer because of this hit. Callers get time to follow a failover.
-fn downtimes(hit: &Hit<'_>, excusable: Excusable, failover: Option<Failover>, is_callee: bool) -> Vec<TimeWindow> {
+/// It `is_last` if it takes the last pod that the requests can reach.
+fn downtimes(
+    hit: &Hit<'_>,
+    excusable: Excusable,
+    failover: Option<Failover>,
+    is_callee: bool,
+    is_last: bool,
+) -> Vec<TimeWindow> {
     let impact = hit.target.impact;
     let whole = hit.target.window.widened(NOTICED_WITHIN_US, SETTLES_WITHIN_US);
     let is_excused = (excusable >= Excusable::Impairment && matches!(impact, Impact::Impaired | Impact::Partitioned))
-        || (excusable >= Excusable::Downtime && leaves_no_replica(hit))
+        || (excusable >= Excusable::Downtime && is_last)
         || (excusable >= Excusable::LossOfMember && hit.target.replicas > 1);
     match failover.filter(|_| excusable >= Excusable::Failover) {
         _ if is_excused => vec![whole],

@@ -70,14 +70,15 @@ impl Judgement {
 struct Hit<'a> {
     fault: &'a FaultInterval,
     target: &'a Target,
-    /// The number of the workload's pods that this and simultaneous faults hit.
+    /// The number of pods of the workload, or of its store, that this and simultaneous faults hit.
     lost: usize,
 }
 
-/// Every time that a workload was hit.
-fn hits<'a>(faults: &'a [FaultInterval], workload: &str) -> Vec<Hit<'a>> {
+/// Every time that a workload was hit, or one of the `members` of its store.
+fn hits<'a>(faults: &'a [FaultInterval], workload: &str, members: &BTreeSet<String>) -> Vec<Hit<'a>> {
     let targets = faults.iter().flat_map(|fault| fault.targets.iter().map(move |target| (fault, target)));
-    let own: Vec<(&FaultInterval, &Target)> = targets.filter(|(_, target)| target.key() == workload).collect();
+    let is_own = |key: String| key == workload || members.contains(&key);
+    let own: Vec<(&FaultInterval, &Target)> = targets.filter(|(_, target)| is_own(target.key())).collect();
     let hit = |&(fault, target): &(&'a FaultInterval, &'a Target)| {
         let simultaneous = own.iter().filter(|(_, other)| other.window.overlaps(target.window));
         let pods: BTreeSet<&String> = simultaneous.flat_map(|(_, other)| &other.pods).collect();

@@ -88,6 +88,7 @@ fn outcomes(
 ) -> Vec<Outcome> {
     let store = StoreData {
         workload: "shop/db".to_owned(),
+        members: ["shop/db".to_owned(), "shop/copy".to_owned()].into(),
         model,
         tolerance,
         confirms_by_replica: false,
@@ -200,6 +201,32 @@ fn a_fault_of_another_workload_excuses_no_loss() {
 }
 
 #[test]
+fn a_store_may_lose_writes_with_a_member_in_any_of_its_workloads() {
+    for (workload, expected) in [("copy", HELD), ("other", BROKEN)] {
+        assert_eq!(durability(replicated(None, None), vec![fault(workload, KeptDown, 1, 1)], 99..100), expected);
+    }
+}
+
+#[test]
+fn the_members_of_a_store_stand_in_for_each_other_across_workloads() {
+    let members: BTreeSet<String> = ["shop/db".to_owned(), "shop/copy".to_owned()].into();
+    let role = Role { failover: Some(FAILOVER), members: members.clone(), ..Role::default() };
+    for (lost, servers, expected) in [
+        (&["db"][..], members.clone(), false),
+        (&["db", "copy"], members.clone(), true),
+        (&["db"], ["shop/db".to_owned()].into(), true),
+    ] {
+        let judgement = Judgement {
+            faults: lost.iter().map(|workload| fault(workload, KeptDown, 1, 1)).collect(),
+            workloads: members.iter().map(|key| (key.clone(), role.clone())).collect(),
+            ..Judgement::default()
+        };
+        let excuses = judgement.excuses(&servers, Excusable::Failover);
+        assert_eq!(excuses.iter().any(|it| it.window.contains(150 * SECOND)), expected, "{lost:?} {servers:?}");
+    }
+}
+
+#[test]
 fn without_a_fault_only_a_loss_is_a_result() {
     assert_eq!(durability(single(EVERY_SECOND), vec![], 0..0), None);
     assert_eq!(durability(single(EVERY_SECOND), vec![], 5..6), BROKEN);
@@ -207,7 +234,7 @@ fn without_a_fault_only_a_loss_is_a_result() {
 
 /// The results of requests to `server`. `web` calls `api`, which calls the store `db`.
 fn requests(server: &str, excusable: Excusable, fault: FaultInterval, failed: Range<u64>) -> Vec<CheckResult> {
-    let caller = |callee: &str| Role { calls: [callee.to_owned()].into(), failover: None };
+    let caller = |callee: &str| Role { calls: [callee.to_owned()].into(), ..Role::default() };
     let store = Role { failover: Some(FAILOVER), ..Role::default() };
     let roles = [("shop/web", caller("shop/api")), ("shop/api", caller("shop/db")), ("shop/db", store)];
     let demand = Demand {
