@@ -18,6 +18,7 @@ use embedded_node::image::{Catalogue, LateImages};
 use embedded_node::runtime::written::WrittenFile;
 use embedded_processes::{ProcessRequest, ProcessState};
 use embedded_traffic::activity::Activity;
+use embedded_traffic::diversion::Diversion;
 use embedded_traffic::{Counters, TrafficFault};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -113,6 +114,8 @@ pub enum Request {
     LateServiceRules,
     /// Makes DNS forget its cached answers.
     FlushDnsCache,
+    /// Lets a pod answer for hosts outside of the cluster; `None` ends that.
+    Divert { diversion: Option<Diversion> },
     /// Tries a connection from inside a pod; the reply is a [`DialResult`].
     Dial(Dial),
     /// Shuts the cluster down.
@@ -268,6 +271,10 @@ impl Client {
 
     pub async fn flush_dns_cache(&self) -> Result<()> {
         self.request(&Request::FlushDnsCache).await
+    }
+
+    pub async fn divert(&self, diversion: Option<Diversion>) -> Result<()> {
+        self.request(&Request::Divert { diversion }).await
     }
 
     pub async fn dial(&self, dial: Dial) -> Result<DialResult> {
@@ -456,6 +463,7 @@ impl Server {
                 self.network.flush_dns_cache();
                 Ok(Value::Null)
             }
+            Request::Divert { diversion } => self.network.divert(diversion).await.and_then(value),
             Request::Dial(dial) => self.network.dial(&dial).await.and_then(value),
             Request::Shutdown => {
                 self.shutdown.cancel();
@@ -519,6 +527,10 @@ mod tests {
         }
 
         fn flush_dns_cache(&self) {}
+
+        async fn divert(&self, _diversion: Option<Diversion>) -> Result<(), String> {
+            Ok(())
+        }
 
         async fn dial(&self, dial: &Dial) -> Result<DialResult, String> {
             assert_eq!(dial.to.port(), 80);

@@ -12,6 +12,7 @@ use embedded_apimachinery::resource::PODS;
 use embedded_apimachinery::{Store, object};
 use embedded_network::{ClusterNetwork, attempts};
 use embedded_traffic::activity::Activity;
+use embedded_traffic::diversion::Diversion;
 use embedded_traffic::{Counters, TrafficFault};
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
@@ -70,6 +71,9 @@ pub trait NetworkFaults: Send + Sync {
 
     /// Makes DNS forget its cached answers.
     fn flush_dns_cache(&self);
+
+    /// Lets a pod answer for hosts outside of the cluster; `None` ends that.
+    async fn divert(&self, diversion: Option<Diversion>) -> Result<(), String>;
 }
 
 /// The network of one cluster, with the pods that its API has.
@@ -119,6 +123,10 @@ impl NetworkFaults for PodNetwork {
         self.network.dns_misses().forget();
         self.audit_log.forget().map_err(|error| format!("cannot read the audit log: {error}"))?;
         attempts::forget(self.network.namespace()).await.map_err(|error| error.to_string())
+    }
+
+    async fn divert(&self, diversion: Option<Diversion>) -> Result<(), String> {
+        self.network.divert(diversion).await.map_err(|error| error.to_string())
     }
 
     fn flush_dns_cache(&self) {

@@ -13,7 +13,8 @@ pub enum Manager {
 }
 
 /// Debian's names that differ elsewhere, with those for dnf, zypper, pacman and apk. Empty where none is known.
-const NAMES: [(&str, [&str; 4]); 15] = [
+const NAMES: [(&str, [&str; 4]); 16] = [
+    ("awscli", ["awscli2", "aws-cli", "aws-cli", "aws-cli"]),
     ("busybox-static", ["busybox", "busybox-static", "busybox", "busybox-static"]),
     ("docker.io", ["moby-engine", "docker", "docker", "docker"]),
     ("etcd-client", ["etcd", "etcdctl", "", "etcd-ctl"]),

@@ -8,8 +8,8 @@ use crate::source::pypi::Pypi;
 use crate::source::upstream::{Download, Upstream};
 
 /// The releases of one program each, which [`crate::find`] knows by its name.
-pub fn tools() -> [Release; 6] {
-    [kubectl(), helm(), nats_server(), envoy(), traefik(), minio()]
+pub fn tools() -> [Release; 9] {
+    [kubectl(), helm(), nats_server(), envoy(), traefik(), minio(), minio_client(), rclone(), valkey()]
 }
 
 /// This machine's architecture as Go names it.
@@ -72,6 +72,14 @@ pub fn nats_server() -> Release {
     Release { name: "nats", version: version.to_owned(), programs: &["nats-server"], oldest: Some((2, 12)), sources }
 }
 
+/// The programs of the image `valkey/valkey`, which Debian 12 lacks. They use this machine's OpenSSL 3.
+pub fn valkey() -> Release {
+    let version = "9.0.3";
+    let programs = &["valkey-server", "valkey-cli"];
+    let sources: Vec<Box<dyn Source>> = vec![Conda::new("valkey-server", version)];
+    Release { name: "valkey", version: version.to_owned(), programs, oldest: Some((7, 2)), sources }
+}
+
 /// The program of the image `envoyproxy/envoy`.
 pub fn envoy() -> Release {
     let version = "1.40.2";
@@ -99,6 +107,19 @@ pub fn traefik() -> Release {
 pub fn minio() -> Release {
     let sources: Vec<Box<dyn Source>> = vec![Conda::new("minio-server", "2025.01.20.14.49.07")];
     Release { name: "minio", version: "2025.01.20".to_owned(), programs: &["minio"], oldest: Some((0, 0)), sources }
+}
+
+/// The program of the image `minio/mc`. Any version will do.
+pub fn minio_client() -> Release {
+    let sources: Vec<Box<dyn Source>> = vec![Conda::new("minio-client", "2025.08.13.08.35.41")];
+    Release { name: "mc", version: "2025.08.13".to_owned(), programs: &["mc"], oldest: Some((0, 0)), sources }
+}
+
+/// Serves S3 for backup jobs, and is the program of the image `rclone/rclone`. Debian's release cannot serve S3.
+pub fn rclone() -> Release {
+    let version = "1.73.3";
+    let sources: Vec<Box<dyn Source>> = vec![Conda::new("rclone", version)];
+    Release { name: "rclone", version: version.to_owned(), programs: &["rclone"], oldest: Some((1, 73)), sources }
 }
 
 #[cfg(test)]

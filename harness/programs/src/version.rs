@@ -20,6 +20,10 @@ pub async fn reported(program: &Path) -> Option<String> {
     command.args(arguments).env("ETCD_UNSUPPORTED_ARCH", "arm64").kill_on_drop(true);
     let output = tokio::time::timeout(TIMEOUT, command.output()).await.ok()?.ok()?;
     let text = String::from_utf8_lossy(&output.stdout);
+    // It has the name of MinIO's client.
+    if text.contains("Midnight Commander") {
+        return None;
+    }
     let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
     lines.clone().find(|line| line.contains('.')).or_else(|| lines.next()).map(str::to_owned)
 }

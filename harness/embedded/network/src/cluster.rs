@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 use embedded_apimachinery::Store;
 use embedded_apimachinery::delays::MetDelays;
+use embedded_traffic::diversion::Diversion;
 use embedded_traffic::{Counters, TrafficFault};
 use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpStream};
@@ -23,6 +24,7 @@ use crate::address::{
     SERVICE_PREFIX, pod_mac,
 };
 use crate::delays::Delays;
+use crate::diverted::{self, Diverted};
 use crate::egress::{AllowedHost, Egress};
 use crate::error::{Doing, Error, Result};
 use crate::faults::Faults;
@@ -71,6 +73,7 @@ struct Shared {
     dns_cache: dns::Cache,
     dns_misses: dns::Misses,
     egress: Egress,
+    diverted: Diverted,
 }
 
 #[derive(Default)]
@@ -102,6 +105,7 @@ impl ClusterNetwork {
                 dns_cache: dns::Cache::default(),
                 dns_misses: dns::Misses::default(),
                 egress: Egress::default(),
+                diverted: Diverted::default(),
             }),
         };
         if let Err(error) = network.first_rules().await {
@@ -236,6 +240,20 @@ impl ClusterNetwork {
         Ok(())
     }
 
+    /// Lets a pod answer for hosts outside of the cluster, in place of an earlier diversion. `None` ends that.
+    pub async fn divert(&self, diversion: Option<Diversion>) -> Result<()> {
+        if let Some(diversion) = &diversion {
+            for address in diverted::addresses(diversion)? {
+                self.shared.socket.lock().add_address(LOOPBACK, address)?;
+                for port in &diversion.ports {
+                    self.shared.diverted.listen(self.namespace(), SocketAddr::from((address, *port))).await?;
+                }
+            }
+        }
+        self.shared.diverted.set(diversion);
+        Ok(())
+    }
+
     pub fn egress(&self) -> &Egress {
         &self.shared.egress
     }
@@ -286,6 +304,7 @@ impl ClusterNetwork {
             self.met_delays().clone(),
         );
         let answers = answers.with_egress(self.egress().clone()).with_misses(self.dns_misses().clone());
+        let answers = answers.with_diverted(self.shared.diverted.clone());
         let dns = dns::serve(answers, self.namespace(), at, shutdown.clone()).await?;
         let outside = outside::serve(self.namespace(), shutdown.clone()).await?;
         let services = services::run(

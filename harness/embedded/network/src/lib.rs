@@ -15,6 +15,7 @@
 //! - [`faults`]: cuts, packet loss, delays and rate limits
 //! - [`dns`]: the `cluster.local` zone
 //! - [`outside`]: simulated hosts outside the cluster; [`egress`]: real ones
+//! - [`diverted`]: outside hosts for which a pod answers
 //! - [`sweep`]: removes what a dead process left
 //! - [`netns`], [`netlink`], [`nft`]: the system calls
 //! - `delays`: how long rules and DNS take to follow a change
@@ -24,6 +25,7 @@ pub mod address_set;
 pub mod attempts;
 pub mod cluster;
 mod delays;
+pub mod diverted;
 pub mod dns;
 pub mod egress;
 mod error;

@@ -1,12 +1,14 @@
 //! Network faults between pods, nodes and addresses, as data and as packet filter rules. Pure: nothing is changed here.
 //!
 //! - [`activity`]: what pods have tried to reach
+//! - [`diversion`]: a pod that answers for hosts outside of the cluster
 //! - [`fault`]: the specification of a fault, with Kubernetes names
 //! - [`rules`]: the same fault as the kernel applies it: rules of nftables
 //!
 //! The network of the embedded cluster and the node agents of other clusters share both. Runs record the specification.
 
 pub mod activity;
+pub mod diversion;
 pub mod fault;
 pub mod rules;
 

@@ -9,7 +9,7 @@ use gauntlet_cluster::provider::Diagnostics;
 use gauntlet_cluster::provider::beyond_api::{
     ApiLifecycle, Containers, NodeLifecycle, PodLoad, ProcessRequest, ProcessState, Traffic, Volumes,
 };
-use gauntlet_cluster::traffic::{Activity, Counters, DialOutcome, OutsideHost, TrafficFault};
+use gauntlet_cluster::traffic::{Activity, Counters, DialOutcome, Diversion, OutsideHost, TrafficFault};
 use gauntlet_cluster::{Access, Cluster, Progress};
 use gauntlet_core::coverage::ContainerFile;
 use gauntlet_core::duration::micros;
@@ -233,7 +233,7 @@ impl Cluster for Running {
         let of_nodes = [HoldContainer, StopNode, LoseUnsynced, DrainNodes, ShapeNetwork, DelayTraffic, EnforcePolicies];
         let others =
             [StopApi, EnterPods, LoadPods, RestoreData, MeasureProcessors, ReviewAccess, MakeVolumes, FillVolumes];
-        of_nodes.into_iter().chain(others).collect()
+        of_nodes.into_iter().chain(others).chain([Capability::DivertHosts]).collect()
     }
 
     fn found(&self) -> BTreeMap<String, String> {
@@ -314,6 +314,10 @@ impl Cluster for Running {
 
     async fn flush_dns_cache(&self) -> Result<(), Error> {
         with_timeout("cannot flush the DNS cache".to_owned(), self.admin().flush_dns_cache()).await
+    }
+
+    async fn divert(&self, diversion: Option<Diversion>) -> Result<(), Error> {
+        with_timeout("cannot divert hosts".to_owned(), self.admin().divert(diversion)).await
     }
 
     fn workers(&self) -> &[String] {

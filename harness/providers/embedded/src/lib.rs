@@ -341,9 +341,10 @@ impl Embedded {
         config.state_dir.clone_from(&self.state_dir);
         config.detached = wanted.detached;
         config.kubernetes = self.control_plane.programs(wanted.kubernetes).await?;
-        let tools = gauntlet_programs::releases::tools().map(|release| release.programs[0]);
+        let tools = gauntlet_programs::releases::tools().map(|release| release.programs).concat();
         config.programs = tools.iter().filter_map(|name| Some(((*name).to_owned(), programs::find(name)?))).collect();
-        config.programs.retain(|_, path| !path.starts_with("/usr"));
+        // Containers see /usr as it is, but the recipe of mc wants it at one path.
+        config.programs.retain(|name, path| !path.starts_with("/usr") || name == "mc");
         config.port = wanted.port;
         config.host_access = self.host_access;
         if !self.ideal {

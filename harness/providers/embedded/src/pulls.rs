@@ -21,11 +21,22 @@ use std::time::Duration;
 
 const PROGRESS_EVERY: Duration = Duration::from_secs(3);
 
-/// Images by name, each with the contents of the pull secrets of its pods.
+/// The images that a run needs.
 #[derive(Default)]
-pub struct RequiredImages(BTreeMap<String, Vec<String>>);
+pub struct RequiredImages {
+    /// By name, each with the contents of the pull secrets of its pods.
+    wanted: BTreeMap<String, Vec<String>>,
+    /// Those for which Gauntlet's own command may run.
+    imitated: Vec<String>,
+}
 
 impl RequiredImages {
+    /// Lets Gauntlet's own command stand in for the image of a CronJob, where it has one: a listener takes no backup.
+    pub fn allow_own_commands(&mut self, objects: &[Value]) {
+        let names = objects.iter().filter(|object| object["kind"] == "CronJob").flat_map(images::names);
+        self.imitated.extend(names.filter(|name| is_available_locally(name)).map(str::to_owned));
+    }
+
     /// Adds the images of objects that are adapted to embedded clusters, apart from those that `entries` replace.
     pub fn add(&mut self, objects: &[Value], entries: &[Entry]) {
         // Whether such a stand-in runs depends on what is installed later.
@@ -34,7 +45,7 @@ impl RequiredImages {
         };
         for object in objects {
             for name in images::names(object).filter(|name| !is_replaced(name)) {
-                self.0.entry(name.to_owned()).or_default().extend(pull_secrets(object, objects));
+                self.wanted.entry(name.to_owned()).or_default().extend(pull_secrets(object, objects));
             }
         }
     }
@@ -64,6 +75,7 @@ pub(crate) struct Pulled {
     /// `None` if no image can be had.
     pub settings: Option<Settings>,
     images: BTreeMap<String, Result<Image, Failure>>,
+    imitated: Vec<String>,
     _puller: Option<Puller>,
 }
 
@@ -71,7 +83,7 @@ impl Pulled {
     /// # Errors
     /// The cache cannot be used. Invalid input: an archive, or an image in it, is damaged or unsafe.
     pub async fn pull(
-        RequiredImages(wanted): RequiredImages,
+        RequiredImages { wanted, imitated }: RequiredImages,
         settings: Settings,
         state_dir: &Path,
         host_access: bool,
@@ -83,6 +95,7 @@ impl Pulled {
             return Ok(Self {
                 settings: None,
                 images: wanted.into_keys().map(|name| (name, none())).collect(),
+                imitated,
                 _puller: None,
             });
         }
@@ -110,7 +123,7 @@ impl Pulled {
                     .hint("save it again if it is damaged; otherwise build it without what is named"));
             }
         }
-        Ok(Self { settings: Some(settings), images, _puller: Some(puller) })
+        Ok(Self { settings: Some(settings), images, imitated, _puller: Some(puller) })
     }
 
     /// The images that run as themselves.
@@ -131,6 +144,7 @@ impl Pulled {
     /// Unless a contract asks for packaged programs, only those count that are the whole program of their image.
     fn is_packaged(&self, name: &str, failure: &Failure) -> bool {
         let is_asked_for = self.settings.as_ref().is_none_or(|settings| !settings.asks_engines);
+        let is_asked_for = is_asked_for || self.imitated.iter().any(|it| it == name);
         let has_recipe = || is_available_locally(name) || Catalogue::new(vec![]).find(name).is_some();
         matches!(failure, Failure::Unavailable(_)) && (is_packaged(name) || (is_asked_for && has_recipe()))
     }

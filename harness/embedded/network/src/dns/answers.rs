@@ -2,7 +2,7 @@
 //! address with a delay.
 
 use std::collections::HashMap;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -10,11 +10,13 @@ use embedded_apimachinery::Store;
 use embedded_apimachinery::delays::{Delay, DelayKind, MetDelays};
 use embedded_apimachinery::object::{self, Object, bool_at, str_at};
 use embedded_apimachinery::resource::PODS;
+use embedded_traffic::diversion;
 use hickory_server::proto::rr::RecordType;
 use parking_lot::Mutex;
 
 use super::misses::{Misses, is_outside};
 use super::zone::{self, Answer, Data, Record};
+use crate::diverted::Diverted;
 use crate::egress::Egress;
 
 /// The maximum number of entries, as in CoreDNS.
@@ -32,6 +34,7 @@ pub struct Answers {
     met: MetDelays,
     cache: Cache,
     egress: Egress,
+    diverted: Diverted,
     misses: Misses,
 }
 
@@ -55,13 +58,20 @@ struct Kept {
 
 impl Answers {
     pub fn new(store: Arc<Store>, cache: Cache, lasts: Duration, met: MetDelays) -> Self {
-        Self { store, lasts, met, cache, egress: Egress::default(), misses: Misses::default() }
+        let (egress, diverted, misses) = Default::default();
+        Self { store, lasts, met, cache, egress, diverted, misses }
     }
 
     /// Lets it answer for allowed hosts outside of the cluster, and record the others.
     #[must_use]
     pub fn with_egress(self, egress: Egress) -> Self {
         Self { egress, ..self }
+    }
+
+    /// Lets it answer for diverted hosts.
+    #[must_use]
+    pub fn with_diverted(self, diverted: Diverted) -> Self {
+        Self { diverted, ..self }
     }
 
     /// Lets it record the queries for names that do not exist.
@@ -73,7 +83,14 @@ impl Answers {
     /// The answer to a client at this address, and its TTL.
     pub fn lookup(&self, client: IpAddr, name: &str, kind: RecordType) -> (Answer, Duration) {
         let mut right = zone::resolve(self.store.as_ref(), name, kind);
-        self.look_outside(client, name, kind, &mut right);
+        if let Some(name) = unknown_name(name, &right) {
+            if self.is_diverted(client, &name) {
+                // Other pods get another answer, so it is not cached.
+                complete(&mut right, name, kind, diversion::ADDRESS);
+                return (right, TTL);
+            }
+            self.look_outside(client, name, kind, &mut right);
+        }
         if !right.exists && kind == RecordType::A {
             self.misses.note(client, name);
         }
@@ -106,16 +123,15 @@ impl Answers {
         (right.clone(), Duration::ZERO)
     }
 
-    /// Completes an answer whose name, or the target of its last alias, is outside of the cluster.
-    fn look_outside(&self, client: IpAddr, name: &str, kind: RecordType, answer: &mut Answer) {
-        let name = match answer.answers.last().map(|record| &record.data) {
-            Some(Data::Cname(target)) => target.to_lowercase(),
-            None if !answer.exists => name.to_owned(),
-            _ => return,
-        };
+    fn is_diverted(&self, client: IpAddr, name: &str) -> bool {
+        let has_label = |pod: Object| pod["metadata"]["labels"][diversion::LABEL].is_string();
+        self.diverted.covers(name) && self.pod_at(client).is_some_and(has_label)
+    }
+
+    /// Completes the answer for an allowed host, and notes other names outside of the cluster.
+    fn look_outside(&self, client: IpAddr, name: String, kind: RecordType, answer: &mut Answer) {
         if let Some(address) = self.egress.address(&name) {
-            answer.exists = true;
-            answer.answers.extend((kind == RecordType::A).then_some(Record { name, data: Data::A(address) }));
+            complete(answer, name, kind, address);
         } else if is_outside(&self.store, &name)
             && let Some(pod) = self.pod_at(client)
         {
@@ -138,6 +154,20 @@ impl Answers {
         };
         pods.into_iter().find(is_it)
     }
+}
+
+/// The name, or the target of its last alias, if the cluster's zone does not have it.
+fn unknown_name(name: &str, answer: &Answer) -> Option<String> {
+    match answer.answers.last().map(|record| &record.data) {
+        Some(Data::Cname(target)) => Some(target.to_lowercase()),
+        None if !answer.exists => Some(name.to_owned()),
+        _ => None,
+    }
+}
+
+fn complete(answer: &mut Answer, name: String, kind: RecordType, address: Ipv4Addr) {
+    answer.exists = true;
+    answer.answers.extend((kind == RecordType::A).then_some(Record { name, data: Data::A(address) }));
 }
 
 #[cfg(test)]

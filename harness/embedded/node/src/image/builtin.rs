@@ -1,7 +1,7 @@
 //! The built-in image recipes.
 
 use super::base::{PATH, image};
-use super::{ImageSpec, busybox};
+use super::{ImageSpec, busybox, uploaders};
 
 /// Where Debian has the programs of PostgreSQL, the newest release first.
 pub(super) const POSTGRES_PATH: &str = "/usr/lib/postgresql/18/bin:/usr/lib/postgresql/17/bin:\
@@ -86,6 +86,7 @@ pub fn recipes() -> Vec<ImageSpec> {
     [pause, redis, nats, older_postgres, postgres, nginx, traefik, envoy, minio, shell, busybox::recipe()]
         .into_iter()
         .chain(monitoring)
+        .chain(uploaders::recipes())
         .collect()
 }
 

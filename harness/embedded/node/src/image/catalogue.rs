@@ -58,9 +58,10 @@ impl Catalogue {
     #[must_use]
     pub fn with_programs(mut self, programs: &BTreeMap<String, PathBuf>) -> Self {
         for recipe in self.own.iter_mut().chain(&mut self.packaged).map(Arc::make_mut) {
-            for name in recipe.requires.extract_if(.., |name| programs.contains_key(name)) {
-                let container = Path::new("/usr/local/bin").join(&name);
-                recipe.files.push(RecipeFile { host: programs[&name].clone(), container });
+            let host = |required: &str| programs.get(required.rsplit('/').next()?).cloned();
+            for required in recipe.requires.extract_if(.., |required| host(required).is_some()) {
+                let container = Path::new("/usr/local/bin").join(&required);
+                recipe.files.extend(host(&required).map(|host| RecipeFile { host, container }));
             }
         }
         self

@@ -1,4 +1,4 @@
-//! Images of databases: MariaDB, and for PostgreSQL clusters Patroni, the etcd in which it keeps its
+//! Images of databases: Valkey, MariaDB, and for PostgreSQL clusters Patroni, the etcd in which it keeps its
 //! leases, and PgBouncer.
 
 use std::path::PathBuf;
@@ -39,7 +39,28 @@ pub fn recipes() -> Vec<ImageSpec> {
         requires: vec!["mariadbd".into(), "mariadb-dump".into()],
         ..image(&["mariadb:*"])
     };
-    vec![patroni, etcd, pgbouncer, mariadb]
+    vec![patroni, etcd, pgbouncer, mariadb, valkey()]
+}
+
+/// It starts as Redis does, and has its programs under the names of Redis too.
+fn valkey() -> ImageSpec {
+    let renamed = |text: &str| text.replace("redis-server", "valkey-server");
+    let programs = [
+        ("server", renamed(include_str!("entrypoints/redis-server.sh"))),
+        ("sentinel", "#!/bin/sh\nexec /usr/bin/valkey-server \"$@\" --sentinel\n".to_owned()),
+        ("cli", "#!/bin/sh\nexec /usr/bin/valkey-cli \"$@\"\n".to_owned()),
+    ];
+    let with_both_names = |(program, text): (&str, String)| {
+        ["valkey", "redis"].map(|name| (PathBuf::from(format!("/usr/local/bin/{name}-{program}")), text.clone()))
+    };
+    ImageSpec {
+        entrypoint: script(&renamed(include_str!("entrypoints/redis.sh")), "docker-entrypoint.sh"),
+        cmd: vec!["valkey-server".into()],
+        working_dir: "/data".into(),
+        requires: vec!["/usr/bin/valkey-server".into(), "/usr/bin/valkey-cli".into()],
+        scripts: programs.into_iter().flat_map(with_both_names).collect(),
+        ..image(&["valkey/valkey:*"])
+    }
 }
 
 #[cfg(test)]

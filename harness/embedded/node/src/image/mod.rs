@@ -3,7 +3,7 @@
 //! Both come from a real image, or from a recipe, which lets an image name stand for programs of this machine.
 //!
 //! - `catalogue`: which of them runs for a name
-//! - `builtin`, `databases`, `busybox`: the recipes of packaged programs
+//! - `builtin`, `databases`, `uploaders`, `busybox`: the recipes of packaged programs
 //! - `accounts`: users and groups
 //! - `base`: what every built-in recipe starts from
 
@@ -13,6 +13,7 @@ mod builtin;
 pub(crate) mod busybox;
 mod catalogue;
 mod databases;
+mod uploaders;
 
 use std::path::{Path, PathBuf};
 

@@ -99,6 +99,7 @@ pub fn for_capability(capability: Capability) -> BTreeSet<Need> {
         | Capability::LoseUnsynced
         | Capability::DelayTraffic
         | Capability::FillVolumes
+        | Capability::DivertHosts
         | Capability::StopApi
         | Capability::StopControlPlane
         | Capability::NodeNetwork
