@@ -9,7 +9,7 @@ use clap::{Parser, Subcommand};
 
 use crate::{
     attempts, burst, client, confinement, dataset, handshake, idle, lifecycle, listener, nats_cli, node, output, probe,
-    request, self_test, stores, unsynced,
+    request, s3_gateway, self_test, stores, unsynced,
 };
 
 /// The agent's arguments, if this program was started as `PROGRAM agent …` or under the name of a tool that the agent
@@ -69,6 +69,8 @@ enum Command {
     Confinement,
     /// Try what the target container must be refused, and print what succeeded, as JSON.
     Attempts,
+    /// Let an S3 server answer for any endpoint, bucket and access key.
+    S3Gateway(s3_gateway::GatewayArgs),
     /// Write to a volume, watch the API, resolve a name and reach a Service.
     SelfTest(self_test::SelfTestArgs),
 }
@@ -77,7 +79,7 @@ impl Command {
     /// Whether the command runs until SIGTERM, rather than to completion.
     fn serves(&self) -> bool {
         match self {
-            Self::Listener(_) | Self::Client(_) | Self::Idle(_) | Self::Unsynced(_) => true,
+            Self::Listener(_) | Self::Client(_) | Self::Idle(_) | Self::Unsynced(_) | Self::S3Gateway(_) => true,
             Self::Node(command) => command.serves(),
             _ => false,
         }
@@ -117,6 +119,7 @@ async fn run(command: Command) -> Result<ExitCode> {
         Command::Request(args) => output::json(&request::send(&args).await?).map(|()| ExitCode::SUCCESS),
         Command::Burst(args) => output::json(&burst::burst(&args).await?).map(|()| ExitCode::SUCCESS),
         Command::Handshake(args) => output::json(&handshake::handshakes(&args).await?).map(|()| ExitCode::SUCCESS),
+        Command::S3Gateway(args) => s3_gateway::run(args).await.map(|()| ExitCode::SUCCESS),
         Command::SelfTest(args) => self_test::run(args).await.map(|()| ExitCode::SUCCESS),
         Command::Attempts => output::json(&attempts::try_all()?).map(|()| ExitCode::SUCCESS),
         Command::Confinement => output::json(&confinement::read(Path::new("/proc"))?).map(|()| ExitCode::SUCCESS),

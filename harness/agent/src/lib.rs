@@ -12,6 +12,7 @@
 //!   optional job queue and database migrations.
 //! - [`node`]: privileged operations on a node's pods, as long as the lease is renewed.
 //! - [`dataset`]: the files of backups and volumes.
+//! - `s3_gateway`: lets an S3 server answer for any endpoint and bucket.
 //! - [`unsynced`]: how much disks lose in a power cut.
 //! - [`websocket`], [`event_stream`], [`tls`], [`http_client`],
 //!   [`http_server`], [`lifecycle`], [`settings`], `output`: I/O code shared by these modules and by the
@@ -39,6 +40,7 @@ pub mod node;
 mod output;
 pub mod probe;
 pub mod request;
+mod s3_gateway;
 pub mod self_test;
 pub mod settings;
 pub mod stores;

@@ -1,5 +1,7 @@
 //! Client TLS from PEM files: the trusted CA and the client certificate.
 
+pub mod unverified;
+
 use std::io;
 use std::path::{Path, PathBuf};
 

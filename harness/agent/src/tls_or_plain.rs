@@ -51,6 +51,12 @@ impl TlsOrPlain {
         let config = ServerConfig::builder().with_no_client_auth().with_single_cert(vec![made.cert.der().clone()], key);
         let mut config = config.context("the certificate cannot be used")?;
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
+        Self::with_config(config, listener, last)
+    }
+
+    /// # Errors
+    /// The listener has no address.
+    pub fn with_config(config: ServerConfig, listener: TcpListener, last: LastClient) -> Result<Self> {
         let (accepted, ready) = mpsc::channel(1);
         let address = listener.local_addr()?;
         tokio::spawn(accept(listener, TlsAcceptor::from(Arc::new(config)), accepted, last));

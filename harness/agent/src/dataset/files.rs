@@ -1,6 +1,5 @@
 //! Lists the contents of a folder.
 
-use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use anyhow::{Context, Result};
@@ -8,8 +7,8 @@ use serde_json::{Value, json};
 
 use crate::output;
 
-/// Prints every entry below a folder: its relative path, whether it is a folder, its size, and when it last changed. A
-/// folder's size is the total of its files.
+/// Prints every entry below a folder: its relative path, whether it is a folder, and its size.
+/// A folder's size is the total of its files.
 pub fn list(folder: &Path) -> Result<()> {
     let mut entries = Vec::new();
     walk(folder, "", &mut entries)?;
@@ -30,7 +29,7 @@ fn walk(folder: &Path, below: &str, entries: &mut Vec<Value>) -> Result<u64> {
         let is_folder = metadata.is_dir();
         let size = if is_folder { walk(&entry.path(), &format!("{path}/"), entries)? } else { metadata.len() };
         total += size;
-        entries.push(json!({"path": path, "folder": is_folder, "size": size, "changed": metadata.ctime()}));
+        entries.push(json!({"path": path, "folder": is_folder, "size": size}));
     }
     Ok(total)
 }
@@ -46,9 +45,6 @@ mod tests {
         std::fs::write(folder.path().join("a/b"), "123").unwrap();
         let mut entries = Vec::new();
         walk(folder.path(), "", &mut entries).unwrap();
-        for entry in &mut entries {
-            assert!(entry.as_object_mut().unwrap().remove("changed").unwrap().as_i64() > Some(0));
-        }
         assert!(entries.contains(&json!({"path": "a/b", "folder": false, "size": 3})));
         assert!(entries.contains(&json!({"path": "a", "folder": true, "size": 3})));
     }

@@ -2,6 +2,7 @@
 //!
 //! - [`notes`]: marker files that pods write for each other
 //! - [`files`]: folder listings; [`cut`]: damaging files; [`room`]: volume capacity
+//! - [`transfer`]: files on their way to and from the harness
 //! - [`bytes`]: deterministic content derived from names
 
 pub(crate) mod bytes;
@@ -9,6 +10,7 @@ mod cut;
 mod files;
 mod notes;
 mod room;
+mod transfer;
 
 use anyhow::Result;
 use clap::Subcommand;
@@ -27,6 +29,15 @@ pub enum DatasetCommand {
         #[arg(long, default_value_t)]
         damage: Damage,
     },
+    /// Print the new files of a folder, as a compressed archive in Base64.
+    Pack {
+        folder: PathBuf,
+        /// In seconds since 1970.
+        #[arg(long)]
+        since: u64,
+    },
+    /// Read such an archive from stdin, and write its files into a folder.
+    Unpack { folder: PathBuf },
     /// Repair a damaged file.
     Mend { root: PathBuf, path: PathBuf },
     /// Print the size and digest of the file that `cut` would damage.
@@ -54,6 +65,8 @@ pub async fn run(command: DatasetCommand) -> Result<()> {
     match command {
         DatasetCommand::Files { folder } => files::list(&folder),
         DatasetCommand::Cut { root, path, damage } => cut::cut(&root, &path, damage),
+        DatasetCommand::Pack { folder, since } => transfer::pack(&folder, since),
+        DatasetCommand::Unpack { folder } => transfer::unpack(&folder),
         DatasetCommand::Mend { root, path } => cut::restore(&root, &path),
         DatasetCommand::Digest { root, path } => cut::digest(&root, &path),
         DatasetCommand::Measure { folder, at_most } => room::measure(&folder, at_most),

@@ -29,7 +29,10 @@ pub async fn save(client: &Client, stream: &str, folder: &Path, no_consumers: bo
     let chunks = client.subscribe(inbox.clone()).await.context("subscribing to the snapshot's chunks failed")?;
     let request = json!({"deliver_subject": inbox, "no_consumers": no_consumers, "chunk_size": CHUNK});
     let subject = format!("$JS.API.STREAM.SNAPSHOT.{stream}");
-    let asked = tokio::time::timeout(timeout, client.request(subject, request.to_string().into())).await;
+    let asked = tokio::select! {
+        asked = tokio::time::timeout(timeout, client.request(subject, request.to_string().into())) => asked,
+        Some(reason) = absence(client, stream) => bail!("stream {stream} cannot be saved: {reason}"),
+    };
     let answer = asked
         .with_context(|| format!("JetStream gave no answer about stream {stream} within {timeout:?}"))?
         .with_context(|| format!("the snapshot request for stream {stream} failed"))?;
@@ -45,6 +48,13 @@ pub async fn save(client: &Client, stream: &str, folder: &Path, no_consumers: bo
     std::fs::write(&path, text).with_context(|| format!("{} could not be written", path.display()))?;
     let messages = &meta.state["messages"];
     output::line(format_args!("saved stream {stream}: {messages} messages, {bytes} bytes compressed"))
+}
+
+/// The server's words if there is no such stream. In a cluster, nobody answers a request for its snapshot.
+async fn absence(client: &Client, stream: &str) -> Option<String> {
+    let answer = client.request(format!("$JS.API.STREAM.INFO.{stream}"), "".into()).await.ok()?;
+    let parsed: serde_json::Value = serde_json::from_slice(&answer.payload).ok()?;
+    refusal(&answer.payload).filter(|_| parsed["error"]["code"] == 404)
 }
 
 async fn receive(client: &Client, mut chunks: Subscriber, path: &Path, timeout: Duration) -> Result<usize> {

@@ -2,14 +2,18 @@
 //!
 //! Each has a client (`agent client PROTOCOL`), and commands that print JSON (`agent store PROTOCOL COMMAND`).
 //! `fill`, `dump`, `wipe` and `probe` are those of the test dataset. Servers and credentials come from the variables
-//! that the store's own clients use.
+//! that the store's own clients use, or from [`login`].
+//! `seed` and `contents` are `fill` and `dump` for a backup of which nothing says what it holds.
 
 pub mod etcd;
+pub mod login;
 pub mod mysql;
 pub mod nats;
 pub mod postgres;
 pub mod redis;
+mod trial;
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use anyhow::{Result, bail};
@@ -17,7 +21,7 @@ use clap::Subcommand;
 
 use crate::client::{Client, Config};
 
-/// Each module has a `Client`, a `Command` and a function that runs it.
+/// Each module has a `Client`, a `LoginTrial`, a `Command` and a function that runs it.
 macro_rules! protocols {
     ($($variant:ident: $module:ident,)*) => {
         pub(crate) const PROTOCOLS: &[&str] = &[$(stringify!($module)),*];
@@ -25,11 +29,17 @@ macro_rules! protocols {
         #[derive(Subcommand)]
         pub(crate) enum Command {
             $(#[command(subcommand)] $variant($module::Command),)*
+            /// Try the logins of the input on a server, and print those with the most rights.
+            Login { protocol: String, server: SocketAddr },
         }
 
         pub(crate) async fn run(command: Command) -> Result<()> {
             match command {
                 $(Command::$variant(command) => $module::run(command).await,)*
+                Command::Login { protocol, server } => match protocol.as_str() {
+                    $(stringify!($module) => trial::run(&$module::LoginTrial, server).await,)*
+                    _ => bail!("no protocol is called {protocol}"),
+                },
             }
         }
 

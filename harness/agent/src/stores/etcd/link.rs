@@ -1,21 +1,28 @@
 //! An etcd client that uses each member's JSON gRPC gateway. Each request goes to one member, so that the responding
 //! member is known.
 
+use std::collections::HashMap;
 use std::error::Error;
 use std::fmt::{self, Display, Formatter};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use futures::future::join_all;
+use gauntlet_core::login::Login;
+use gauntlet_core::manifests::list;
 use reqwest::Client;
+use reqwest::header::AUTHORIZATION;
 use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
 
 use crate::http_client;
-use crate::settings::required;
+use crate::settings::{env, required};
+use crate::stores::login;
+use crate::tls::TlsFiles;
 
 /// Number of keys per response.
 const PAGE: usize = 1000;
@@ -70,6 +77,11 @@ struct Header {
 }
 
 #[derive(Deserialize)]
+struct Authenticated {
+    token: String,
+}
+
+#[derive(Deserialize)]
 struct Done {
     header: Header,
 }
@@ -121,11 +133,16 @@ impl Pair {
 }
 
 /// A client of all members.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct EtcdLink {
     http: Client,
     /// `http://HOST:PORT` of each member.
     endpoints: Vec<String>,
+    /// Replaces that of the endpoints.
+    scheme: &'static str,
+    login: Login,
+    /// By endpoint.
+    tokens: Arc<Mutex<HashMap<String, String>>>,
 }
 
 impl EtcdLink {
@@ -140,14 +157,71 @@ impl EtcdLink {
             endpoints.iter().all(|it| it.starts_with("http://")),
             "ETCD_ENDPOINTS must be URLs such as http://etcd-0:2379"
         );
-        let http = http_client::plain(|builder| builder.timeout(timeout))?;
-        Ok(Self { http, endpoints })
+        let mut login = login::client()?;
+        login.password = login.password.or_else(|| env("ETCD_ROOT_PASSWORD"));
+        Self::new(endpoints, login, timeout)
     }
 
-    /// Sends a request to one member. The index wraps around.
+    /// Uses TLS if the login or the variables `ETCD_TLS_*` say so.
+    pub(super) fn new(endpoints: Vec<String>, login: Login, timeout: Duration) -> Result<Self> {
+        let tls = login::tls(&login, TlsFiles::from_env("ETCD", env)?.as_ref())?;
+        let http = http_client::plain(|builder| match tls.clone() {
+            Some(tls) => builder.timeout(timeout).tls_backend_preconfigured(tls),
+            None => builder.timeout(timeout),
+        })?;
+        let scheme = if tls.is_some() { "https" } else { "http" };
+        Ok(Self { http, endpoints, scheme, login, tokens: Arc::default() })
+    }
+
+    fn endpoint(&self, member: usize) -> String {
+        self.endpoints[member % self.endpoints.len()].replacen("http", self.scheme, 1)
+    }
+
+    /// Asks a member what anybody may ask.
+    pub(super) async fn reach(&self, member: usize) -> Result<()> {
+        self.http.get(format!("{}/version", self.endpoint(member))).send().await?.error_for_status()?;
+        Ok(())
+    }
+
+    fn tokens(&self) -> MutexGuard<'_, HashMap<String, String>> {
+        self.tokens.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The token that a member gives for the password, if there is one.
+    pub(super) async fn token(&self, member: usize) -> Result<Option<String>, Failure> {
+        let known = self.tokens().get(&self.endpoint(member)).cloned();
+        let Some(password) = self.login.password.as_ref().filter(|_| known.is_none()) else { return Ok(known) };
+        let login = json!({"name": self.login.user.as_deref().unwrap_or("root"), "password": password});
+        let answer = self.send(member, "auth/authenticate", &login, None).await;
+        let Authenticated { token } = answer.map_err(|why| Failure::Refused(format!("cannot log in: {why}")))?;
+        self.tokens().insert(self.endpoint(member), token.clone());
+        Ok(Some(token))
+    }
+
+    /// Sends a request to one member. The index wraps around. Members forget tokens, so a request that is refused for
+    /// its token is sent with a new one, as etcd's own client does.
     async fn post<T: DeserializeOwned>(&self, member: usize, path: &str, body: &Value) -> Result<T, Failure> {
-        let endpoint = &self.endpoints[member % self.endpoints.len()];
-        let sent = self.http.post(format!("{endpoint}/v3/{path}")).json(body).send().await;
+        match self.send(member, path, body, self.token(member).await?).await {
+            Err(Failure::Refused(why)) if why.contains("invalid auth token") => {}
+            answer => return answer,
+        }
+        self.tokens().remove(&self.endpoint(member));
+        self.send(member, path, body, self.token(member).await?).await
+    }
+
+    async fn send<T: DeserializeOwned>(
+        &self,
+        member: usize,
+        path: &str,
+        body: &Value,
+        token: Option<String>,
+    ) -> Result<T, Failure> {
+        let endpoint = self.endpoint(member);
+        let mut request = self.http.post(format!("{endpoint}/v3/{path}")).json(body);
+        if let Some(token) = token {
+            request = request.header(AUTHORIZATION, token);
+        }
+        let sent = request.send().await;
         let answer = sent.map_err(|error| match error.is_connect() {
             true => Failure::Refused(error_chain(error)),
             false => Failure::Unknown(error_chain(error)),
@@ -277,6 +351,15 @@ impl EtcdLink {
         });
         json!({"members": join_all(members).await})
     }
+}
+
+/// The members that the one at `HOST:PORT` knows. One that has never started has no URL for clients.
+pub(super) async fn describe(address: &str) -> Result<Value> {
+    let link = EtcdLink { endpoints: vec![format!("http://{address}")], ..EtcdLink::from_env(Duration::from_secs(5))? };
+    let known: Value = link.post(0, "cluster/member/list", &json!({})).await?;
+    let peers: Vec<&Value> = list(&known, "members").flat_map(|member| list(member, "peerURLs")).collect();
+    let started = list(&known, "members").filter(|member| member["clientURLs"][0].is_string());
+    Ok(json!({"peers": peers, "members": started.count()}))
 }
 
 fn put_body(key: &str, value: &[u8]) -> Value {

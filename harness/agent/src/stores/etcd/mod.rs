@@ -3,25 +3,33 @@
 mod client;
 mod dataset;
 pub mod link;
+mod rights;
 
 use anyhow::Result;
 use clap::Subcommand;
 
+use crate::output;
+
 pub(super) use client::EtcdClient as Client;
+pub(super) use rights::LoginTrial;
 
 #[derive(Subcommand)]
 pub enum Command {
     /// Write the test dataset, replacing that of the previous cycle.
+    #[command(alias = "seed")]
     Fill {
         #[arg(long)]
         cycle: u32,
     },
     /// Print the dataset's keys with their value digests and revisions.
+    #[command(alias = "contents")]
     Dump,
     /// Delete all keys.
     Wipe,
     /// Check that a key can be written and deleted.
     Probe,
+    /// Print what the server at `HOST:PORT` says of itself and its peers.
+    Describe { address: String },
 }
 
 pub(super) async fn run(command: Command) -> Result<()> {
@@ -29,6 +37,7 @@ pub(super) async fn run(command: Command) -> Result<()> {
         Command::Fill { cycle } => dataset::fill(cycle).await,
         Command::Dump => dataset::dump().await,
         Command::Wipe => dataset::wipe().await,
+        Command::Describe { address } => output::json(&link::describe(&address).await?),
         Command::Probe => dataset::probe().await,
     }
 }

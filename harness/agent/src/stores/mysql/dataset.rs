@@ -23,7 +23,7 @@ const REACHED_WITHIN: Duration = Duration::from_secs(30);
 const ROWS: u32 = 200;
 
 /// The session has fixed formats regardless of the server's settings, and may drop tables in any order.
-async fn connect() -> Result<Conn> {
+pub async fn connect() -> Result<Conn> {
     let server = Server::from_env(CONNECTS_WITHIN)?;
     let mut connection =
         lifecycle::retry_until_reached("MySQL", REACHED_WITHIN, &CancellationToken::new(), || server.connect()).await?;
@@ -32,13 +32,13 @@ async fn connect() -> Result<Conn> {
 }
 
 /// The name of each table and view of the database, with whether it is a view.
-async fn tables(connection: &mut Conn) -> Result<Vec<(String, bool)>> {
+pub async fn tables(connection: &mut Conn) -> Result<Vec<(String, bool)>> {
     let select =
         "SELECT table_name, table_type = 'VIEW' FROM information_schema.tables WHERE table_schema = DATABASE()";
     Ok(connection.query(select).await?)
 }
 
-fn quoted(name: &str) -> String {
+pub fn quoted(name: &str) -> String {
     format!("`{}`", name.replace('`', "``"))
 }
 
@@ -52,8 +52,12 @@ async fn drop_all(connection: &mut Conn, prefix: &str) -> Result<()> {
 
 /// Replaces the previous cycle's data with this cycle's.
 pub async fn fill(cycle: u32) -> Result<()> {
-    let mut connection = connect().await?;
-    drop_all(&mut connection, OWN).await?;
+    fill_database(&mut connect().await?, cycle).await
+}
+
+/// As [`fill`], in the connection's current database.
+pub async fn fill_database(connection: &mut Conn, cycle: u32) -> Result<()> {
+    drop_all(connection, OWN).await?;
     for statement in statements(cycle) {
         connection.query_drop(statement).await.context("the test dataset cannot be written")?;
     }
@@ -98,7 +102,7 @@ pub async fn dump(everything: bool) -> Result<()> {
 }
 
 /// The digests of a table's definition and rows.
-async fn read(connection: &mut Conn, table: &str) -> Result<(String, Contents)> {
+pub async fn read(connection: &mut Conn, table: &str) -> Result<(String, Contents)> {
     let shown: Option<(String, String)> =
         connection.query_first(format!("SHOW CREATE TABLE {}", quoted(table))).await?;
     let (_, definition) = shown.context("it has no definition")?;

@@ -3,10 +3,13 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use mysql_async::{Conn, Opts, OptsBuilder};
+use gauntlet_core::login::{Login, Tls};
+use mysql_async::{ClientIdentity, Conn, Opts, OptsBuilder, SslOpts};
 use tokio::time::timeout;
 
 use crate::settings::{env, required};
+use crate::stores::login;
+use crate::tls::TlsFiles;
 
 pub struct Server {
     options: Opts,
@@ -18,16 +21,34 @@ impl Server {
     /// A variable other than the password is not set, or the port is invalid.
     pub fn from_env(connects_within: Duration) -> Result<Self> {
         let port = required("MYSQL_TCP_PORT")?;
+        let port = port.parse().with_context(|| format!("MYSQL_TCP_PORT is {port:?}, which is not a port"))?;
+        let mut login = login::client()?;
+        login.user.get_or_insert(required("MYSQL_USER")?);
+        login.database.get_or_insert(required("MYSQL_DATABASE")?);
+        login.password = login.password.or_else(|| env("MYSQL_PWD"));
+        Self::new(required("MYSQL_HOST")?, port, login, connects_within)
+    }
+
+    /// # Errors
+    /// The variables `MYSQL_TLS_*` are incomplete.
+    pub fn new(host: String, port: u16, login: Login, connects_within: Duration) -> Result<Self> {
+        let of_files = TlsFiles::from_env("MYSQL", env)?.map(verified);
         let options = OptsBuilder::default()
-            .ip_or_hostname(required("MYSQL_HOST")?)
-            .tcp_port(port.parse().with_context(|| format!("MYSQL_TCP_PORT is {port:?}, which is not a port"))?)
-            .user(Some(required("MYSQL_USER")?))
-            .pass(env("MYSQL_PWD"))
-            .db_name(Some(required("MYSQL_DATABASE")?))
+            .ip_or_hostname(host)
+            .tcp_port(port)
+            .user(login.user)
+            .pass(login.password)
+            .db_name(login.database)
+            .ssl_opts(login.tls.map(unverified).or(of_files))
             .prefer_socket(false)
             // A server may be configured otherwise, and would then acknowledge statements that are never committed.
             .init(vec!["SET autocommit = 1"]);
         Ok(Self { options: options.into(), connects_within })
+    }
+
+    /// Another server, with the same login.
+    pub fn at(self, host: &str, port: u16) -> Self {
+        Self { options: OptsBuilder::from_opts(self.options).ip_or_hostname(host).tcp_port(port).into(), ..self }
     }
 
     /// # Errors
@@ -37,4 +58,16 @@ impl Server {
             .await
             .context("the server does not answer")??)
     }
+}
+
+fn verified(files: TlsFiles) -> SslOpts {
+    let identity = files.identity.map(|(certificate, key)| ClientIdentity::new(certificate.into(), key.into()));
+    let trusting = SslOpts::default().with_disable_built_in_roots(true).with_root_certs(vec![files.ca.into()]);
+    trusting.with_client_identity(identity)
+}
+
+fn unverified(tls: Tls) -> SslOpts {
+    let identity =
+        tls.identity.map(|it| ClientIdentity::new(it.certificate.into_bytes().into(), it.key.into_bytes().into()));
+    SslOpts::default().with_danger_accept_invalid_certs(true).with_client_identity(identity)
 }

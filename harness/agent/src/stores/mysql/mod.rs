@@ -1,13 +1,19 @@
 //! The client of MySQL and MariaDB, and its test dataset.
 
 mod client;
+mod contents;
 mod dataset;
 mod link;
+mod rights;
+mod role;
 
 use anyhow::Result;
 use clap::Subcommand;
 
+use crate::output;
+
 pub(super) use client::MysqlClient as Client;
+pub(super) use rights::LoginTrial;
 
 #[derive(Subcommand)]
 pub enum Command {
@@ -26,13 +32,25 @@ pub enum Command {
     Wipe,
     /// Check that a table can be created and accepts a row.
     Probe,
+    /// Print what the server at `HOST:PORT` says of itself and its peers.
+    Describe { address: String },
+    /// Write the test dataset to every database, each with a cycle of its own from this one on.
+    Seed {
+        #[arg(long)]
+        cycle: u32,
+    },
+    /// Print digests of the tables of every database.
+    Contents,
 }
 
 pub(super) async fn run(command: Command) -> Result<()> {
     match command {
         Command::Fill { cycle } => dataset::fill(cycle).await,
         Command::Dump { everything } => dataset::dump(everything).await,
+        Command::Seed { cycle } => contents::seed(cycle).await,
+        Command::Contents => contents::print().await,
         Command::Wipe => dataset::wipe().await,
+        Command::Describe { address } => output::json(&role::describe(&address).await?),
         Command::Probe => dataset::probe().await,
     }
 }

@@ -17,6 +17,7 @@ use crate::dataset::bytes;
 use crate::lifecycle;
 use crate::output;
 use crate::settings::env;
+use crate::stores::login::prefixed;
 use crate::stores::nats::link::{NatsSettings, stored};
 
 /// Messages of a cycle in each stream.
@@ -53,15 +54,21 @@ pub async fn fill(streams: &[String], cycle: u32) -> Result<()> {
     let mut written = Vec::new();
     for name in streams {
         let stream = js.get_stream(name).await.with_context(|| format!("stream {name} does not answer"))?;
-        let subject = stream.cached_info().config.subjects.first().context("the stream has no subject")?;
-        let subject = concrete(subject);
-        for number in 0..EACH {
-            publish(&js, name, &subject, cycle, number).await?;
-        }
-        consume(&stream).await.with_context(|| format!("consumers of {name}"))?;
+        let subject = fill_stream(&js, &stream, cycle).await?;
         written.push(json!({"stream": name, "subject": subject, "messages": EACH}));
     }
     output::json(&written)
+}
+
+/// Returns the subject of the messages.
+pub async fn fill_stream(js: &jetstream::Context, stream: &Stream, cycle: u32) -> Result<String> {
+    let config = &stream.cached_info().config;
+    let subject = concrete(config.subjects.first().context("the stream has no subject")?);
+    for number in 0..EACH {
+        publish(js, &config.name, &subject, cycle, number).await?;
+    }
+    consume(stream).await.with_context(|| format!("consumers of {}", config.name))?;
+    Ok(subject)
 }
 
 /// A subject that matches a stream's pattern.
@@ -150,9 +157,10 @@ pub fn is_missing(kind: &GetStreamErrorKind) -> bool {
 pub async fn probe() -> Result<()> {
     let (settings, js) = connect().await?;
     let name = "GAUNTLET_PROBE";
-    let made = js.get_or_create_stream(settings.stream(name, "gauntlet.probe")).await;
+    let subject = prefixed("gauntlet.probe")?;
+    let made = js.get_or_create_stream(settings.stream(name, &subject)).await;
     made.context("the stream cannot be created")?;
-    let sent = js.publish("gauntlet.probe", "probe".into()).await.context("a message cannot be published")?;
+    let sent = js.publish(subject, "probe".into()).await.context("a message cannot be published")?;
     stored(sent.await.context("the message was not acknowledged")?)?;
     js.delete_stream(name).await.context("the stream cannot be deleted")?;
     output::line(format_args!("a stream with {} replicas accepts messages", settings.replicas))

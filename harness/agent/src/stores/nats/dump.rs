@@ -21,7 +21,8 @@ pub async fn dump(streams: &[String]) -> Result<()> {
     for name in streams {
         match js.get_stream(name).await {
             Ok(stream) => {
-                let read = read(&stream).await.with_context(|| format!("stream {name} cannot be read"))?;
+                let read = read(&stream, usize::MAX).await;
+                let read = read.with_context(|| format!("stream {name} cannot be read"))?;
                 dump.streams.insert(name.clone(), read);
             }
             Err(error) if is_missing(&error.kind()) => {}
@@ -31,9 +32,10 @@ pub async fn dump(streams: &[String]) -> Result<()> {
     output::json(&Snapshot::Streams(dump))
 }
 
-async fn read(stream: &Stream) -> Result<streams::Stream> {
+/// Reads the first `at_most` sequences.
+pub async fn read(stream: &Stream, at_most: usize) -> Result<streams::Stream> {
     let info = stream.cached_info();
-    let sequences = info.state.first_sequence..=info.state.last_sequence;
+    let sequences = (info.state.first_sequence.max(1)..=info.state.last_sequence).take(at_most);
     let messages = stream::iter(sequences).map(|at| message(stream, at)).buffered(CONCURRENCY);
     let found: Vec<Option<(u64, Message)>> = messages.try_collect().await?;
     let mut read = streams::Stream {

@@ -8,8 +8,10 @@ use anyhow::{Context, Result, ensure};
 use async_nats::jetstream::publish::PublishAck;
 use async_nats::jetstream::stream::{Config, DiscardPolicy, RetentionPolicy, StorageType};
 use async_nats::{Client, ConnectOptions, Event, ReconnectToServer, Server, ServerAddr, ServerInfo};
+use gauntlet_core::login::{Login, is_nkey_seed};
 
 use crate::settings::env;
+use crate::stores::login;
 use crate::tls::TlsFiles;
 
 /// Rejects an acknowledgement with sequence 0: an earlier message with the same id is in flight and may never be
@@ -57,12 +59,9 @@ impl NatsSettings {
     /// # Errors
     /// The settings are invalid, or no server responds.
     pub async fn connect(&self, name: &str) -> Result<Client> {
-        let login = match ["USER", "PASSWORD", "TOKEN"].map(|part| env(&format!("GAUNTLET_NATS_{part}"))) {
-            [_, _, Some(token)] => ConnectOptions::with_token(token),
-            [Some(user), Some(password), _] => ConnectOptions::with_user_and_password(user, password),
-            _ => ConnectOptions::new(),
-        };
-        self.connect_with(name, login).await
+        let mut login = login::client()?;
+        login.password = login.password.or_else(|| env("GAUNTLET_NATS_PASSWORD"));
+        self.connect_with(name, options(&login)?).await
     }
 
     /// As [`Self::connect`], with the credentials that `login` has.
@@ -117,6 +116,28 @@ impl NatsSettings {
             ..Config::default()
         }
     }
+}
+
+/// The options with which a client presents a login.
+pub(super) fn options(login: &Login) -> Result<ConnectOptions> {
+    let mut options = match login.clone() {
+        Login { password: Some(file), .. } if file.contains("BEGIN NATS USER JWT") => {
+            ConnectOptions::with_credentials(&file).with_context(|| format!("{} has no credentials", login.origin))?
+        }
+        Login { password: Some(seed), .. } if is_nkey_seed(&seed) => ConnectOptions::with_nkey(seed),
+        Login { user: Some(user), password, .. } => {
+            ConnectOptions::with_user_and_password(user, password.unwrap_or_default())
+        }
+        Login { password: Some(token), .. } => ConnectOptions::with_token(token),
+        _ => ConnectOptions::new(),
+    };
+    if let Some(inbox) = &login.inbox {
+        options = options.custom_inbox_prefix(inbox);
+    }
+    if let Some(config) = login::tls(login, None)? {
+        options = options.require_tls(true).tls_client_config(config);
+    }
+    Ok(if login.tls.as_ref().is_some_and(|tls| tls.is_first) { options.tls_first() } else { options })
 }
 
 /// Chooses the server to reconnect to: the one after the last one tried. This skips the server that was just lost,

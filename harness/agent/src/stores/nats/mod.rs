@@ -2,15 +2,21 @@
 
 mod client;
 mod consumer;
+mod contents;
 mod dataset;
 mod dump;
 pub mod link;
 mod peers;
+mod rights;
+mod supply;
 
 use anyhow::Result;
 use clap::Subcommand;
 
+use crate::output;
+
 pub(super) use client::NatsClient as Client;
+pub(super) use rights::LoginTrial;
 
 #[derive(Subcommand)]
 pub enum Command {
@@ -33,13 +39,32 @@ pub enum Command {
     },
     /// Check that a replicated stream can be created and accepts a message.
     Probe,
+    /// Print what the server at `HOST:PORT` says of itself and its peers.
+    Describe { address: String },
+    /// Write the test dataset to a stream of its own, and to those that nobody consumes.
+    Seed {
+        #[arg(long)]
+        cycle: u32,
+    },
+    /// Print digests of all streams on disk.
+    Contents,
+    /// Create the missing streams that were asked for since the last call, and print their names.
+    Supply {
+        /// Go on recording requests even if none was created.
+        #[arg(long)]
+        begin: bool,
+    },
 }
 
 pub(super) async fn run(command: Command) -> Result<()> {
     match command {
         Command::Fill { stream, cycle } => dataset::fill(&stream, cycle).await,
         Command::Dump { stream } => dump::dump(&stream).await,
+        Command::Seed { cycle } => contents::seed(cycle).await,
+        Command::Contents => contents::print().await,
+        Command::Supply { begin } => supply::supply(begin).await,
         Command::Wipe { stream } => dataset::wipe(&stream).await,
+        Command::Describe { address } => output::json(&peers::describe(&address).await?),
         Command::Probe => dataset::probe().await,
     }
 }

@@ -12,8 +12,10 @@ use futures::future::join_all;
 use futures::{StreamExt, TryStreamExt};
 use serde_json::{Value, json};
 
-use crate::stores::nats::link::NatsSettings;
-use crate::tls;
+use crate::settings::env;
+use crate::stores::login;
+use crate::stores::nats::link::{NatsSettings, options};
+use crate::tls::{self, unverified};
 
 /// Timeout for connecting to a member and reading its name.
 const NAMED_WITHIN: Duration = Duration::from_secs(5);
@@ -31,6 +33,21 @@ pub async fn query(settings: &NatsSettings, js: &jetstream::Context) -> Result<V
     }))
     .await;
     Ok(json!({"servers": servers, "streams": streams}))
+}
+
+/// What the server at `HOST:PORT` tells a client, and the names in its certificate if its own is not among them.
+pub async fn describe(address: &str) -> Result<Value> {
+    let one = NatsSettings { servers: vec![format!("nats://{address}")], ..NatsSettings::from_env(env)? };
+    let info = one.connect("gauntlet-peers").await?.server_info();
+    let mut answer = json!({"peers": info.connect_urls, "has_jetstream": info.jetstream, "cluster": info.cluster});
+    let login = login::client()?;
+    if let Some(settings) = &login.tls {
+        let checking = options(&login)?.tls_client_config(unverified::with_name_check(settings)?);
+        let refusal = one.connect_with("gauntlet-peers", checking).await.err();
+        answer["is_named"] = refusal.is_none().into();
+        answer["other_names"] = json!(refusal.as_ref().and_then(tls::other_names));
+    }
+    Ok(answer)
 }
 
 async fn member(settings: &NatsSettings, server: &str) -> Value {

@@ -20,7 +20,7 @@ findings! {
         => format!("{file} was not archived within {}; the last archived file is {last:?}", seconds(*after_us));
 }
 
-const CONNECTS_WITHIN: Duration = Duration::from_secs(5);
+pub const CONNECTS_WITHIN: Duration = Duration::from_secs(5);
 
 /// Time for NetworkPolicies to admit a new pod, and for a restored server to start.
 const REACHED_WITHIN: Duration = Duration::from_secs(30);
@@ -64,7 +64,7 @@ pub async fn fill(cycle: u32) -> Result<()> {
 }
 
 /// The SQL that writes a cycle's data in one transaction.
-fn fill_sql(cycle: u32) -> String {
+pub fn fill_sql(cycle: u32) -> String {
     format!(
         "BEGIN;
         DROP SCHEMA IF EXISTS {OWN} CASCADE;

@@ -15,8 +15,9 @@ use crate::stores::postgres::link::with_cause;
 const RELATIONS: &str = include_str!("relations.sql");
 
 /// One snapshot for all tables, with fixed output formats regardless of the database's settings.
-const BEGIN: &str = "SET datestyle = ISO; SET intervalstyle = postgres; SET timezone = 'UTC'; SET bytea_output = hex; \
-    SET extra_float_digits = 1; SET search_path = pg_catalog; BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
+pub const BEGIN: &str = "SET datestyle = ISO; SET intervalstyle = postgres; SET timezone = 'UTC'; \
+    SET bytea_output = hex; SET extra_float_digits = 1; SET search_path = pg_catalog; \
+    BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
 
 /// Prints the digests of the dataset's relations, or of all relations if `everything` is set.
 pub async fn dump(everything: bool) -> Result<()> {
@@ -41,7 +42,7 @@ pub async fn dump(everything: bool) -> Result<()> {
 }
 
 /// `path` is a quoted SQL identifier.
-async fn contents(client: &Client, kind: &str, path: &str) -> Result<Contents> {
+pub async fn contents(client: &Client, kind: &str, path: &str) -> Result<Contents> {
     let statement = match kind {
         "S" => format!(
             "SELECT CASE WHEN seqincrement < 0 THEN -last_value ELSE last_value END, is_called

@@ -3,9 +3,13 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use gauntlet_core::login::Login;
+use tokio_postgres::config::SslMode;
 use tokio_postgres::{Client, Config, NoTls};
 
+use super::tls::Rustls;
 use crate::settings::{env, required};
+use crate::stores::login;
 
 /// Takes the server from `PGHOST`, `PGPORT`, `PGUSER`, `PGPASSWORD` and `PGDATABASE`.
 ///
@@ -21,7 +25,26 @@ pub fn settings(connect_timeout: Duration) -> Result<Config> {
     if let Some(password) = env("PGPASSWORD") {
         config.password(password);
     }
-    Ok(config)
+    if env("PG_TLS_CA").is_some() {
+        config.ssl_mode(SslMode::Require);
+    }
+    Ok(with_login(config, &login::client()?))
+}
+
+pub(super) fn with_login(mut config: Config, login: &Login) -> Config {
+    if let Some(user) = &login.user {
+        config.user(user);
+    }
+    if let Some(password) = &login.password {
+        config.password(password);
+    }
+    if let Some(database) = &login.database {
+        config.dbname(database);
+    }
+    if login.tls.is_some() {
+        config.ssl_mode(SslMode::Require);
+    }
+    config
 }
 
 /// The server of a system's own database. `place` is the name of the variable that has its URL,
@@ -53,6 +76,16 @@ fn filled(url: &str, value_of: impl Fn(&str) -> Result<String>) -> Result<String
 /// # Errors
 /// The server cannot be reached, or refuses.
 pub async fn connect(config: &Config) -> Result<Client, tokio_postgres::Error> {
+    connect_with(config, Rustls(None)).await
+}
+
+/// Uses TLS only where the configuration requires it.
+pub(super) async fn connect_with(config: &Config, tls: Rustls) -> Result<Client, tokio_postgres::Error> {
+    if config.get_ssl_mode() == SslMode::Require {
+        let (client, connection) = config.connect(tls).await?;
+        tokio::spawn(connection);
+        return Ok(client);
+    }
     let (client, connection) = config.connect(NoTls).await?;
     // The task ends when the client is dropped. Its errors surface through the client.
     tokio::spawn(connection);

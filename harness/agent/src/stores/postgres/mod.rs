@@ -2,9 +2,12 @@
 
 mod client;
 mod connections;
+mod contents;
 mod dataset;
 mod dump;
 pub mod link;
+mod rights;
+mod tls;
 
 use crate::output;
 use anyhow::Result;
@@ -12,6 +15,7 @@ use clap::Subcommand;
 use std::time::Duration;
 
 pub(super) use client::PostgresClient as Client;
+pub(super) use rights::LoginTrial;
 
 #[derive(Subcommand)]
 pub enum Command {
@@ -30,6 +34,13 @@ pub enum Command {
     Wipe,
     /// Check that a table can be created and accepts a row.
     Probe,
+    /// Write the test dataset to every database, each with a cycle of its own from this one on.
+    Seed {
+        #[arg(long)]
+        cycle: u32,
+    },
+    /// Print digests of the tables of every database.
+    Contents,
     /// Print the server's current time, once the write-ahead log up to that time is archived.
     Moment {
         #[arg(long)]
@@ -46,6 +57,8 @@ pub(super) async fn run(command: Command) -> Result<()> {
     match command {
         Command::Fill { cycle } => dataset::fill(cycle).await,
         Command::Dump { everything } => dump::dump(everything).await,
+        Command::Seed { cycle } => contents::seed(cycle).await,
+        Command::Contents => contents::print().await,
         Command::Wipe => dataset::wipe().await,
         Command::Probe => dataset::probe().await,
         Command::Moment { within_seconds } => dataset::moment(Duration::from_secs(within_seconds)).await,

@@ -63,8 +63,9 @@ impl RedisClient {
     /// # Errors
     /// The settings are invalid.
     pub fn new(config: &Config) -> Result<Self> {
-        let own: RedisConfig = config.store()?;
+        let mut own: RedisConfig = config.store()?;
         let settings = RedisSettings::from_env(env)?;
+        own.prefix.insert_str(0, &settings.logins.client.prefix);
         ensure!(
             own.wait_ms < config.op_timeout_ms,
             "store.wait_ms ({}) must be below op_timeout_ms ({}), or every WAIT that is not met times out",

@@ -103,7 +103,7 @@ async fn node_view(router: &Router, address: &str) -> NodeView {
 }
 
 async fn query_node(router: &Router, address: &str) -> Result<NodeView> {
-    let mut connection = router.connect(address).await?;
+    let mut connection = router.inspect(address).await?;
     let mut pipeline = redis::pipe();
     pipeline.cmd("INFO").arg("replication").cmd("CLUSTER").arg("INFO").cmd("CLUSTER").arg("NODES");
     pipeline.cmd("CONFIG").arg("GET").arg("cluster-node-timeout");
@@ -163,8 +163,8 @@ async fn write_view(router: &Router, range: Range) -> WriteView {
 }
 
 pub(super) async fn write(router: &Router, range: &Range) -> Result<()> {
-    let key =
-        key_within(range).with_context(|| format!("no key was found for slots {} to {}", range.from, range.to))?;
+    let key = key_within(router.prefix(), range)
+        .with_context(|| format!("no key was found for slots {} to {}", range.from, range.to))?;
     let mut connection = router.connect(&range.owner).await?;
     let mut set = redis::cmd("SET");
     set.arg(key).arg("1").arg("EX").arg(60);
@@ -174,9 +174,9 @@ pub(super) async fn write(router: &Router, range: &Range) -> Result<()> {
 }
 
 /// Finds a key in the slot range. For a single slot this takes about 16384 attempts.
-fn key_within(range: &Range) -> Option<String> {
+pub(super) fn key_within(allowed: &str, range: &Range) -> Option<String> {
     (0..1_000_000)
-        .map(|number| format!("{PREFIX}:{number}"))
+        .map(|number| format!("{allowed}{PREFIX}:{number}"))
         .find(|key| (range.from..=range.to).contains(&slot_of(key)))
 }
 
@@ -207,6 +207,6 @@ mod tests {
     #[test]
     fn every_slot_has_a_key() {
         let range = Range { from: 0, to: 0, owner: String::new() };
-        assert_eq!(slot_of(&key_within(&range).unwrap()), 0);
+        assert_eq!(slot_of(&key_within("", &range).unwrap()), 0);
     }
 }

@@ -62,9 +62,13 @@ async fn scan(connection: &mut MultiplexedConnection, prefix: &str) -> Result<Ve
 
 /// Reads a batch of keys. A key that expires or is deleted between the two queries is omitted.
 async fn read(connection: &mut MultiplexedConnection, owner: &str, keys: &[String]) -> Result<Vec<(String, Key)>> {
+    // Before Redis 7, a server only says how long a key has left.
+    let is_absolute = redis::cmd("PEXPIRETIME").arg(keys.first()).exec_async(connection).await.is_ok();
+    let expiry = if is_absolute { "PEXPIRETIME" } else { "PTTL" };
+    let counted_from = if is_absolute { 0 } else { now_ms() };
     let mut about = redis::pipe();
     for key in keys {
-        about.cmd("TYPE").arg(key).cmd("PEXPIRETIME").arg(key);
+        about.cmd("TYPE").arg(key).cmd(expiry).arg(key);
     }
     let about: Vec<Value> = about.query_async(connection).await?;
     let mut known = Vec::new();
@@ -86,7 +90,7 @@ async fn read(connection: &mut MultiplexedConnection, owner: &str, keys: &[Strin
     let mut read = Vec::new();
     for (key, kind, expires, count) in known {
         let digest = digest(&kind, answers.by_ref().take(count));
-        let expires_ms = u64::try_from(expires).ok();
+        let expires_ms = u64::try_from(expires).ok().map(|ms| counted_from + ms);
         if let Some(digest) = digest {
             read.push((key.clone(), Key { shard: owner.to_owned(), kind, digest, expires_ms }));
         }

@@ -58,6 +58,7 @@ impl<'a> RedisKeys<'a> {
 #[async_trait]
 impl Keys for RedisKeys<'_> {
     async fn apply(&mut self, key: &str, step: &Step) -> Completion {
+        let key = &format!("{}{key}", self.router.prefix());
         let slot = slot_of(key);
         let Some(mut node) = self.router.owner(slot) else {
             return Completion::failed(format!("no node owns slot {slot}"));

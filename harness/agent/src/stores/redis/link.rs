@@ -1,18 +1,25 @@
 //! Connects to Redis: one server or a cluster, with or without TLS.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
-use redis::aio::{ConnectionLike, ConnectionManager, ConnectionManagerConfig};
+use anyhow::{Context, Result, anyhow};
+use gauntlet_core::login::{Login, Logins};
+use redis::aio::{ConnectionLike, ConnectionManager, ConnectionManagerConfig, MultiplexedConnection};
 use redis::cluster::ClusterClientBuilder;
 use redis::cluster_async::ClusterConnection;
 use redis::cluster_routing::{Route, SingleNodeRoutingInfo, SlotAddr};
 use redis::io::tcp::TcpSettings;
 use redis::{
-    Client, Cmd, ConnectionAddr, ConnectionInfo, IntoConnectionInfo, Pipeline, RedisFuture, RedisResult, Value,
+    AsyncConnectionConfig, Client, Cmd, ConnectionAddr, ConnectionInfo, IntoConnectionInfo, Pipeline, RedisFuture,
+    RedisResult, Value,
 };
+use rustls::pki_types::ServerName;
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
 
-use crate::tls::TlsFiles;
+use crate::stores::login;
+use crate::tls::{TlsFiles, unverified};
 
 /// `TCP_USER_TIMEOUT`: how long data may stay unacknowledged before the connection counts as broken. A node that loses
 /// power closes no connections, and the redis crate does not reconnect after a response timeout.
@@ -36,9 +43,10 @@ pub struct RedisSettings {
     pub cluster: Vec<String>,
     /// `host:port` of Sentinels, which name the server for the client.
     pub sentinels: Vec<String>,
-    pub sentinel_password: Option<Secret>,
     pub password: Option<Secret>,
     pub tls: Option<TlsFiles>,
+    /// For [`Self::open`].
+    pub logins: Logins,
 }
 
 /// How long connecting, and waiting for one answer, may take.
@@ -68,7 +76,7 @@ impl RedisSettings {
             url: get("REDIS_URL").unwrap_or_else(|| "redis://redis:6379".into()),
             cluster: addresses("REDIS_CLUSTER_ADDRESSES"),
             sentinels: addresses("REDIS_SENTINEL_ADDRESSES"),
-            sentinel_password: get("REDIS_SENTINEL_PASSWORD").map(Secret),
+            logins: login::from_env(&get)?,
             password: get("REDIS_PASSWORD").filter(|password| !password.is_empty()).map(Secret),
             tls: TlsFiles::from_env("REDIS", get)?,
         })
@@ -118,6 +126,43 @@ impl RedisSettings {
             _ => Client::open(info),
         };
         client.context("the redis client could not be set up")
+    }
+
+    /// Opens a connection of its own to one node, with a login that takes precedence over these settings.
+    ///
+    /// # Errors
+    /// Connecting failed or timed out, or the login was refused.
+    pub async fn open(&self, node: &str, login: &Login, timeouts: Timeouts) -> Result<MultiplexedConnection> {
+        let config = AsyncConnectionConfig::new()
+            .set_connection_timeout(Some(timeouts.connect))
+            .set_response_timeout(Some(timeouts.response));
+        // The crate's own timeout covers TCP only.
+        tokio::time::timeout(timeouts.connect, self.log_in(node, login, config))
+            .await
+            .map_err(|_| anyhow!("{node} cannot be connected to within {:?}", timeouts.connect))?
+            .with_context(|| format!("{node} cannot be connected to"))
+    }
+
+    async fn log_in(&self, node: &str, login: &Login, config: AsyncConnectionConfig) -> Result<MultiplexedConnection> {
+        let info = self.node(node)?;
+        let mut user = info.redis_settings().clone();
+        if let Some(name) = &login.user {
+            user = user.set_username(name);
+        }
+        if let Some(password) = &login.password {
+            user = user.set_password(password);
+        }
+        let Some(tls) = &login.tls else {
+            let client = self.client(info.set_redis_settings(user))?;
+            return Ok(client.get_multiplexed_async_connection_with_config(&config).await?);
+        };
+        let tcp = TcpStream::connect(node).await?;
+        tcp.set_nodelay(true)?;
+        let name = ServerName::from(tcp.peer_addr()?.ip());
+        let stream = TlsConnector::from(Arc::new(unverified::client_config(tls)?)).connect(name, tcp).await?;
+        let (connection, driver) = MultiplexedConnection::new_with_config(&user, stream, config).await?;
+        tokio::spawn(driver);
+        Ok(connection)
     }
 
     /// Connects to the cluster, or to the single server.

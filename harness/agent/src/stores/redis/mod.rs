@@ -4,37 +4,49 @@ mod attempt;
 mod client;
 mod cluster_view;
 mod dataset;
+mod describe;
 mod dump;
 mod keys;
 pub mod link;
 mod probe;
 mod read_back;
+mod rights;
 mod router;
 mod sentinel;
 
 use crate::output;
+use crate::stores::login::prefixed;
 use anyhow::Result;
 use clap::Subcommand;
 use gauntlet_core::dataset::keys::OWN;
 use std::time::Duration;
 
 pub(super) use client::RedisClient as Client;
+pub(super) use rights::LoginTrial;
 
 #[derive(Subcommand)]
 pub enum Command {
     /// Write keys of every type to every shard, and print the count per shard.
+    #[command(alias = "seed")]
     Fill {
         /// Each cycle writes new values to the same keys, adds keys, and deletes some of the previous cycle's.
         #[arg(long)]
         cycle: u32,
     },
     /// Print the dataset's keys with type, digest of the value, expiry and owner.
+    #[command(alias = "contents")]
     Dump {
         /// Also print the keys with this prefix.
         #[arg(long)]
         prefix: Vec<String>,
     },
-    /// Check that every primary accepts a write, and print how the servers persist data.
+    /// Print the role, the peers and the settings of the server or Sentinel at `host:port`.
+    Describe { address: String },
+    /// Write a value to every shard.
+    Mark { value: String },
+    /// Print whether every shard has the value of `mark`.
+    HasMark { value: String },
+    /// Check that every primary accepts a write.
     Probe {
         /// `host:port` of the servers among which the primaries must be.
         members: Vec<String>,
@@ -49,8 +61,12 @@ pub enum Command {
 
 pub(super) async fn run(command: Command) -> Result<()> {
     match command {
-        Command::Fill { cycle } => dataset::fill(OWN.trim_end_matches(':'), cycle).await,
-        Command::Dump { prefix } => dump::dump(&[vec![OWN.to_owned()], prefix].concat()).await,
+        Command::Fill { cycle } => dataset::fill(&prefixed(OWN.trim_end_matches(':'))?, cycle).await,
+        // Also after the prefix of another login.
+        Command::Dump { prefix } => dump::dump(&[vec![format!("*{OWN}")], prefix].concat()).await,
+        Command::Describe { address } => describe::describe(&address).await,
+        Command::Mark { value } => probe::mark(&value).await,
+        Command::HasMark { value } => probe::has_mark(&value).await,
         Command::Probe { members } => probe::probe(&members).await,
         Command::ClusterView { timeout_ms } => {
             output::json(&cluster_view::view(Duration::from_millis(timeout_ms)).await?)

@@ -13,7 +13,7 @@ use futures::StreamExt;
 use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use redis::aio::MultiplexedConnection;
-use redis::{AsyncConnectionConfig, ConnectionAddr, FromRedisValue, IntoConnectionInfo, Value};
+use redis::{ConnectionAddr, FromRedisValue, IntoConnectionInfo, Value};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -140,7 +140,7 @@ impl Router {
     }
 
     async fn replication(&self, node: &str) -> Result<String> {
-        Ok(redis::cmd("INFO").arg("replication").query_async(&mut self.connect(node).await?).await?)
+        Ok(redis::cmd("INFO").arg("replication").query_async(&mut self.inspect(node).await?).await?)
     }
 
     /// The views of the Sentinels that answer.
@@ -150,7 +150,8 @@ impl Router {
     pub async fn watched(&self) -> Result<Vec<Watched>> {
         let mut asked = Vec::new();
         for address in &self.settings.sentinels {
-            asked.push(tokio::time::timeout(self.timeouts.response, sentinel::query(&self.settings, address)));
+            let question = sentinel::query(&self.settings, address, self.timeouts);
+            asked.push(tokio::time::timeout(self.timeouts.response, question));
         }
         let answers = join_all(asked).await.into_iter().map(|answer| answer.context("it does not answer").flatten());
         let (views, errors): (Vec<_>, Vec<_>) = answers.partition(Result::is_ok);
@@ -190,23 +191,28 @@ impl Router {
     /// # Errors
     /// Connecting failed or timed out. Nothing was sent.
     pub async fn connect(&self, node: &str) -> Result<MultiplexedConnection> {
-        let client = self.settings.client(self.settings.node(node)?)?;
-        let config = AsyncConnectionConfig::new()
-            .set_connection_timeout(Some(self.timeouts.connect))
-            .set_response_timeout(Some(self.timeouts.response));
-        let connecting = client.get_multiplexed_async_connection_with_config(&config);
-        // The crate's own timeout covers TCP only.
-        match tokio::time::timeout(self.timeouts.connect, connecting).await {
-            Ok(connection) => connection.with_context(|| format!("{node} cannot be connected to")),
-            Err(_) => bail!("{node} cannot be connected to within {:?}", self.timeouts.connect),
-        }
+        self.settings.open(node, &self.settings.logins.client, self.timeouts).await
+    }
+
+    /// As [`Self::connect`], for `INFO` and `CONFIG`, which the user that writes is often denied.
+    ///
+    /// # Errors
+    /// Connecting failed or timed out.
+    pub async fn inspect(&self, node: &str) -> Result<MultiplexedConnection> {
+        let logins = &self.settings.logins;
+        self.settings.open(node, logins.observer.as_ref().unwrap_or(&logins.client), self.timeouts).await
+    }
+
+    /// What the keys that the user may write begin with.
+    pub fn prefix(&self) -> &str {
+        &self.settings.logins.client.prefix
     }
 
     async fn query_slots(&self, node: &str) -> Result<SlotMap> {
         let known = self.query_connections.lock().unwrap_or_else(PoisonError::into_inner).remove(node);
         let mut connection = match known {
             Some(connection) => connection,
-            None => self.connect(node).await?,
+            None => self.inspect(node).await?,
         };
         let mut pipeline = redis::pipe();
         pipeline.cmd("CLUSTER").arg("SLOTS").cmd("CLUSTER").arg("INFO");

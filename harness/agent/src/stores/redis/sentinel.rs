@@ -1,7 +1,8 @@
 //! Asks a Redis Sentinel for the primary that it watches.
 
-use super::link::{RedisSettings, Secret};
+use super::link::{RedisSettings, Secret, Timeouts};
 use anyhow::{Context, Result, bail};
+use gauntlet_core::login::Login;
 use std::collections::HashMap;
 
 /// One Sentinel's view.
@@ -11,19 +12,21 @@ pub struct Watched {
     /// Every failover raises it.
     pub epoch: u64,
     pub replicas: u64,
-    pub down_after_ms: u64,
 }
 
 /// # Errors
 /// It does not answer, or does not watch exactly one primary.
-pub async fn query(settings: &RedisSettings, sentinel: &str) -> Result<Watched> {
+pub async fn query(settings: &RedisSettings, sentinel: &str, timeouts: Timeouts) -> Result<Watched> {
     // Sentinels often have no password when their servers have one, and then refuse any.
     let anonymous = RedisSettings { password: None, ..settings.clone() };
-    let mut connection = anonymous.client(anonymous.node(sentinel)?)?.get_multiplexed_async_connection().await?;
+    let client = &settings.logins.client;
+    let guess = || Login { tls: client.tls.clone(), ..Login::default() };
+    let login = settings.logins.manager.clone().unwrap_or_else(guess);
+    let mut connection = anonymous.open(sentinel, &login, timeouts).await?;
     let question = redis::cmd("SENTINEL").arg("MASTERS").to_owned();
-    let password = settings.sentinel_password.as_ref().or(settings.password.as_ref());
+    let password = client.password.as_ref().or(settings.password.as_ref().map(|Secret(password)| password));
     let all: Vec<HashMap<String, String>> = match (question.query_async(&mut connection).await, password) {
-        (Err(error), Some(Secret(password))) if error.code() == Some("NOAUTH") => {
+        (Err(error), Some(password)) if error.code() == Some("NOAUTH") => {
             redis::cmd("AUTH").arg(password).exec_async(&mut connection).await?;
             question.query_async(&mut connection).await?
         }
@@ -35,6 +38,5 @@ pub async fn query(settings: &RedisSettings, sentinel: &str) -> Result<Watched> 
         primary: format!("{}:{}", text("ip")?, text("port")?),
         epoch: text("config-epoch")?.parse()?,
         replicas: text("num-slaves")?.parse()?,
-        down_after_ms: text("down-after-milliseconds")?.parse()?,
     })
 }

@@ -24,6 +24,7 @@ use crate::client::recorder::{Completion, Recorder};
 use crate::client::{Client, Workers};
 use crate::lifecycle;
 use crate::settings::env;
+use crate::stores::login::prefixed;
 use crate::stores::nats::link::{NatsSettings, stored};
 
 #[derive(Clone, Debug, Deserialize)]
@@ -62,7 +63,8 @@ impl NatsClient {
     /// # Errors
     /// The settings are invalid.
     pub fn new(config: &Config) -> Result<Self> {
-        let own: NatsConfig = config.store()?;
+        let mut own: NatsConfig = config.store()?;
+        own.subject = prefixed(&own.subject)?;
         let mut settings = NatsSettings::from_env(env)?;
         settings.servers.sort_by_key(|server| own.order.iter().position(|it| it == server));
         Ok(Self {

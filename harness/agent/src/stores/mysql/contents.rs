@@ -1,0 +1,56 @@
+//! All databases of a server, for a backup of which nothing says what it holds.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result};
+use gauntlet_core::dataset::Snapshot;
+use gauntlet_core::dataset::tables::{OWN, Relation, TablesDump};
+use mysql_async::Error;
+use mysql_async::prelude::Queryable;
+
+use super::dataset::{connect, fill_database, quoted, read, tables};
+use crate::output;
+
+const DATABASES: &str = "SELECT schema_name FROM information_schema.schemata
+    WHERE schema_name NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')
+    AND schema_name NOT LIKE '%lost+found' ORDER BY schema_name";
+
+/// The codes of errors for a user without rights in a database or a table.
+const DENIED: [u16; 2] = [1044, 1142];
+
+/// Writes the dataset wherever this user may. Its cycle tells the databases apart: a dump need not name its own.
+pub async fn seed(cycle: u32) -> Result<()> {
+    let mut connection = connect().await?;
+    let databases: Vec<String> = connection.query(DATABASES).await?;
+    for (name, cycle) in databases.iter().zip(cycle..) {
+        connection.query_drop(format!("USE {}", quoted(name))).await?;
+        match fill_database(&mut connection, cycle).await {
+            Err(error) if matches!(error.downcast_ref(), Some(Error::Server(it)) if DENIED.contains(&it.code)) => {}
+            written => written.with_context(|| format!("{name} cannot be written"))?,
+        }
+    }
+    Ok(())
+}
+
+/// Prints the tables of each database, without those of Gauntlet's clients. Definitions depend on a server's settings,
+/// and are left out.
+pub async fn print() -> Result<()> {
+    let mut connection = connect().await?;
+    let databases: Vec<String> = connection.query(DATABASES).await?;
+    let mut all = BTreeMap::new();
+    for database in databases {
+        connection.query_drop(format!("USE {}", quoted(&database))).await?;
+        let mut relations = BTreeMap::new();
+        for (name, is_view) in tables(&mut connection).await? {
+            let in_dataset = name.starts_with(OWN);
+            if is_view || (name.starts_with("gauntlet_") && !in_dataset) {
+                continue;
+            }
+            let (_, contents) = read(&mut connection, &name).await.with_context(|| format!("{name} cannot be read"))?;
+            let schema = database.clone();
+            relations.insert(name, Relation { schema, in_dataset, definition: String::new(), contents });
+        }
+        all.insert(database, Snapshot::Tables(TablesDump { relations }));
+    }
+    output::json(&all)
+}

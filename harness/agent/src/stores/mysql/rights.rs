@@ -1,0 +1,36 @@
+//! What a login may do in MySQL or MariaDB.
+
+use std::net::SocketAddr;
+
+use anyhow::Result;
+use async_trait::async_trait;
+use gauntlet_core::login::Login;
+use mysql_async::Error;
+use mysql_async::prelude::Queryable;
+
+use super::link::Server;
+use crate::stores::trial::{ANSWERS_WITHIN, Refusal, Rights, Trial};
+
+/// The table does not exist, and the right to drop it is checked first.
+const DROP: &str = "DROP TABLE gauntlet_absent";
+
+/// The codes with which access to a database or a table is denied.
+const DENIED: [u16; 2] = [1044, 1142];
+
+pub struct LoginTrial;
+
+#[async_trait]
+impl Trial for LoginTrial {
+    async fn attempt(&self, server: SocketAddr, login: Login, _: &[String]) -> Result<Rights, Refusal> {
+        let server = Server::new(server.ip().to_string(), server.port(), login.clone(), ANSWERS_WITHIN)?;
+        let mut connection = server.connect().await.map_err(|error| match error.downcast_ref::<Error>() {
+            Some(Error::Server(_)) => Refusal::Login(error),
+            _ => Refusal::Connection(error),
+        })?;
+        let writes = match connection.query_drop(DROP).await {
+            Err(Error::Server(error)) if !DENIED.contains(&error.code) => Ok(()),
+            other => other.map_err(anyhow::Error::new),
+        };
+        Ok(Rights::new(login, writes))
+    }
+}

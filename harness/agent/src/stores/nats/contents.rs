@@ -1,0 +1,70 @@
+//! All streams of an account, for a backup of which nothing says what it holds.
+
+use anyhow::{Context, Result};
+use async_nats::jetstream;
+use async_nats::jetstream::stream::{Config, RetentionPolicy, StorageType, Stream};
+use futures::TryStreamExt;
+use gauntlet_core::dataset::Snapshot;
+use gauntlet_core::dataset::streams::{Consumer, OWN, StreamsDump};
+
+use super::dataset::{CONSUMER, connect, fill_stream};
+use super::dump;
+use crate::output;
+use crate::stores::login::prefixed;
+
+/// Messages that are read of each stream, from the oldest on.
+const MAX_MESSAGES: usize = 5000;
+
+/// Without those of Gauntlet's clients, and those in memory, of which a server takes no snapshot.
+async fn streams(js: &jetstream::Context) -> Result<Vec<Stream>> {
+    let names: Vec<String> = js.stream_names().try_collect().await.context("the streams cannot be listed")?;
+    let mut streams = Vec::new();
+    for name in names.iter().filter(|name| *name == OWN || !name.starts_with("GAUNTLET_")) {
+        streams.push(js.get_stream(name).await.with_context(|| format!("stream {name} does not answer"))?);
+    }
+    streams.retain(|stream| stream.cached_info().config.storage == StorageType::File);
+    Ok(streams)
+}
+
+/// Whether further messages and consumers are accepted, and push out nothing. Buckets allow roll-ups.
+fn takes_dataset(config: &Config) -> bool {
+    let limits = [config.max_messages, config.max_messages_per_subject, config.max_consumers.into()];
+    let is_special = config.sealed || config.no_ack || config.allow_rollup || config.subjects.is_empty();
+    let is_tight = limits.iter().any(|it| (1..1000).contains(it)) || (1..1024).contains(&config.max_message_size);
+    config.retention == RetentionPolicy::Limits && !is_special && !is_tight
+}
+
+/// Leaves out streams that the application consumes: it could not parse the messages.
+pub async fn seed(cycle: u32) -> Result<()> {
+    let (settings, js) = connect().await?;
+    let own = settings.stream(OWN, &prefixed("gauntlet-kept.own")?);
+    js.get_or_create_stream(own).await.context("the stream cannot be created")?;
+    for stream in streams(&js).await? {
+        let consumers: Vec<String> = stream.consumer_names().try_collect().await?;
+        if takes_dataset(&stream.cached_info().config) && consumers.iter().all(|name| name.starts_with(CONSUMER)) {
+            fill_stream(&js, &stream, cycle).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Prints the streams without their numbers of replicas, and only the names of the application's durable consumers.
+pub async fn print() -> Result<()> {
+    let (_, js) = connect().await?;
+    let mut all = StreamsDump::default();
+    for stream in streams(&js).await? {
+        let name = &stream.cached_info().config.name;
+        let mut read = dump::read(&stream, MAX_MESSAGES).await.with_context(|| format!("{name} cannot be read"))?;
+        read.replicas = 0;
+        read.consumers.values_mut().for_each(|consumer| consumer.config.clear());
+        let mut consumers = stream.consumers();
+        while let Some(info) = consumers.try_next().await.context("the consumers cannot be listed")? {
+            let is_saved = info.config.durable_name.is_some() && !info.config.memory_storage;
+            if is_saved && !info.name.starts_with(CONSUMER) {
+                read.consumers.insert(info.name, Consumer::default());
+            }
+        }
+        all.streams.insert(name.clone(), read);
+    }
+    output::json(&Snapshot::Streams(all))
+}

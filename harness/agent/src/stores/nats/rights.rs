@@ -1,0 +1,98 @@
+//! What a login may do in JetStream. Nothing is stored: it is not yet known whether the run has deployed all peers.
+
+use std::net::SocketAddr;
+
+use anyhow::{Context, Result, anyhow, ensure};
+use async_nats::{Client, ConnectError, ConnectErrorKind, RequestErrorKind};
+use async_trait::async_trait;
+use futures::StreamExt;
+use gauntlet_core::login::Login;
+use serde_json::{Value, json};
+use tokio::time::timeout;
+
+use super::link::{NatsSettings, options};
+use crate::stores::trial::{ANSWERS_WITHIN, Refusal, Rights, Trial};
+
+pub struct LoginTrial;
+
+#[async_trait]
+impl Trial for LoginTrial {
+    async fn attempt(&self, server: SocketAddr, mut login: Login, prefixes: &[String]) -> Result<Rights, Refusal> {
+        let settings = NatsSettings { servers: vec![format!("nats://{server}")], tls: None, replicas: 1 };
+        let (inboxes, subjects): (Vec<String>, Vec<String>) =
+            prefixes.iter().cloned().partition(|it| it.to_uppercase().contains("INBOX"));
+        let mut all = vec![None];
+        all.extend(inboxes.iter().filter(|it| *it != "_INBOX.").map(|it| Some(it.trim_end_matches('.').to_owned())));
+        let mut writes = Ok(());
+        for inbox in all {
+            login.inbox = inbox;
+            let options = options(&login).map_err(Refusal::Login)?;
+            let client = settings.connect_with("gauntlet", options).await.map_err(refusal)?;
+            // No other login would find more.
+            if !client.server_info().jetstream {
+                break;
+            }
+            writes = has_jetstream(&client).await.context("JetStream does not serve this user");
+            if writes.is_ok() {
+                writes = allowed(&client, &subjects).await.map(|prefix| login.prefix = prefix);
+                break;
+            }
+        }
+        Ok(Rights::new(login, writes))
+    }
+
+    fn may_shake_hands_first(&self) -> bool {
+        true
+    }
+}
+
+fn refusal(error: anyhow::Error) -> Refusal {
+    match error.downcast_ref::<ConnectError>().map(ConnectError::kind) {
+        Some(ConnectErrorKind::Authentication | ConnectErrorKind::AuthorizationViolation) => {
+            Refusal::Login(anyhow!("authorization violation"))
+        }
+        _ => Refusal::Connection(error),
+    }
+}
+
+async fn has_jetstream(client: &Client) -> Result<()> {
+    let streams = ask(client, "STREAM.NAMES", json!({})).await?;
+    ensure!(streams["error"].is_null(), "{}", streams["error"]["description"]);
+    Ok(())
+}
+
+/// The first prefix below which the user may publish to a stream of its own.
+async fn allowed(client: &Client, prefixes: &[String]) -> Result<String> {
+    // The names differ, so the server refuses; but it answers only a user that may ask.
+    let invalid = json!({"name": "OTHER"});
+    ask(client, "STREAM.CREATE.GAUNTLET_ABSENT", invalid).await.context("the user may not create a stream")?;
+    let mut last = anyhow!("no subject was tried");
+    for prefix in prefixes {
+        match may_publish(client, format!("{prefix}gauntlet.absent")).await {
+            Ok(()) => return Ok(prefix.clone()),
+            Err(why) => last = why,
+        }
+    }
+    Err(last)
+}
+
+async fn ask(client: &Client, api: &str, question: Value) -> Result<Value> {
+    let answer = client.request(format!("$JS.API.{api}"), question.to_string().into());
+    Ok(serde_json::from_slice(&timeout(ANSWERS_WITHIN, answer).await??.payload)?)
+}
+
+/// A request that is allowed comes back, or the server says that nobody listens.
+async fn may_publish(client: &Client, subject: String) -> Result<()> {
+    let streams = ask(client, "STREAM.NAMES", json!({"subject": subject})).await.context("no stream can be listed")?;
+    ensure!(streams["error"].is_null(), "no stream can be listed: {}", streams["error"]);
+    ensure!(streams["total"] == 0, "a stream of the application has the subject {subject}");
+    let mut echo = client.subscribe(subject.clone()).await?;
+    let is_allowed = tokio::select! {
+        Some(_) = echo.next() => true,
+        answer = timeout(ANSWERS_WITHIN, client.request(subject.clone(), "".into())) => {
+            answer.is_ok_and(|it| it.err().is_none_or(|error| error.kind() == RequestErrorKind::NoResponders))
+        }
+    };
+    ensure!(is_allowed, "the user may not publish to {subject}");
+    Ok(())
+}

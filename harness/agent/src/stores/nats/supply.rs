@@ -1,0 +1,63 @@
+//! Creates the streams that a backup asks for, in place of an application that does not run.
+//!
+//! Servers announce each request to JetStream with its answer. A stream records these advisories.
+
+use std::collections::BTreeSet;
+
+use anyhow::{Context, Result};
+use serde_json::Value;
+
+use super::dataset::connect;
+use crate::output;
+use crate::stores::login::prefixed;
+
+const REQUESTS: &str = "GAUNTLET_REQUESTS";
+const STREAM_NOT_FOUND: u64 = 10059;
+
+/// Prints the names of the streams that it has created. Recording ends once there are none, unless it is to `begin`.
+pub async fn supply(begin: bool) -> Result<()> {
+    let (settings, js) = connect().await?;
+    let recorded = js.get_or_create_stream(settings.stream(REQUESTS, "$JS.EVENT.ADVISORY.API")).await;
+    let recorded = recorded.context("requests cannot be recorded")?;
+    let state = &recorded.cached_info().state;
+    let mut names = BTreeSet::new();
+    for sequence in state.first_sequence.max(1)..=state.last_sequence {
+        names.extend(missed(&recorded.get_raw_message(sequence).await?.payload));
+    }
+    for name in &names {
+        let created = js.create_stream(settings.stream(name, &prefixed(&format!("gauntlet-kept.for.{name}"))?)).await;
+        created.with_context(|| format!("stream {name} cannot be created"))?;
+    }
+    if begin || !names.is_empty() {
+        recorded.purge().await?;
+    } else {
+        js.delete_stream(REQUESTS).await?;
+    }
+    output::json(&names)
+}
+
+/// The stream that the request of an advisory did not find.
+fn missed(advisory: &[u8]) -> Option<String> {
+    let advisory: Value = serde_json::from_slice(advisory).ok()?;
+    let answer: Value = serde_json::from_str(advisory["response"].as_str()?).ok()?;
+    let (verb, name) = advisory["subject"].as_str()?.strip_prefix("$JS.API.STREAM.")?.split_once('.')?;
+    let is_missed = matches!(verb, "INFO" | "SNAPSHOT") && answer["error"]["err_code"] == STREAM_NOT_FOUND;
+    (is_missed && !name.starts_with("GAUNTLET_")).then(|| name.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn only_a_stream_that_was_read_and_not_found_is_missed() {
+        for (request, code, expected) in
+            [("INFO.A", 10059, Some("A")), ("INFO.A", 10008, None), ("DELETE.A", 10059, None)]
+        {
+            let response = json!({"error": {"err_code": code}}).to_string();
+            let advisory = json!({"subject": format!("$JS.API.STREAM.{request}"), "response": response});
+            assert_eq!(missed(advisory.to_string().as_bytes()).as_deref(), expected, "{request} {code}");
+        }
+    }
+}

@@ -1,0 +1,37 @@
+//! What a login may do in PostgreSQL. A standby tells that too.
+
+use std::net::SocketAddr;
+
+use anyhow::{Context, Result};
+use async_trait::async_trait;
+use gauntlet_core::login::Login;
+use tokio_postgres::Config;
+use tokio_postgres::error::SqlState;
+
+use super::dataset::rows;
+use super::link::{connect_with, with_cause, with_login};
+use super::tls::Rustls;
+use crate::stores::trial::{ANSWERS_WITHIN, Refusal, Rights, Trial};
+
+const MAY_CREATE: &str = "SELECT 1 WHERE has_schema_privilege(current_schema(), 'CREATE')";
+
+pub struct LoginTrial;
+
+#[async_trait]
+impl Trial for LoginTrial {
+    async fn attempt(&self, server: SocketAddr, login: Login, _: &[String]) -> Result<Rights, Refusal> {
+        let mut config = Config::new();
+        config.host(server.ip().to_string()).port(server.port()).connect_timeout(ANSWERS_WITHIN);
+        let client = connect_with(&with_login(config, &login), Rustls(Some(login.clone()))).await.map_err(refusal)?;
+        let writes = rows(&client, MAY_CREATE).await?.pop().map(drop).context("the user may not create a table");
+        Ok(Rights::new(login, writes))
+    }
+}
+
+fn refusal(error: tokio_postgres::Error) -> Refusal {
+    let is_answer = error.code().is_some_and(|code| *code != SqlState::CANNOT_CONNECT_NOW);
+    let error = with_cause(error);
+    // The client gives up by itself when it is asked for a password and has none.
+    let lacks_password = error.to_string().contains("password missing");
+    if is_answer || lacks_password { Refusal::Login(error) } else { Refusal::Connection(error) }
+}

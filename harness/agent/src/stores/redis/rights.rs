@@ -1,0 +1,64 @@
+//! What a login may do on a Redis or a Sentinel. Rights are checked before anything else, so a replica and a node that
+//! does not own the key tell them too.
+
+use std::net::SocketAddr;
+
+use anyhow::{Result, anyhow};
+use async_trait::async_trait;
+use gauntlet_core::login::Login;
+use redis::aio::MultiplexedConnection;
+use redis::{ErrorKind, RedisError};
+
+use super::link::{RedisSettings, Timeouts};
+use crate::stores::trial::{ANSWERS_WITHIN, Extent, Refusal, Rights, Trial};
+
+pub struct LoginTrial;
+
+#[async_trait]
+impl Trial for LoginTrial {
+    async fn attempt(&self, server: SocketAddr, mut login: Login, prefixes: &[String]) -> Result<Rights, Refusal> {
+        let timeouts = Timeouts { connect: ANSWERS_WITHIN, response: ANSWERS_WITHIN };
+        let settings = RedisSettings::from_env(|_| None)?;
+        let connection = &mut settings.open(&server.to_string(), &login, timeouts).await.map_err(refusal)?;
+        let asks =
+            extent(connection, &["INFO server"], &["CONFIG GET dir", "CLUSTER NODES", "SENTINEL MASTERS"]).await?;
+        let mut writes = Err(anyhow!("no key was tried"));
+        for prefix in prefixes {
+            // The key does not exist, so nothing changes.
+            let key = format!("{prefix}gauntlet:absent");
+            let [set, get, delete] = [format!("SET {key} 1 XX"), format!("GET {key}"), format!("DEL {key}")];
+            writes = extent(connection, &[&set, &get, &delete, "SCAN 0 COUNT 1"], &["WAIT 0 1"]).await?;
+            if writes.is_ok() {
+                login.prefix.clone_from(prefix);
+                break;
+            }
+        }
+        let writes = writes.map(|extent| if login.prefix.is_empty() { extent } else { Extent::Partly });
+        Ok(Rights { login, writes, asks })
+    }
+}
+
+fn refusal(error: anyhow::Error) -> Refusal {
+    let is_answer = |it: &RedisError| it.kind() == ErrorKind::AuthenticationFailed || it.code().is_some();
+    if error.downcast_ref().is_some_and(is_answer) { Refusal::Login(error) } else { Refusal::Connection(error) }
+}
+
+/// Whether the `needed` commands are allowed, and the `useful` ones too.
+async fn extent(
+    connection: &mut MultiplexedConnection,
+    needed: &[&str],
+    useful: &[&str],
+) -> Result<Result<Extent>, Refusal> {
+    for line in [needed, useful].concat() {
+        let mut command = redis::Cmd::new();
+        command.arg(Vec::from_iter(line.split(' ')));
+        let Err(error) = command.exec_async(connection).await else { continue };
+        match error.code() {
+            Some("NOPERM") if needed.contains(&line) => return Ok(Err(error.into())),
+            Some("NOPERM") => return Ok(Ok(Extent::Partly)),
+            Some("NOAUTH" | "DENIED") | None => return Err(refusal(error.into())),
+            Some(_) => {}
+        }
+    }
+    Ok(Ok(Extent::Fully))
+}

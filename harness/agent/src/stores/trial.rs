@@ -1,0 +1,174 @@
+//! `agent store login`: tries the candidates of its input on one server, and prints those that may do the most.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow, bail};
+use async_trait::async_trait;
+use gauntlet_core::login::{Candidates, Granted, Login, Tls};
+use tokio::net::TcpStream;
+use tokio::time::{Instant, timeout};
+
+use crate::output;
+
+/// The time for one step of an attempt. A server may stay silent when it is spoken to in the wrong way.
+pub const ANSWERS_WITHIN: Duration = Duration::from_secs(3);
+
+/// The time for one attempt.
+const ATTEMPT_WITHIN: Duration = Duration::from_secs(20);
+
+/// No attempt begins after this time.
+const BEGUN_WITHIN: Duration = Duration::from_secs(40);
+
+/// How one protocol tries a login.
+#[async_trait]
+pub trait Trial: Sync {
+    /// Leaves the server's data as it is. `prefixes` begins with the empty one.
+    async fn attempt(&self, server: SocketAddr, login: Login, prefixes: &[String]) -> Result<Rights, Refusal>;
+
+    /// Whether servers greet a client before the handshake of TLS, unless they are told otherwise.
+    fn may_shake_hands_first(&self) -> bool {
+        false
+    }
+}
+
+/// What a server allows a login that it accepts.
+pub struct Rights {
+    /// With the prefix that it needs.
+    pub login: Login,
+    pub writes: Result<Extent>,
+    pub asks: Result<Extent>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Extent {
+    /// Another login may be better.
+    Partly,
+    Fully,
+}
+
+impl Rights {
+    /// Those of a server that answers every user's questions.
+    pub fn new(login: Login, writes: Result<()>) -> Self {
+        Self { login, writes: writes.map(|()| Extent::Fully), asks: Ok(Extent::Fully) }
+    }
+}
+
+pub enum Refusal {
+    /// No other user would get further on such a connection.
+    Connection(anyhow::Error),
+    Login(anyhow::Error),
+}
+
+impl From<anyhow::Error> for Refusal {
+    fn from(error: anyhow::Error) -> Self {
+        Self::Connection(error)
+    }
+}
+
+pub async fn run(trial: &dyn Trial, server: SocketAddr) -> Result<()> {
+    let mut line = String::new();
+    std::io::stdin().read_line(&mut line).context("the candidates cannot be read")?;
+    let candidates = serde_json::from_str(&line).ok().context("the candidates are invalid")?;
+    timeout(ANSWERS_WITHIN, TcpStream::connect(server)).await.context("it does not answer")??;
+    output::json(&search(trial, server, &candidates).await?)
+}
+
+async fn search(trial: &dyn Trial, server: SocketAddr, candidates: &Candidates) -> Result<Granted> {
+    let until = Instant::now() + BEGUN_WITHIN;
+    let prefixes = [vec![String::new()], candidates.prefixes.clone()].concat();
+    let mut accepted = Vec::new();
+    let mut of_logins = Vec::new();
+    let mut of_connections = Vec::new();
+    'search: for tls in transports(trial, candidates) {
+        for login in candidates.logins.iter().take_while(|_| Instant::now() < until) {
+            let attempt = trial.attempt(server, Login { tls: tls.clone(), ..login.clone() }, &prefixes);
+            match timeout(ATTEMPT_WITHIN, attempt).await.unwrap_or_else(|_| Err(anyhow!("no answer in time").into())) {
+                Ok(rights @ Rights { writes: Ok(Extent::Fully), asks: Ok(Extent::Fully), .. }) => {
+                    accepted = vec![rights];
+                    break 'search;
+                }
+                Ok(rights) => accepted.push(rights),
+                Err(Refusal::Login(why)) => of_logins.push(why),
+                Err(Refusal::Connection(why)) => {
+                    of_connections.push(why.context(if tls.is_some() { "with TLS" } else { "without TLS" }));
+                    break;
+                }
+            }
+        }
+        if accepted.iter().any(|it| it.writes.is_ok()) {
+            break;
+        }
+    }
+    best(&accepted).unwrap_or_else(|| bail!(reasons(if of_logins.is_empty() { &of_connections } else { &of_logins })))
+}
+
+/// Without TLS, with it, and with each certificate.
+fn transports(trial: &dyn Trial, candidates: &Candidates) -> Vec<Option<Tls>> {
+    let orders: &[bool] = if trial.may_shake_hands_first() { &[true, false] } else { &[false] };
+    let mut all = vec![None];
+    for &is_first in orders {
+        let identities = [None].into_iter().chain(candidates.identities.iter().cloned().map(Some));
+        all.extend(identities.map(|identity| Some(Tls { identity, is_first })));
+    }
+    all
+}
+
+/// The first of those that may write the most, and the first of those that may ask the most.
+fn best(accepted: &[Rights]) -> Option<Result<Granted>> {
+    let client = accepted.iter().rev().max_by_key(|it| it.writes.as_ref().ok().copied())?;
+    let observer = accepted.iter().rev().max_by_key(|it| it.asks.as_ref().ok().copied())?;
+    if let Err(why) = &observer.asks {
+        return Some(Err(anyhow!("{why:#}")));
+    }
+    let refusal = client.writes.as_ref().err().map(|why| format!("{why:#}"));
+    Some(Ok(Granted { client: client.login.clone(), observer: observer.login.clone(), refusal, cli_input: None }))
+}
+
+/// The first and the last.
+fn reasons(errors: &[anyhow::Error]) -> String {
+    let mut texts: Vec<String> = errors.first().into_iter().chain(errors.last()).map(|it| format!("{it:#}")).collect();
+    texts.dedup();
+    texts.join("; ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Requires TLS, and knows each user's rights by its origin.
+    struct Server;
+
+    #[async_trait]
+    impl Trial for Server {
+        async fn attempt(&self, _: SocketAddr, login: Login, _: &[String]) -> Result<Rights, Refusal> {
+            login.tls.as_ref().context("closed")?;
+            let (writes, asks) = match login.origin.as_str() {
+                "admin" => (Ok(Extent::Fully), Ok(Extent::Fully)),
+                "app" => (Ok(Extent::Partly), Err(anyhow!("may not ask"))),
+                "exporter" => (Err(anyhow!("may not write")), Ok(Extent::Partly)),
+                _ => return Err(Refusal::Login(anyhow!("wrong password"))),
+            };
+            Ok(Rights { login, writes, asks })
+        }
+    }
+
+    #[tokio::test]
+    async fn the_logins_with_the_most_rights_are_chosen() {
+        for (origins, expected) in [
+            ("old app admin exporter", "admin admin None"),
+            ("exporter old app", "app exporter None"),
+            ("exporter", "exporter exporter Some(\"may not write\")"),
+            ("app", "may not ask"),
+            ("old older", "wrong password"),
+        ] {
+            let logins = origins.split(' ').map(|origin| Login { origin: origin.to_owned(), ..Login::default() });
+            let candidates = Candidates { logins: logins.collect(), ..Candidates::default() };
+            let found = match search(&Server, ([127, 0, 0, 1], 1).into(), &candidates).await {
+                Ok(it) => format!("{} {} {:?}", it.client.origin, it.observer.origin, it.refusal),
+                Err(why) => why.to_string(),
+            };
+            assert_eq!(found, expected, "{origins}");
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! TLS to a server whose certificate is not judged. Certificates are not even parsed: servers accept those of X.509
+//! version 1, which rustls would refuse.
+
+use std::sync::Arc;
+
+use anyhow::{Context, Result};
+use gauntlet_core::login::Tls;
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::verify_server_name;
+use rustls::crypto::ring;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::server::ParsedCertificate;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme};
+
+/// # Errors
+/// The client's certificate or key is unusable.
+pub fn client_config(tls: &Tls) -> Result<ClientConfig> {
+    let builder = ClientConfig::builder().dangerous().with_custom_certificate_verifier(Arc::new(AnyServer::default()));
+    let Some(identity) = &tls.identity else { return Ok(builder.with_no_client_auth()) };
+    let unusable = || format!("the certificate from {} is unusable", identity.origin);
+    let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(identity.certificate.as_bytes()).collect();
+    let key = PrivateKeyDer::from_pem_slice(identity.key.as_bytes()).with_context(unusable)?;
+    let key = ring::sign::any_supported_type(&key).with_context(unusable)?;
+    let certified = CertifiedKey::new(chain.with_context(unusable)?, key);
+    Ok(builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(certified))))
+}
+
+/// As [`client_config`], but the certificate has to name the pod or its Service, whoever has signed it.
+///
+/// # Errors
+/// As [`client_config`].
+pub fn with_name_check(tls: &Tls) -> Result<ClientConfig> {
+    let mut config = client_config(tls)?;
+    config.dangerous().set_certificate_verifier(Arc::new(AnyServer { checks_name: true }));
+    Ok(config)
+}
+
+/// Accepts every short and long form of `POD.SERVICE.NAMESPACE.svc`, with and without the pod.
+fn check_name(certificate: &CertificateDer<'_>, name: &ServerName<'_>) -> Result<(), Error> {
+    let certificate = ParsedCertificate::try_from(certificate)?;
+    let full = format!("{}.cluster.local", name.to_str());
+    let labels: Vec<&str> = full.split('.').collect();
+    let parts = (0..2).flat_map(|from| (from + 1..=labels.len()).map(move |to| from..to));
+    let mut forms = parts.filter_map(|part| ServerName::try_from(labels[part].join(".")).ok());
+    match forms.any(|form| verify_server_name(&certificate, &form).is_ok()) {
+        true => Ok(()),
+        false => verify_server_name(&certificate, name),
+    }
+}
+
+#[derive(Debug, Default)]
+struct AnyServer {
+    checks_name: bool,
+}
+
+impl ServerCertVerifier for AnyServer {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        _: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        _: &[u8],
+        _: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        if self.checks_name {
+            check_name(certificate, name)?;
+        }
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        _: &[u8],
+        _: &CertificateDer<'_>,
+        _: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        Ok(HandshakeSignatureValid::assertion())
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        _: &[u8],
+        _: &CertificateDer<'_>,
+        _: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        Ok(HandshakeSignatureValid::assertion())
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        ring::default_provider().signature_verification_algorithms.supported_schemes()
+    }
+}
