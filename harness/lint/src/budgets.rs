@@ -1,12 +1,12 @@
 //! PodDisruptionBudgets that block drains, or that let a store lose its quorum.
 
-use super::{Lint, Problem};
+use super::{Lint, Problem, Siblings};
 use gauntlet_core::expectation::{DRAINS, Expectation, SERVES};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::stores::{Known, program, quorum, recognise};
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, budget};
+use gauntlet_core::manifests::{Manifest, budget};
 use serde_json::Value;
 
 findings! {
@@ -43,7 +43,7 @@ impl<'a> Lint<'a, '_> {
         });
         let mut found = Vec::new();
         for workload in workloads.iter().filter(|workload| workload.is_serving()) {
-            let mistake = without_quorum(self.manifests, workload);
+            let mistake = without_quorum(self, workload);
             found.extend(mistake.map(|mistake| (SERVES, Problem::new(workload.name, mistake))));
         }
         if replicas > 0 && allows_no_eviction(spec, replicas) {
@@ -96,10 +96,16 @@ fn allows_no_eviction(spec: &Value, replicas: u64) -> bool {
 }
 
 /// Why a known store loses its quorum once its budgets are exhausted; `None` if it does not, or has no budget.
-fn without_quorum(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<Finding> {
-    let found = recognise(manifests, workload).filter(|found| !matches!(found.known, Known::Unclear(_)))?;
+fn without_quorum(lint: &Lint<'_, '_>, workload: &Workload<'_>) -> Option<Finding> {
+    let manifests = lint.manifests;
+    let voter = lint.servers.iter().find(|it| it.runs_in(workload) && it.needs.siblings == Siblings::Voting);
+    let (known, name) = match recognise(manifests, workload) {
+        Some(found) if matches!(found.known, Known::Unclear(_)) => return None,
+        Some(found) if found.known != Known::Redis || voter.is_none() => (found.known, program(found.container)),
+        _ => (Known::Voting, voter?.needs.program),
+    };
     let replicas = workload.replicas();
-    let (enough, least, because) = quorum(&found.known, replicas, program(found.container));
+    let (enough, least, because) = quorum(&known, replicas, name);
     let floor = budget::minimum_available(manifests, workload).filter(|floor| *floor < least && replicas >= enough)?;
     let workload = workload.name.to_owned();
     Some(Finding::from(NoQuorum { workload, leaving: replicas - floor, replicas, because }))

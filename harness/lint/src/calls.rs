@@ -60,7 +60,7 @@ mod tests {
         let peers = object("v1", "Service", "peers", &format!("spec: {{clusterIP: None, {spec}}}"));
         let text = [workload("web", web), workload("db", ""), db, peers].concat() + more;
         let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", &text).unwrap());
-        let found = check(&manifests, &[]).mistakes.into_iter().filter(|it| it.problem.is_warning);
+        let found = check(&manifests, &[], |_| None).mistakes.into_iter().filter(|it| it.problem.is_warning);
         let own = found.filter(|it| matches!((it.manifest.kind(), it.manifest.name()), (_, "web") | ("Service", "db")));
         own.map(|it| it.problem.kind.code).collect::<Vec<String>>().join(" ")
     }

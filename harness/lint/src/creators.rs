@@ -190,7 +190,7 @@ spec: {template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web
     /// The kinds of the objects that are not checked. The others must be mistakes.
     fn unchecked(text: &str) -> Vec<String> {
         let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", text).unwrap());
-        let found = check(&manifests, &[]);
+        let found = check(&manifests, &[], |_| None);
         assert_eq!(found.mistakes.len() + found.unchecked.len(), 2, "{found:?}");
         found.unchecked.iter().map(|it: &Mistake<'_>| it.manifest.kind().to_owned()).collect()
     }

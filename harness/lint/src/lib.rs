@@ -21,8 +21,10 @@ mod ports;
 mod quotas;
 mod references;
 mod schedule;
+mod servers;
 mod services;
 mod strategy;
+mod surge;
 #[cfg(test)]
 mod tests;
 mod unmounted;
@@ -34,6 +36,7 @@ pub use creators::Creator;
 pub use nginx::{DENIED, credentials, refused_path};
 pub use policies::NoIngressAllowed;
 pub use quotas::{RoomAtMaximum, default_of, room_at_maximum};
+pub use servers::{Needs, NeedsOf, Siblings};
 
 use creators::{Wanted, supplies};
 use gauntlet_core::admission::{Answers, WITHOUT_NAME};
@@ -46,6 +49,7 @@ use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::{Error, findings};
 use serde::Serialize;
 use serde_json::Value;
+use servers::Server;
 use std::collections::BTreeMap;
 
 /// All rules, in the order of their mistakes: first those of each workload, then those of other objects.
@@ -64,6 +68,10 @@ fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
         Rule::Workloads(|_, workload| Vec::from_iter(next_release::fixed_replicas(workload))),
         Rule::Workloads(unmounted::claims),
         Rule::Workloads(ownership::unwritable),
+        Rule::Workloads(surge::without_place),
+        Rule::Workloads(servers::folders::shared),
+        Rule::Workloads(servers::peers::blocked),
+        Rule::Workloads(servers::shutdown::cut_short),
         Rule::Objects("PersistentVolumeClaim", unmounted::unused),
         Rule::Objects("ServiceAccount", accounts::unused),
         Rule::Objects("LimitRange", Lint::limits),
@@ -188,24 +196,24 @@ pub struct Findings<'a> {
 }
 
 /// Everything that can be found without a cluster. `refused` is what an API server has refused of these manifests.
-pub fn check<'a>(manifests: &'a [Manifest], refused: &[(usize, String)]) -> Findings<'a> {
+pub fn check<'a>(manifests: &'a [Manifest], refused: &[(usize, String)], needs_of: NeedsOf) -> Findings<'a> {
     let refused = refused.iter().filter_map(|(at, message)| {
         let problem = Problem::new(message, RefusedByApi { message: message.clone() });
         Some(Mistake { breaks: ACCEPTED, manifest: manifests.get(*at)?, problem })
     });
-    let all = refused.chain(by_rules(&Manifests::new(manifests)));
+    let all = refused.chain(by_rules(&Manifests::new(manifests), needs_of));
     let (mistakes, unchecked) = all.partition(|mistake| mistake.problem.is_checked());
     Findings { mistakes, unchecked }
 }
 
-/// The mistakes of [`check`] apart from warnings and what the API refuses.
+/// The mistakes of [`check`] apart from warnings, what the API refuses, and what only a kind of store knows.
 pub fn mistakes<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
-    by_rules(manifests).into_iter().filter(|mistake| mistake.problem.is_certain()).collect()
+    by_rules(manifests, |_| None).into_iter().filter(|mistake| mistake.problem.is_certain()).collect()
 }
 
-fn by_rules<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
+fn by_rules<'a>(manifests: &Manifests<'a>, needs_of: NeedsOf) -> Vec<Mistake<'a>> {
     let manifests = &manifests.scaled_by_keda();
-    let lint = Lint::new(manifests);
+    let lint = Lint { servers: Server::all(manifests, needs_of), ..Lint::new(manifests) };
     let rules = rules();
     let of_workload = |workload: &Workload<'a>| {
         let mut found = lint.references(workload);
@@ -303,11 +311,12 @@ fn pods<'a>(manifests: &Manifests<'a>) -> Vec<Pods<'a>> {
 struct Lint<'a, 'm> {
     manifests: &'m Manifests<'a>,
     pods: Vec<Pods<'a>>,
+    servers: Vec<Server<'m>>,
 }
 
 impl<'a, 'm> Lint<'a, 'm> {
     fn new(manifests: &'m Manifests<'a>) -> Self {
-        Self { manifests, pods: pods(manifests) }
+        Self { manifests, pods: pods(manifests), servers: vec![] }
     }
 
     /// A reference to a missing object. `from` looks it up in its own namespace; if `from` specifies none, the object

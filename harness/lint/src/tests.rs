@@ -61,7 +61,7 @@ pub(super) fn found(text: &str) -> Vec<String> {
 /// The messages of the warnings about these YAML documents.
 pub(super) fn warned(text: &str) -> Vec<String> {
     let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", text).unwrap());
-    let problems = super::check(&manifests, &[]).mistakes.into_iter().map(|mistake| mistake.problem);
+    let problems = super::check(&manifests, &[], |_| None).mistakes.into_iter().map(|mistake| mistake.problem);
     problems.filter(|problem| problem.is_warning).map(|problem| problem.kind.message).collect()
 }
 

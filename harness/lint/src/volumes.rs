@@ -102,7 +102,7 @@ impl<'a> Lint<'a, '_> {
 }
 
 /// Whether the pods of a workload name their node, or must join other pods on theirs.
-fn stays_on_a_node(workload: &Workload<'_>) -> bool {
+pub(super) fn stays_on_a_node(workload: &Workload<'_>) -> bool {
     let spec = workload.spec();
     let required = |kind: &str| &spec["affinity"][kind]["requiredDuringSchedulingIgnoredDuringExecution"];
     let mut of_nodes =
@@ -114,7 +114,7 @@ fn stays_on_a_node(workload: &Workload<'_>) -> bool {
 }
 
 /// Whether no two pods of a workload may run on one node.
-fn must_spread(workload: &Workload<'_>) -> bool {
+pub(super) fn must_spread(workload: &Workload<'_>) -> bool {
     let spec = workload.spec();
     let affinity = &workload.spec()["affinity"];
     let is_own = |selector: &Value| selector.is_object() && workload.is_selected(selector);

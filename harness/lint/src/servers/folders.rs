@@ -1,0 +1,89 @@
+//! Two servers on one data folder. A lock file with a process id does not protect it, since each container counts
+//! its own processes; with a real lock the second server never starts.
+
+use super::Server;
+use crate::volumes::{must_spread, stays_on_a_node};
+use crate::{Lint, Problem};
+use gauntlet_core::expectation::{Expectation, KEEPS_DATA};
+use gauntlet_core::finding::Finding;
+use gauntlet_core::findings;
+use gauntlet_core::manifests::list;
+use gauntlet_core::manifests::workload::Workload;
+use std::path::{Path, PathBuf};
+
+findings! {
+    FolderInUpdate { program: String, folder: String } = "folder-shared-in-update" => format!(
+        "an update starts a second {program} on the folder {folder}, which two servers must never share; \
+         use the strategy Recreate"
+    );
+    FolderShared { program: String, folder: String, with: String } = "folder-shared" => format!(
+        "{program} shares the folder {folder} with {with}, which two servers must never do; \
+         give each a volume of its own"
+    );
+}
+
+/// Storage that outlives a pod, and that several pods can mount.
+#[derive(PartialEq)]
+enum Storage<'a> {
+    Claim { namespace: &'a str, name: &'a str },
+    Nfs { server: &'a str },
+    Node,
+}
+
+/// A warning, since an image may choose a folder for each pod.
+pub fn shared<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
+    // These have the same remedies.
+    if lint.shared_claim(workload).or_else(|| lint.contested_claim(workload)).is_some() {
+        return vec![];
+    }
+    let problem = |it: &Server<'_>| Some((KEEPS_DATA, Problem::warning(it.container.name(), sharing(lint, it)?)));
+    lint.servers.iter().filter(|it| it.runs_in(workload)).filter_map(problem).collect()
+}
+
+fn sharing(lint: &Lint<'_, '_>, server: &Server<'_>) -> Option<Finding> {
+    let workload = server.container.workload;
+    let own = location(server)?;
+    let is_local = own.0 == Storage::Node;
+    let program = server.needs.program.to_owned();
+    let folder = server.needs.folder.clone()?;
+    let earlier = lint.servers.iter().take_while(|it| !it.runs_in(workload));
+    let mut alike = earlier.filter(|it| !is_local && it.needs.program == program);
+    if let Some(other) = alike.find(|it| location(it).is_some_and(|it| it == own)) {
+        let other = other.container.workload;
+        return Some(FolderShared { program, folder, with: format!("{} {}", other.kind, other.name) }.into());
+    }
+    if is_local && must_spread(workload) && !stays_on_a_node(workload) {
+        return None;
+    }
+    if workload.replicas() > 1 {
+        let with = if is_local { "the other replicas on its node" } else { "the other replicas" }.to_owned();
+        return Some(FolderShared { program, folder, with }.into());
+    }
+    (workload.rollout_limits(1)?.surge > 0).then(|| FolderInUpdate { program, folder }.into())
+}
+
+/// Where a server's folder is; `None` if no second pod can have it.
+fn location<'m>(server: &Server<'m>) -> Option<(Storage<'m>, PathBuf)> {
+    let workload = server.container.workload;
+    let folder = Path::new(server.needs.folder.as_ref()?);
+    let mounts = list(server.container.spec, "volumeMounts");
+    let above = mounts.filter_map(|mount| Some((mount, folder.strip_prefix(mount["mountPath"].as_str()?).ok()?)));
+    let (mount, below) = above.min_by_key(|(_, below)| below.components().count())?;
+    let mut templates = list(&workload.manifest.object["spec"], "volumeClaimTemplates");
+    let is_own = mount["subPathExpr"].is_string() || templates.any(|it| it["metadata"]["name"] == mount["name"]);
+    if is_own || mount["readOnly"] == true {
+        return None;
+    }
+    let volume = list(workload.spec(), "volumes").find(|it| it["name"] == mount["name"])?;
+    let (storage, root) = if let Some(name) = volume["persistentVolumeClaim"]["claimName"].as_str() {
+        let claims = server.container.manifests.by_kind("PersistentVolumeClaim");
+        let mut named = claims.filter(|it| it.name() == name && it.namespace() == workload.namespace);
+        let is_exclusive = named.any(|it| it.object["spec"]["accessModes"][0] == "ReadWriteOncePod");
+        (!is_exclusive).then_some((Storage::Claim { namespace: workload.namespace, name }, ""))?
+    } else if let Some(server) = volume["nfs"]["server"].as_str() {
+        (Storage::Nfs { server }, volume["nfs"]["path"].as_str()?)
+    } else {
+        (Storage::Node, volume["hostPath"]["path"].as_str()?)
+    };
+    Some((storage, Path::new(root).join(mount["subPath"].as_str().unwrap_or_default()).join(below)))
+}

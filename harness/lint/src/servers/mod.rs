@@ -1,0 +1,58 @@
+//! What the servers of stores need from their manifests. The kinds of stores say that; these rules know none of them.
+//! Their tests are with the kinds, in `scenarios/src/stores/needs_tests.rs`.
+
+pub(super) mod folders;
+pub(super) mod peers;
+pub(super) mod shutdown;
+
+use gauntlet_core::manifests::Manifests;
+use gauntlet_core::manifests::container::Container;
+use gauntlet_core::manifests::workload::Workload;
+use std::time::Duration;
+
+/// The needs of a container, if it is the server of a store.
+pub type NeedsOf = fn(&Container<'_>) -> Option<Needs>;
+
+/// What one server needs, as far as the manifests show it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Needs {
+    /// The name of the program, for messages.
+    pub program: &'static str,
+    /// The TCP ports on which other members call it.
+    pub peer_ports: Vec<u16>,
+    pub siblings: Siblings,
+    /// The host and the port of a server that it replicates or watches.
+    pub follows: Option<(String, u16)>,
+    /// How long it may take to shut down, and the setting that says so.
+    pub shutdown: Option<(Duration, &'static str)>,
+    /// The path of the folder that it must never share with a second server.
+    pub folder: Option<String>,
+}
+
+/// What the servers of one workload have to do with each other.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Siblings {
+    #[default]
+    Unrelated,
+    /// They call each other.
+    Connected,
+    /// They call each other, and need a majority.
+    Voting,
+}
+
+pub(super) struct Server<'m> {
+    pub container: Container<'m>,
+    pub needs: Needs,
+}
+
+impl<'m> Server<'m> {
+    pub fn all(manifests: &'m Manifests<'m>, needs_of: NeedsOf) -> Vec<Self> {
+        let running = manifests.workloads.iter().filter(|it| it.is_serving() && it.initial_replicas() > 0);
+        let containers = running.flat_map(|workload| Container::all(manifests, workload));
+        containers.filter_map(|container| Some(Self { container, needs: needs_of(&container)? })).collect()
+    }
+
+    pub fn runs_in(&self, workload: &Workload<'_>) -> bool {
+        std::ptr::eq(self.container.workload.manifest, workload.manifest)
+    }
+}

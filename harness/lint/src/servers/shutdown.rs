@@ -1,0 +1,31 @@
+//! Servers that are killed before they have shut down.
+
+use super::Server;
+use crate::{Lint, Problem};
+use gauntlet_core::expectation::{Expectation, STOPS};
+use gauntlet_core::findings;
+use gauntlet_core::manifests::hook::sleep;
+use gauntlet_core::manifests::workload::Workload;
+
+findings! {
+    LongShutdown { program: String, seconds: u64, because: String, killed_after_seconds: u64 } = "long-shutdown"
+        => format!(
+            "{program} may take {seconds} s to shut down ({because}), but is killed after a grace period of \
+             {killed_after_seconds} s; raise terminationGracePeriodSeconds"
+        );
+}
+
+/// A warning, since a server with little to hand over ends earlier.
+pub fn cut_short<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
+    let killed_after_seconds = workload.spec()["terminationGracePeriodSeconds"].as_u64().unwrap_or(30);
+    let too_long = |Server { container, needs }: &Server<'_>| {
+        let (time, setting) = needs.shutdown?;
+        let hook = &container.spec["lifecycle"]["preStop"];
+        let pause = hook["sleep"]["seconds"].as_u64().or_else(|| sleep(hook).map(|it| it.seconds));
+        let seconds = time.as_secs().saturating_add(pause.unwrap_or(0));
+        let because = format!("{setting}{}", if pause.is_some() { " after the preStop hook's sleep" } else { "" });
+        let finding = LongShutdown { program: needs.program.to_owned(), seconds, because, killed_after_seconds };
+        (seconds > killed_after_seconds).then(|| (STOPS, Problem::warning(container.name(), finding)))
+    };
+    lint.servers.iter().filter(|it| it.runs_in(workload)).filter_map(too_long).collect()
+}

@@ -1,0 +1,76 @@
+//! Updates that stop no pod before a new one is ready, although the new one cannot run beside any of the old ones.
+
+use super::{Lint, Problem};
+use gauntlet_core::expectation::{Expectation, RESTARTS};
+use gauntlet_core::findings;
+use gauntlet_core::manifests::apart::{HOSTNAME, MIN_NODES, ZONE, exclusions};
+use gauntlet_core::manifests::list;
+use gauntlet_core::manifests::workload::Workload;
+use serde_json::Value;
+
+findings! {
+    NoPlaceForSurge { place: String, places: u64 } = "no-place-for-surge" => format!(
+        "an update stops no pod before a new one is ready, which an anti-affinity or a host port keeps from the \
+         {place} of each old one: with no more than {places} of those, it never ends; set maxUnavailable to 1"
+    );
+}
+
+/// A warning, since the size of the cluster is unknown. Even a small one has a place beside two pods.
+pub(super) fn without_place<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
+    let pods = workload.initial_replicas();
+    if pods == 0 || workload.rollout_limits(pods).is_none_or(|limits| limits.unavailable > 0) {
+        return vec![];
+    }
+    let mut rules = exclusions(lint.manifests, workload).into_iter().filter(|it| it.excludes_next_revision);
+    Vec::from_iter(rules.find_map(|rule| {
+        let (key, place) = if rule.is_by_zone { (ZONE, "zone") } else { (HOSTNAME, "node") };
+        let is_full = rule.places >= named_places(workload.spec(), key).unwrap_or(MIN_NODES);
+        let finding = NoPlaceForSurge { place: place.to_owned(), places: rule.places };
+        is_full.then(|| (RESTARTS, Problem::warning(place, finding)))
+    }))
+}
+
+/// How many values of this label a pod accepts, if it lists them.
+fn named_places(spec: &Value, key: &str) -> Option<u64> {
+    if spec["nodeName"].is_string() || spec["nodeSelector"][key].is_string() {
+        return Some(1);
+    }
+    let required = &spec["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"];
+    let named = |term: &Value| {
+        let choice = list(term, "matchExpressions").find(|it| it["key"] == key && it["operator"] == "In")?;
+        Some(list(choice, "values").count() as u64)
+    };
+    required["nodeSelectorTerms"].as_array()?.iter().map(named).sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::tests::warned;
+
+    #[test]
+    fn a_new_pod_needs_a_place_unless_an_old_one_may_go_first() {
+        let apart = |app: &str, more: &str| {
+            format!(
+                "affinity: {{podAntiAffinity: {{requiredDuringSchedulingIgnoredDuringExecution: [{{{more} \
+                 topologyKey: kubernetes.io/hostname, labelSelector: {{matchLabels: {{app: {app}}}}}}}]}}}}"
+            )
+        };
+        for (spec, pod, expected) in [
+            ("replicas: 3", apart("web", ""), 1),
+            ("replicas: 2", apart("web", ""), 0),
+            ("replicas: 4", apart("web", ""), 0),
+            ("replicas: 4, strategy: {rollingUpdate: {maxUnavailable: 0}}", apart("web", ""), 1),
+            ("replicas: 3, strategy: {rollingUpdate: {maxUnavailable: 1}}", apart("web", ""), 0),
+            ("replicas: 3", apart("db", ""), 0),
+            ("replicas: 3", apart("web", "matchLabelKeys: [pod-template-hash],"), 0),
+            ("replicas: 1", "nodeName: a, containers: [{ports: [{hostPort: 80}]}]".to_owned(), 1),
+            ("replicas: 1", "containers: [{ports: [{hostPort: 80}]}]".to_owned(), 0),
+        ] {
+            let text = format!(
+                "{{kind: Deployment, metadata: {{name: web}}, spec: {{{spec}, \
+                 template: {{metadata: {{labels: {{app: web}}}}, spec: {{{pod}}}}}}}}}"
+            );
+            assert_eq!(warned(&text).len(), expected, "{text}");
+        }
+    }
+}
