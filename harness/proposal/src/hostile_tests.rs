@@ -61,7 +61,7 @@ fn no_value_at_any_place_of_a_manifest_panics() {
             *changed.pointer_mut(&place).unwrap() = hostile;
             let objects = changed.as_array().unwrap();
             let manifests = Manifest::rendered(objects);
-            gauntlet_lint::check(&manifests, &[]);
+            gauntlet_lint::check(&manifests, &[], |_| None);
             propose(source, &manifests, &[]);
             let _ = Model::new(empty.deployment(None).unwrap(), &manifests, true, &[]);
             apart::nodes_needed(objects);

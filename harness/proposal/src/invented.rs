@@ -54,6 +54,8 @@ fn literal(name: &str, host: &dyn Fn(u16) -> String) -> Option<String> {
         "db" | "database" if scheme == "redis" => "0".to_owned(),
         "user" | "username" | "superuser" | "login" | "role" | "owner" | "name" | "db" | "database" | "dbname"
         | "dbuser" | "schema" | "bucket" => NAME.to_owned(),
+        "url" | "endpoint" if is_named(&["s3", "aws"]) => "https://s3.example.com".to_owned(),
+        "host" | "hostname" if is_named(&["s3"]) => "s3.example.com".to_owned(),
         "port" => port.to_string(),
         "host" | "hostname" | "server" => host(port),
         "addr" | "address" => format!("{}:{port}", host(port)),

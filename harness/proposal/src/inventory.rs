@@ -3,9 +3,12 @@
 use super::row::Row;
 use super::stores::candidate;
 use gauntlet_core::contract::section::Section;
+use gauntlet_core::contract::workload::{WorkloadEntry, WorkloadKind};
 use gauntlet_core::manifests::stores;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::problem::Problem;
+use gauntlet_core::yaml::Document;
 use serde_json::{Value, json};
 
 const SCALED: &str = "The autoscaler's minimum replica count.";
@@ -17,6 +20,25 @@ pub fn row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>, is_reached: b
         server.as_ref().or_else(|| stores::recognise(manifests, workload).map(|found| &found.container["name"]));
     let row = named(workload, store);
     if is_reached || store.is_some() { reached(row, workload, manifests) } else { row }
+}
+
+/// The entry of a workload that only a cluster shows.
+///
+/// # Errors
+/// A contract cannot have such an entry.
+pub fn unlisted_entry<'a>(
+    workload: &Workload<'a>,
+    manifests: &Manifests<'a>,
+    sections: &[Section],
+) -> Result<WorkloadEntry, Box<Problem>> {
+    // No file can name the kind of a single pod.
+    let is_pod = workload.kind == "Pod";
+    let mut written = row(workload, manifests, true, sections).into_value();
+    written["kind"] = if is_pod { "StatefulSet" } else { workload.kind }.into();
+    let text = written.to_string();
+    let entry: WorkloadEntry = Document::parse(workload.name, &text)?.read()?;
+    let kind = if is_pod { WorkloadKind::Pod } else { entry.kind };
+    Ok(WorkloadEntry { kind, labels: manifests.lasting_labels(workload), is_unlisted: true, ..entry })
 }
 
 /// `store` is the name of the container that runs one.

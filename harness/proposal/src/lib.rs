@@ -28,10 +28,12 @@ mod stores;
 mod undecided;
 
 pub use images::add_stand_ins;
+pub use inventory::unlisted_entry;
 pub use model::{Model, check_names};
+pub use network::network_peers;
 pub use row::LeftOut;
 pub use row::flow;
-pub use stores::{infer_stores, services_of_stores};
+pub use stores::{add_default_objective, infer_stores, services_of_stores};
 
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::contract::section::Section;

@@ -5,6 +5,7 @@ mod parties;
 mod peers;
 
 use super::row::{Draft, Row, flow, one_line, section};
+use gauntlet_core::contract::network::Peer;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use parties::{METADATA, Party, is_dns, named};
@@ -44,6 +45,11 @@ pub fn propose(manifests: &Manifests<'_>) -> Proposed {
         proposed.policy(manifests, policy);
     }
     proposed
+}
+
+/// The pods that policies name and the manifests lack.
+pub fn network_peers(manifests: &Manifests<'_>) -> Vec<Peer> {
+    propose(manifests).peers.entries()
 }
 
 /// Ports of a rule by protocol; no port means every one.

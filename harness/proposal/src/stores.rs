@@ -3,6 +3,7 @@
 use super::DRAIN;
 use super::row::Row;
 use gauntlet_core::contract::candidate::{Candidate, Redundancy};
+use gauntlet_core::contract::objective::Failover;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::Inferred;
 use gauntlet_core::manifests::container::{ConfigValue, Container, Source};
@@ -15,6 +16,9 @@ use gauntlet_core::problem::{Problem, Problems};
 use gauntlet_core::{Contract, expectation, pattern, yaml};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
+
+/// The name of their file in messages.
+const INFERRED: &str = "the inferred stores";
 
 /// The proposed entries for stores.
 #[derive(Default)]
@@ -42,44 +46,73 @@ pub fn propose(manifests: &Manifests<'_>, sections: &[Section]) -> Proposed {
     proposed
 }
 
-/// The store that a workload most likely is. An application's cache that no Service leads to is none.
-pub fn candidate(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &[Section]) -> Option<Candidate> {
-    let has_members = matches!(workload.kind, "Deployment" | "StatefulSet") && workload.initial_replicas() > 0;
+/// The servers that a workload may run. An application's cache that no Service leads to is none.
+fn servers(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &[Section]) -> Vec<Candidate> {
+    let has_members = matches!(workload.kind, "Deployment" | "StatefulSet" | "Pod") && workload.initial_replicas() > 0;
     let containers = Container::all(manifests, workload).filter(|_| has_members).enumerate();
     let candidates = containers.flat_map(|(place, container)| {
         let found = sections.iter().flat_map(move |section| (section.recognise)(&container));
-        found.filter(move |it| place == 0 || !it.inferred.is_cache || !it.endpoints.is_empty())
+        found
+            .filter(move |it| place == 0 || it.inferred.is_manager || !it.inferred.is_cache || !it.endpoints.is_empty())
     });
-    candidates.min_by_key(|it| (!it.inferred.is_named, it.inferred.is_cache))
+    candidates.collect()
 }
 
-/// Replaces the stores of a contract by the candidates, with the usual objectives for the expectation
+/// The store that a workload most likely is.
+pub fn candidate(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &[Section]) -> Option<Candidate> {
+    let with_data = servers(manifests, workload, sections).into_iter().filter(|it| !it.inferred.is_manager);
+    with_data.min_by_key(|it| (!it.inferred.is_named, it.inferred.is_cache))
+}
+
+/// Replaces the stores of a contract by the candidates and the managers, with the usual objectives for the expectation
 /// that they keep serving. They are not validated: a run confirms them on its cluster.
 ///
 /// # Errors
 /// A kind of store does not accept its own candidate.
 pub fn infer_stores(contract: &mut Contract, manifests: &Manifests<'_>, sections: &[Section]) -> Result<(), Problems> {
-    const FILE: &str = "the inferred stores";
-    let mut rows = Proposed::default();
+    let mut rows = Vec::new();
     let mut signs = Vec::new();
-
+    contract.objectives.failover.clear();
+    contract.objectives.consensus.clear();
     for workload in &manifests.workloads {
-        let Some(candidate) = candidate(manifests, workload, sections) else { continue };
-        rows.stores.push(entry(workload, &candidate));
-        rows.objective(workload, &candidate, expectation::SERVES.id, false);
-        signs.push(Inferred { obstacle: candidate.obstacle, ..candidate.inferred });
+        let manager = servers(manifests, workload, sections).into_iter().find(|it| it.inferred.is_manager);
+        for candidate in candidate(manifests, workload, sections).into_iter().chain(manager) {
+            let mut row = entry(workload, &candidate).into_value();
+            if candidate.inferred.is_manager {
+                row["name"] = format!("{}-manager", workload.name).into();
+            } else if let Some(redundancy) = &candidate.redundancy {
+                add_default_objective(contract, workload.name, redundancy)?;
+            }
+            rows.push(row);
+            signs.push(Inferred { obstacle: candidate.obstacle, ..candidate.inferred });
+        }
     }
-    let [stores, failover, consensus] = [rows.stores, rows.failover, rows.consensus]
-        .map(|rows| rows.into_iter().map(Row::into_value).collect::<Value>());
-    let only = |problem: Box<Problem>| Problems(vec![*problem]);
-    let text = json!({"stores": stores, "failover": failover, "consensus": consensus}).to_string();
-    let document = yaml::Document::parse(FILE, &text).map_err(only)?;
-    contract.stores = document.read_list("stores").map_err(only)?;
-    contract.objectives.failover = document.read_list("failover").map_err(only)?;
-    contract.objectives.consensus = document.read_list("consensus").map_err(only)?;
+    let text = json!({"stores": rows}).to_string();
+    let document = yaml::Document::parse(INFERRED, &text).map_err(|it| Problems(vec![*it]))?;
+    contract.stores = document.read_list("stores").map_err(|it| Problems(vec![*it]))?;
     contract.stores.iter_mut().zip(signs).for_each(|(store, inferred)| store.inferred = Some(inferred));
     for section in sections.iter().filter(|section| section.key == "stores") {
-        (section.read)(&document, contract).map_err(only)?;
+        (section.read)(&document, contract).map_err(|it| Problems(vec![*it]))?;
+    }
+    Ok(())
+}
+
+/// Gives a store the usual objective of its redundancy, for the expectation that it keeps serving.
+///
+/// # Errors
+/// The limits are not those of such an objective.
+pub fn add_default_objective(contract: &mut Contract, store: &str, redundancy: &Redundancy) -> Result<(), Problems> {
+    let (Redundancy::Failover(limits) | Redundancy::Consensus(limits)) = redundancy;
+    let named = [("store", json!(store)), ("promise", json!(expectation::SERVES.id))];
+    let text = limits.iter().cloned().chain(named).collect::<Value>().to_string();
+    let only = |problem: Box<Problem>| Problems(vec![*problem]);
+    let document = yaml::Document::parse(INFERRED, &text).map_err(only)?;
+    let objectives = &mut contract.objectives;
+    match redundancy {
+        Redundancy::Failover(_) => {
+            objectives.failover.push(Failover { is_inferred: true, ..document.read().map_err(only)? })
+        }
+        Redundancy::Consensus(_) => objectives.consensus.push(document.read().map_err(only)?),
     }
     Ok(())
 }
@@ -182,11 +215,11 @@ impl Proposed {
         let id = format!("{topic}.{name}");
         self.secrets.extend(secret.flatten());
         self.stores.push(row.with("password", password).with("promise", id.clone()));
-        self.objective(workload, candidate, &id, true);
+        self.objective(workload, candidate, &id);
         self.promises.push((id, says));
     }
 
-    fn objective(&mut self, workload: &Workload<'_>, candidate: &Candidate, promise: &str, is_unconfirmed: bool) {
+    fn objective(&mut self, workload: &Workload<'_>, candidate: &Candidate, promise: &str) {
         let (rows, limits) = match &candidate.redundancy {
             Some(Redundancy::Failover(limits)) => (&mut self.failover, limits),
             Some(Redundancy::Consensus(limits)) => (&mut self.consensus, limits),
@@ -194,7 +227,7 @@ impl Proposed {
         };
         let row = Row::new(workload.manifest.origin()).with("store", workload.name);
         let row = limits.iter().fold(row, |row, (key, value)| row.with(key, value.clone()));
-        rows.push(row.with("promise", promise).with("unconfirmed", is_unconfirmed));
+        rows.push(row.with("promise", promise).with("unconfirmed", true));
     }
 }
 

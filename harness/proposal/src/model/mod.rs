@@ -3,11 +3,12 @@
 //!
 //! - `observed`: workloads, autoscalers, Ingresses and requests to stores
 //! - `stores`: the stores that their kinds recognise, with default objectives
-//! - `supplied`: what the manifests need and lack, unless the contract lists it
+//! - `supplied`: what the manifests need and lack, unless the contract lists it; `secrets`: the Secrets among that
 //! - `names`: whether what the contract names is in the manifests
 
 mod names;
 mod observed;
+mod secrets;
 mod stores;
 pub(crate) mod supplied;
 #[cfg(test)]
@@ -20,7 +21,7 @@ pub(crate) use observed::NoReplicas;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::{Contract, Deployment};
 use gauntlet_core::finding::Finding;
-use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::manifests::{Manifest, Manifests, custom};
 use gauntlet_core::problem::Problems;
 use serde_json::Value;
 
@@ -56,6 +57,9 @@ impl Model {
         }
         observed::add(&mut model, written, &known, sections)?;
         stores::add(&mut model, written, &known, sections)?;
+        let origin = &mut model.contract.origin;
+        let applied = Manifest::rendered(&model.objects);
+        origin.has_operators = !custom::active(&applied, origin.lists_prerequisites).is_empty();
         Ok(model)
     }
 }

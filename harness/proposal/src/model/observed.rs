@@ -26,6 +26,8 @@ pub(super) fn add(
 ) -> Result<(), Problems> {
     let observed = parse(written, entries(known, sections))?;
     let contract = &mut model.contract;
+    contract.has_budgets = known.by_kind("PodDisruptionBudget").next().is_some();
+    contract.has_policies = known.by_kind("NetworkPolicy").any(|policy| policy.group() == "networking.k8s.io");
     if !contract.origin.limits_startup {
         contract.steady_state.within = observed.steady_state.within;
     }

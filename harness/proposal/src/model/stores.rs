@@ -18,9 +18,10 @@ pub(super) fn add(
 ) -> Result<(), Problems> {
     let mut observed = written.contract.clone();
     infer_stores(&mut observed, known, sections)?;
+    observed.stores.retain(|store| store.inferred.as_ref().is_some_and(|signs| !signs.is_manager));
     let listed = |workload: &str| written.stores().find(|store| store.workload.value == workload);
     let contract = &mut model.contract;
-    for mut store in observed.stores {
+    for store in observed.stores {
         match listed(&store.workload) {
             Some(listed) if is_same_kind(listed, &store) && !has_obstacle(&store) => {
                 add_objectives(contract, written, listed, &observed.objectives);
@@ -31,9 +32,7 @@ pub(super) fn add(
             // The contract knows better which kind of store it is.
             Some(_) => {}
             None => {
-                while is_taken(contract, &store.name) {
-                    store.name.value.push_str("-store");
-                }
+                let store = contract.with_free_name(store);
                 add_objectives(contract, written, &store, &observed.objectives);
                 add_container(contract, &store);
                 contract.stores.push(store);
@@ -51,13 +50,6 @@ fn is_same_kind(one: &Store, other: &Store) -> bool {
     one.kind.image == other.kind.image && one.kind.is_indirect == other.kind.is_indirect
 }
 
-/// Stores, records and pipelines give their names to clients, which must differ.
-fn is_taken(contract: &Contract, name: &str) -> bool {
-    contract.stores.iter().any(|store| store.name.value == name)
-        || contract.records.iter().any(|records| records.name.value == name)
-        || contract.pipelines.iter().any(|pipeline| pipeline.name.value == name)
-}
-
 /// The `defaults` name each store after its workload. They count for the store's promise, if it has one.
 fn add_objectives(contract: &mut Contract, written: Deployment<'_>, store: &Store, defaults: &Objectives) {
     let promise =
@@ -67,7 +59,6 @@ fn add_objectives(contract: &mut Contract, written: Deployment<'_>, store: &Stor
         contract.objectives.failover.push(Failover {
             store: store.name.clone(),
             promise: promise(&default.promise),
-            is_inferred: true,
             ..default.clone()
         });
     }

@@ -1,9 +1,10 @@
 //! Supplies what the manifests need and lack: namespaces, Secrets and classes. Leaves out what no cluster would accept
 //! without a definition.
 
-use super::{Model, parse};
+use super::Model;
+use super::secrets::invent;
+use crate::needs;
 use crate::row::Row;
-use crate::{invented, needs};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, list as list_of};
@@ -21,9 +22,6 @@ findings! {
         => format!("{} classes that are not in the manifests were created: {}", class(*of), names.join(", "));
 }
 
-/// Signs the certificates of a run.
-const AUTHORITY: &str = "gauntlet";
-
 pub(super) fn add(
     model: &mut Model,
     written: Deployment<'_>,
@@ -33,8 +31,10 @@ pub(super) fn add(
     let secrets: Vec<Value> = needs::secrets(known).into_iter().map(Row::into_value).collect();
     let left_out: Vec<&Manifest> = known.undefined().collect();
     model.remarks.extend(incomplete(secret_names(&secrets), &left_out));
-    let entries = json!({"prerequisites": prerequisites(written, known, secrets)});
-    model.contract.prerequisites = parse(written, entries)?.prerequisites;
+    let mut namespaces = known.namespaces();
+    namespaces.extend(known.foreign_namespaces().into_keys());
+    namespaces.extend(written.contract.prerequisites.namespaces.iter().map(|name| name.as_str()));
+    model.contract.prerequisites = invent(written, known, &namespaces, &secrets)?;
     model.left_out = left_out.into_iter().map(|manifest| manifest.object.clone()).collect();
     model.objects.retain(|object| !model.left_out.contains(object));
     if is_simulated {
@@ -45,43 +45,11 @@ pub(super) fn add(
     Ok(())
 }
 
-fn prerequisites(written: Deployment<'_>, known: &Manifests<'_>, secrets: Vec<Value>) -> Value {
-    let (certificates, secrets): (Vec<Value>, Vec<Value>) = secrets.into_iter().partition(may_hold_certificate);
-    let mut namespaces = known.namespaces();
-    namespaces.extend(known.foreign_namespaces().into_keys());
-    namespaces.extend(written.contract.prerequisites.namespaces.iter().map(|name| name.as_str()));
-    json!({
-        "namespaces": namespaces,
-        "authorities": [{"name": AUTHORITY, "commonName": "Gauntlet"}],
-        "certificates": certificates.iter().map(|secret| certificate(secret, known)).collect::<Value>(),
-        "secrets": secrets,
-    })
-}
-
 fn add_classes(model: &mut Model, of: ClassKind, names: &BTreeSet<&str>, class: fn(&str) -> Value) {
     if !names.is_empty() {
         model.objects.extend(names.iter().copied().map(class));
         model.remarks.push(ClassesCreated { of, names: list(names) }.into());
     }
-}
-
-/// Whether a Secret may be a TLS Secret: judging by its keys, or because pods mount it whole.
-fn may_hold_certificate(secret: &Value) -> bool {
-    let keys = secret["values"].as_object();
-    keys.is_none_or(|keys| keys.keys().all(|key| ["tls.crt", "tls.key", "ca.crt"].contains(&key.as_str())))
-}
-
-/// A certificate for every Service and pod of its namespace, and for clients.
-fn certificate(secret: &Value, manifests: &Manifests<'_>) -> Value {
-    let namespace = secret["namespace"].as_str().unwrap_or_default();
-    json!({
-        "secret": secret["name"],
-        "namespace": namespace,
-        "authority": AUTHORITY,
-        "commonName": secret["name"],
-        "dnsNames": invented::dns_names(manifests, namespace),
-        "usage": ["server", "client"],
-    })
 }
 
 /// StorageClasses that claims name and that the cluster is expected to provide.

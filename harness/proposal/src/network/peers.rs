@@ -1,9 +1,10 @@
 //! Pods outside the deployment, under names that are valid in a contract and for Gauntlet's pods.
 
 use super::super::row::Row;
-use gauntlet_core::contract::network::BUILTIN_PEERS;
+use gauntlet_core::contract::network::{self, BUILTIN_PEERS};
 use gauntlet_core::dns;
 use gauntlet_core::manifests::Manifest;
+use gauntlet_core::yaml::Located;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -59,6 +60,19 @@ impl Peers {
             name = format!("{short}-{number}");
         }
         name
+    }
+
+    pub fn entries(&self) -> Vec<network::Peer> {
+        let entry = |peer: &Peer| {
+            let labels = peer.labels.as_object().into_iter().flatten();
+            network::Peer {
+                name: Located::nowhere(peer.name.clone()),
+                namespace: peer.namespace.clone(),
+                labels: labels.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned()))).collect(),
+                unconfirmed: true,
+            }
+        };
+        self.known.iter().map(entry).collect()
     }
 
     pub fn rows(&self) -> Vec<Row> {

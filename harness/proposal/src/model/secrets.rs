@@ -1,0 +1,150 @@
+//! Invents the Secrets that the manifests lack. One authority signs all certificates, each for servers and for clients,
+//! so that any two of them work for mutual TLS.
+
+use super::parse;
+use crate::invented;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::prerequisites::{Prerequisites, TlsKey};
+use gauntlet_core::manifests::container::Container;
+use gauntlet_core::manifests::{Manifests, list};
+use gauntlet_core::problem::Problems;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Signs the certificates of a run.
+const AUTHORITY: &str = "gauntlet";
+
+/// The prerequisites for these `missing` Secrets, which are entries of a contract with the keys that pods refer to.
+pub(super) fn invent(
+    written: Deployment<'_>,
+    known: &Manifests<'_>,
+    namespaces: &BTreeSet<&str>,
+    missing: &[Value],
+) -> Result<Prerequisites, Problems> {
+    let mut secrets = Vec::new();
+    let mut certificates = Vec::new();
+    let mut aliases = Vec::new();
+    for secret in missing {
+        let [namespace, name] = ["namespace", "name"].map(|field| secret[field].as_str().unwrap_or_default());
+        let mut values = secret["values"].as_object().cloned().unwrap_or_default();
+        let is_unknown = values.is_empty();
+        for key in files_read(known, namespace, name) {
+            values.entry(key.clone()).or_insert_with(|| invented::value(known, (namespace, name), &key));
+        }
+        let parts = tls_keys(values.keys());
+        values.retain(|key, _| !parts.contains_key(key));
+        if is_unknown || !parts.is_empty() {
+            certificates.push(certificate(known, namespace, name));
+            aliases.push(parts);
+        }
+        if !values.is_empty() {
+            secrets.push(json!({"name": name, "namespace": namespace, "values": values}));
+        }
+    }
+    let authorities = json!([{"name": AUTHORITY, "commonName": "Gauntlet"}]);
+    // Only here may a Secret be in both lists, so they are validated apart.
+    let read = |key: &str, entries: Vec<Value>| {
+        parse(written, json!({"prerequisites": {"namespaces": namespaces, "authorities": authorities, key: entries}}))
+    };
+    let mut all = read("certificates", certificates)?.prerequisites;
+    all.secrets = read("secrets", secrets)?.prerequisites.secrets;
+    all.certificates.iter_mut().zip(aliases).for_each(|(certificate, aliases)| certificate.aliases = aliases);
+    Ok(all)
+}
+
+/// A certificate for every Service and pod of its namespace. Servers may take its names for that of a user, so it also
+/// has those that cert-manager would give it.
+fn certificate(known: &Manifests<'_>, namespace: &str, secret: &str) -> Value {
+    let requests = known.by_kind("Certificate").filter(|it| it.namespace() == namespace);
+    let request = requests.map(|it| &it.object["spec"]).find(|it| it["secretName"] == secret).unwrap_or(&Value::Null);
+    let mut names = invented::dns_names(known, namespace);
+    names.extend(list(request, "dnsNames").filter_map(Value::as_str).map(str::to_owned));
+    json!({
+        "secret": secret,
+        "namespace": namespace,
+        "authority": AUTHORITY,
+        "commonName": request["commonName"].as_str().unwrap_or(secret),
+        "dnsNames": names,
+        "usage": ["server", "client"],
+    })
+}
+
+/// The keys whose names are those of a certificate, its key or its authority. A key alone may be of any kind.
+fn tls_keys<'a>(keys: impl Iterator<Item = &'a String>) -> BTreeMap<String, TlsKey> {
+    let parts: BTreeMap<String, TlsKey> = keys.filter_map(|key| Some((key.clone(), tls_key(key)?))).collect();
+    let is_tls = parts.iter().any(|(key, part)| *part != TlsKey::PrivateKey || key == part.name());
+    if is_tls { parts } else { BTreeMap::new() }
+}
+
+fn tls_key(name: &str) -> Option<TlsKey> {
+    let name = name.to_lowercase();
+    let has = |words: &[&str]| name.split(['.', '-', '_']).any(|word| words.contains(&word));
+    match name.rsplit_once('.')?.1 {
+        "key" | "pem" if has(&["key", "privkey"]) => Some(TlsKey::PrivateKey),
+        "crt" | "cert" | "pem" if has(&["ca", "cacert", "root", "rootca"]) => Some(TlsKey::Authority),
+        "crt" | "cert" | "pem" => Some(TlsKey::Certificate),
+        _ => None,
+    }
+}
+
+/// The files of a Secret that is mounted whole which settings name, as far as their contents can be invented.
+fn files_read(known: &Manifests<'_>, namespace: &str, secret: &str) -> BTreeSet<String> {
+    let mut files = BTreeSet::new();
+    for workload in known.workloads.iter().filter(|it| it.namespace == namespace) {
+        let is_whole = |it: &&Value| it["secret"]["secretName"] == secret && it["secret"]["items"][0].is_null();
+        for volume in list(workload.spec(), "volumes").filter(is_whole) {
+            for spec in workload.all_containers() {
+                let mounts = list(spec, "volumeMounts").filter(|it| it["name"] == volume["name"]);
+                files.extend(mounts.flat_map(|it| named_below(&Container { manifests: known, workload, spec }, it)));
+            }
+        }
+    }
+    files.retain(|name| tls_key(name).is_some() || name.to_lowercase().ends_with("password"));
+    files
+}
+
+fn named_below(container: &Container<'_>, mount: &Value) -> Vec<String> {
+    let name = |text: &str| text.chars().take_while(|it| it.is_ascii_alphanumeric() || "._-".contains(*it)).collect();
+    if let Some(only) = mount["subPath"].as_str().filter(|it| !it.is_empty()) {
+        return vec![name(only)];
+    }
+    let folder = format!("{}/", mount["mountPath"].as_str().unwrap_or_default().trim_end_matches('/'));
+    let mut texts: Vec<String> = container.arguments().map(str::to_owned).collect();
+    texts.extend(container.variables().into_iter().map(|(_, value)| value));
+    texts.extend(container.files().into_iter().filter_map(|(_, file)| file.text));
+    texts.iter().flat_map(|text| text.split(folder.as_str()).skip(1)).map(name).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::Contract;
+    use gauntlet_core::manifests::Manifest;
+
+    #[test]
+    fn a_mounted_secret_has_the_files_that_settings_name() {
+        let args = ["--cert=/s/server.pem", "--key /s/server-key.pem", "/s/root.crt", "/s/password", "/s/db.conf"];
+        let container = json!({"name": "db", "args": args, "volumeMounts": [{"name": "s", "mountPath": "/s"}]});
+        let spec = json!({"containers": [container], "volumes": [{"name": "s", "secret": {"secretName": "db"}}]});
+        let all = Manifest::rendered(&[
+            json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "db"},
+                "spec": {"template": {"metadata": {"labels": {"app": "db"}}, "spec": spec}}}),
+            json!({"apiVersion": "cert-manager.io/v1", "kind": "Certificate", "metadata": {"name": "db"},
+                "spec": {"secretName": "db", "commonName": "shop"}}),
+        ]);
+        let empty = Contract::empty("shop", "live", "deploy").unwrap();
+        let missing = [json!({"name": "db", "namespace": "default"})];
+        let written = empty.deployment(None).unwrap();
+        let invented = invent(written, &Manifests::new(&all), &["default"].into(), &missing).unwrap();
+        let certificate = &invented.certificates[0];
+        let aliases: Vec<_> = certificate.aliases.iter().map(|(key, part)| (key.as_str(), part.name())).collect();
+        assert_eq!(aliases, [("root.crt", "ca.crt"), ("server-key.pem", "tls.key"), ("server.pem", "tls.crt")]);
+        assert_eq!(certificate.common_name, "shop");
+        assert_eq!(Vec::from_iter(invented.secrets[0].values.keys()), ["password"]);
+    }
+
+    #[test]
+    fn a_key_without_a_certificate_is_not_for_tls() {
+        assert!(tls_keys(["license.key".to_owned(), "api-key".to_owned()].iter()).is_empty());
+    }
+}
