@@ -18,6 +18,7 @@
 //! - [`kubectl`]: running documented `kubectl` commands
 //! - [`exec`]: commands in pods, and their logs; [`forward`]: HTTP requests through port forwarding
 //! - [`mutual_tls`]: testing which client certificates a port accepts; [`presented`]: the certificates that it presents
+//! - [`s3`]: reading the objects of an S3 server in a pod
 //! - [`tokens`]: tokens that a deployment should accept or reject
 //! - [`connections`]: the connections that pods open
 //! - [`probe`]: connections tried from inside pods
@@ -63,6 +64,7 @@ pub mod remote;
 pub mod render;
 pub mod retained_volumes;
 pub mod runtime_error;
+pub mod s3;
 pub mod self_test;
 pub mod startup;
 pub mod timeline;

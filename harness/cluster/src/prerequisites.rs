@@ -45,8 +45,12 @@ pub async fn complete(access: &Access, run: &str, deployment: Deployment<'_>, fo
 fn all(signers: &Signers, deployment: Deployment<'_>, folder: &Path) -> Result<Vec<Value>, Error> {
     let mut objects = definitions(deployment, folder)?;
     objects.extend(namespaces(deployment));
-    objects.extend(certificates(signers, deployment)?);
-    objects.extend(secrets(deployment)?);
+    let mut data = certificates(signers, deployment)?;
+    // An invented Secret may have a certificate beside other values.
+    for wanted in deployment.secrets() {
+        data.entry((wanted.namespace.value.clone(), wanted.name.value.clone())).or_default().extend(values(wanted)?);
+    }
+    objects.extend(data.iter().map(|((namespace, name), data)| secret(namespace, name, data)));
     objects.extend(deployment.claims().map(claim));
     Ok(objects)
 }
@@ -70,7 +74,7 @@ pub fn described(deployment: Deployment<'_>, folder: &Path) -> Result<Vec<Value>
     all.extend(deployment.contract.prerequisites.authorities.iter().map(|it| json!([*it.name, it.common_name])));
     all.extend(deployment.secrets().map(|it| json!([*it.namespace, *it.name, format!("{:?}", it.values)])));
     all.extend(deployment.certificates().map(|it| {
-        let contents = format!("{:?}", (&it.common_name, &it.dns_names, &it.usage, &it.keys));
+        let contents = format!("{:?}", (&it.common_name, &it.dns_names, &it.usage, &it.keys, &it.aliases));
         json!([*it.namespace, *it.secret, *it.authority, contents])
     }));
     Ok(all)
@@ -92,26 +96,22 @@ fn namespaces(deployment: Deployment<'_>) -> Vec<Value> {
     names.map(|name| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name.value}})).collect()
 }
 
-fn certificates(signers: &Signers, deployment: Deployment<'_>) -> Result<Vec<Value>, Error> {
+/// The data of Secrets, by namespace and name.
+type Secrets = BTreeMap<(String, String), BTreeMap<String, String>>;
+
+fn certificates(signers: &Signers, deployment: Deployment<'_>) -> Result<Secrets, Error> {
     let mut issuers = BTreeMap::new();
     for authority in &deployment.contract.prerequisites.authorities {
         issuers.insert(authority.name.value.as_str(), Arc::new(Issuer::new(authority)?));
     }
-    let mut objects = Vec::new();
+    let mut secrets = Secrets::new();
     for certificate in deployment.certificates() {
         // Validated when the contract was parsed.
         let Some(issuer) = issuers.get(certificate.authority.value.as_str()) else { continue };
         let data = signers.issue(issuer, certificate)?;
-        objects.push(secret(&certificate.namespace.value, &certificate.secret.value, &data));
+        secrets.insert((certificate.namespace.value.clone(), certificate.secret.value.clone()), data);
     }
-    Ok(objects)
-}
-
-fn secrets(deployment: Deployment<'_>) -> Result<Vec<Value>, Error> {
-    deployment
-        .secrets()
-        .map(|wanted| Ok(secret(&wanted.namespace.value, &wanted.name.value, &values(wanted)?)))
-        .collect()
+    Ok(secrets)
 }
 
 fn values(wanted: &Secret) -> Result<BTreeMap<String, String>, Error> {

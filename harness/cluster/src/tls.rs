@@ -70,7 +70,8 @@ impl Issuer {
             TlsKey::PrivateKey => key.serialize_pem(),
             TlsKey::Authority => self.issuer.pem(),
         };
-        Ok(certificate.keys.iter().map(|wanted| (wanted.name().to_owned(), value(*wanted))).collect())
+        let keys = certificate.keys.iter().map(|wanted| (wanted.name().to_owned(), *wanted));
+        Ok(keys.chain(certificate.aliases.clone()).map(|(key, wanted)| (key, value(wanted))).collect())
     }
 }
 

@@ -1,6 +1,7 @@
 //! Types for a cluster's network: traffic faults and reachable external hosts.
 
 pub use embedded_traffic::activity::Activity;
+pub use embedded_traffic::diversion::{self, Diversion};
 pub use embedded_traffic::{Counters, Effect, Party, TrafficFault};
 use embedded_traffic::{PodIdentity, workload_of};
 pub use gauntlet_core::node_agent::DialOutcome;

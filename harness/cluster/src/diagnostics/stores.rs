@@ -78,7 +78,8 @@ impl Member<'_> {
     async fn query(&self, question: &[&str]) -> Result<String, String> {
         let command: Vec<&str> = self.store.cli.iter().map(String::as_str).chain(question.iter().copied()).collect();
         let password = self.password().await?;
-        self.run(&command, self.store.kind.password_variable.zip(password.as_deref())).await
+        let password = self.store.kind.password_variable.zip(password.as_deref());
+        self.run(&command, password.or(self.store.secret_for(&command))).await
     }
 
     /// The password that the contract names, if the store's `cli` reads one.

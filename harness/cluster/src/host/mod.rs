@@ -4,7 +4,7 @@
 pub mod programs;
 
 use crate::notice::notice;
-use crate::render;
+use crate::{render, s3};
 use gauntlet_core::{Contract, Error, ExitCode};
 pub use gauntlet_programs::packages;
 pub use gauntlet_programs::source::apt;
@@ -34,6 +34,9 @@ pub async fn ensure(
     let has_route = objects.iter().any(|object| object["kind"] == "IngressRoute");
     if has_route && Tool::IngressProxy.is_used(tools, objects) {
         try_to_fetch(&releases::traefik(), "no route through it can be judged", no_install).await?;
+    }
+    if Tool::S3Server.is_used(tools, objects) && s3::may_be_used_by_cron_job(objects) {
+        try_to_fetch(&releases::rclone(), "the server for backups to S3 needs its image", no_install).await?;
     }
     if Tool::Kubectl.is_used(tools, objects) {
         try_to_fetch(&releases::kubectl(), "commands of the document cannot be run", no_install).await?;

@@ -37,6 +37,10 @@ pub const OF_USERS: [Program; 1] = [Program::new("newuidmap", "uidmap")];
 pub const REDIS: [Program; 2] =
     [Program::new("redis-server", "redis-server"), Program::new("redis-cli", "redis-tools")];
 
+/// Programs for a Valkey store.
+const VALKEY: [Program; 2] =
+    [Program::new("valkey-server", "valkey-server"), Program::new("valkey-cli", "valkey-tools")];
+
 /// Programs for a NATS store.
 pub const NATS: [Program; 1] = [Program::new("nats-server", "nats-server")];
 
@@ -76,18 +80,20 @@ pub enum Tool {
     /// Prometheus, with its Alertmanager.
     Prometheus,
     Kubectl,
+    /// Answers for the buckets of CronJobs.
+    S3Server,
 }
 
 impl Tool {
     /// For a cluster on which any scenario may run.
-    pub const ALL: [Self; 3] = [Self::IngressProxy, Self::Prometheus, Self::Kubectl];
+    pub const ALL: [Self; 4] = [Self::IngressProxy, Self::Prometheus, Self::Kubectl, Self::S3Server];
 
     /// Whether it is among the scenarios' `tools`, or the deployment runs it itself.
     pub(super) fn is_used(self, tools: &[Self], objects: &[Value]) -> bool {
         let endings: &[&str] = match self {
             Self::IngressProxy => &["ingress-nginx/controller", "traefik"],
             Self::Prometheus => &["prometheus", "alertmanager"],
-            Self::Kubectl => &[],
+            Self::Kubectl | Self::S3Server => &[],
         };
         tools.contains(&self) || image_names(objects).any(|name| endings.iter().any(|end| name.ends_with(end)))
     }
@@ -146,12 +152,17 @@ fn image_programs(image: &str) -> Vec<Program> {
     match short_name(image) {
         "redis" => REDIS.to_vec(),
         "oliver006/redis_exporter" => REDIS_EXPORTER.to_vec(),
+        "valkey/valkey" => VALKEY.to_vec(),
         "nats" => NATS.to_vec(),
         "postgres" => POSTGRES.to_vec(),
         "mariadb" => MARIADB.to_vec(),
         "patroni" => PATRONI.to_vec(),
         "quay.io/coreos/etcd" | "gcr.io/etcd-development/etcd" | "registry.k8s.io/etcd" => ETCD.to_vec(),
         "edoburu/pgbouncer" => PGBOUNCER.to_vec(),
+        // Containers do not see one that pip has installed in a home folder.
+        "amazon/aws-cli" | "public.ecr.aws/aws-cli/aws-cli" => vec![Program::new("/usr/bin/aws", "awscli")],
+        "rclone/rclone" | "ghcr.io/rclone/rclone" => vec![Program::new("rclone", "rclone")],
+        "minio/mc" | "quay.io/minio/mc" => vec![Program::new("mc", "minio-client")],
         _ => vec![],
     }
 }

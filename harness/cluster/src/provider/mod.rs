@@ -8,7 +8,7 @@ pub mod beyond_api;
 use crate::access::Access;
 use crate::images::AGENT_IMAGE;
 use crate::progress::Progress;
-use crate::traffic::{Activity, OutsideHost};
+use crate::traffic::{Activity, Diversion, OutsideHost};
 use async_trait::async_trait;
 use beyond_api::{ApiLifecycle, Containers, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad, Traffic, Volumes};
 use gauntlet_core::contract::workload::Image;
@@ -290,6 +290,14 @@ pub trait Cluster: Send + Sync {
     /// Hosts outside of the cluster that its pods may be allowed to reach. Probes of them stay on this machine.
     fn outside_hosts(&self) -> &[OutsideHost] {
         &[]
+    }
+
+    /// Lets a pod answer for hosts outside of the cluster, in place of an earlier diversion. `None` ends that.
+    ///
+    /// # Errors
+    /// Without [`Capability::DivertHosts`], or an address is in use.
+    async fn divert(&self, _diversion: Option<Diversion>) -> Result<(), Error> {
+        Err(unsupported(Capability::DivertHosts))
     }
 
     /// # Errors

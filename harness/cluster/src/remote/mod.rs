@@ -130,6 +130,7 @@ impl Cluster for RemoteCluster {
             Capability::LoseUnsynced => Some("its nodes keep unsynced writes when they are stopped".to_owned()),
             Capability::DelayTraffic => Some("node agents cannot delay traffic".to_owned()),
             Capability::FillVolumes => Some("its volumes may share a disk with their node".to_owned()),
+            Capability::DivertHosts => Some("its pods reach real hosts".to_owned()),
             Capability::StopApi => Some("this provider cannot stop and restart the API server".to_owned()),
             Capability::StopControlPlane => Some(NO_CONTROL_PLANE.to_owned()),
             Capability::LoadPods => Some("this provider cannot simulate CPU load on pods".to_owned()),

@@ -1,0 +1,204 @@
+//! Reads the objects of an S3 server in a pod. It uses port forwarding, and so cannot reach any other server.
+
+use crate::access::Access;
+use crate::forward::{self, Port};
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use hmac::{Hmac, KeyInit, Mac};
+use k8s_openapi::jiff::Timestamp;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use serde_json::Value;
+use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
+
+/// A page of a listing has up to 1000 objects.
+const MOST_PAGES: usize = 100;
+
+const IN_QUERY: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+const IN_PATH: &AsciiSet = &IN_QUERY.remove(b'/');
+
+/// Whether a command or a setting names S3, or one of its clients.
+pub fn is_mentioned(text: &str) -> bool {
+    const WORDS: [&str; 9] = ["s3", "s3api", "s3cmd", "s5cmd", "sigv4", "rclone", "mc", "mcli", "minio"];
+    let text = text.to_lowercase();
+    text.contains("aws_") || text.split(|it: char| !it.is_alphanumeric()).any(|word| WORDS.contains(&word))
+}
+
+/// Whether a CronJob mentions S3, or a ConfigMap or Secret that it names does.
+pub fn may_be_used_by_cron_job(objects: &[Value]) -> bool {
+    let text = |object: &Value| object.to_string().replace("\\n", " ");
+    objects.iter().filter(|it| it["kind"] == "CronJob").map(text).any(|job| {
+        let sources = objects.iter().filter(|it| it["kind"] == "ConfigMap" || it["kind"] == "Secret");
+        let mut named = sources.filter(|it| job.contains(&it["metadata"]["name"].to_string()));
+        is_mentioned(&job) || named.any(|it| is_mentioned(&text(it)))
+    })
+}
+
+#[derive(Clone)]
+pub struct Login {
+    pub key: String,
+    pub secret: String,
+    pub region: String,
+}
+
+/// One version of an object.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Object {
+    /// `BUCKET/KEY`
+    pub path: String,
+    pub size: usize,
+    /// Changes when the object is written again.
+    stamp: String,
+}
+
+/// A server that speaks plain HTTP. Each request fails if it does not answer in time, or refuses.
+#[derive(Clone)]
+pub struct Server {
+    pub namespace: String,
+    pub pod: String,
+    pub port: u16,
+    pub login: Login,
+}
+
+impl Server {
+    pub fn port(&self) -> Port<'_> {
+        Port { namespace: &self.namespace, pod: &self.pod, number: self.port }
+    }
+
+    pub async fn buckets(&self, access: &Access) -> Result<Vec<String>, Error> {
+        let listing = self.document(access, "", "", "ListAllMyBucketsResult").await?;
+        elements(&listing, "Bucket").map(|bucket| text(bucket, "Name")).collect()
+    }
+
+    /// The objects of all buckets.
+    pub async fn objects(&self, access: &Access) -> Result<BTreeSet<Object>, Error> {
+        let mut all = BTreeSet::new();
+        for bucket in self.buckets(access).await? {
+            all.extend(self.objects_in(access, &bucket).await?);
+        }
+        Ok(all)
+    }
+
+    pub async fn read(&self, access: &Access, object: &Object) -> Result<Vec<u8>, Error> {
+        let bytes = self.get(access, &object.path, "").await?;
+        if bytes.len() != object.size {
+            return Err(Error::harness(format!("got {} of the {} bytes of {}", bytes.len(), object.size, object.path)));
+        }
+        Ok(bytes)
+    }
+
+    async fn objects_in(&self, access: &Access, bucket: &str) -> Result<Vec<Object>, Error> {
+        let mut all = Vec::new();
+        let mut query = "list-type=2".to_owned();
+        for _ in 0..MOST_PAGES {
+            let page = self.document(access, bucket, &query, "ListBucketResult").await?;
+            all.extend(listed(bucket, &page)?);
+            if !elements(&page, "IsTruncated").any(|it| it == "true") {
+                return Ok(all);
+            }
+            let token = text(&page, "NextContinuationToken")?;
+            query = format!("continuation-token={}&list-type=2", utf8_percent_encode(&token, IN_QUERY));
+        }
+        Err(Error::harness(format!("the bucket {bucket} has more than {} objects", all.len())))
+    }
+
+    async fn document(&self, access: &Access, path: &str, query: &str, root: &str) -> Result<String, Error> {
+        let document = String::from_utf8_lossy(&self.get(access, path, query).await?).into_owned();
+        let is_complete = document.trim_end().ends_with(&format!("</{root}>"));
+        is_complete.then_some(document).ok_or_else(|| Error::harness(format!("{} sent no {root}", self.port())))
+    }
+
+    /// `query` is encoded and sorted.
+    async fn get(&self, access: &Access, path: &str, query: &str) -> Result<Vec<u8>, Error> {
+        let path = format!("/{}", utf8_percent_encode(path, IN_PATH));
+        let request = self.login.request(&path, query, Timestamp::now())?;
+        let mut response = forward::send(access, self.port(), request, ANSWERS_WITHIN).await?;
+        if response.status != 200 {
+            return Err(Error::harness(format!("{} answers {} for {path}", self.port(), response.status)));
+        }
+        let mut body = Vec::new();
+        let receive = async {
+            while let Some(part) = response.next().await {
+                body.extend_from_slice(&part);
+            }
+        };
+        tokio::time::timeout(ANSWERS_WITHIN, receive).await.with_context(|| format!("cannot read {path}"))?;
+        Ok(body)
+    }
+}
+
+impl Login {
+    /// A GET request with a signature of version 4, for the host that port forwarding names.
+    fn request(&self, path: &str, query: &str, now: Timestamp) -> Result<http::request::Builder, Error> {
+        const SIGNED: &str = "host;x-amz-content-sha256;x-amz-date";
+        let time = now.strftime("%Y%m%dT%H%M%SZ").to_string();
+        let scope = format!("{}/{}/s3/aws4_request", now.strftime("%Y%m%d"), self.region);
+        let empty = hex(&Sha256::digest(""));
+        let headers = format!("host:localhost\nx-amz-content-sha256:{empty}\nx-amz-date:{time}\n");
+        let digest = hex(&Sha256::digest(["GET", path, query, &headers, SIGNED, &empty].join("\n")));
+        let statement = format!("AWS4-HMAC-SHA256\n{time}\n{scope}\n{digest}");
+        let mut key = format!("AWS4{}", self.secret).into_bytes();
+        for part in scope.split('/').chain([statement.as_str()]) {
+            let mac = Hmac::<Sha256>::new_from_slice(&key).map_err(|_| Error::harness("cannot sign a request"))?;
+            key = mac.chain_update(part).finalize().into_bytes().to_vec();
+        }
+        let proof = format!("Credential={}/{scope}, SignedHeaders={SIGNED}, Signature={}", self.key, hex(&key));
+        Ok(http::Request::get(format!("{path}?{query}").trim_end_matches('?'))
+            .header("authorization", format!("AWS4-HMAC-SHA256 {proof}"))
+            .header("x-amz-content-sha256", empty)
+            .header("x-amz-date", time))
+    }
+}
+
+fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+fn listed(bucket: &str, page: &str) -> Result<Vec<Object>, Error> {
+    let object = |entry: &str| -> Result<Object, Error> {
+        let path = format!("{bucket}/{}", text(entry, "Key")?);
+        let size = text(entry, "Size")?.parse::<usize>().with_context(|| format!("cannot read the size of {path}"))?;
+        Ok(Object { path, size, stamp: elements(entry, "LastModified").chain(elements(entry, "ETag")).collect() })
+    };
+    elements(page, "Contents").map(object).collect()
+}
+
+/// What is inside the elements of this name. In listings they have no attributes, and do not contain each other.
+fn elements<'a>(xml: &'a str, name: &str) -> std::vec::IntoIter<&'a str> {
+    let start = format!("<{name}>");
+    let end = format!("</{name}>");
+    Vec::from_iter(xml.split(&start).skip(1).filter_map(|rest| Some(rest.split_once(&end)?.0))).into_iter()
+}
+
+fn text(xml: &str, name: &str) -> Result<String, Error> {
+    let escaped = elements(xml, name).next().ok_or_else(|| Error::harness(format!("a listing has no {name}")))?;
+    Ok(quick_xml::escape::unescape(escaped).with_context(|| format!("cannot read a listing's {name}"))?.into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn an_object_that_is_written_again_differs_in_the_listing() {
+        let entry =
+            |time| format!("<Contents><Key>a&amp;b</Key><LastModified>{time}</LastModified><Size>7</Size></Contents>");
+        let objects = listed("dumps", &[1, 2].map(entry).concat()).unwrap();
+        assert_eq!((objects[0].path.as_str(), objects[0].size), ("dumps/a&b", 7));
+        assert_ne!(objects[0], objects[1]);
+        assert!(listed("dumps", "<Contents><Key>a</Key></Contents>").is_err());
+    }
+
+    #[test]
+    fn only_the_settings_of_a_cron_job_ask_for_a_server() {
+        let job = json!({"kind": "CronJob", "spec": {"configMap": {"name": "scripts"}}});
+        for (name, expected) in [("scripts", true), ("web", false)] {
+            let map = json!({"kind": "ConfigMap", "metadata": {"name": name}, "data": {"run": "dump\nrclone copy"}});
+            assert_eq!(may_be_used_by_cron_job(&[job.clone(), map]), expected, "{name}");
+        }
+    }
+}
