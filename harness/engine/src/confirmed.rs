@@ -11,13 +11,44 @@ pub struct Confirmed {
     pub unusable: Vec<(Store, Unusable)>,
 }
 
+impl Confirmed {
+    /// The contract with all stores that run, whether clients can use them or not.
+    pub(crate) fn with_unusable(&self) -> Contract {
+        let running = self.unusable.iter().filter(|(_, why)| !matches!(why, Unusable::Absent(_)));
+        let mut contract = Contract::clone(&self.contract);
+        contract.stores.extend(running.map(|(store, _)| store.clone()));
+        contract
+    }
+
+    /// As [`Self::with_unusable`], with a store for each workload of members.
+    pub(crate) fn by_workload(&self) -> Contract {
+        let mut contract = self.with_unusable();
+        for store in contract.stores.clone() {
+            for part in store.inferred.iter().flat_map(|inferred| &inferred.others) {
+                let mut own = Store { cli: part.cli.clone(), ..store.clone() };
+                own.workload.value.clone_from(&part.workload);
+                own.inferred.get_or_insert_default().login.clone_from(&part.login);
+                contract.stores.push(own);
+            }
+        }
+        contract
+    }
+}
+
 /// Why clients do not use an inferred store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Unusable {
     /// No server of that kind runs there.
     Absent(Finding),
-    /// It only has a copy of the data, as it refuses writes while another store of its kind accepts them.
+    /// It only has a copy of the data of another store, such as one that the contract lists.
     Replica(Finding),
     /// It is such a store, and its data cannot be tested.
     Untestable(Finding),
+}
+
+impl std::fmt::Display for Unusable {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let (Self::Absent(why) | Self::Replica(why) | Self::Untestable(why)) = self;
+        write!(f, "{why}")
+    }
 }

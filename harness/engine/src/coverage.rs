@@ -1,6 +1,6 @@
 //! What a scenario has tested of each workload, from the clients that ran, the faults and the results.
 
-use crate::confirmed::Unusable;
+use crate::confirmed::Confirmed;
 use crate::context::ScenarioContext;
 use gauntlet_cluster::images;
 use gauntlet_core::checks::kinds::CLAIM_USED;
@@ -47,15 +47,13 @@ const INTEGRITY: [&str; 8] = [
 pub(crate) fn of_scenario(ctx: &ScenarioContext, seen: &Observations) -> Vec<Coverage> {
     let rendered = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&rendered);
-    let is_absent = |name: &str| {
-        ctx.unusable_stores().iter().any(|(it, why)| it.name.value == name && matches!(why, Unusable::Absent(_)))
-    };
+    let running = ctx.confirmed.get().map(Confirmed::with_unusable);
+    let planned = ctx.deployment();
     let scene = Scene {
-        deployment: ctx.deployment(),
+        deployment: Deployment { contract: running.as_ref().unwrap_or(planned.contract), ..planned },
         manifests: &manifests,
         endpoints: &ctx.endpoints,
         clients: &ctx.clients.lock().unwrap_or_else(PoisonError::into_inner),
-        is_absent: &is_absent,
         seen,
     };
     let has_run = |it: &&Workload<'_>| it.kind != "CronJob" && it.initial_replicas() > 0;
@@ -86,8 +84,6 @@ struct Scene<'a> {
     endpoints: &'a [Endpoint],
     /// The clients that ran, with the groups of their operations.
     clients: &'a BTreeMap<String, BTreeSet<OperationGroup>>,
-    /// Whether the inferred store of this name has turned out to be none.
-    is_absent: &'a dyn Fn(&str) -> bool,
     seen: &'a Observations,
 }
 
@@ -100,9 +96,11 @@ impl<'a> Scene<'a> {
         let was_at_risk = !requests.is_empty() && !faults.is_empty();
         requests
             .extend(self.endpoints.iter().filter(|it| self.was_asked(it) && is_behind(workload, it)).map(requests_to));
-        let held = self.held_data(workload, &writers);
+        let is_manager = writers.is_empty() && self.deployment.stores().any(|store| store.involves(workload.name));
+        let held = self.held_data(workload, &writers).filter(|_| !is_manager);
         let data = self.checked_data(workload, &writers).or(was_at_risk.then_some(Data::LossNotJudged)).or(held);
-        let is_unwritten = writers.is_empty() && workload.is_serving() && programs != [Program::StandIn].into();
+        let is_unwritten =
+            writers.is_empty() && !is_manager && workload.is_serving() && programs != [Program::StandIn].into();
         let gaps = [
             (Gap::StandIn, programs.contains(&Program::StandIn)),
             (Gap::NoDriver, is_unwritten && held.is_some()),
@@ -126,7 +124,7 @@ impl<'a> Scene<'a> {
             name == workload.name
                 && deployment.workload(name).is_some_and(|it| it.namespace.value == workload.namespace)
         };
-        let stores = deployment.stores().filter(|it| is_it(&it.workload.value) && !(self.is_absent)(&it.name.value));
+        let stores = deployment.stores().filter(|it| it.workloads().any(is_it));
         let pipelines = deployment.pipelines().filter(|it| is_it(&it.workload.value));
         let records =
             deployment.records().filter(|it| it.requests().any(|request| self.serves(workload, request.host())));
@@ -237,7 +235,6 @@ mod tests {
             manifests: &manifests,
             endpoints: &endpoints(&objects),
             clients: &[("services".into(), asked), ("notes".into(), BTreeSet::new())].into(),
-            is_absent: &|_| false,
             seen: &Observations { checks, ..Observations::default() },
         };
         scene.coverage(&manifests.workloads[0], [Program::Real].into())

@@ -1,6 +1,7 @@
 //! Collects diagnostics and reports the collected files as events.
 
 use crate::bus::Emitter;
+use crate::confirmed::Confirmed;
 use crate::excerpt;
 use crate::stages::Stages;
 use crate::system::System;
@@ -9,6 +10,7 @@ use futures::future::BoxFuture;
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::diagnostics::{self, Bounds, Missing, Scope};
 use gauntlet_cluster::provider::run_of;
+use gauntlet_core::contract::Deployment;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::{Error, Redactor};
@@ -17,6 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
+use tokio::sync::OnceCell;
 
 /// Options for collecting diagnostics.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,6 +53,7 @@ pub struct Collector {
     /// Files already reported in events.
     reported: Arc<Mutex<Vec<DiagnosticsFile>>>,
     versions: BTreeMap<String, String>,
+    confirmed: Arc<OnceCell<Confirmed>>,
 }
 
 /// The destination and limits of one collection.
@@ -63,7 +67,14 @@ pub struct Target<'a> {
 impl Collector {
     /// A collector that writes to a run's folder.
     pub fn new(emitter: Emitter, redactor: Redactor, system: System, folder: PathBuf, bounds: Bounds) -> Self {
-        Self { emitter, redactor, system, folder, bounds, reported: Arc::default(), versions: BTreeMap::new() }
+        let versions = BTreeMap::new();
+        let confirmed = Arc::default();
+        Self { emitter, redactor, system, folder, bounds, reported: Arc::default(), versions, confirmed }
+    }
+
+    /// The collector for one cluster, whose stores are asked with their logins once they are confirmed.
+    pub(crate) fn with_stores(&self, confirmed: &Arc<OnceCell<Confirmed>>) -> Self {
+        Self { confirmed: confirmed.clone(), ..self.clone() }
     }
 
     /// Sets the program versions to include in diagnostics.
@@ -98,6 +109,8 @@ impl Collector {
         let stages = Stages { emitter: &self.emitter };
         let work = async {
             let Some(deployment) = self.system.deployment() else { return Err(Error::harness("no such overlay")) };
+            let running = self.confirmed.get().map(Confirmed::by_workload);
+            let deployment = Deployment { contract: running.as_ref().unwrap_or(deployment.contract), ..deployment };
             let mut namespaces = namespaces(&self.system);
             let began = Instant::now();
             let within = LIST_TIMEOUT.min(bounds.within / 2);

@@ -55,7 +55,7 @@ impl Planned {
         self.applies(system).ok()?;
         let info = self.scenario.info();
         let plans = system.deployment().and_then(|deployment| self.scenario.plan(deployment).ok());
-        let subjects = plans.map_or(1, |plans| plans.iter().filter(|plan| plan.obstacle().is_none()).count());
+        let subjects = plans.map_or(0, |plans| plans.iter().filter(|plan| plan.obstacle().is_none()).count());
         let start = if self.cluster(system) == ClusterNeed::Shared { Duration::ZERO } else { USUAL_START };
         Some(info.expected.0 * u32::try_from(subjects).unwrap_or(1) + start)
     }
@@ -117,7 +117,7 @@ pub fn plan(all: &[&'static dyn Scenario], selection: &Selection, repeat: u32) -
         .collect())
 }
 
-/// Whether a scenario has something to judge on the deployment.
+/// Whether a scenario has something to judge on the deployment, or may have once its stores have answered.
 ///
 /// # Errors
 /// The reason why it does not, with which the scenario is skipped.
@@ -125,7 +125,7 @@ pub fn applies(scenario: &dyn Scenario, deployment: Deployment<'_>) -> Result<()
     if !deployment.contract.is_written() && scenario.info().needs_contract {
         return Err(NoContract.into());
     }
-    scenario.plan(deployment).map(drop)
+    if scenario.awaits_answers(deployment) { Ok(()) } else { scenario.plan(deployment).map(drop) }
 }
 
 /// The names of the scenarios that plan to judge each promise. Others may check a promise too,

@@ -8,6 +8,7 @@ use gauntlet_cluster::startup::{Created, WorkloadRef, workloads};
 use gauntlet_cluster::{Provider, tokens};
 use gauntlet_core::Error;
 use gauntlet_core::contract::{Deployment, objective};
+use gauntlet_core::manifests::custom;
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
 use gauntlet_core::manifests::entrance;
 use gauntlet_core::manifests::undeclared::{UndeclaredPort, undeclared_ports};
@@ -53,10 +54,10 @@ impl Release {
         Self { workloads, endpoints, undeclared_ports, deployed, unserved: Arc::default(), of_charts, system, objects }
     }
 
-    /// The release on a cluster on which operators have created more. Their jobs and single pods come and go under
-    /// names of the operator's choice, so they are no workloads.
+    /// The release on a cluster on which operators have created more. What is [transient](custom::is_transient) is no
+    /// workload.
     pub(crate) fn with_created(&self, mut created: Created) -> Self {
-        created.objects.retain(|object| object["kind"] != "Job" && object["kind"] != "Pod");
+        created.objects.retain(|object| !custom::is_transient(object));
         let further = workloads(&created.objects).into_iter().filter(|it| !self.workloads.contains(it));
         let deployed: Arc<[Value]> = self.objects.iter().cloned().chain(created.objects).collect();
         let workloads = self.workloads.iter().cloned().chain(further).collect();

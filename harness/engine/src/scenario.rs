@@ -22,6 +22,12 @@ pub trait Scenario: Send + Sync {
     /// The reason why it has none, with which the scenario is skipped.
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding>;
 
+    /// Whether the running servers may turn out to be a subject that the manifests do not show. It then gets a cluster
+    /// even without a plan, and is planned again with the confirmed stores.
+    fn awaits_answers(&self, _deployment: Deployment<'_>) -> bool {
+        false
+    }
+
     /// The section of the contract that it owns.
     fn section(&self) -> Option<Section> {
         None

@@ -380,9 +380,8 @@ impl Deployer<'_> {
         let mut awaited = Vec::new();
         for _ in 1..OPERATOR_STEPS {
             let created = operators.await_created(begun).await?;
-            // An operator deletes its jobs and single pods when it likes.
-            let mut found = workloads(&created.objects);
-            found.retain(|workload| workload.is_serving() && workload.kind != "Pod");
+            let lasting = created.objects.iter().filter(|object| !custom::is_transient(object));
+            let found = workloads(&lasting.cloned().collect::<Vec<Value>>());
             if found.iter().all(|workload| awaited.contains(workload)) {
                 return Ok(created);
             }

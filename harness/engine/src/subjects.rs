@@ -29,7 +29,7 @@ const STEADY_WITHIN: Duration = Duration::from_secs(120);
 /// # Errors
 /// There is no steady state, or a client could not be started.
 async fn with_stores(mut ctx: ScenarioContext, confirm: ConfirmStores) -> Result<ScenarioContext, Error> {
-    if !ctx.contract.stores.iter().any(Store::is_inferred) {
+    if !ctx.contract.stores.iter().any(Store::is_inferred) && !ctx.contract.origin.has_operators {
         return Ok(ctx);
     }
     if ctx.info.name == startup::SCENARIO {
@@ -79,10 +79,12 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &ScenarioContext, ct
             Some(planned @ Subject::Store(_)) => *planned == subject,
             _ => has_no_plan_left,
         };
-        let had_plan = plans.iter().any(|plan| is_for_it(plan) && (plan.obstacle().is_none() || plan.is_untestable));
-        let was_met = ctx.deployment().workload(&store.workload.value).is_some_and(|it| {
-            ctx.observe(|seen| !coverage::faults_on(seen, &it.namespace.value, &it.name.value).is_empty())
-        });
+        let had_plan = plans.iter().any(|plan| is_for_it(plan) && (plan.obstacle().is_none() || plan.is_untestable))
+            || might_be_subject(scenario, ctx, store);
+        let was_met =
+            ctx.deployment().workloads_of(store).into_iter().any(|it| {
+                ctx.observe(|seen| !coverage::faults_on(seen, &it.namespace.value, &it.name.value).is_empty())
+            });
         let (Unusable::Absent(why) | Unusable::Replica(why) | Unusable::Untestable(why)) = unusable;
         if had_plan && has_no_plan_left {
             ctx.inapplicable(StoreUnusable { store: store.name.value.clone(), why: why.clone() });
@@ -97,6 +99,18 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &ScenarioContext, ct
             _ => {}
         }
     }
+}
+
+/// Whether the scenario awaits the answers of this store and of the others of its kind that cannot be tested.
+fn might_be_subject(scenario: &dyn Scenario, ctx: &ScenarioContext, store: &Store) -> bool {
+    let open = ctx.unusable_stores().iter().filter(|(other, why)| {
+        matches!(why, Unusable::Untestable(_)) && other.kind.image == store.kind.image && !other.is_cache()
+    });
+    let mut contract = ctx.deployment().contract.clone();
+    contract.stores = open.map(|(other, _)| other.clone()).collect();
+    contract.origin.has_operators = false;
+    let alone = ctx.with_contract(contract);
+    alone.deployment().store(&store.name).is_some() && scenario.awaits_answers(alone.deployment())
 }
 
 /// Brings the system to its steady state before each subject. The promises of a subject that is left out are recorded

@@ -54,8 +54,8 @@ pub struct System {
     pub disabled: Arc<BTreeSet<String>>,
     /// Whether warnings are failures.
     pub is_strict: bool,
-    /// Whether the command line selects scenarios by name.
-    pub has_selection: bool,
+    /// The names, or parts of names, by which the command line selects scenarios.
+    pub selection: Vec<String>,
     /// The share of requests that may fail in planned disruptions, if the command line sets one.
     pub errors_at_most: Option<Percent>,
     /// Custom resources that are not applied because their CRD is missing.
@@ -103,7 +103,7 @@ impl System {
             accepted,
             disabled,
             is_strict: false,
-            has_selection: false,
+            selection: Vec::new(),
             errors_at_most: None,
             left_out,
             previous: None,

@@ -26,6 +26,7 @@ use gauntlet_chaos::open_faults::{heal_all, still_open};
 use gauntlet_cluster::node_loss::NODES_PER_ZONE;
 use gauntlet_cluster::provider::{ClusterSpec, run_of};
 use gauntlet_cluster::{Cluster, prerequisites, ready, runtime_error};
+use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Event;
@@ -88,7 +89,7 @@ impl Worker<'_> {
                 &Facts::default(),
             );
         }
-        if let Some(reason) = self.current.as_ref().and_then(|it| why_skipped(shared, planned, it.cluster.as_ref())) {
+        if let Some(reason) = self.current.as_ref().and_then(|it| why_skipped(shared, planned, it)) {
             return finish_without_running(shared, planned, Verdict::Skipped { reason });
         }
         let Some(deployed) = self.cluster_for(queued).await else { return };
@@ -224,7 +225,8 @@ async fn leftover(shared: &Shared, queued: Queued, deployed: &Deployed) -> Optio
     if let Some(workload) = deployed.spread.gathered(&snapshot).filter(|_| takes_nodes) {
         return Some(format!("earlier faults have gathered the pods of {workload} on one node"));
     }
-    let ctx = ScenarioContext { pause: None, ..context(shared, planned, deployed).muted() };
+    let contract = deployed.confirmed.get().map_or(&shared.options.system.contract, |it| &it.contract).clone();
+    let ctx = ScenarioContext { contract, pause: None, ..context(shared, planned, deployed).muted() };
     planned.scenario.leftover(&ctx).await
 }
 
@@ -450,7 +452,7 @@ fn kept(shared: &Shared, cluster: &dyn Cluster, why: &str) {
 async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Option<Deployed> {
     let planned = &shared.options.scenarios[queued.position];
     let info = planned.scenario.info();
-    if let Some(reason) = why_skipped(shared, planned, deployed.cluster.as_ref()) {
+    if let Some(reason) = why_skipped(shared, planned, &deployed) {
         finish_without_running(shared, planned, Verdict::Skipped { reason });
         return Some(deployed);
     }
@@ -574,8 +576,15 @@ async fn diagnose(
 }
 
 /// Why a scenario cannot run on this cluster; `None` when it can.
-fn why_skipped(shared: &Shared, planned: &Planned, cluster: &dyn Cluster) -> Option<SkipReason> {
+fn why_skipped(shared: &Shared, planned: &Planned, deployed: &Deployed) -> Option<SkipReason> {
     let deployment = shared.options.system.deployment()?;
+    // A scenario names the stores that it cannot test only if it runs.
+    if let Some(confirmed) = deployed.confirmed.get().filter(|it| it.unusable.is_empty())
+        && let Err(cause) = planned.scenario.plan(Deployment { contract: &confirmed.contract, ..deployment })
+    {
+        return Some(SkipReason::NotApplicable { cause });
+    }
+    let cluster = deployed.cluster.as_ref();
     let lack = |capability| cluster.missing_reason(capability);
     skip_reason(planned.scenario, deployment, &cluster.capabilities(), lack, shared.options.provider.name())
         .or_else(|| too_few_nodes(planned.scenario, deployment, cluster.workers().len()))
@@ -622,6 +631,7 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         disabled: shared.options.system.disabled.clone(),
         is_strict: shared.options.system.is_strict,
         errors_at_most: shared.options.system.errors_at_most,
+        has_given_nodes: shared.options.workers.is_some(),
         workloads: release.workloads_of_scenarios(),
         endpoints: match next {
             Some(next) => release::kept(&release.endpoints, &next.endpoints),
@@ -654,7 +664,11 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         },
         emitter: shared.emitter.clone(),
         redactor: shared.collector.redactor().clone(),
-        diagnostics: Arc::new(DiagnosticsSession::new(&name, shared.collector.clone(), shared.options.diagnostics.all)),
+        diagnostics: Arc::new(DiagnosticsSession::new(
+            &name,
+            shared.collector.with_stores(&deployed.confirmed),
+            shared.options.diagnostics.all,
+        )),
         observations: Arc::new(Mutex::new(Observations::default())),
         clients: Arc::default(),
         confirmed: deployed.confirmed.clone(),
@@ -662,7 +676,8 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         pause: (shared.options.on_failure == OnFailure::Pause).then(Arc::default),
         is_preview: false,
         is_smoke_test: shared.options.is_smoke_test,
-        is_selected: shared.options.system.has_selection,
+        is_selected: !shared.options.system.selection.is_empty(),
+        is_named: shared.options.system.selection.iter().any(|it| it == planned.scenario.info().name),
         testing: Arc::default(),
         seed: planned.seed(shared.options.seed),
         folder: shared.options.folder.scenario(&name),
@@ -678,7 +693,8 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
         .map_err(|error| Broken::Off(Error::harness(format!("cannot create {}: {error}", ctx.folder.display()))))?;
     let scenario = planned.scenario;
     let mut task = tokio::spawn(subjects::run(scenario, ctx.clone(), shared.options.confirm_stores));
-    let subjects = planned.scenario.plan(ctx.deployment()).map_or(1, |plans| plans.len());
+    let contract = ctx.confirmed.get().map_or(&ctx.contract, |confirmed| &confirmed.contract);
+    let subjects = planned.scenario.plan(Deployment { contract, ..ctx.deployment() }).map_or(1, |plans| plans.len());
     let deadline = HumanDuration(planned.scenario.info().deadline.0 * u32::try_from(subjects).unwrap_or(1));
     let progress = EventProgress { emitter: shared.emitter.clone(), scenario: None };
     let overdue = async {

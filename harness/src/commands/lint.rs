@@ -199,7 +199,7 @@ fn outside_file(root: &Path, file: &Path, here: &Path) -> Located {
 fn findings(manifests: &[Manifest], text: Option<String>, refused: &[(usize, String)]) -> (Vec<Located>, Vec<Located>) {
     let files = text.into_iter().flat_map(|text| manifests.first().map(|manifest| (manifest.file.clone(), text)));
     let mut lines = Lines { files: files.collect() };
-    let Findings { mistakes, unchecked } = gauntlet_lint::check(manifests, refused);
+    let Findings { mistakes, unchecked } = gauntlet_lint::check(manifests, refused, scenarios::stores::needs);
     (lines.locate(mistakes), lines.locate(unchecked))
 }
 

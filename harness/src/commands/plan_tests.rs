@@ -60,7 +60,9 @@ async fn plan(command: &str) -> RunPlan {
 /// The scenarios that run, the subjects of all that could be selected, and what their checks are about.
 fn planned_checks(plan: &RunPlan) -> BTreeSet<String> {
     let deployment = plan.system.deployment().unwrap();
-    let mut all: BTreeSet<String> = plan.applying().map(Planned::name).collect();
+    // Those that only await the answers of servers are settled by a contract that lists the stores.
+    let certain = plan.applying().filter(|planned| planned.scenario.plan(deployment).is_ok());
+    let mut all: BTreeSet<String> = certain.map(Planned::name).collect();
     for scenario in registry::all() {
         for plan in scenario.plan(deployment).into_iter().flatten().filter(|plan| plan.obstacle().is_none()) {
             let subject = plan.subject.as_ref().and_then(Subject::name).unwrap_or("everything");

@@ -58,7 +58,7 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     }
     system.is_strict = arguments.strict;
     system.errors_at_most = arguments.errors_at_most;
-    system.has_selection = !arguments.only.is_empty();
+    system.selection.clone_from(&arguments.only);
     if let Some(from) = &arguments.from {
         let previous = previous::load(from, &system, arguments).await?;
         system.previous = Some(as_previous(previous, arguments, pulls_images).await?);

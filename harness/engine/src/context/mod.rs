@@ -37,6 +37,7 @@ use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::event::{Event, Phase};
 use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::scenario::Info;
 use gauntlet_core::timeline::{self, Action};
 use gauntlet_core::{Contract, Error, Finding, Observations, Redactor, Seed};
@@ -69,6 +70,8 @@ pub struct ScenarioContext {
     pub(crate) is_strict: bool,
     /// The share of requests that may fail in planned disruptions, if the command line sets one.
     pub errors_at_most: Option<Percent>,
+    /// Whether the command line sets the number of nodes.
+    pub has_given_nodes: bool,
     /// All workloads of the deployment, including those that the manifests do not create directly.
     pub workloads: Arc<[WorkloadRef]>,
     /// The deployment's Services, as clients reach them.
@@ -123,6 +126,8 @@ pub struct ScenarioContext {
     pub is_smoke_test: bool,
     /// Whether the command line selects it by name. Otherwise it may run in a short form.
     pub is_selected: bool,
+    /// Whether the command line has its whole name. Only that is consent to effects outside of the cluster.
+    pub is_named: bool,
     pub(crate) testing: Arc<user_tests::Testing>,
     /// The seed of all random choices.
     pub seed: Seed,
@@ -146,6 +151,12 @@ impl ScenarioContext {
             testing: Arc::default(),
             ..self.clone()
         }
+    }
+
+    /// A copy of the context with another model of the same overlay.
+    #[must_use]
+    pub fn with_contract(&self, contract: Contract) -> Self {
+        Self { contract: Arc::new(contract), ..self.clone() }
     }
 
     /// A copy of the context whose clients use these endpoints.
@@ -216,6 +227,11 @@ impl ScenarioContext {
     /// The objects of the deployment that runs, as they were applied, and those that operators have created for them.
     pub fn deployed_objects(&self) -> &[Value] {
         &self.deployed_release().deployed
+    }
+
+    /// Whether an operator has created this workload of the deployed objects.
+    pub fn is_created(&self, workload: &Workload<'_>) -> bool {
+        !self.deployed_release().objects.contains(&workload.manifest.object)
     }
 
     /// The deployed objects as rendered from the manifests, before stand-ins replace images and arguments.

@@ -38,6 +38,9 @@ impl CommandLineProvider for Embedded {
             wanted.add(&adapted, &system.contract.images);
             objects.extend(adapted);
         }
+        if arguments.stand_ins {
+            wanted.allow_own_commands(&objects);
+        }
         let lacking = host::unobtainable(contract, &objects, &tools).join(", ");
         if !settings.asks_engines && !lacking.is_empty() {
             notice(format!(
